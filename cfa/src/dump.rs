@@ -325,6 +325,9 @@ impl Printer<'_> {
                     Query::Size => self.display_call("size", &[pointer]),
                     Query::DynamicSize => self.display_call("dynamic_size", &[pointer]),
                     Query::IsUnknown => self.display_call("is_unknown", &[pointer]),
+                    Query::SameObject { other } => {
+                        self.display_call("same_object", &[pointer, other])
+                    }
                     Query::IsDevice { bytes } => self.display_call("is_device", &[pointer, bytes]),
                     Query::Accessible { bytes, write } => {
                         self.display_call(access_name(write), &[pointer, bytes])

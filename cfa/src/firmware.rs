@@ -2,6 +2,7 @@
 //! What a program shares its memory with: devices, interrupt handlers and signal handlers.
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
@@ -12,14 +13,81 @@ use crate::{BinOp, CmpOp, ExprId, FuncId, FunctionRole, Module, Program};
 pub struct Firmware {
     /// The addresses of device memory: accesses are valid, reads are inputs, and writes are lost.
     pub device_memory: Vec<RangeInclusive<u64>>,
+    /// The registers in it of which more is known.
+    pub registers: Vec<Register>,
     /// Whether each read of a volatile scalar is an input.
     pub volatile_inputs: bool,
     /// The interrupt handlers, besides those that have the attribute `interrupt` or `signal`.
     pub handlers: Vec<Handler>,
+    /// Further handlers, as far as the program defines functions of their names.
+    pub vectors: Vec<Handler>,
+    /// The name of the function that runs after a reset, if the image shows it.
+    pub reset: Option<String>,
+    /// The number of high bits that a priority has in the NVIC, if it is known.
+    pub priority_bits: Option<u8>,
     /// The functions that begin and end critical sections, which nest.
     pub critical_sections: Vec<MaskFunctions>,
     /// The functions that mask and unmask interrupts, however often the other one was called.
     pub mask_functions: Vec<MaskFunctions>,
+    /// The symbols that the linker defines, if the image is known.
+    pub symbols: Option<BTreeMap<String, LinkerSymbol>>,
+}
+
+/// A register of a device. Each mask has a 1 for the bits that it selects.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Register {
+    /// Its name, such as `USART1.BRR`.
+    pub name: Option<Arc<str>>,
+    /// The address of its least significant byte.
+    pub address: u64,
+    /// Its size: 1, 2, 4 or 8.
+    pub bytes: u32,
+    /// Its value after a reset, if that is known.
+    pub reset: Option<u64>,
+    /// The bits that a store changes.
+    pub writable: u64,
+    /// The bits that only a store changes.
+    pub kept: u64,
+    /// The bits that are likely to be such. No proof relies on that, but a counterexample must agree.
+    pub expected: u64,
+    /// The values that a read may yield, unless that is any.
+    pub values: Option<RangeInclusive<u64>>,
+}
+
+/// A bit in device memory.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct Bit {
+    /// The address of its byte.
+    pub address: u64,
+    /// Its number in that byte.
+    pub number: u32,
+}
+
+impl Bit {
+    /// The bit with a number in the little-endian register at an address.
+    pub const fn of(register: u64, number: u32) -> Self {
+        Self { address: register + number as u64 / 8, number: number % 8 }
+    }
+}
+
+/// The number of an interrupt of a Cortex-M, as in CMSIS. Those of the processor itself are negative.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct Irq(pub i16);
+
+impl Irq {
+    /// That of the reset, which has the first handler in a vector table.
+    pub const RESET: Self = Self(-15);
+    /// That of the hard fault. Neither it nor the NMI before it can be masked.
+    pub const HARD_FAULT: Self = Self(-13);
+    /// That of the instruction `svc`.
+    pub const SUPERVISOR_CALL: Self = Self(-5);
+    /// That of the system timer.
+    pub const SYSTICK: Self = Self(-1);
+
+    /// That of the entry with an index in a vector table, which begins with the stack pointer.
+    pub fn of_vector(index: i16) -> Self {
+        Self(index - 16)
+    }
 }
 
 /// An interrupt handler.
@@ -27,35 +95,128 @@ pub struct Firmware {
 pub struct Handler {
     /// The name of its function.
     pub name: String,
-    /// It interrupts the handlers that have a greater number.
-    pub priority: u8,
-    /// Its number in the NVIC of a Cortex-M, if it runs only while it is enabled there.
-    pub irq: Option<u16>,
+    /// The priority that the user has stated. It interrupts the handlers that have a greater number.
+    pub priority: Option<u8>,
+    /// Its number in a Cortex-M. It runs only while that is enabled.
+    pub irq: Option<Irq>,
+    /// The bit of its device without which it does not run.
+    pub enable: Option<Bit>,
     /// Whether nothing masks it and it interrupts all that can be masked, as an NMI does.
     pub is_unmaskable: bool,
+    /// Why it is taken for a handler.
+    pub origin: Origin,
+}
+
+/// Why a function is taken for a handler.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub enum Origin {
+    /// The user says so. It runs even if the program is not seen to enable it.
+    #[default]
+    Declared,
+    /// It is in a vector table in the source, or has the name that its device gives a handler.
+    Found,
+    /// It is in the vector table of the image, so the program must define it.
+    Linked,
 }
 
 impl Handler {
-    /// It interrupts the handlers whose urgency is less.
+    /// The handler of an entry of a vector table, unless that runs only when the program asks for it.
+    pub fn of_vector(name: String, irq: Irq, origin: Origin) -> Option<Self> {
+        let is_unmaskable = irq <= Irq::HARD_FAULT;
+        let handler = Self { name, origin, is_unmaskable, ..Self::default() };
+        (irq > Irq::RESET && irq != Irq::SUPERVISOR_CALL)
+            .then(|| Self { irq: (!is_unmaskable).then_some(irq), ..handler })
+    }
+
+    /// It interrupts the handlers whose urgency is less, unless the program sets the priorities.
     pub fn urgency(&self) -> impl Ord + use<> {
-        (self.is_unmaskable, Reverse(self.priority))
+        (self.is_unmaskable, Reverse(self.priority.unwrap_or(0)))
     }
 }
 
-/// The names of two functions between whose calls no maskable handler runs.
+/// The names of two functions between whose calls some handlers do not run.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct MaskFunctions {
     /// The function that masks interrupts.
     pub mask: String,
     /// The function that unmasks them.
     pub unmask: String,
+    /// The names of those handlers; none stands for all that can be masked.
+    pub handlers: Vec<String>,
+}
+
+/// State of the processor that only assembly accesses. Each is a ghost variable of 8 bits.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum ProcessorState {
+    /// 1 while interrupts are masked: PRIMASK, or the inverse of the bit I of SREG or MIE of `mstatus`.
+    Mask,
+    /// FAULTMASK of a Cortex-M.
+    FaultMask,
+    /// BASEPRI, by which it masks the handlers of some priorities.
+    BasePriority,
+    /// 1 from an exclusive load to the next exclusive store or interrupt.
+    Monitor,
+}
+
+/// What a symbol of the linker stands for.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum LinkerSymbol {
+    /// A place in a section.
+    Within(Section, Position),
+    /// A number, which may be an address outside of all sections.
+    Number(u64),
+    /// A place in a section that is not modelled, such as that of the code.
+    Elsewhere,
+}
+
+/// A part of memory that the linker has laid out.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct Section {
+    /// Its name.
+    pub name: String,
+    /// What it holds.
+    pub contents: Contents,
+    /// Its size in bytes, if that is known.
+    pub size: Option<u64>,
+}
+
+/// What a [`Section`] holds.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Contents {
+    /// Static objects: first those whose initial values the start-up code copies, and then those that it clears.
+    Statics,
+    /// Those values, in read-only memory.
+    InitialValues,
+    /// The objects that an attribute puts there.
+    Table,
+    /// No object of the program, as a heap has none.
+    Free,
+}
+
+/// A place in a [`Section`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Position {
+    /// So many bytes from its start.
+    Offset(u64),
+    /// The end of the static objects that have initial values.
+    EndOfData,
+    /// The start of those that are cleared.
+    StartOfZeros,
+    /// Its end.
+    End,
 }
 
 /// An input that the hardware or the operating system supplies, and no test harness can.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum External {
-    /// The value that is read from device memory.
-    Device,
+    /// The value that is read from device memory, with the name of its register if that is known.
+    Device(Option<Arc<str>>),
+    /// Whether a register differs from what is [expected](Register::expected).
+    Deviation,
+    /// The value that is read from an object which a device may write.
+    DirectAccess,
+    /// Whether an exclusive store fails without a cause in the program.
+    SpuriousFailure,
     /// The value that is read from a volatile object.
     Volatile,
     /// Whether the named interrupt handler runs now.
@@ -72,7 +233,11 @@ impl External {
     /// A noun phrase for the input.
     pub fn description(&self) -> String {
         match self {
-            Self::Device => "a read of device memory".into(),
+            Self::Device(None) => "a read of device memory".into(),
+            Self::Device(Some(name)) => format!("a read of {name}"),
+            Self::Deviation => "a register that differs from its description".into(),
+            Self::DirectAccess => "what a device writes to memory".into(),
+            Self::SpuriousFailure => "the failure of an exclusive store".into(),
             Self::Volatile => "a read of a volatile object".into(),
             Self::Interrupt(name) => format!("the timing of '{name}'"),
             Self::SignalArrives => "the timing of a signal".into(),

@@ -118,6 +118,8 @@ pub struct MachineModel {
     pub fuses: bool,
     /// Whether the I/O registers of an AVR start at the address 0, as on XMEGA, and not at 0x20.
     pub has_low_ports: bool,
+    /// Whether the processor is an Arm that accesses a misaligned word with one instruction.
+    pub has_unaligned_arm_access: bool,
 }
 
 /// The name of the data model, such as `LP64`.
@@ -157,6 +159,7 @@ impl MachineModel {
         excess_precision: false,
         fuses: false,
         has_low_ports: false,
+        has_unaligned_arm_access: false,
     };
 
     /// i386 Linux with SSE arithmetic.
@@ -203,7 +206,7 @@ impl MachineModel {
             "arm-none-eabi",
             Self { is_linux: false, library: CLibrary::Other, short_enums: true, ..Self::ARM },
         ),
-        ("arm-linux-gnueabihf", Self::ARM),
+        ("arm-linux-gnueabihf", Self { has_unaligned_arm_access: true, ..Self::ARM }),
         (
             "aarch64-linux-gnu",
             Self {
@@ -255,6 +258,14 @@ impl MachineModel {
     /// The target of [`Self::NAMED`] with this triple.
     pub fn named(triple: &str) -> Option<Self> {
         Self::NAMED.iter().find(|(name, _)| *name == triple).map(|(_, machine)| *machine)
+    }
+
+    /// Whether the compiler divides a misaligned access into aligned ones.
+    pub fn divides_misaligned_accesses(self) -> bool {
+        match self.architecture {
+            Architecture::Arm => !self.has_unaligned_arm_access,
+            architecture => architecture == Architecture::RiscV,
+        }
     }
 
     /// Whether the C library is glibc.

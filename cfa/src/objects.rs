@@ -184,6 +184,11 @@ pub enum Query {
         /// The number of bytes.
         bytes: ExprId,
     },
+    /// Whether it has an object, and that is the object of another pointer.
+    SameObject {
+        /// That pointer.
+        other: ExprId,
+    },
     /// Whether [`Check::Access`] would succeed.
     Accessible {
         /// The number of bytes.
@@ -203,10 +208,13 @@ impl ObjectOp {
             Self::Fill { to, value: Filling::Unmodelled { .. }, size } => smallvec![to, size],
             Self::Query {
                 pointer,
-                query: Query::Accessible { bytes, .. } | Query::IsDevice { bytes },
+                query:
+                    Query::Accessible { bytes: other, .. }
+                    | Query::IsDevice { bytes: other }
+                    | Query::SameObject { other },
                 ..
             } => {
-                smallvec![pointer, bytes]
+                smallvec![pointer, other]
             }
             Self::Query { pointer, .. } | Self::StorageDead(pointer) | Self::Close(pointer) => {
                 smallvec![pointer]

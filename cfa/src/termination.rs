@@ -21,7 +21,13 @@ pub struct Cycles {
     pub rankings: Vec<Ranking>,
     /// The loops that end only if their input lets them.
     pub waiting: Vec<Span>,
+    /// The text of each [`TermId`].
+    pub terms: Vec<String>,
 }
+
+/// The number of a term of a clause `decreases`.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct TermId(pub usize);
 
 /// The number of a loop, a cycle of jumps or a recursive function.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -42,6 +48,8 @@ pub enum Quantity {
     Difference(VarId, VarId),
     /// The sum of two variables.
     Sum(VarId, VarId),
+    /// What the user has stated.
+    Stated(TermId),
 }
 
 /// How a quantity changes.
@@ -91,6 +99,7 @@ impl Ranking {
                 }
                 Quantity::Difference(one, other) => format!("{} - {}", name(one), name(other)),
                 Quantity::Sum(one, other) => format!("{} + {}", name(one), name(other)),
+                Quantity::Stated(TermId(at)) => program.derivation.cycles.terms[at].clone(),
             };
             format!("`{text}` {direction}")
         };

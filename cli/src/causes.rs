@@ -64,8 +64,8 @@ causes! {
          relies on with cpa_assume (see --print-header).";
     NO_RANKING: "no-ranking", "a loop or recursion is not shown to end",
         "look for an iteration that makes no progress, or a counter that may wrap around. With \
-         --checks default,termination, a proof may rely on the other checks. With \
-         --apply-loop-contracts too, a clause __CPROVER_decreases states a ranking function.";
+         --checks default,termination, a proof may rely on the other checks. A clause \
+         __CPROVER_decreases states a ranking function.";
     WAITS_FOR_INPUT: "waits-for-input", "a loop waits for input, and ends only if that does",
         "nothing, if the loop is meant to serve its input. Otherwise limit the number of attempts, \
          or give the function a harness whose input is finite.";

@@ -92,10 +92,10 @@ impl Compiler {
         standard.chain(self.target.iter().cloned()).collect()
     }
 
-    /// Whether tentative definitions are common symbols, which the linker merges.
-    pub(crate) fn has_common_symbols(&self) -> bool {
+    /// Whether tentative definitions are common symbols, which the linker merges. They were by default before gcc 10 and clang 11.
+    pub(crate) fn has_common_symbols(&self, dialect: cfa::Dialect) -> bool {
         let last = self.target.iter().rfind(|&flag| flag == "-fcommon" || flag == "-fno-common");
-        last.is_some_and(|flag| flag == "-fcommon")
+        last.map_or(!dialect.is_at_least(10, 11), |flag| flag == "-fcommon")
     }
 
     /// The options of the preprocessor that decide where `#include <...>` finds a header.

@@ -14,7 +14,8 @@ use std::time::{Duration, Instant};
 
 use c_sema::substitution::Decisions;
 use cfa::ir::Linkage;
-use cfa::{Architecture, Fault, MachineModel, Program, Property};
+use cfa::{Architecture, Fault, MachineModel, NodeId, Program, Property};
+use cpa_core::interleaving::Interleaving;
 use cpa_core::{Check, CheckKind, Counterexample, Verdict};
 use report::harness::{EXHAUSTED, Harness, LABEL_REACHED, Purpose, REACHED, ZERO_LOCALS};
 use report::{baton, sanitizers};
@@ -116,9 +117,18 @@ fn execute(
         return Err(obstacle);
     }
     let (emulator, folder) = (emulator(program.machine)?, WorkDir::new()?);
-    let sources = sources(program, substituted, &input.property, counterexample, harness, &folder)?;
     let executable = folder.0.path().join("run");
-    let mut how = compile(&input.units, program.machine, harness, &sources, &folder, &executable)?;
+    let build = |gated| {
+        let end = counterexample.end(program);
+        let sources = sources(program, substituted, &input.property, end, gated, harness, &folder)?;
+        compile(&input.units, program.machine, harness, &sources, &folder, &executable)
+    };
+    // A substitution moves the text that the gates are known by, and one for a bit-field does not compile.
+    let gated = counterexample.interleaving.as_deref();
+    let mut how = match gated.filter(|_| substituted.units.iter().all(|it| it.is_empty())) {
+        Some(interleaving) => build(Some(interleaving)).or_else(|_| build(None))?,
+        None => build(None)?,
+    };
     let mut command = Command::new(&executable);
     if let Some(emulator) = emulator {
         command = Command::new(&emulator);
@@ -233,36 +243,30 @@ impl WorkDir {
     }
 }
 
-/// The harness, whose functions come first, and the files of the program.
+/// The harness, whose functions come first, and the files of the program, for a counterexample that ends at `end`.
 fn sources(
     program: &Program,
     substituted: &Decisions,
     property: &Property,
-    counterexample: &Counterexample,
+    end: NodeId,
+    gated: Option<&Interleaving>,
     harness: &Harness,
     folder: &WorkDir,
 ) -> Result<Vec<PathBuf>, String> {
-    // A substitution moves the text that the atomic operations are known by.
-    let gated = counterexample.interleaving.as_deref();
-    let gated = gated.filter(|_| substituted.units.iter().all(|changes| changes.is_empty()));
-    let header = if gated.is_some() { baton::HAS_GATES } else { "" };
-    let mut files = vec![folder.file("harness.c", &format!("{header}{}", harness.text))?];
-    let end = counterexample.end(program);
     let at =
         |name: &str| program.labels.iter().any(|(label, node)| &**label == name && *node == end);
     let label = property.labels.iter().find(|name| at(name));
     let printed =
         substituted.print(&program.sources, &program.options).map_err(|error| error.to_string())?;
-    for (number, source) in printed.into_iter().enumerate() {
-        let mut text = source.text;
-        if let Some(interleaving) = gated {
-            text = baton::with_gates(&text, number as u32, interleaving);
-        }
+    let (names, mut texts): (Vec<_>, Vec<_>) =
+        printed.into_iter().map(|it| (it.name, it.text)).unzip();
+    let header = gated.map(|it| baton::add_gates(&mut texts, it)).unwrap_or_default();
+    let mut files = vec![folder.file("harness.c", &format!("{header}{}", harness.text))?];
+    for (number, (name, mut text)) in names.into_iter().zip(texts).enumerate() {
         if let Some(label) = label {
             text = with_visible_label(&text, label);
         }
-        let mut text =
-            format!("#line 1 {:?}\n{}", source.name, text.trim_start_matches('\u{feff}'));
+        let mut text = format!("#line 1 {name:?}\n{}", text.trim_start_matches('\u{feff}'));
         let entry = program.func(program.main);
         if entry.linkage == Linkage::Internal && entry.span.file as usize == number {
             text += &format!("\n__asm__(\".globl {}\");\n", entry.name);

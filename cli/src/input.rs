@@ -141,7 +141,7 @@ impl Input {
             },
             line_markers: false,
             cores: config.cores,
-            firmware: args.firmware.resolve(target.machine)?,
+            firmware: args.firmware.resolve(target.machine, &units[0].compiler)?,
             ..Options::default()
         };
         let mut sources = Vec::new();
@@ -304,7 +304,7 @@ impl Input {
         let mut attempt = |skipped: &[Skipped]| {
             let mut asts = c_link::parse(sources, options, skipped)?;
             for (ast, unit) in asts.iter_mut().zip(&self.units) {
-                if unit.compiler.has_common_symbols() {
+                if unit.compiler.has_common_symbols(options.dialect) {
                     c_sema::symbols::make_common(ast);
                 }
             }
@@ -445,7 +445,7 @@ fn uses_program_memory(tokens: &[Token<'_>]) -> bool {
 /// The functions that options name, and what the models of the C library and harnesses refer to.
 fn roots<'a>(args: &'a InputArgs, options: &'a Options) -> Vec<&'a str> {
     let mut names = vec![&*options.entry, "size_t"];
-    names.extend(functions_in_options(args));
+    names.extend(functions_in_options(args).chain(args.firmware.vectors()));
     names.extend(c_libc::imports().chain(c_libc::imported_types()).map(|name| -> &str { name }));
     names
 }

@@ -107,24 +107,31 @@ pub struct Interleaving {
     pub ending: Ending,
     /// Its turns, from the start of the first thread on.
     pub turns: Vec<Turn>,
-    /// The atomic operations that it performs in the user's code, each once.
-    pub atomics: Vec<Span>,
 }
 
 /// What a thread does from one *gate* to the next. A native run can pause a thread only at a gate: where it starts,
-/// before and after a call of one of the [`GATED_FUNCTIONS`], in the middle of `pthread_cond_wait`, and after an atomic
-/// operation.
+/// before and after a call of one of the [`GATED_FUNCTIONS`], in the middle of `pthread_cond_wait`, and at a
+/// [`TextGate`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Turn {
     /// The thread.
     pub thread: ThreadId,
-    /// Whether its gate is of the last kind, which only a change of the program's text provides.
-    pub follows_atomic: bool,
+    /// Its gate, if that is of the last kind.
+    pub gate: Option<TextGate>,
 }
 
 impl Turn {
     /// One whose gate is of another kind.
     pub fn of(thread: ThreadId) -> Self {
-        Self { thread, follows_atomic: false }
+        Self { thread, gate: None }
     }
+}
+
+/// A gate that only a change of the program's text provides.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub enum TextGate {
+    /// After an atomic operation.
+    AfterAtomic(Span),
+    /// Before an access to an lvalue that has raced.
+    BeforeAccess(Span, AccessKind),
 }

@@ -494,6 +494,19 @@ impl State {
             }
             Query::IsUnknown if is_known && !pointee.targets.is_all => Form::ZERO,
             Query::IsUnknown => self.unknown(context, Interval::BOOL),
+            Query::SameObject { other } => {
+                let other = self.evaluate(context, other);
+                let others = self.referent(context, &other).pointee;
+                let flags = pointee.flags | others.flags;
+                let is_open = flags.intersects(Flags::NUMBER | Flags::DEAD);
+                if is_known && pointer.base == other.base {
+                    Form::constant(1)
+                } else if !is_open && !pointee.targets.intersects(&others.targets) {
+                    Form::ZERO
+                } else {
+                    self.unknown(context, Interval::BOOL)
+                }
+            }
             Query::IsDevice { .. } if is_known => Form::ZERO,
             Query::IsDevice { bytes } => {
                 let bytes = self.exact_value(context, bytes);

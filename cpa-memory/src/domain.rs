@@ -196,13 +196,5 @@ impl Passes for MemoryDomain {
     }
 }
 
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn states_and_summaries_are_plain_data() {
-        fn is_plain<T: Send + Sync + 'static>() {}
-        is_plain::<crate::State>();
-        is_plain::<crate::Summary>();
-        is_plain::<super::Candidate>();
-    }
-}
+/// It compiles only if states and summaries are plain data, which any thread may hold.
+const _: fn((crate::State, crate::Summary, Candidate)) -> Box<dyn Send + Sync> = |it| Box::new(it);

@@ -1,14 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 CC = arm-none-eabi-gcc
-CFLAGS = -mcpu=cortex-m3 -mthumb -Os -Wall
+CFLAGS = -mcpu=cortex-m3 -mthumb -Os -Wall -ffreestanding
 SOURCES = main.c uart.c
 OPTIONS = --timelimit 30s
 
-all: $(SOURCES:.c=.o)
-
-$(SOURCES:.c=.o): board.h uart.h
+firmware.elf: startup.c $(SOURCES) board.h uart.h board.ld
+	$(CC) $(CFLAGS) -nostdlib -T board.ld $(filter %.c,$^) -o $@
 
 verify:
 	cpa-verify --cc $(CC) $(filter -m% -D% -I% -std=%,$(CFLAGS)) $(SOURCES) $(OPTIONS)
 
-.PHONY: all verify
+.PHONY: verify

@@ -12,7 +12,7 @@ use itertools::Itertools;
 const INTERPRETED: &str = "address address_space alias aligned altivec always_inline
     arm_sve_vector_bits assume cleanup common constructor copy destructor ext_vector_type
     gnu_inline hardbool ifunc interrupt interrupt_handler io io_low isr loader_uninitialized
-    matrix_type mode ms_struct neon_polyvector_type neon_vector_type noinit noreturn Noreturn
+    matrix_type mode ms_struct naked neon_polyvector_type neon_vector_type noinit noreturn Noreturn
     optimize overloadable packed progmem riscv_rvv_vector_bits scalar_storage_order section signal
     symver transparent_union vector_size warn_if_not_aligned weak weak_import weakref";
 
@@ -33,7 +33,7 @@ const PROMISES: &str = "align_value alloc_align alloc_size assume_aligned const 
 /// The attributes that affect only the instructions, the calling convention and the linker's work.
 const CODE_GENERATION: &str = "cdecl cf_check cold externally_visible fastcall flatten
     force_align_arg_pointer function_return gcc_struct hot indirect_branch likely long_call
-    longcall may_alias min_vector_width minsize ms_abi musttail naked no_caller_saved_registers
+    longcall may_alias min_vector_width minsize ms_abi musttail no_caller_saved_registers
     no_icf no_reorder no_split_stack no_stack_limit no_stack_protector nocf_check noclone nocommon
     noinline noipa noplt optnone OS_main OS_task patchable_function_entry pcs regparm retain
     short_call shortcall simd stack_protect stdcall sysv_abi thiscall tls_model uninitialized

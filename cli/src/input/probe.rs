@@ -87,8 +87,9 @@ const LIBRARY: &str = "#if defined __linux__ && __has_include(<gnu-versions.h>) 
     && !__has_include(<bits/alltypes.h>) && !__has_include(<bits/uClibc_config.h>)\n\
     #define HAS_GLIBC 1\n#endif\n";
 /// One that is not defined counts as 0.
-const MACROS: [&str; 16] = [
+const MACROS: [&str; 17] = [
     HAS_GLIBC,
+    "__ARM_FEATURE_UNALIGNED",
     "__AVR_SFR_OFFSET__",
     "__GNUC__",
     "__clang_major__",
@@ -233,6 +234,8 @@ impl Answers {
             packing: self.packing(),
             excess_precision: self.holds("__FLT_EVAL_METHOD__ != 0 && __FLT_EVAL_METHOD__ != 16"),
             has_low_ports: architecture == Architecture::Avr && !self.holds("__AVR_SFR_OFFSET__"),
+            has_unaligned_arm_access: architecture == Architecture::Arm
+                && self.holds("__ARM_FEATURE_UNALIGNED"),
             fuses: architecture == Architecture::PowerPc
                 || ["__FP_FAST_FMAF", "__ARM_FEATURE_FMA", "__FMA__", "__riscv_flen"]
                     .iter()

@@ -206,6 +206,22 @@ fn counterexamples_are_confirmed_under_qemu() {
 }
 
 #[test]
+fn the_header_of_an_avr_gives_its_registers_and_enable_bits() {
+    let Some(cc) = compiler("avr-gcc") else { return };
+    let text = "#include <avr/interrupt.h>
+        void (*volatile callback)(void);
+        void idle(void) {}
+        ISR(INT0_vect) { callback(); }
+        int main(void) { sei(); FIRST; SECOND; for (;;) PORTB = 1; }";
+    let verify = |first: &str, second: &str| {
+        let [first, second] = [format!("-DFIRST={first}"), format!("-DSECOND={second}")];
+        verify(text, &["--cc", &cc, "-mmcu=atmega328p", &first, &second])
+    };
+    assert_has(&verify("callback=idle", "EIMSK=1"), "result: TRUE");
+    assert_has(&verify("EIMSK=1", "callback=idle"), "result: FALSE");
+}
+
+#[test]
 fn a_database_names_the_target() {
     let Some(cc) = compiler("arm-none-eabi-gcc") else { return };
     let folder = tempfile::tempdir().unwrap();

@@ -49,12 +49,22 @@ pub(crate) struct Guard {
     pub(crate) argument: Option<String>,
 }
 
+/// The clause `decreases` of a loop.
+pub(crate) struct Measure {
+    pub(crate) stmt: StmtRef,
+    pub(crate) range: Range,
+    /// Its terms, each with its text as a string literal.
+    pub(crate) terms: Vec<(String, ExprRef)>,
+}
+
 /// What is changed in one unit.
 #[derive(Default)]
 pub(crate) struct UnitChanges {
     pub(crate) redirections: Vec<Redirection>,
     /// The loops that are replaced, each with the template of its [carrier](crate::loops::carrier).
     pub(crate) loops: Vec<(StmtRef, String)>,
+    /// The loops that stay, and whose clauses `decreases` are guesses at their ranking functions.
+    pub(crate) measures: Vec<Measure>,
     pub(crate) guards: Vec<Guard>,
     /// The template of the new functions and variables.
     pub(crate) definitions: String,
@@ -122,7 +132,8 @@ impl<'s> Changes<'s> {
                 *ast = c_syntax::parse_appended(std::mem::take(ast), &source.text, *start)
                     .map_err(|error| error.locate(source, true))?;
             }
-            remove_contracts(ast);
+            remove_contracts(ast, &changes.measures);
+            changes.measures.iter().for_each(|measure| state_measure(ast, measure));
             changes.redirections.iter().for_each(|redirection| rename(ast, redirection, origins));
             add_guards(ast, &changes.guards, origins);
             for (carrier, (stmt, _)) in
@@ -137,8 +148,10 @@ impl<'s> Changes<'s> {
     }
 }
 
-fn remove_contracts(ast: &mut Ast<'_>) {
-    let clauses = std::mem::take(&mut ast.clauses);
+/// Erases the expressions of the clauses, except those of the `measures`.
+fn remove_contracts(ast: &mut Ast<'_>, measures: &[Measure]) {
+    let mut clauses = std::mem::take(&mut ast.clauses);
+    clauses.retain(|clause| measures.iter().all(|measure| measure.range != clause.range));
     ast.contracts.clear();
     // A syntax error in a clause has cost the whole body of its function, so it must remain.
     let errors = std::mem::take(&mut ast.errors);
@@ -148,6 +161,18 @@ fn remove_contracts(ast: &mut Ast<'_>) {
         next.is_some_and(|clause| clause.range.0 < at)
     });
     ast.errors = errors;
+}
+
+/// Puts the terms of a measure before its loop, as arguments of an intrinsic.
+fn state_measure<'a>(ast: &mut Ast<'a>, measure: &'a Measure) {
+    let (place, mut arguments) = ((measure.range.0, measure.range.0), Vec::new());
+    for (text, term) in &measure.terms {
+        arguments.extend([push_expr(ast, Expr::Str(text), place), *term]);
+    }
+    let callee = push_expr(ast, Expr::Ident("__cpa_loop_measure"), place);
+    let call = push_expr(ast, Expr::Call(callee, arguments), place);
+    let code = [Stmt::Expr(call), Stmt::Empty].map(|stmt| push_stmt(ast, stmt, place));
+    enclose_loop(ast, measure.stmt, code.into());
 }
 
 fn push_expr<'a>(ast: &mut Ast<'a>, expr: Expr<'a>, range: Range) -> ExprRef {

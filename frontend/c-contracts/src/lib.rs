@@ -94,7 +94,7 @@ pub struct Selection {
     pub applies_loops: bool,
     /// Whether the first iteration of such a loop runs from the real state, as in CBMC.
     pub peels_loops: bool,
-    /// Whether such a loop must end, so that its contract needs a clause `decreases`.
+    /// Whether loops must end. One that is replaced then needs a clause `decreases`; for another, that is a guess.
     pub requires_termination: bool,
     /// The plain or mangled names of the functions that later changes remove or replace.
     pub substituted: Vec<String>,
@@ -135,7 +135,14 @@ impl Selection {
             clauses.any(|clause| clause.is_in_function == is_in_function)
         };
         if has(true) && !self.applies_loops {
-            changes.notes.push("loop contracts are not used; see --apply-loop-contracts".into());
+            let exception = if self.requires_termination {
+                ", except that a clause 'decreases' without calls is tried as a ranking function"
+            } else {
+                ""
+            };
+            let note =
+                format!("loop contracts are not used{exception}; see --apply-loop-contracts");
+            changes.notes.push(note);
         }
         if has(false) && !self.has_functions() {
             changes.notes.push("function contracts are not used; see --enforce-contract".into());
@@ -145,6 +152,9 @@ impl Selection {
         let mut own = Vec::from_iter(units.iter().map(|_| UnitChanges::default()));
         if !self.is_empty() {
             self.generate(&mut units, &mut own, &mut changes.options, &mut changes.notes)?;
+        }
+        if self.requires_termination && !self.applies_loops {
+            units.iter().zip(&mut own).for_each(|(unit, own)| own.measures = loops::measures(unit));
         }
         units.iter().zip(own).for_each(|(unit, own)| changes.add(unit, own));
         Ok(changes)

@@ -4,12 +4,13 @@
 
 use c_sema::model::DeclarationKind;
 use c_syntax::ast::{Expr, ExprRef, Stmt, StmtRef};
-use c_syntax::contracts::{Clause, ClauseKind, Owner};
+use c_syntax::contracts::{Clause, ClauseKind, Operand, Owner};
 use c_syntax::error::ParseError;
 use cfa::assertions::Claim;
 use itertools::Itertools;
 
 use crate::Selection;
+use crate::changes::Measure;
 use crate::clauses;
 use crate::code::marker;
 use crate::conditions::{Conditions, Mode};
@@ -56,6 +57,25 @@ impl Loop<'_> {
     pub(crate) fn has(&self, kind: ClauseKind) -> bool {
         self.clauses.iter().any(|clause| clause.kind == kind)
     }
+}
+
+/// The clauses `decreases` of a unit.
+pub(crate) fn measures(unit: &Unit<'_>) -> Vec<Measure> {
+    let term = |operand: &Operand| {
+        let (start, end) = unit.ast.expr_range(operand.value);
+        let lines = unit.source.text[start as usize..end as usize].lines();
+        let code = lines.filter(|line| !line.starts_with('#')).flat_map(str::split_whitespace);
+        (format!("{:?}", code.format(" ").to_string()), operand.value)
+    };
+    let measure = |Loop { stmt, clauses }: Loop<'_>| {
+        let clause = clauses::of(clauses, ClauseKind::Decreases).next()?;
+        Some(Measure {
+            stmt,
+            range: clause.range,
+            terms: clause.operands.iter().map(term).collect(),
+        })
+    };
+    find(unit).into_iter().filter_map(measure).collect()
 }
 
 /// The template of a function whose last block has the statements that precede a loop, and then the

@@ -18,8 +18,6 @@
 
 mod assumptions;
 pub mod copies;
-pub mod instructions;
-mod interrupt_masks;
 pub mod places;
 mod sites;
 mod unsequenced;
@@ -37,7 +35,6 @@ use cfa::{
 use rustc_hash::FxHashMap;
 
 pub use assumptions::{Assumption, Assumptions};
-pub use interrupt_masks::{MASK_TYPE, access_mask, access_priority};
 pub use sites::{Header, Sites};
 pub use unsequenced::{Code, InlinedEffects};
 pub use value::{Place, Slot, Val};

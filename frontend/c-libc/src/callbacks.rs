@@ -6,8 +6,7 @@ use c_sema::layout::leads_to_function;
 use c_sema::types::Type;
 use cfa::{CmpOp, Construct, ExprId, FuncId, HavocOrigin};
 
-use crate::streams::may_serve_stream;
-use crate::{Call, Caller, names};
+use crate::Caller;
 
 /// Each function of the program that a pointer may point to, with the condition on which it does.
 /// `count` is the number of its parameters, if that is known.
@@ -77,7 +76,7 @@ pub(crate) fn refuse_call(out: &mut impl Caller, mut call: Construct, values: &[
 }
 
 /// May call `func` with any arguments if `cond` holds.
-fn call_back_if(out: &mut impl Caller, cond: ExprId, func: FuncId) {
+pub(crate) fn call_back_if(out: &mut impl Caller, cond: ExprId, func: FuncId) {
     let origin = HavocOrigin::Unmodelled { what: "call by a function without a body".into() };
     let choice = out.havoc(origin.clone(), &Type::Int(cfa::IntTy::INT));
     let choice = out.integer(choice).0;
@@ -88,27 +87,4 @@ fn call_back_if(out: &mut impl Caller, cond: ExprId, func: FuncId) {
         let values = Vec::from_iter(params.iter().map(|ty| out.any_value(origin.clone(), ty)));
         out.call_function(func, values);
     });
-}
-
-/// Makes a call unsupported if the library would pass it on to a function of the program: to a
-/// system call, as newlib does, or to a stream's functions, as avr-libc and picolibc do.
-pub fn refuse_own_system_call(out: &mut impl Caller, call: &Call<'_>) {
-    if out.machine().has_glibc() || call.model.is_some() {
-        return;
-    }
-    let (name, plain) = (call.name, cfa::plain_name(call.name));
-    let system_calls = names::system_calls(plain);
-    let mut own = Vec::from_iter(system_calls.iter().filter_map(|name| out.defined_function(name)));
-    if names::uses_streams(plain) {
-        let serves = |func: &FuncId| may_serve_stream(out.parameters(*func), out.records());
-        own.extend(out.taken_functions().into_iter().filter(serves));
-    }
-    let Some(&first) = own.first() else { return };
-    let what = format!("call of '{name}', which may call the program's '{}'", out.name_of(first));
-    out.refuse(Construct::Interfering(Box::new(what.into())));
-    // Their checks are listed, as blocked.
-    let always = out.exprs().truth_const(true);
-    for func in own {
-        call_back_if(out, always, func);
-    }
 }

@@ -28,6 +28,7 @@
 //! | `startup` | the arguments of the entry function |
 //! | `entries`, `aliases` | calls of functions that the table of `c-spec` or the user specifies |
 //! | `undefined`, `drafts` | functions and objects that have no definition, model or entry; guesses at their specifications |
+//! | `hooks` | the functions of the program that the C library of a small system calls |
 //! | `links` | aliases, weak symbols and functions that do not return |
 //! | `caller`, `model_calls` | the interface to the lowering; calls of the models |
 //! | `callbacks`, `exits` | calls of the program by the library, also when the process ends |
@@ -54,6 +55,7 @@ mod format_cases;
 mod format_checks;
 mod getopt;
 mod heap;
+mod hooks;
 mod intrinsics;
 mod links;
 mod locale;
@@ -83,7 +85,7 @@ pub use aliases::{aliased_type, has_same_representation};
 pub use atomic::atomic;
 pub use c_formats::{FormatFlow, Literal, PossibleFormats};
 pub use c_syntax::usage::{Usage, usages};
-pub use callbacks::{call_back, refuse_own_system_call};
+pub use callbacks::call_back;
 pub use caller::{Call, Caller};
 pub use conditions::model_covers;
 pub use declared::imported_types;
@@ -93,6 +95,7 @@ pub use exits::{may_end_process, run_exit_handlers};
 pub use format::{literal_format, may_be_written};
 pub use getopt::OPTION_INVARIANT;
 pub use heap::allocation;
+pub use hooks::{refuse_hooks, run_hooks};
 pub use intrinsics::intrinsic;
 pub use links::Links;
 pub use macros::{character_table, errno_escapes, is_errno};
@@ -109,9 +112,7 @@ pub use startup::{EntryFunction, Step};
 pub use streams::{USE_BUFFERS, expect_open_stream, use_buffers};
 pub use stubs::reading_functions;
 pub use threads::{hides_races, starts_threads};
-pub use undefined::{
-    Treatment, describe_undefined_functions, is_linker_symbol, may_name_program, may_write,
-};
+pub use undefined::{Treatment, describe_undefined_functions, may_name_program, may_write};
 
 /// Expands a call of a function without a body; `None`, and no code, if it has no such model.
 pub fn expand(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {

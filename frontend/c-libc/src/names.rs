@@ -84,7 +84,12 @@ pub fn uses_streams(function: &str) -> bool {
              fsetpos setbuf setvbuf",
         )
     });
-    NAMES.contains(function)
+    NAMES.contains(function.trim_end_matches("_unlocked"))
+}
+
+/// The number of elements that an undefined array has at least. avr-libc keeps its standard streams in one.
+pub fn known_length(array: &str) -> u64 {
+    if array == "__iob" { 3 } else { 1 }
 }
 
 /// The system calls of newlib. A program for a small system defines them itself.
@@ -92,13 +97,27 @@ pub const SYSTEM_CALLS: &str = "_close _close_r _execve _execve_r _exit _fcntl _
     _fstat _fstat_r _getentropy _getentropy_r _getpid _getpid_r _gettimeofday _gettimeofday_r _isatty
     _isatty_r _kill _kill_r _link _link_r _lseek _lseek_r _mkdir _mkdir_r _open _open_r _read _read_r
     _rename _rename_r _sbrk _sbrk_r _stat _stat_r _times _times_r _unlink _unlink_r _wait _wait_r
-    _write _write_r";
+    _write _write_r __malloc_lock __malloc_unlock _malloc_r _calloc_r _realloc_r _free_r _memalign_r";
+
+/// Those by which a program replaces newlib's allocator.
+pub const ALLOCATOR: [&str; 5] = ["_malloc_r", "_calloc_r", "_realloc_r", "_free_r", "_memalign_r"];
+
+/// Whether newlib may allocate or free memory in a function that uses no stream.
+fn allocates(function: &str) -> bool {
+    static NAMES: Names = LazyLock::new(|| {
+        names(
+            "malloc calloc realloc reallocarray free aligned_alloc memalign posix_memalign valloc strdup
+             strndup strtod strtof strtold atof ecvt fcvt gcvt rand srand random srandom drand48 strtok
+             localtime gmtime asctime ctime mktime tzset setenv putenv signal atexit",
+        )
+    });
+    NAMES.contains(function) || function.contains("printf") || function.contains("scanf")
+}
 
 /// The [`SYSTEM_CALLS`] to which newlib may pass a call of a function, such as `_write` and
 /// `_write_r` for `write`.
 pub fn system_calls(function: &str) -> Vec<String> {
     let calls: &[&str] = match function {
-        "malloc" | "calloc" | "realloc" | "aligned_alloc" | "strdup" | "strndup" => &["sbrk"],
         "exit" | "_Exit" | "quick_exit" => &["exit"],
         "abort" | "raise" => &["exit", "kill", "getpid"],
         "time" | "gettimeofday" => &["gettimeofday"],
@@ -111,9 +130,17 @@ pub fn system_calls(function: &str) -> Vec<String> {
         _ if uses_streams(function) => {
             &["write", "read", "open", "close", "lseek", "fstat", "isatty", "sbrk"]
         }
+        _ if allocates(function) => &["sbrk"],
         _ => &[],
     };
-    calls.iter().flat_map(|call| [format!("_{call}"), format!("_{call}_r")]).collect()
+    let mut all =
+        Vec::from_iter(calls.iter().flat_map(|call| [format!("_{call}"), format!("_{call}_r")]));
+    if calls.contains(&"sbrk") && function != "sbrk" {
+        all.extend(
+            ALLOCATOR.into_iter().chain(["__malloc_lock", "__malloc_unlock"]).map(String::from),
+        );
+    }
+    all
 }
 
 /// Whether the characters that a model reads must be initialised.
@@ -271,7 +298,8 @@ pub enum Initial {
 }
 
 /// The global variables of the library.
-pub const GLOBALS: [(&str, Initial); 23] = [
+pub const GLOBALS: [(&str, Initial); 24] = [
+    ("__iob", Initial::Value(0)),
     ("stdin", Initial::Stream),
     ("stdout", Initial::Stream),
     ("stderr", Initial::Stream),

@@ -17,28 +17,6 @@ use crate::{Call, Caller, may_be_written, names};
 /// The most functions that an assumption lists.
 const MAX_NAMES: usize = 8;
 
-/// The symbols that ELF linkers provide, without their leading underscores.
-const PROVIDED: [&str; 6] =
-    ["etext", "edata", "end", "bss_start", "executable_start", "ehdr_start"];
-
-/// What ELF linkers put before the name of a section for its two ends.
-const SECTION_BOUNDS: [&str; 2] = ["__start_", "__stop_"];
-
-/// Whether the name or type of an undefined object is that of a linker's symbol. `is_taken` says that
-/// the program takes its address.
-pub fn is_linker_symbol(name: &str, ty: &Type, is_taken: bool) -> bool {
-    let is_provided = PROVIDED.contains(&name.trim_start_matches('_'))
-        || SECTION_BOUNDS.iter().any(|prefix| name.starts_with(prefix));
-    // Linker scripts use the names that C reserves (C17 7.1.3).
-    let is_reserved = name.starts_with('_');
-    let is_address = match ty {
-        Type::Record(_) | Type::Array(_, None) | Type::Bool | Type::Float(..) => false,
-        Type::Array(_, Some(length)) => is_reserved || *length <= 1,
-        _ => is_reserved && is_taken,
-    };
-    is_provided || is_address
-}
-
 /// What a call of such a function does, apart from its result.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Treatment {

@@ -17,6 +17,7 @@
 //! Between [`parse`] and [`link`], a caller may change the trees, as for stubs and harnesses.
 
 use c_sema::{reachability, symbols};
+use c_syntax::annotations::Annotation;
 use c_syntax::ast;
 use c_syntax::error::LoadError;
 use c_syntax::lazy_parsing::{self, Skipped};
@@ -38,7 +39,14 @@ pub fn with_unused_bodies(
     let mut all: Vec<&str> = c_libc::imports().collect();
     all.push(&options.entry);
     all.extend(roots);
-    all.extend(options.firmware.handlers.iter().map(|handler| &*handler.name));
+    all.extend(
+        options
+            .firmware
+            .handlers
+            .iter()
+            .chain(&options.firmware.vectors)
+            .map(|handler| &*handler.name),
+    );
     let mut skipped = skipped.to_vec();
     skipped.resize(sources.len(), Skipped::default());
     lazy_parsing::skip_unused_bodies(sources, &all, options.cores, &mut skipped);
@@ -72,8 +80,16 @@ pub fn parse<'a>(
             .map_err(|error| error.locate(source, options.line_markers))?;
         c_libc::forget_inline_copies(&mut ast, &source.text);
         ast.handlers.extend(options.firmware.handlers.iter().map(|it| (&*it.name, false)));
-        // Only a program without an operating system has a vector table.
-        if options.machine.has_glibc() && options.firmware.device_memory.is_empty() {
+        let vectors = options.firmware.vectors.iter().map(|it| &*it.name);
+        let declared = Vec::from_iter(vectors.filter(|name| ast.declares_function(name)));
+        ast.handlers.extend(declared.into_iter().map(|name| (name, false)));
+        // Only a program without an operating system has a vector table. Any may find a section by `__start_NAME`.
+        let has_bounds =
+            |it: &Annotation| matches!(it, Annotation::Section(name) if !name.contains('.'));
+        if options.machine.has_glibc()
+            && options.firmware.device_memory.is_empty()
+            && !ast.annotations.values().flatten().any(has_bounds)
+        {
             ast.in_sections.clear();
         }
         Ok(ast)

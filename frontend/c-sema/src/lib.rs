@@ -34,9 +34,9 @@
 //! | [`parts`] | the scalar parts of an object, as C lvalues |
 //! | [`pointees`] | what a function without a body can reach from an argument |
 //! | [`quantifiers`] | the bounds of CBMC's quantifiers |
-//! | [`assembly`], [`instructions`] | what the template of inline assembly may do; the instructions whose meaning is known |
 //! | [`literals`] | values and types of constants |
 //! | [`symbols`], [`extents`] | linkage and ELF symbol resolution; the storage of external objects |
+//! | [`linker`] | the symbols that linkers and their scripts define |
 //! | [`undeclared`] | whether an identifier without a binding is an error |
 //! | [`preanalysis`] | address-taken variables, recursion and repeated code |
 //! | [`spelling`] | where the types at file scope are written |
@@ -44,7 +44,6 @@
 //! | [`reachability`] | removal of unreachable definitions |
 
 mod analyser;
-pub mod assembly;
 mod builtins;
 pub mod compatibility;
 mod constants;
@@ -54,9 +53,8 @@ mod enumerations;
 pub mod expressions;
 pub mod extents;
 pub mod initialisers;
-pub mod instructions;
-pub mod interrupt_masks;
 pub mod layout;
+pub mod linker;
 pub mod literals;
 pub mod model;
 pub mod overloads;

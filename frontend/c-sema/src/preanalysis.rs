@@ -5,10 +5,16 @@
 //! Identifiers are resolved to symbols regardless of block scopes, so a local variable also counts
 //! as the symbol that it shadows. All results are over-approximations.
 
-use cfa::{Options, UndefinedFunctions, on_cycles, plain_name};
+use std::collections::BTreeMap;
+
+use c_syntax::mangling::mangled_name;
+use cfa::location::LineTable;
+use cfa::{Options, Source, UndefinedFunctions, on_cycles, plain_name};
+use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::symbols::{SymbolKey, Symbols};
+use c_syntax::annotations::{Annotation, is_vector_section};
 use c_syntax::ast::{Ast, Declarator, Expr, ExprRef, Item, LabelName, Range, Stmt, Unary};
 
 /// The arguments `&x` of a call of the named library function that do not let the address escape.
@@ -24,6 +30,8 @@ pub struct Preanalysis<'a> {
     named: FxHashSet<SymbolKey<'a>>,
     /// The names that occur other than as the callee of a direct call.
     valued: FxHashSet<&'a str>,
+    /// Those of them that also occur outside of the vector tables which only the hardware reads.
+    callable: FxHashSet<&'a str>,
     handlers: Vec<SymbolKey<'a>>,
     functions: FxHashMap<SymbolKey<'a>, FunctionFacts>,
     /// The functions that read variadic arguments, by file and offset.
@@ -60,6 +68,7 @@ impl<'a> Preanalysis<'a> {
             taken_anywhere: FxHashSet::default(),
             named: FxHashSet::default(),
             valued: FxHashSet::default(),
+            callable: FxHashSet::default(),
             handlers: Vec::new(),
             functions: FxHashMap::default(),
             variadic_readers: FxHashSet::default(),
@@ -106,6 +115,8 @@ impl<'a> Preanalysis<'a> {
     ) {
         let symbols = self.symbols;
         self.valued.extend(ast.hooks.iter().map(|(name, _)| symbols.key(file, name).name));
+        self.callable.extend(ast.hooks.iter().map(|(name, _)| symbols.key(file, name).name));
+        let tables = unread_vector_tables(ast);
         self.handlers.extend(ast.handlers.iter().map(|(name, _)| symbols.key(file, name)));
         let locals = locals_of(ast, functions);
         let mut called = vec![false; ast.exprs.len()];
@@ -163,6 +174,9 @@ impl<'a> Preanalysis<'a> {
                 Expr::Ident(name) if !called[at] => {
                     let key = symbols.key(file, name);
                     self.valued.extend([*name, key.name]);
+                    if !tables.iter().any(|&(start, end)| (start..end).contains(&range.0)) {
+                        self.callable.extend([*name, key.name]);
+                    }
                     if !addressed[at] {
                         self.named.insert(key);
                     }
@@ -191,7 +205,7 @@ impl<'a> Preanalysis<'a> {
         let number: FxHashMap<SymbolKey<'a>, usize> =
             order.iter().enumerate().map(|(at, name)| (*name, at)).collect();
         let indirect: Vec<usize> =
-            (0..order.len()).filter(|at| self.valued.contains(order[*at].name)).collect();
+            (0..order.len()).filter(|at| self.callable.contains(order[*at].name)).collect();
         let mut callees: Vec<Vec<usize>> = Vec::new();
         // The call count and caller of each function.
         let mut callers: Vec<(usize, Option<usize>)> = vec![(0, None); order.len()];
@@ -260,6 +274,12 @@ impl<'a> Preanalysis<'a> {
         self.valued.contains(name)
     }
 
+    /// Whether a call through a pointer is expected to get to a function of this name. One that does so anyway is not
+    /// supported.
+    pub fn is_function_callable(&self, name: &str) -> bool {
+        self.callable.contains(name)
+    }
+
     /// Whether a function may be active more than once at a time.
     pub fn is_recursive(&self, function: &str, file: usize) -> bool {
         self.functions.get(&self.symbols.key(file, function)).is_none_or(|facts| facts.recursive)
@@ -277,6 +297,26 @@ pub fn has_label(ast: &Ast<'_>, label: &LabelName<'_>, (start, end): Range) -> b
     ast.stmts.iter().any(|(stmt, range)| {
         (start..end).contains(&range.0) && matches!(stmt, Stmt::Labeled(name, _) if name == label)
     })
+}
+
+/// The bound that the options give to a loop statement of the function with a name and an offset.
+pub fn loop_bound(
+    ast: &Ast<'_>,
+    source: &Source,
+    function: (&str, u32),
+    statement: Range,
+    options: &Options,
+) -> Option<u32> {
+    let (plain, start) = function;
+    let is_its = |name: &str| {
+        let lines = || LineTable::new(&source.text, options.line_markers);
+        name == plain
+            || name.ends_with(plain)
+                && name == mangled_name(&lines().location(&source.name, start).file, plain)
+    };
+    let mut named = options.unwinding.loops.iter().filter(|bound| is_its(&bound.0));
+    let own = named.rfind(|bound| bound.1 as usize == loop_number(ast, start, statement));
+    own.map(|bound| bound.2).or(options.unwinding.default)
 }
 
 /// The number that CBMC gives to a loop statement of the function at an offset. Loops and backward
@@ -300,6 +340,72 @@ pub fn accesses_hardware(asts: &[Ast<'_>], options: &Options) -> bool {
     };
     !options.firmware.device_memory.is_empty()
         || !options.machine.has_glibc() && asts.iter().any(is_low_level)
+}
+
+/// Whether a unit puts an object into the section of a vector table.
+pub fn has_vector_table(ast: &Ast<'_>) -> bool {
+    let is_table =
+        |it: &Annotation| matches!(it, Annotation::Section(name) if is_vector_section(name));
+    !ast.in_sections.is_empty() && ast.annotations.values().flatten().any(is_table)
+}
+
+/// The initialisers of the vector tables that no expression of their unit names.
+fn unread_vector_tables(ast: &Ast<'_>) -> Vec<Range> {
+    let is_table =
+        |it: &Annotation| matches!(it, Annotation::Section(name) if is_vector_section(name));
+    let mut ranges = Vec::new();
+    for item in if ast.in_sections.is_empty() { &[][..] } else { &ast.items } {
+        let Item::Decl(decl) = item else { continue };
+        for (declarator, initialiser, _) in &decl.items {
+            if let Some((name, (at, _))) = declarator.name()
+                && ast.annotations.get(&at).is_some_and(|all| all.iter().any(is_table))
+                && !ast.exprs.iter().any(|(expr, _)| matches!(*expr, Expr::Ident(it) if it == name))
+            {
+                ranges.extend(initialiser.map(|it| ast.expr_range(it)));
+            }
+        }
+    }
+    ranges
+}
+
+/// For each section that attributes name, the least number of its members, even in functions that are not parsed.
+pub fn section_sizes(asts: &[Ast<'_>]) -> BTreeMap<String, usize> {
+    let name = |it: &Annotation| {
+        if let Annotation::Section(name) = it { Some(name.clone()) } else { None }
+    };
+    let declarators =
+        asts.iter().flat_map(|ast| ast.annotations.values().flatten()).filter_map(name).counts();
+    let attributes = asts.iter().flat_map(|ast| &ast.links).filter_map(|(_, it)| name(it)).counts();
+    attributes.into_iter().chain(declarators).sorted().collect()
+}
+
+/// The attributes and pragmas that may make code run without a call and are not supported, each with its offset.
+pub fn implicit_code<'a>(
+    ast: &'a Ast<'_>,
+    text: &str,
+    options: &Options,
+    has_loop_sites: bool,
+) -> Vec<(u32, &'a str)> {
+    // On these processors, the start-up code in assembly is often a naked function in the section `.init`.
+    let is_bare =
+        !options.machine.is_linux && options.machine.architecture != cfa::Architecture::Avr;
+    let is_naked = |at: u32| {
+        let is_beside =
+            |other: u32| !text[at.min(other) as usize..at.max(other) as usize].contains([';', '{']);
+        ast.links.iter().any(|(other, link)| *link == Annotation::Naked && is_beside(*other))
+    };
+    let unsupported = ast.links.iter().filter_map(|&(at, ref link)| match link {
+        Annotation::Unsupported(what)
+            if what == "the section '.init'" && is_bare && is_naked(at) =>
+        {
+            None
+        }
+        Annotation::Unsupported(what) => Some((at, what.as_str())),
+        // A summary of a loop cannot reproduce the calls on its exits.
+        Annotation::Cleanup(_) if has_loop_sites => Some((at, "the attribute 'cleanup'")),
+        _ => None,
+    });
+    unsupported.collect()
 }
 
 /// The identifiers in the values of the objects that an attribute puts into a section.

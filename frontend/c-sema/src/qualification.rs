@@ -105,6 +105,22 @@ impl UnitModel<'_> {
         }
     }
 
+    /// Whether an expression reads or writes a volatile object, casts that qualifier away from a pointer, or passes such
+    /// a pointer to a function.
+    pub fn accesses_volatile(self, at: ExprRef) -> bool {
+        let own = self.qualification(at);
+        let points_to_volatile =
+            |pointer: &ExprRef| self.qualification(*pointer).target().top().volatile;
+        match self.ast.expr(at) {
+            Expr::Update { target, .. } | Expr::Assign(_, target, _) => {
+                self.qualification(*target).top().volatile
+            }
+            Expr::Cast(_, arg) => points_to_volatile(arg) && !own.target().top().volatile,
+            Expr::Call(_, args) => args.iter().any(points_to_volatile),
+            _ => own.top().volatile && !matches!(own, Qualification::Array(_)),
+        }
+    }
+
     /// Whether a structure or union has a volatile member at any depth.
     pub fn has_volatile_member(self, ty: &Type) -> bool {
         members(self.records(), ty)

@@ -36,9 +36,14 @@ pub enum Annotation {
     /// The storage-class specifier `_Thread_local`, in any of its spellings.
     ThreadLocal,
     /// `__attribute__((section("name")))` for any section without a meaning of its own.
-    Section,
+    Section(String),
+    /// The attribute `progmem` of avr-gcc.
+    ProgramMemory,
     /// `#pragma weak name`
     PragmaWeak(String),
+    /// `#pragma weak name = target`, with the location of `name`, and the attributes that mean the same.
+    PragmaAlias(Range, Vec<Annotation>),
+    Naked,
     /// `#pragma STDC FENV_ACCESS ON`
     FenvAccess,
     /// A construct that changes execution or layout and is not modelled.
@@ -52,6 +57,26 @@ pub struct Hook {
     pub at_exit: bool,
     /// Constructors run in ascending order of it, destructors in descending order.
     pub priority: u64,
+    /// Whether it is no function that is called, but code in one of the sections of the start-up code.
+    pub is_in_section: bool,
+}
+
+impl Hook {
+    /// The code in a section from `.init0` to `.init9`, which an AVR runs in that order (avr-libc manual, "Memory
+    /// Sections"). The static objects are initialised in `.init4`, and the constructors run in `.init6`.
+    fn of_section(name: &str) -> Option<Self> {
+        let priority = match name.strip_prefix(".init")?.as_bytes() {
+            [digit @ b'0'..=b'5'] => u64::from(digit - b'0'),
+            [digit @ b'7'..=b'9'] => u64::from(u16::MAX) + u64::from(*digit),
+            _ => return None,
+        };
+        Some(Self { at_exit: false, priority, is_in_section: true })
+    }
+
+    /// Whether it runs before the static objects have their values.
+    pub fn is_early(self) -> bool {
+        self.is_in_section && self.priority <= 4
+    }
 }
 
 /// Unsupported attributes that implicitly change the program's behaviour.
@@ -87,6 +112,16 @@ pub(crate) fn read(source: &str, found: &[(usize, usize)]) -> Vec<(u32, Annotati
             |link| links.push((u32::try_from(start).expect("checked by the caller"), link));
         match words[..] {
             ["pragma", "weak", name] => add(Annotation::PragmaWeak(name.to_owned())),
+            ["pragma", "weak", name, target] if text.contains('=') => {
+                let [name, target] = [name, target].map(|word| {
+                    let from = end - text.len() + (word.as_ptr().addr() - text.as_ptr().addr());
+                    (from as u32, (from + word.len()) as u32)
+                });
+                add(Annotation::PragmaAlias(
+                    name,
+                    vec![Annotation::Weak, Annotation::Alias(target)],
+                ));
+            }
             ["pragma", "STDC", "FENV_ACCESS", "ON"] => add(Annotation::FenvAccess),
             ["pragma", word, ..] if PRAGMAS.contains(&word) => {
                 add(Annotation::Unsupported(format!("#pragma {word}")))
@@ -133,7 +168,13 @@ fn implicit_call(name: &str, rest: &str, end: usize) -> Option<Annotation> {
             .map_or(Some(u16::MAX.into()), |operand| {
                 crate::attributes::constant(operand.split_once(')')?.0)
             })
-            .map(|priority| Annotation::Hook(Hook { at_exit: name == "destructor", priority })),
+            .map(|priority| {
+                Annotation::Hook(Hook {
+                    at_exit: name == "destructor",
+                    priority,
+                    is_in_section: false,
+                })
+            }),
         _ => return None,
     };
     found.or_else(|| {
@@ -189,10 +230,13 @@ fn attribute(name: &str, source: &str, pieces: &[Range]) -> Option<Annotation> {
         "gnu_inline" => Annotation::GnuInline,
         "always_inline" => Annotation::AlwaysInline,
         "overloadable" => Annotation::Overloadable,
+        "naked" => Annotation::Naked,
+        "section" if let Some(hook) = Hook::of_section(string) => Annotation::Hook(hook),
         "section" if SECTIONS.iter().any(|name| is_part(string, name)) => {
             Annotation::Unsupported(format!("the section '{string}'"))
         }
-        "section" => Annotation::Section,
+        "section" => Annotation::Section(string.clone()),
+        "progmem" => Annotation::ProgramMemory,
         _ if UNSUPPORTED.contains(&name) => {
             Annotation::Unsupported(format!("the attribute '{name}'"))
         }
@@ -226,6 +270,12 @@ fn parts(mut text: &str, text_end: usize) -> (Vec<&str>, Vec<Range>) {
     (words, strings)
 }
 
+/// Whether linker scripts usually give a section of this name to a vector table, as `.isr_vector` and `.intvec`.
+pub fn is_vector_section(name: &str) -> bool {
+    let name = name.to_ascii_lowercase();
+    ["vector", "intvec"].iter().any(|word| name.contains(word))
+}
+
 /// Whether `section` is `name`, optionally with a priority as in `.ctors.100`.
 fn is_part(section: &str, name: &str) -> bool {
     let priority = section.strip_prefix(name).map(|rest| rest.trim_start_matches('.'));
@@ -254,11 +304,14 @@ mod tests {
         assert_eq!(links("int x __attribute__((aligned(weak) /* weak */));"), []);
         assert_eq!(
             links("__attribute__((constructor(101))) void f(void) {}"),
-            [Annotation::Hook(Hook { at_exit: false, priority: 101 })]
+            [Annotation::Hook(Hook { at_exit: false, priority: 101, is_in_section: false })]
         );
         assert_eq!(
             links("#pragma weak f = g\n#pragma omp weak\n"),
-            [Annotation::Unsupported("#pragma weak".into())]
+            [Annotation::PragmaAlias(
+                (13, 14),
+                vec![Annotation::Weak, Annotation::Alias((17, 18))]
+            )]
         );
         assert_eq!(
             links("void (*p)(void) __attribute__((used, section(\".ctors.10\"))) = f;"),
@@ -266,11 +319,11 @@ mod tests {
         );
         assert_eq!(
             links("int f(void) __attribute__((__section__(\".init.text\"))) { return 0; }"),
-            [Annotation::Section]
+            [Annotation::Section(".init.text".into())]
         );
         assert_eq!(
             links("void f(void) __attribute__((section(\"weak\"), format(printf, 1, 2)));"),
-            [Annotation::Section]
+            [Annotation::Section("weak".into())]
         );
         assert_eq!(
             links("extern void f(int) __attribute__((__noreturn__, cold));"),
@@ -291,7 +344,7 @@ mod tests {
         );
         assert_eq!(
             links("int x __attribute__((section(\".\"), deprecated(\"init\")));"),
-            [Annotation::Section]
+            [Annotation::Section(".".into())]
         );
     }
 }

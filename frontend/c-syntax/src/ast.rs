@@ -118,7 +118,7 @@ pub enum Query {
     Min,
 }
 
-/// GNU inline assembly without labels. Operands are paired with their constraints.
+/// GNU inline assembly without labels. Operands are paired with their constraints, and the template refers to them by number.
 #[derive(Clone, Debug)]
 pub struct Assembly<'a> {
     pub template: String,
@@ -396,6 +396,8 @@ pub struct Ast<'a> {
     pub uninitialised: Vec<&'a str>,
     /// The objects and functions that an attribute puts into a section. They are kept even if unused.
     pub in_sections: Vec<&'a str>,
+    /// The functions with the attribute `naked`, which have neither a prologue nor a return.
+    pub naked: Vec<&'a str>,
     /// The call `f(&x)` of each `cleanup(f)`, by the offset of the declared name `x`.
     pub cleanups: FxHashMap<u32, ExprRef>,
     /// The overloads among which a call chooses, by the index of its callee.
@@ -464,6 +466,16 @@ impl<'a> Ast<'a> {
         self.links
             .retain(|(at, link)| !(matches!(link, Annotation::Cleanup(_)) && is_removed(*at)));
         self.errors.retain(|error| !is_removed(error.at));
+    }
+
+    /// Whether it defines or declares a function at file scope.
+    pub fn declares_function(&self, name: &str) -> bool {
+        let is_it =
+            |declarator: &Declarator<'_>| declarator.name().is_some_and(|(own, _)| own == name);
+        self.items.iter().any(|item| match item {
+            Item::Function { declarator, .. } => is_it(declarator),
+            Item::Decl(decl) => decl.items.iter().any(|(declarator, ..)| is_it(declarator)),
+        })
     }
 
     pub fn expr_range(&self, at: ExprRef) -> Range {

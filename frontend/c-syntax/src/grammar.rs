@@ -11,7 +11,7 @@ pub(crate) struct Grammar {
 }
 
 /// The fields that the front end queries.
-const FIELDS: [&str; 29] = [
+const FIELDS: [&str; 30] = [
     "alternative",
     "argument",
     "arguments",
@@ -34,6 +34,7 @@ const FIELDS: [&str; 29] = [
     "right",
     "size",
     "start",
+    "symbol",
     "type",
     "underlying_type",
     "update",

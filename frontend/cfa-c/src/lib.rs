@@ -17,8 +17,8 @@
 mod lower;
 
 use c_link::{Kept, Linked, link, parse, with_unused_bodies};
-use c_sema::{SemanticModel, layout, literals, qualifiers, symbols, types};
-use c_syntax::{annotations, ast, error};
+use c_sema::{SemanticModel, layout, literals, symbols, types};
+use c_syntax::{ast, error};
 use cfa::{Options, Program, Source, verify};
 
 pub use c_libc::modelled_functions;

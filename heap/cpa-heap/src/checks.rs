@@ -563,6 +563,42 @@ impl State {
         Ok(())
     }
 
+    /// Whether a range lies in device memory, if the pointer is a number or may be null, and that is known.
+    fn is_device(
+        &mut self,
+        heap: &mut Heap,
+        pointer: Value,
+        bytes: ExprId,
+    ) -> Result<Option<bool>, Infeasible> {
+        let bytes = self.exact_value(heap, bytes)?;
+        let (first, bytes) =
+            (self.numbers.bounds(&pointer.form).wrap(heap.word), self.numbers.bounds(&bytes));
+        let module = heap.module();
+        let is_apart = module.device_memory.iter().all(|range| {
+            first.high < (*range.start()).into() || i128::from(*range.end()) < first.low
+        });
+        Ok(match pointer.object {
+            None if module.is_device_memory(first.low, first.high + bytes.high.max(1) - 1) => {
+                Some(true)
+            }
+            None => is_apart.then_some(false),
+            Some(object) => (is_apart
+                && !self.object(object).flags.intersects(Flags::WILD | Flags::UNDEFINED))
+            .then_some(false),
+        })
+    }
+
+    /// Whether two anchors have an object, and the same, if that is known.
+    fn is_same_object(&self, heap: &mut Heap, both: [ObjectIndex; 2]) -> Option<bool> {
+        let [one, other] = both.map(|index| self.object(index));
+        let is_shared = |target: &Target| {
+            heap.sets.get(other.targets).iter().any(|it| it.class == target.class)
+        };
+        let may_be_same = (one.flags | other.flags).intersects(Flags::WILD)
+            || heap.sets.get(one.targets).iter().any(is_shared);
+        if may_be_same { self.have_same_object(heap, both).then_some(true) } else { Some(false) }
+    }
+
     /// The answer to a question about a pointer.
     pub(crate) fn answer(
         &mut self,
@@ -572,10 +608,18 @@ impl State {
     ) -> Result<Value, Infeasible> {
         let (ty, pointer): (IntTy, _) = (heap.word, self.resolved(pointer));
         let is_null = pointer.as_constant() == Some(0);
+        if let Query::IsDevice { bytes } = query
+            && let Some(truth) = self.is_device(heap, pointer, bytes)?
+        {
+            return Ok(Value::constant(truth.into(), ty));
+        }
         let (object, pointer) = self.as_pointer(heap, pointer);
         let data = *self.object(object);
         let is_known = !data.flags.intersects(Flags::NO_OBJECT);
-        if matches!(query, Query::Offset | Query::Size | Query::DynamicSize) {
+        if matches!(
+            query,
+            Query::Offset | Query::Size | Query::DynamicSize | Query::SameObject { .. }
+        ) {
             self.abandon_parts(heap, object);
         }
         if is_known {
@@ -600,6 +644,15 @@ impl State {
                     && !(write && self.has_class(heap, object, |class| class.is_read_only))
                     && self.is_inside(heap, object, &pointer.form, &bytes);
                 is_valid.then_some(Form::constant(1))
+            }
+            Query::SameObject { other } => {
+                let other = self.evaluate(heap, other)?;
+                let (other, _) = self.as_pointer(heap, other);
+                let truth = self.is_same_object(heap, [object, other]);
+                Some(truth.map_or_else(
+                    || self.numbers.any_in(Interval::BOOL),
+                    |it| Form::constant(it.into()),
+                ))
             }
             // That number is its address.
             Query::Object => Some(self.as_number(heap, pointer)),

@@ -413,7 +413,13 @@ impl State {
             }
         }
         let is_word = ty.bits == heap.word.bits;
-        if !is_word || hull.targets.is_empty() && !is_pointer && !flags.contains(Flags::FOREIGN) {
+        // The address of a device stays a number, even in a pointer.
+        let is_device = |range: Range| {
+            let Interval { low, high } = range.wrapped(heap.word).interval;
+            flags.is_empty() && heap.module().is_device_memory(low, high)
+        };
+        let is_number = !is_pointer || hull.numbers.is_some_and(is_device);
+        if !is_word || hull.targets.is_empty() && is_number && !flags.contains(Flags::FOREIGN) {
             if flags.contains(Flags::FOREIGN) {
                 heap.expose_all();
             }

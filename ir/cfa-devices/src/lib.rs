@@ -1,94 +1,126 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What a module does with devices: the values that may be their addresses, the addresses that they
-//! may be given, and the stores to their registers. It changes nothing; `cfa-passes` does.
+//! What devices do to a program. The pass `firmware` of `cfa-passes` applies it to a module.
+//!
+//! | Module | Contents |
+//! |---|---|
+//! | [`registers`] | the state of registers, and the code for an access to them |
+//! | [`direct_access`] | the objects whose addresses a device is given |
+//!
+//! The functions here find the accesses that may go to a device.
 
-use cfa::{BinOp, ExprId, ExprKind, HavocOrigin, MARGIN, Module, ObjectId, Op, PointerExpr};
+pub mod direct_access;
+mod members;
+pub mod registers;
+
+use cfa::{BinOp, ExprId, ExprKind, HavocOrigin, Module, Op, PointerExpr};
 use cfa_analysis::memory::{Carrier, Tainted, taint};
 use rustc_hash::FxHashSet;
 
-/// A store to an address that is a constant number, such as `TIMSK0 &= ~1`.
+/// A store whose address is a constant number, to which an index may be added, as in `NVIC->IP[irq] = 0x40`.
 pub struct RegisterStore {
     /// The number of its edge.
     pub edge: usize,
-    /// The address of the register.
+    /// That constant.
     pub address: i128,
-    /// Whether the value is 0 or is computed with `&`.
-    pub clears_bits: bool,
+    /// The value.
+    pub value: ExprId,
 }
 
-/// The reachable stores to constant addresses.
+/// Those in all functions.
 pub fn register_stores(module: &Module) -> Vec<RegisterStore> {
     let as_store = |edge: usize| {
         let Op::Store { addr, value, .. } = module.graph.edges[edge].op else { return None };
-        let address = module.exprs.as_const(addr)?;
-        let clears_bits = module.exprs.as_const(value) == Some(0) || has_mask(module, value);
-        Some(RegisterStore { edge, address, clears_bits })
+        Some(RegisterStore { edge, address: module.exprs.as_const(root(module, addr))?, value })
     };
-    module.reachable_edges().into_iter().filter_map(as_store).collect()
+    (0..module.graph.edges.len()).filter_map(as_store).collect()
 }
 
-fn has_mask(module: &Module, value: ExprId) -> bool {
-    matches!(module.exprs.get(value).kind, ExprKind::Binary(BinOp::BitAnd, ..))
-        || module.exprs.operands(value).any(|operand| has_mask(module, operand))
+/// The pointer to which the offsets and indices of an address are added.
+pub fn root(module: &Module, mut address: ExprId) -> ExprId {
+    loop {
+        address = match module.exprs.get(address).kind {
+            ExprKind::Pointer(PointerExpr::Offset { base, .. }) => base,
+            ExprKind::Binary(BinOp::Add, left, right) => {
+                let is_device = |id| is_device_constant(module, id);
+                return [left, right].into_iter().find(|&id| is_device(id)).unwrap_or(address);
+            }
+            _ => return address,
+        };
+    }
 }
 
-/// What may hold a numeric address: whatever an input, or a constant that is large or in device
-/// memory, flows into other than as an index or a condition.
-pub fn numbers(module: &Module) -> Tainted {
+/// Whether an expression is a constant address in device memory.
+pub fn is_device_constant(module: &Module, id: ExprId) -> bool {
+    module.exprs.as_const(id).is_some_and(|value| module.is_device_memory(value, value))
+}
+
+/// What may be a pointer to a device. Such a pointer is an input, or is `converted` from an integer that an input or
+/// a constant in device memory flows into. One that a program makes by reinterpreting the bytes of an integer is missed, and an
+/// access through it is not modelled.
+pub fn device_pointers(module: &Module, converted: &FxHashSet<ExprId>) -> Tainted {
     let (exprs, edges) = (&module.exprs, module.reachable_edges());
-    let word = module.machine.size_type();
+    let flows =
+        |seeds| taint(module, &edges, seeds, |id, operand| carries_address(exprs, id, operand));
     let is_address = |&id: &ExprId| {
         exprs.as_const(id).is_some_and(|value| {
-            let value = word.wrap(value);
-            module.is_device_memory(value, value) || value >= MARGIN
+            let value = module.machine.size_type().wrap(value);
+            module.is_device_memory(value, value)
         })
     };
-    let inputs = edges.iter().filter_map(|&at| match module.graph.edges[at].op {
-        Op::Havoc { var, ref origin }
-            if !matches!(origin, HavocOrigin::Uninitialised | HavocOrigin::Padding) =>
-        {
-            Some(var)
-        }
-        _ => None,
-    });
-    let seeds = exprs.ids().filter(is_address).map(Carrier::Expr).chain(inputs.map(Carrier::Var));
-    taint(module, &edges, seeds.collect(), |id, operand| carries_address(exprs, id, operand))
-}
-
-/// The declared objects into which something other than a number is stored. A survey would not show
-/// the stores that the program never reads.
-pub fn holders_of_addresses(module: &Module) -> FxHashSet<ObjectId> {
-    let mut found = FxHashSet::default();
-    for edge in &module.graph.edges {
-        if let Op::Store { addr, value, .. } = edge.op
-            && module.exprs.as_const(value).is_none()
-        {
-            found.extend(module.exprs.as_address(addr).map(|(object, _)| object));
-        }
-    }
-    found
-}
-
-/// What may hold the address of an object through which a device can affect the program: one that is
-/// writable, a function, or a constant that holds an address, such as a descriptor.
-pub fn addresses(module: &Module, holders: &FxHashSet<ObjectId>) -> Tainted {
-    let (exprs, edges) = (&module.exprs, module.reachable_edges());
-    let has_effect = |&id: &ExprId| {
-        exprs.as_address(id).is_some_and(|(id, _)| {
-            let object = &module.objects[id.index()];
-            !object.constant || object.size == 0 || holders.contains(&id)
-        })
-    };
-    let mut seeds = Vec::from_iter(exprs.ids().filter(has_effect).map(Carrier::Expr));
+    let (is_pointer, mut inputs, mut accessed) =
+        (module.pointer_variables(), Vec::new(), Vec::new());
     for &at in &edges {
-        if let Op::Alloc { var, .. } = module.graph.edges[at].op {
-            seeds.push(Carrier::Var(var));
+        match module.graph.edges[at].op {
+            Op::Havoc { origin: HavocOrigin::Uninitialised | HavocOrigin::Padding, .. } => {}
+            Op::Havoc { var, .. } => inputs.push(var),
+            Op::Load { var, addr, .. } => accessed.push((addr, Some(var))),
+            Op::Store { addr, .. } => accessed.push((addr, None)),
+            _ => {}
         }
     }
-    taint(module, &edges, seeds, |id, operand| match exprs.get(id).kind {
-        ExprKind::Pointer(PointerExpr::Distance(..)) => false,
-        _ => carries_address(exprs, id, operand),
-    })
+    // An integer that is made from a pointer stays with the device or object of that.
+    let is_exposure =
+        |&id: &ExprId| matches!(exprs.get(id).kind, ExprKind::Pointer(PointerExpr::Expose(_)));
+    let unstored = Vec::from_iter(
+        edges.iter().copied().filter(|&at| !matches!(module.graph.edges[at].op, Op::Store { .. })),
+    );
+    let seeds = exprs.ids().filter(is_exposure).map(Carrier::Expr).collect();
+    let exposed = taint(module, &unstored, seeds, |id, operand| {
+        direct_access::keeps_object(module, id, operand)
+    });
+    let is_converted =
+        |id: ExprId| converted.contains(&id) && !exposed.contains(&Carrier::Expr(id));
+    let mut pointers = Tainted::default();
+    // What is loaded from a device is an input too.
+    loop {
+        let is_input = |&&(address, _): &&(ExprId, _)| pointers.contains(&Carrier::Expr(address));
+        let all = Vec::from_iter(
+            inputs.iter().copied().chain(accessed.iter().filter(is_input).filter_map(|it| it.1)),
+        );
+        let constants = exprs.ids().filter(is_address).map(Carrier::Expr);
+        let numbers = flows(constants.chain(all.iter().copied().map(Carrier::Var)).collect());
+        // An offset may have been folded into a constant, and assembly has its own addresses.
+        let is_made =
+            |&id: &ExprId| is_converted(id) || is_address(&id) && module.pointers.contains(&id);
+        let roots = accessed.iter().map(|&(address, _)| root(module, address)).filter(is_address);
+        let made = exprs
+            .ids()
+            .filter(is_made)
+            .chain(roots)
+            .map(Carrier::Expr)
+            .filter(|it| numbers.contains(it));
+        let next = flows(
+            made.chain(all.into_iter().filter(|var| is_pointer[var.index()]).map(Carrier::Var))
+                .collect(),
+        );
+        let count = |found: &Tainted| {
+            accessed.iter().filter(|it| found.contains(&Carrier::Expr(it.0))).count()
+        };
+        if count(&next) == count(&pointers) {
+            return next;
+        }
+        pointers = next;
+    }
 }
 
 /// Whether an expression may be an address if its operand is one, and no index or condition.

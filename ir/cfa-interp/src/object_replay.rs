@@ -75,6 +75,7 @@ pub(crate) fn confirm(
         node = match machine.execute(at) {
             Ok(next) => next,
             Err(Stop::TooLong) => return Ok(()),
+            Err(Stop::Unmodelled(what)) => return Err(ReplayError::unmodelled(what, place(span))),
             Err(_) if failing == Some(at) => return Ok(()),
             Err(_) if goes_on => graph.edges[at].dst,
             Err(_) => return Err(differs(span)),

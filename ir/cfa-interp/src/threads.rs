@@ -39,7 +39,7 @@ use cfa::{
     AllocKind, Construct, Fault, HavocOrigin, Module, NodeId, ObjectOp, Op, Operands, Program,
     Scope, Span, VarId,
 };
-use cpa_core::interleaving::{Action, ThreadId};
+use cpa_core::interleaving::{Action, TextGate, ThreadId};
 use rustc_hash::FxHashSet;
 
 pub use self::fingerprint::Fingerprint;
@@ -416,6 +416,13 @@ impl<'p> Runner<'p> {
         at: usize,
         SharedAccess { address, bytes, kind }: SharedAccess,
     ) -> Result<Vec<NodeId>, Stop> {
+        let node = self.module.graph.edges[at].src;
+        if world.history.is_some()
+            && self.switch_points.contains(&node)
+            && let site @ Site { call: None, .. } = self.site(world, at)
+        {
+            world.add_text_gate(TextGate::BeforeAccess(self.span_of(site), kind));
+        }
         if world.threads.len() == 1 && world.thread().atomic.is_none() {
             return Ok(Vec::new());
         }
@@ -428,7 +435,7 @@ impl<'p> Runner<'p> {
         if bytes.is_empty() {
             return Ok(Vec::new());
         }
-        let (site, node) = (self.site(world, at), self.module.graph.edges[at].src);
+        let site = self.site(world, at);
         let first = (i128::from(self.machine.objects.all[object].address) + offset) as u64;
         let is_atomic = world.begin_access(first, kind);
         if !is_atomic {

@@ -7,7 +7,7 @@ use cfa::{Module, NodeId, Op, Span};
 use rustc_hash::FxHashSet;
 
 use crate::Sites;
-use crate::builder::Builder;
+use cfa_builder::Builder;
 
 /// The failure of an assertion, after which an execution ends.
 #[derive(Clone, Copy)]

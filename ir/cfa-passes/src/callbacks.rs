@@ -27,8 +27,8 @@ use cfa_analysis::starts_foreign_code;
 use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::builder::Builder;
 use crate::{Annotations, copies};
+use cfa_builder::Builder;
 
 /// The most hooks that an assumption lists.
 const MAX_NAMES: usize = 8;

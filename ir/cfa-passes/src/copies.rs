@@ -9,7 +9,7 @@ use cfa::{
 };
 use cfa_orders::Expansions;
 
-use crate::builder::Builder;
+use cfa_builder::Builder;
 
 /// The most iterations that are unrolled.
 const MAX_UNROLLED: i128 = 64;

@@ -14,9 +14,9 @@ use cfa::{
 };
 use itertools::Itertools;
 
-use crate::builder::Builder;
 use crate::iteration::Plans;
 use crate::{Annotations, Sites};
+use cfa_builder::Builder;
 
 /// The frame conditions of a module, and the writes that are compared with them.
 #[derive(Clone)]

@@ -10,7 +10,7 @@ use cfa::objects::Check;
 use cfa::{Edge, ExprId, FuncId, Guard, HavocOrigin, IntTy, Module, NodeId, ObjectOp, Op, Scope};
 use rustc_hash::FxHashMap;
 
-use crate::builder::Builder;
+use cfa_builder::Builder;
 
 /// Removes all operations of the object-level IR. Returns the reachable guards, each with its edge.
 pub(crate) fn expand(module: &mut Module) -> Vec<(Guard, usize)> {

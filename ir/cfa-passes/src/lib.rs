@@ -22,9 +22,10 @@
 //! | `long_jumps` | turns `setjmp` and `longjmp` into returns and branches |
 //! | `overflows` | lets executions go on after an overflow that is certain |
 //! | `tail_recursion` | turns tail calls into loops |
+//! | `sections` | creates the sections that the symbols of the linker point into |
 //! | `firmware` | turns reads of device memory into inputs; lets interrupt and signal handlers run |
 //! | `lifetimes` | marks the ends of blocks; allocates escaping locals dynamically |
-//! | `termination` | adds the checks of loops and recursions, and the probes of their ranking functions |
+//! | [`cfa_termination`] | adds the checks of loops and recursions, and the probes of their ranking functions |
 //! | `threads` | marks atomic sections, and the accesses that may race |
 //! | `copies` | expands copies and fills into loads and stores |
 //! | `byte_order` | reverses the bytes of accesses on a big-endian target, where that can be observed |
@@ -41,7 +42,6 @@
 mod addresses;
 mod arguments;
 mod assertions;
-mod builder;
 mod byte_order;
 mod callbacks;
 mod copies;
@@ -59,10 +59,10 @@ mod nans;
 mod overflows;
 mod placement;
 mod regions;
+mod sections;
 mod stubs;
 mod survey;
 mod tail_recursion;
-mod termination;
 mod threads;
 mod undefined_variables;
 
@@ -84,13 +84,15 @@ pub use cfa::objects::Sites;
 pub use cfa_analysis::memory::{Assumption, Escape};
 pub use cfa_orders::{Operand, Sequencing, UNSPECIFIED_ORDER, Unsequenced, is_shared};
 pub use cfa_shadow::{Local, Scopes};
-pub use firmware::Interrupts;
+pub use cfa_termination::{Measure, Term};
+pub use firmware::{Interrupts, ProgramMemory, handlers_named};
 pub use frames::{BitField, Frame, FrameKind, FrameState, FrameTest, Frames, Permit};
 pub use linker_symbols::describe_undefined;
 pub use literals::{Literal, OVERLAP_OF_LITERALS};
 pub use long_jumps::{JumpCall, LongJumps};
 pub use lowered::Lowered;
 pub use regions::ArgumentVector;
+pub use sections::Linker;
 pub use stubs::{Stub, StubArgument};
 pub use threads::BitFieldAccess;
 pub use undefined_variables::{UndefinedVariables, write_undefined_variables};
@@ -104,6 +106,12 @@ pub struct Annotations {
     pub sequencing: Sequencing,
     /// The handlers, and what masks them.
     pub interrupts: Interrupts,
+    /// The integers that are converted to pointers.
+    pub converted: FxHashSet<ExprId>,
+    /// The symbols and sections of the linker.
+    pub linker: Linker,
+    /// What lies in the program memory of an AVR.
+    pub program_memory: ProgramMemory,
     /// For each access that a pass tests for device memory, the node before that test.
     device_tests: FxHashMap<usize, NodeId>,
     /// The functions that stand for code which is not analysed.
@@ -118,6 +126,8 @@ pub struct Annotations {
     frame_state: Option<FrameState>,
     /// The loops with contracts.
     pub loop_contracts: iteration::LoopContracts,
+    /// The clauses `decreases` of the loops that their contracts do not replace.
+    pub measures: Vec<Measure>,
     /// The failures of assertions that end an execution.
     pub failures: Vec<Failure>,
     /// The lvalues.
@@ -204,8 +214,10 @@ fn run(
     if !options.loop_sites {
         tail_recursion::eliminate(&mut module);
     }
-    let preemption =
-        firmware::add_handlers(&mut module, &mut annotations, &mut sites, jumps.as_mut(), options);
+    let sections = sections::allocate(&mut module, &annotations.linker);
+    assumptions.extend(sections.assumptions.iter().cloned());
+    let hardware =
+        firmware::add_hardware(&mut module, &mut annotations, &mut sites, jumps.as_mut(), options);
     addresses::place(&mut module);
     let asks_liveness = |edge: &cfa::Edge| {
         matches!(edge.op.as_object(), Some(ObjectOp::Query { query: Query::Accessible { .. }, .. }))
@@ -220,14 +232,10 @@ fn run(
         let edges = 0..module.graph.edges.len();
         lifetimes::mark_ends(&mut module, &annotations.scopes, edges);
     }
-    assumptions.extend(firmware::interleave(
-        &mut module,
-        &mut annotations,
-        preemption.as_ref(),
-        options,
-    )?);
+    sections::confine(&mut module, &annotations, &sections, options)?;
+    assumptions.extend(firmware::interleave(&mut module, &mut annotations, &hardware, options)?);
     let (mut landings, mut dynamic) = (Vec::new(), Vec::new());
-    if let Some(preemption) = preemption {
+    if let Some(preemption) = hardware.preemption {
         landings = preemption.unwind(&mut module);
         dynamic = preemption.reentered_objects(&module);
     }
@@ -237,7 +245,15 @@ fn run(
     }
     let mut cycles = Default::default();
     if checks_termination {
-        cycles = termination::instrument(&mut module, &mut annotations, options, &mut assumptions);
+        let annotated = cfa_termination::Annotations {
+            lvalues: &annotations.lvalues,
+            stubs: annotations.stubs.iter().map(|stub| stub.func).collect(),
+            measures: &annotations.measures,
+        };
+        let added = cfa_termination::instrument(&mut module, &annotated, options);
+        annotations.valid_loads.extend(added.loads);
+        assumptions.extend(added.assumptions);
+        cycles = added.cycles;
     }
     if !dynamic.is_empty() {
         dynamic.sort();

@@ -12,9 +12,9 @@ use cfa::{
 use cfa_shadow::{Local, Scopes};
 use rustc_hash::FxHashMap;
 
-use crate::builder::Builder;
 use crate::survey::Survey;
 use crate::{Annotations, NeedsExternalsInMemory, copies};
+use cfa_builder::Builder;
 
 /// The declared locals whose addresses may outlive them, in ascending order.
 pub(crate) fn escaping_objects(

@@ -15,7 +15,7 @@ use cfa::{
 use cfa_analysis::memory::{Offset, Partition, Pointer, Provenance};
 use rustc_hash::FxHashSet;
 
-use crate::builder::Builder;
+use cfa_builder::Builder;
 
 /// The size in bytes up to which an object is taken for a scalar.
 const SCALAR_BYTES: u64 = 8;
@@ -76,7 +76,7 @@ pub(crate) fn confine(
         let span = module.graph.edges[edges[0] as usize].span;
         Builder::at_node(module, node, edges, span, |code| {
             for suspect in &found {
-                code.refuse(suspect);
+                refuse(code, suspect);
             }
         });
     }
@@ -207,73 +207,71 @@ fn uses(module: &mut Module, op: &Op) -> Vec<(ExprId, Use)> {
     found
 }
 
-impl Builder<'_> {
-    /// Leads the executions in which a use is unsupported over an edge that says so.
-    fn refuse(&mut self, &Suspect { pointer, usage, ref objects }: &Suspect) {
-        let end = self.fresh();
-        let what = match usage {
-            Use::Access { bytes } => {
-                self.continue_if_outside(pointer, bytes, end);
-                "the memory around"
-            }
-            Use::Relation { other } => {
-                self.continue_if_unrelated([pointer, other], end);
-                "the position of"
-            }
-            Use::Equality { other } => {
-                let one = self.module.word(1);
-                self.continue_if_outside(pointer, one, end);
-                self.continue_if_unrelated([pointer, other], end);
-                "the position of"
-            }
-            Use::Conversion => "the address of",
-        };
-        for &object in objects {
-            let (next, start) = (self.fresh(), self.module.address(object));
-            // Abstract interpretation tells objects apart only by their sizes.
-            for query in [Query::Size, Query::Object] {
-                let [ours, theirs] = [pointer, start].map(|address| self.query(query, address));
-                let is_equal = self.module.exprs.cmp(CmpOp::Eq, ours, theirs);
-                self.branch(is_equal, next);
-            }
-            let symbol = describe_undefined(&self.module.objects[object.index()].name);
-            self.emit(Op::Unsupported { construct: format!("{what} {symbol}").into() });
-            self.flow_to(next);
+/// Leads the executions in which a use is unsupported over an edge that says so.
+fn refuse(code: &mut Builder<'_>, &Suspect { pointer, usage, ref objects }: &Suspect) {
+    let end = code.fresh();
+    let what = match usage {
+        Use::Access { bytes } => {
+            continue_if_outside(code, pointer, bytes, end);
+            "the memory around"
         }
-        self.flow_to(end);
-    }
-
-    fn ghost_word(&mut self) -> VarId {
-        let scope = Scope::Local(self.module.graph.func(self.current));
-        let word = self.module.machine.size_type();
-        self.module.ghost("symbol", word, scope)
-    }
-
-    fn as_word(&mut self, value: ExprId) -> ExprId {
-        let word = self.module.machine.size_type();
-        self.module.exprs.cast(value, word)
-    }
-
-    /// Continues if some of the bytes at a pointer lie outside of its object.
-    fn continue_if_outside(&mut self, pointer: ExprId, bytes: ExprId, otherwise: NodeId) {
-        let [offset, size] = [Query::Offset, Query::Size].map(|query| self.query(query, pointer));
-        let bytes = self.as_word(bytes);
-        let exprs = &mut self.module.exprs;
-        let room = exprs.binary(BinOp::Sub, size, offset);
-        let is_beyond = exprs.cmp(CmpOp::Lt, size, offset);
-        let is_too_long = exprs.cmp(CmpOp::Lt, room, bytes);
-        let is_outside = exprs.or(is_beyond, is_too_long);
-        self.branch(is_outside, otherwise);
-    }
-
-    /// Continues if two pointers are not null and have different objects.
-    fn continue_if_unrelated(&mut self, pointers: [ExprId; 2], otherwise: NodeId) {
-        let pointers = pointers.map(|pointer| self.as_word(pointer));
-        let (var, zero, one) = (self.ghost_word(), self.module.word(0), self.module.word(1));
-        self.emit(Op::Assign { var, value: zero });
-        self.emit(ObjectOp::UnlessSameObject(pointers, Op::Assign { var, value: one }).into());
-        for cond in [self.module.read(var), pointers[0], pointers[1]] {
-            self.branch(cond, otherwise);
+        Use::Relation { other } => {
+            continue_if_unrelated(code, [pointer, other], end);
+            "the position of"
         }
+        Use::Equality { other } => {
+            let one = code.module.word(1);
+            continue_if_outside(code, pointer, one, end);
+            continue_if_unrelated(code, [pointer, other], end);
+            "the position of"
+        }
+        Use::Conversion => "the address of",
+    };
+    for &object in objects {
+        let (next, start) = (code.fresh(), code.module.address(object));
+        // Abstract interpretation tells objects apart only by their sizes.
+        for query in [Query::Size, Query::Object] {
+            let [ours, theirs] = [pointer, start].map(|address| code.query(query, address));
+            let is_equal = code.module.exprs.cmp(CmpOp::Eq, ours, theirs);
+            code.branch(is_equal, next);
+        }
+        let symbol = describe_undefined(&code.module.objects[object.index()].name);
+        code.emit(Op::Unsupported { construct: format!("{what} {symbol}").into() });
+        code.flow_to(next);
+    }
+    code.flow_to(end);
+}
+
+fn ghost_word(code: &mut Builder<'_>) -> VarId {
+    let scope = Scope::Local(code.module.graph.func(code.current));
+    let word = code.module.machine.size_type();
+    code.module.ghost("symbol", word, scope)
+}
+
+fn as_word(code: &mut Builder<'_>, value: ExprId) -> ExprId {
+    let word = code.module.machine.size_type();
+    code.module.exprs.cast(value, word)
+}
+
+/// Continues if some of the bytes at a pointer lie outside of its object.
+fn continue_if_outside(code: &mut Builder<'_>, pointer: ExprId, bytes: ExprId, otherwise: NodeId) {
+    let [offset, size] = [Query::Offset, Query::Size].map(|query| code.query(query, pointer));
+    let bytes = as_word(code, bytes);
+    let exprs = &mut code.module.exprs;
+    let room = exprs.binary(BinOp::Sub, size, offset);
+    let is_beyond = exprs.cmp(CmpOp::Lt, size, offset);
+    let is_too_long = exprs.cmp(CmpOp::Lt, room, bytes);
+    let is_outside = exprs.or(is_beyond, is_too_long);
+    code.branch(is_outside, otherwise);
+}
+
+/// Continues if two pointers are not null and have different objects.
+fn continue_if_unrelated(code: &mut Builder<'_>, pointers: [ExprId; 2], otherwise: NodeId) {
+    let pointers = pointers.map(|pointer| as_word(code, pointer));
+    let (var, zero, one) = (ghost_word(code), code.module.word(0), code.module.word(1));
+    code.emit(Op::Assign { var, value: zero });
+    code.emit(ObjectOp::UnlessSameObject(pointers, Op::Assign { var, value: one }).into());
+    for cond in [code.module.read(var), pointers[0], pointers[1]] {
+        code.branch(cond, otherwise);
     }
 }

@@ -23,8 +23,8 @@ use cfa_analysis::{CallGraph, copied_addresses};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::Annotations;
-use crate::builder::Builder;
 use crate::callbacks::refused_calls;
+use cfa_builder::Builder;
 
 /// The type of the numbers of activations, which never wrap around.
 const ACTIVATION: IntTy = IntTy { bits: 64, signed: false };

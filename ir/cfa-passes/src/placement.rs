@@ -8,8 +8,8 @@ use cfa_analysis::memory::{Dependence, Dependences, Observation};
 use rustc_hash::FxHashSet;
 
 use crate::Stub;
-use crate::builder::Builder;
 use crate::havoc::{Rewrite, rewrite_with_havocs};
+use cfa_builder::Builder;
 
 /// The accesses whose address has passed through an integer and may have left its object, each as the
 /// index of its edge and that address. A call of code that is not analysed accesses all its arguments.

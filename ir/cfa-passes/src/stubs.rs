@@ -12,9 +12,9 @@ use cfa::{
 };
 use cfa_analysis::memory::{Callback, Escape, Partition, Reach, Targets};
 
-use crate::builder::Builder;
 use crate::copies::{Cell, for_each_cell};
 use crate::frames::FrameState;
+use cfa_builder::Builder;
 
 /// A function whose body performs the side effects of code that is not analysed.
 #[derive(Clone)]

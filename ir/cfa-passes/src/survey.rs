@@ -2,7 +2,7 @@
 //! A points-to analysis ahead of the other passes, which tells what each edge accesses.
 
 use cfa::{Module, Options};
-use cfa_analysis::memory::{self, Partition};
+use cfa_analysis::memory::{self, Partition, Provenance};
 use cfa_orders::Expansions;
 
 use crate::copies;
@@ -36,6 +36,17 @@ impl Survey {
         Ok(Self { module, partition, edges, expansions })
     }
 
+    /// The objects that its pointers may have.
+    pub(crate) fn provenance(&self) -> Provenance {
+        let (edges, startup) = (self.module.reachable_edges(), self.module.startup_edges());
+        Provenance::new(
+            &self.module,
+            self.partition.regions.len(),
+            &edges,
+            &startup.into_iter().collect(),
+        )
+    }
+
     /// The edges of `original`, after its startup, whose counterparts here satisfy a predicate. A
     /// copy or fill with such a step is expanded, and those steps stand for it.
     pub(crate) fn select(
@@ -44,16 +55,29 @@ impl Survey {
         annotations: &mut Annotations,
         is_selected: impl Fn(usize) -> bool,
     ) -> Vec<usize> {
+        self.select_pairs(original, annotations, is_selected)
+            .into_iter()
+            .map(|(own, _)| own)
+            .collect()
+    }
+
+    /// The same, each with its counterpart.
+    pub(crate) fn select_pairs(
+        &self,
+        original: &mut Module,
+        annotations: &mut Annotations,
+        is_selected: impl Fn(usize) -> bool,
+    ) -> Vec<(usize, usize)> {
         let mut selected = Vec::new();
         for &at in &self.edges {
             let Some(steps) = self.expansions.get(&at) else {
-                selected.extend(is_selected(at).then_some(at));
+                selected.extend(is_selected(at).then_some((at, at)));
                 continue;
             };
             if steps.clone().any(&is_selected) {
                 let own = copies::expand_unit(original, at).expect("it was expanded here");
                 let pairs = own.clone().zip(steps.clone());
-                selected.extend(pairs.filter(|&(_, step)| is_selected(step)).map(|(own, _)| own));
+                selected.extend(pairs.filter(|&(_, step)| is_selected(step)));
                 annotations.sequencing.expanded.insert(at, own);
             }
         }

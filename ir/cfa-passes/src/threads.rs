@@ -9,8 +9,8 @@ use cfa::threads::{AccessKind, Primitive, SharedAccess};
 use cfa::{ExprId, Fault, FuncId, IntTy, Module, ObjectOp, Op, Operands, Scope, VarId};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::builder::Builder;
 use crate::{Annotations, Sites};
+use cfa_builder::Builder;
 
 /// The functions of SV-COMP that begin and end an atomic section.
 pub(crate) const COMPETITION_SECTION: [&str; 2] =

@@ -12,9 +12,9 @@ use cfa::pointees::Pointee;
 use cfa::{ExprId, HavocOrigin, Module, Op, VarId};
 use cfa_analysis::memory::Escape;
 
-use crate::builder::Builder;
 use crate::callbacks::new_function;
 use crate::{Annotations, Stub, StubArgument};
+use cfa_builder::Builder;
 
 /// The variables that no file defines, and the calls that may change them.
 #[derive(Clone, Default)]

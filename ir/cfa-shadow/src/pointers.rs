@@ -120,6 +120,15 @@ impl Instrumenter<'_> {
                 self.module.exprs.ite(is_other, zero, size)
             }
             Query::IsUnknown => is_unknown,
+            Query::SameObject { other } => {
+                let [own, others] = [pointer, other].map(|it| self.metadata(it, Field::Base));
+                let (other_has_object, exprs) = (self.has_object(other), &mut self.module.exprs);
+                let (have_objects, is_same) = (
+                    exprs.and(has_object, other_has_object),
+                    exprs.cmp(cfa::CmpOp::Eq, own, others),
+                );
+                exprs.and(have_objects, is_same)
+            }
             Query::IsDevice { bytes } => {
                 let is_inside = self.module.is_device_range(pointer, bytes);
                 let is_number = self.module.exprs.not(has_object);

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Forces the schedule of the counterexample. One thread at a time holds a baton, and passes it on at a gate:
-   at its start, before and after the calls below, and after the atomic operations that --confirm marks.
+   at its start, before and after the calls below, and at the atomic operations and racing accesses that
+   --confirm marks.
    The baton orders nothing for ThreadSanitizer. After the
    last turn all threads run freely. */
 int usleep(unsigned);
-#ifdef __CPA_GATES_AT_ATOMICS
-static const int __cpa_turns[] = {ALL_TURNS};
-#else
-static const int __cpa_turns[] = {TURNS_AT_CALLS};
+#ifndef __CPA_SCHEDULE
+#define __CPA_SCHEDULE TURNS_AT_CALLS
 #endif
+static const int __cpa_turns[] = {__CPA_SCHEDULE};
 enum { __CPA_TURNS = sizeof __cpa_turns / sizeof __cpa_turns[0] };
 static int __cpa_turn, __cpa_threads = 1;
 static __thread int __cpa_thread, __cpa_own_turn;
@@ -20,7 +20,7 @@ static void __cpa_end_turn(int turn) {
 }
 
 /* Waits for the next turn of the thread. A turn is cut short after 0.1 s, since it may spin on an atomic object. */
-static void __cpa_gate(void) {
+void __cpa_gate(void) {
   __cpa_end_turn(__cpa_own_turn);
   for (int seen = -1, waited = 0;; waited++) {
     int turn = __atomic_load_n(&__cpa_turn, __ATOMIC_RELAXED);

@@ -1,33 +1,119 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The part of a test harness that forces a schedule on real threads.
 
-use cpa_core::interleaving::{GATED_FUNCTIONS, Interleaving};
+use c_syntax::ast::{Ast, Expr, Range};
+use c_syntax::edit::{self, Wrapper};
+use cfa::Span;
+use cfa::threads::AccessKind;
+use cpa_core::interleaving::{GATED_FUNCTIONS, Interleaving, TextGate};
 use itertools::Itertools;
 
-/// The line that tells a harness that the program has [gates at its atomic operations](with_gates).
-pub const HAS_GATES: &str = "#define __CPA_GATES_AT_ATOMICS\n";
+/// A statement that passes a gate.
+const GATE: &str = "{ void __cpa_gate(void); __cpa_gate(); }";
 
-/// The text of a source file, with a gate after each atomic operation that an interleaving performs in it.
-pub fn with_gates(text: &str, file: u32, interleaving: &Interleaving) -> String {
-    const BEFORE: &str = "({ void __cpa_after_atomic(int *); \
-        int __cpa_guard __attribute__((cleanup(__cpa_after_atomic))); ";
-    let operations = interleaving.atomics.iter().filter(|span| span.file == file);
-    let insertions = operations.flat_map(|span| [(span.start, BEFORE), (span.end, "; })")]);
-    let mut text = text.to_owned();
-    for (at, inserted) in insertions.sorted().rev() {
-        text.insert_str(at as usize, inserted);
+/// Adds the [`TextGate`]s of an interleaving to the source files. Returns the line that tells the harness about them.
+///
+/// To pause between the read and the write of `count++`, the operation works on a copy:
+///
+/// ```c
+/// ({ int *place, copy; int result = (*({ place = &count; GATE; copy = *place; &copy; }))++; GATE; *place = copy; result; })
+/// ```
+///
+/// That does not compile for a bit-field.
+pub fn add_gates(texts: &mut [String], interleaving: &Interleaving) -> String {
+    let gates = Vec::from_iter(interleaving.turns.iter().filter_map(|turn| turn.gate).unique());
+    let mut added = Vec::new();
+    for (file, text) in (0..).zip(texts) {
+        let (ast, mut wrappers) = (c_syntax::parse(text).unwrap_or_default(), Vec::new());
+        for &gate in &gates {
+            let (TextGate::AfterAtomic(span) | TextGate::BeforeAccess(span, _)) = gate;
+            if span.file == file
+                && let Some(own) = wrappers_of(&ast, text, gate, &gates)
+            {
+                wrappers.extend(own);
+                added.push(gate);
+            }
+        }
+        *text = edit::applied(text, edit::wrapping(&wrappers));
     }
-    text
+    let turns = interleaving.turns.iter().filter(|it| it.gate.is_none_or(|it| added.contains(&it)));
+    format!("#define __CPA_SCHEDULE {}\n", turns.map(|turn| turn.thread.0).format(", "))
+}
+
+/// What provides one of `all` gates; `None` for an access that is no read of an lvalue, assignment or update.
+fn wrappers_of(
+    ast: &Ast<'_>,
+    text: &str,
+    gate: TextGate,
+    all: &[TextGate],
+) -> Option<Vec<Wrapper>> {
+    let (span, kind) = match gate {
+        TextGate::AfterAtomic(Span { start, end, .. }) => {
+            let before = "({ void __cpa_after_atomic(int *); \
+                int __cpa_guard __attribute__((cleanup(__cpa_after_atomic))); ";
+            return Some(vec![around((start, end), before.into(), "; })".into())]);
+        }
+        TextGate::BeforeAccess(span, kind) => (span, kind),
+    };
+    let range = (span.start, span.end);
+    let is_lvalue = |(expr, own): &(Expr<'_>, Range)| {
+        *own == range
+            && matches!(
+                expr,
+                Expr::Ident(_) | Expr::Unary(..) | Expr::Index(..) | Expr::Member { .. }
+            )
+    };
+    let has_gate = |kind| all.contains(&TextGate::BeforeAccess(span, kind));
+    let place = format!("__cpa_place{}_{}", span.start, span.end);
+    let Some((target, reads)) = target_of(ast, range) else {
+        let before = format!("(*({{ __auto_type {place} = &(");
+        let wrapper = around(range, before, format!("); {GATE} {place}; }}))"));
+        return (kind == AccessKind::Read && ast.exprs.iter().any(is_lvalue))
+            .then(|| vec![wrapper]);
+    };
+    match kind {
+        AccessKind::Deallocation => return None,
+        // The wrappers of the write have this gate too.
+        AccessKind::Read if has_gate(AccessKind::Write) => return Some(Vec::new()),
+        _ => {}
+    }
+    let [before_read, before_write] =
+        [AccessKind::Read, AccessKind::Write].map(|it| if has_gate(it) { GATE } else { "" });
+    let read =
+        if reads { format!("{before_read} {place}_copy = *{place};") } else { String::new() };
+    let lvalue = &text[target.0 as usize..target.1 as usize];
+    Some(vec![
+        around(
+            range,
+            format!(
+                "({{ __typeof__({lvalue}) *{place}, {place}_copy; __auto_type {place}_result = ("
+            ),
+            format!("); {before_write} *{place} = {place}_copy; {place}_result; }})"),
+        ),
+        around(target, format!("(*({{ {place} = &("), format!("); {read} &{place}_copy; }}))")),
+    ])
+}
+
+fn around((start, end): Range, open: String, close: String) -> Wrapper {
+    Wrapper { range: start as usize..end as usize, open, close }
+}
+
+/// The lvalue of the assignment or update in a range, and whether that reads it too.
+fn target_of(ast: &Ast<'_>, operation: Range) -> Option<(Range, bool)> {
+    let mut there = ast.exprs.iter().filter(|(_, range)| *range == operation);
+    there.find_map(|(expr, _)| match *expr {
+        Expr::Assign(operator, target, _) => Some((ast.expr_range(target), operator.is_some())),
+        Expr::Update { target, .. } => Some((ast.expr_range(target), true)),
+        _ => None,
+    })
 }
 
 /// The C code, which wraps the [`GATED_FUNCTIONS`].
 pub(crate) fn wrappers(interleaving: &Interleaving) -> String {
-    let all = interleaving.turns.iter().map(|turn| turn.thread.0);
-    let at_calls = interleaving.turns.iter().filter(|turn| !turn.follows_atomic);
-    let threads = all.clone().max().unwrap_or(0) + 1;
+    let at_calls = interleaving.turns.iter().filter(|turn| turn.gate.is_none());
+    let threads = interleaving.turns.iter().map(|turn| turn.thread.0).max().unwrap_or(0) + 1;
     let (_licence, template) = include_str!("baton.c").split_once('\n').expect("it has lines");
     let mut text = template
-        .replace("ALL_TURNS", &all.format(", ").to_string())
         .replace("TURNS_AT_CALLS", &at_calls.map(|turn| turn.thread.0).join(", "))
         .replace("THREADS", &threads.to_string());
     for name in GATED_FUNCTIONS.iter().filter(|name| !template.contains(&format!("__wrap_{name}(")))

@@ -19,18 +19,26 @@ pub(crate) fn describe(
 ) -> Option<String> {
     let after = if at.is_empty() { " at the start".into() } else { format!(" after {at}") };
     match external {
-        External::Device | External::Volatile => {
-            let source = if *external == External::Device { "device" } else { "volatile" };
+        External::Device(_) | External::Volatile | External::DirectAccess => {
+            let source = match external {
+                External::Device(Some(name)) => format!("read of {name}"),
+                External::Device(None) => "device read".into(),
+                External::Volatile => "volatile read".into(),
+                _ => "read of memory that a device may write".into(),
+            };
             let shown = if var.float.is_none() && value > 9 {
                 format!("{value} ({value:#x})")
             } else {
                 decimal(var, value)
             };
-            Some(format!("{source} read in {at} yields {shown}"))
+            Some(format!("{source} in {at} yields {shown}"))
         }
         External::Interrupt(name) => (value != 0).then(|| format!("{name}() interrupts{after}")),
         External::SignalNumber => (value != 0).then(|| format!("signal {value} arrives{after}")),
-        External::SignalArrives | External::HighPartFirst => None,
+        External::SpuriousFailure => {
+            (value != 0).then(|| format!("the exclusive store in {at} fails"))
+        }
+        External::SignalArrives | External::HighPartFirst | External::Deviation => None,
     }
 }
 
@@ -79,7 +87,9 @@ pub(crate) fn interruptions(program: &Program, run: &Counterexample) -> Vec<(Spa
 /// Why a counterexample cannot be reproduced by running the program, if hardware or timing is why.
 pub fn obstacle(program: &Program, run: &Counterexample) -> Option<String> {
     let needed = inputs(program, run).into_iter().find_map(|input| match input.origin {
-        Origin::External(external @ (External::Device | External::Volatile)) => Some(external),
+        Origin::External(
+            external @ (External::Device(_) | External::Volatile | External::DirectAccess),
+        ) => Some(external),
         Origin::External(External::HighPartFirst) => None,
         Origin::External(external) => (input.value != 0).then_some(external),
         _ => None,

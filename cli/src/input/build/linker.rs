@@ -117,6 +117,9 @@ impl<'a> Linker<'a> {
         {
             demands.insert(symbol, Demand { is_from_system: true, ..Demand::default() });
         }
+        for symbol in args.firmware.vectors() {
+            demands.insert(symbol, Demand { is_from_system: true, ..Demand::default() });
+        }
         for symbol in functions_in_options(args) {
             let is_from_system = c_libc::names::is_function(symbol);
             demands

@@ -96,7 +96,8 @@ struct Prepared {
 
 impl<'a> Reader<'a> {
     pub(super) fn new(args: &'a InputArgs, entry: &'a str, cores: u32) -> Self {
-        let roots = functions_in_options(args).chain([entry]).collect();
+        let roots =
+            functions_in_options(args).chain(args.firmware.vectors()).chain([entry]).collect();
         Self { args, roots, cores, measurements: Measurements::default() }
     }
 
@@ -185,7 +186,7 @@ impl<'a> Reader<'a> {
             if let Some(tree) = tree {
                 let tree = tree.map_err(|error| error.locate(source, true));
                 let interface = tree.and_then(|mut ast| {
-                    if member.command.unit.compiler.has_common_symbols() {
+                    if member.command.unit.compiler.has_common_symbols(options[index].dialect) {
                         make_common(&mut ast);
                     }
                     Interface::of(source, &ast, &options[index])

@@ -1,6 +1,6 @@
 // expect: UNKNOWN
 // run: --target arm-none-eabi --interrupt tick --timelimit 2s
-// output: whether BASEPRI masks a handler
+// output: whether its priority lets a handler run
 void __VERIFIER_assert(int);
 static volatile int is_busy;
 

@@ -1,6 +1,6 @@
-// expect: UNKNOWN
+// expect: FALSE
 // run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000
-// output: given to a device
+// output: read of memory that a device may write
 #include <stdint.h>
 #define REG(address) (*(volatile uint32_t *)(address))
 #include <string.h>

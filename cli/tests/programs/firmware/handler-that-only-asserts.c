@@ -1,7 +1,6 @@
 // expect: UNKNOWN
-// run: --verbose --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000
-// output: --interrupt check
-// output: blocked [assertion]
+// run: --verbose --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000 --timelimit 2s
+// output: not seen to enable
 #include <assert.h>
 static volatile int level;
 static void check(void) { assert(level < 4); }

@@ -1,6 +1,6 @@
 // expect: UNKNOWN
-// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000
-// output: --interrupt handler
+// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000 --timelimit 2s
+// output: not seen to enable
 static volatile unsigned length;
 static char line[4];
 static void receive(void) { line[length++] = 1; }

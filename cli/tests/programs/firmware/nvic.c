@@ -1,6 +1,6 @@
 // expect: TRUE
 // run: --target arm-none-eabi --interrupt tick,irq=37 --device-memory 0xe000e000+0x1000
-// output: IRQ 37 disabled
+// output: 'tick' disabled
 static int value, *target;
 void tick(void) { *target = 1; }
 static void set(unsigned base, int irq) { ((volatile unsigned *)base)[irq >> 5] = 1u << (irq & 31); }

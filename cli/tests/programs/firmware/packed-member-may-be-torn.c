@@ -1,6 +1,6 @@
-// expect: UNKNOWN
+// expect: FALSE
 // run: --target arm-none-eabi --interrupt tick --timelimit 2s
-// output: a misaligned access that a handler may interrupt
+// output: tick() interrupts
 void reach_error(void);
 volatile struct __attribute__((packed)) { char kind; short position; } report;
 void tick(void) {

@@ -1,6 +1,6 @@
-// expect: UNKNOWN
+// expect: FALSE
 // run: --target arm-none-eabi
-// output: may call the program's '_write'
+// output: assert(used < sizeof pending)
 #include <assert.h>
 #include <stdio.h>
 

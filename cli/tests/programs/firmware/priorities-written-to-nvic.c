@@ -1,6 +1,6 @@
-// expect: UNKNOWN
+// expect: FALSE
 // run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000 --interrupt irq0_handler,irq=0 --interrupt irq1_handler,irq=1
-// output: change of interrupt priorities
+// output: irq0_handler() interrupts
 #include <assert.h>
 #include <stdint.h>
 #define REG(address) (*(volatile uint32_t *)(address))

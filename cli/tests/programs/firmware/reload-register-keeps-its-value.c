@@ -1,6 +1,5 @@
-// expect: UNKNOWN
+// expect: TRUE
 // run: --target arm-none-eabi --device-memory 0xe000e000+0x1000 --timelimit 2s
-// output: a register of the processor that the program writes
 void reach_error(void);
 #define RELOAD (*(volatile unsigned *)0xe000e014)
 int main(void) {

@@ -1,7 +1,6 @@
 // expect: UNKNOWN
-// run: --target avr
-// output: may call the program's 'put'
-// output: blocked [out-of-bounds-write]
+// run: --target avr --timelimit 2s
+// output: when and how the C library calls
 #include <stdio.h>
 static char sent[32];
 static unsigned char length;

@@ -7,7 +7,7 @@ void tick(void) { if (!has_run) has_run = 1, count += 10; }
 
 int main(void) {
   __asm__("cpsid i");
-  __asm__("movs r0, #0; msr primask, r0");
+  __asm__("subs r0, r0; msr primask, r0");
   count++;
   if (has_run) __VERIFIER_assert(count == 11);
 }

@@ -2,4 +2,4 @@
 // output: not supported
 #include <stdio.h>
 extern int count[];
-int main(void){ return sscanf("1","%d",count); }
+int main(void){ return sscanf("1","%d",count + 1); }

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// output: the linker may place anywhere
+// output: are also used by their names
 #include <assert.h>
 int level __attribute__((section("settings"), used)) = 1;
 extern int __start_settings;

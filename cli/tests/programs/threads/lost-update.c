@@ -1,6 +1,7 @@
 // expect: FALSE
-// run: --checks assertions
+// run: --checks assertions --confirm
 // output: error[assertion]
+// output: the program reaches the error
 // The schedule must switch between a read and a write that race.
 #include <assert.h>
 #include <pthread.h>

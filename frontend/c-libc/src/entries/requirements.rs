@@ -238,7 +238,9 @@ impl<C: Caller> Expansion<'_, '_, C> {
             this.out.check(Check::Access { pointer, bytes, write: false });
             if let Resource::Handle(kind) = resource {
                 this.test_kind(kind, pointer)?;
-            } else {
+            } else if this.out.machine().has_glibc()
+                || crate::hooks::stream_functions(this.out).is_empty()
+            {
                 this.out.check(Check::Stream(pointer));
                 // The model of `fclose` leaves that to its caller.
                 if ends && this.extent == super::Extent::Checks {

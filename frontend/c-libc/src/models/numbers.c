@@ -212,3 +212,35 @@ const char *__match_set(const char *at, size_t width, _Bool is_stored, char *to,
   if (is_stored) to[i] = 0;
   return at + i;
 }
+
+// Writes the digits of a number, after a minus sign if it is `negative`. The functions below, which avr-libc's `itoa`
+// and its relatives call, use it.
+char *__write_digits(uint32_t magnitude, _Bool negative, char *text, unsigned char radix) {
+  unsigned char length = 1;
+  for (uint32_t rest = magnitude; rest >= radix && length < 32; rest /= radix) length++;
+  char *first = text;
+  if (negative) *first++ = '-';
+  first[length] = 0;
+  for (; length > 0; magnitude /= radix) {
+    unsigned char digit = magnitude % radix;
+    first[--length] = digit < 10 ? '0' + digit : 'a' + digit - 10;
+  }
+  return text;
+}
+
+char *__itoa_ncheck(int value, char *text, unsigned char radix) {
+  _Bool negative = value < 0 && radix == 10;
+  return __write_digits(negative ? -(unsigned)value : (unsigned)value, negative, text, radix);
+}
+
+char *__utoa_ncheck(unsigned value, char *text, unsigned char radix) { return __write_digits(value, 0, text, radix); }
+
+char *__itoa(int value, char *text, int radix) {
+  *text = 0;
+  return radix < 2 || radix > 36 ? text : __itoa_ncheck(value, text, radix);
+}
+
+char *__utoa(unsigned value, char *text, int radix) {
+  *text = 0;
+  return radix < 2 || radix > 36 ? text : __utoa_ncheck(value, text, radix);
+}

@@ -73,7 +73,25 @@ pub(super) fn read<'a>(
     let entry = |(name, all): (&'a str, Vec<_>)| {
         Ok((name, combine(name, &all, weak.contains(name), source)?))
     };
-    declarations(file, ast).into_iter().map(entry).collect()
+    let mut all = declarations(file, ast);
+    for (_, link) in &ast.links {
+        if let Annotation::PragmaAlias((start, end), links) = link {
+            let text = |(start, end): Range| &source[start as usize..end as usize];
+            let (span, storage) = (Span { file, start: *start, end: *end }, Storage::Extern);
+            let own = Declaration {
+                span,
+                storage,
+                is_function: false,
+                file_scope: true,
+                body: None,
+                links,
+            };
+            let target = own.alias().and_then(|target| all.get(text(target)));
+            let is_function = target.is_some_and(|declarations| declarations[0].is_function);
+            all.entry(text((*start, *end))).or_default().push(Declaration { is_function, ..own });
+        }
+    }
+    all.into_iter().map(entry).collect()
 }
 
 /// The declarations with linkage by identifier: those at file scope, then those in blocks.

@@ -8,6 +8,20 @@ use crate::tree::Node;
 
 use super::{Builder, children};
 
+/// A template in which `%[name]` and `%z[name]` refer to an operand by its number.
+fn with_number(template: &str, name: &str, number: usize) -> String {
+    let (reference, mut result) = (format!("[{name}]"), String::new());
+    for piece in template.split_inclusive(&reference) {
+        match piece.strip_suffix(&reference) {
+            Some(before) if before.chars().rev().take(2).any(|c| c == '%') => {
+                result += &format!("{before}{number}");
+            }
+            _ => result += piece,
+        }
+    }
+    result
+}
+
 impl<'a> Builder<'a, '_> {
     pub(super) fn assembly(&mut self, node: Node<'_>) -> Result<Expr<'a>, ParseError> {
         let part = |kind| node.named_children().find(|child| child.kind() == kind);
@@ -17,8 +31,15 @@ impl<'a> Builder<'a, '_> {
         };
         let character = |unit| u8::try_from(unit).map_or('?', char::from);
         let clobbers = part("gnu_asm_clobber_list").map(children).unwrap_or_default();
+        let mut template = String::from_iter(units.into_iter().map(character));
+        let lists = ["output_operands", "input_operands"].map(|name| node.child_by_field(name));
+        for (number, operand) in lists.into_iter().flatten().flat_map(children).enumerate() {
+            if let Some(name) = operand.child_by_field("symbol") {
+                template = with_number(&template, self.source_of(name), number);
+            }
+        }
         Ok(Expr::Assembly(Box::new(Assembly {
-            template: units.into_iter().map(character).collect(),
+            template,
             outputs: self.assembly_operands(node.child_by_field("output_operands"))?,
             inputs: self.assembly_operands(node.child_by_field("input_operands"))?,
             clobbers_memory: clobbers.into_iter().any(|clobber| self.is_memory(clobber)),

@@ -53,8 +53,12 @@ impl Builder<'_, '_> {
             Annotation::Hook(hook) => self.ast.hooks.push((name, hook)),
             Annotation::Interrupt => self.ast.handlers.push((name, true)),
             Annotation::Signal => self.ast.handlers.push((name, false)),
+            Annotation::Naked => self.ast.naked.push(name),
             Annotation::NoInit => self.ast.uninitialised.push(name),
-            Annotation::Section => self.ast.in_sections.push(name),
+            Annotation::Section(_) => {
+                self.ast.in_sections.push(name);
+                self.ast.annotations.entry(at).or_default().push(link.clone());
+            }
             Annotation::Cleanup(function) => {
                 let range = (at, at + name.len() as u32);
                 let callee =

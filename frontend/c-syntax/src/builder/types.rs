@@ -306,6 +306,9 @@ impl<'a> Builder<'a, '_> {
                 if name == "_BitInt" {
                     return Ok(self.bit_precise(range.0, true));
                 }
+                if matches!(name, "__int24" | "__uint24") {
+                    return Ok(TypeSpec::Unknown("integer of 24 bits"));
+                }
                 if name == "_Atomic" {
                     let spec = self
                         .typeofs

@@ -1,202 +1,149 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Inline assembly, over-approximated by what its constraints and clobbers allow.
+//! The lowering as the [`Host`] of inline assembly.
 
-use c_expand::instructions;
-use c_sema::assembly::{Template, is_memory, jump_to_labels, without_comments};
-use cfa::{HavocOrigin, Roots, UndefinedFunctions};
+use c_assembly::{Host, STATE_TYPE};
+use cfa::firmware::ProcessorState;
+use cfa::{ExprId, HavocOrigin, NodeId, Op, Roots, Scope, VarId};
 
-use crate::ast::{Assembly, Range};
+use crate::ast::{Expr, ExprRef};
 use crate::types::Type;
 
-use super::assumptions::Assumption;
+use super::Val;
 use super::checks::Use;
+use super::emitter::{Construct, forward};
 use super::lvalue::{Lvalue, Place};
-use super::{Lower, Val};
 
-impl<'a> Lower<'a> {
-    pub(super) fn assembly(&mut self, assembly: &Assembly<'a>, range: Range) -> Val {
-        let architecture = self.machine.architecture;
-        let code = without_comments(&assembly.template, architecture);
-        let template = Template::new(&code);
-        let is_barrier =
-            template.is_barrier() || self.preemptible && template.only_masks(architecture);
-        let (outputs, inputs) = self.assembly_operands(assembly, is_barrier, range);
-        if template.traps() && !assembly.has_labels {
-            self.check_exit(Roots::StaticAndStack, range);
-            self.cur = self.fresh();
-            return Val::Void;
-        }
-        if self.known_instruction(&code, assembly, &outputs, &inputs, range).is_some() {
-            return Val::Void;
-        }
-        let mut statuses = Vec::new();
-        if self.preemptible {
-            let constants = Vec::from_iter(inputs.iter().map(|input| match *input {
-                Val::Int(value, _) => self.exprs.as_const(value),
-                _ => None,
-            }));
-            let accesses = template.mask_accesses(architecture, outputs.len(), &constants);
-            statuses = self.access_mask(accesses, &inputs, range);
-            let accesses = template.priority_accesses(outputs.len(), inputs.len());
-            statuses.extend(self.access_priority(&accesses, &inputs, range));
-        }
-        let may_call = self.options.undefined_functions == UndefinedFunctions::Competition;
-        let is_symbol = |word: &str| {
-            self.symbols.definition(self.file, word).is_some() || self.links.is_noreturn(word)
-        };
-        let is_function = |word: &str| self.symbols.is_function(self.file, word);
-        let effect = template.undeclared_effect(may_call, is_symbol, is_function);
-        if let Some(construct) = jump_to_labels(assembly).or(effect.filter(|_| !is_barrier)) {
-            self.unsupported(construct, range);
-            return Val::Void;
-        }
-        let has_memory =
-            assembly.clobbers_memory || assembly.outputs.iter().any(|it| is_memory(it.0));
-        if !has_memory && template.stores(architecture) {
-            self.unsupported("inline assembly that stores without a \"memory\" clobber", range);
-        }
-        if !is_barrier && has_memory && self.has_threads() {
-            self.unsupported("inline assembly on memory in a program with threads", range);
-        }
-        if !is_barrier {
-            self.rely_on(Assumption::Assembly, range);
-            let mut exposed = if assembly.clobbers_memory { inputs.clone() } else { Vec::new() };
-            for ((constraint, _), output) in assembly.outputs.iter().zip(&outputs) {
-                let is_scalar = output.ty.storage(self.machine).is_some();
-                if assembly.clobbers_memory && constraint.contains('+') {
-                    exposed.push(self.rvalue(output.clone(), range));
-                }
-                if !is_scalar || assembly.clobbers_memory && constraint.contains(['m', 'o', 'g']) {
-                    exposed.extend(address_of(output));
-                }
-            }
-            self.assembly_effects(&exposed, range);
-        }
-        let origin = if !is_barrier && template.reads_inputs() {
-            HavocOrigin::Output { function: "asm".into() }
-        } else {
-            HavocOrigin::Unmodelled { what: "result of inline assembly".into() }
-        };
-        for (at, ((constraint, _), output)) in assembly.outputs.iter().zip(&outputs).enumerate() {
-            if is_barrier && (constraint.contains('+') || is_memory(constraint)) {
-                continue;
-            }
-            let Some(storage) = output.ty.storage(self.machine) else {
-                if is_barrier || address_of(output).is_none() {
-                    let value = self.any_value(origin.clone(), &output.ty, range);
-                    match value {
-                        Val::Aggregate(from, ty) => self.copy(&output.place, &from, &ty, range),
-                        _ => self.unsupported("inline assembly with an output of this type", range),
-                    }
-                }
-                continue;
-            };
-            if let Some((_, status)) = statuses.iter().rfind(|(output, _)| *output == at) {
-                let value = self.convert_int(status.clone(), &output.ty, range);
-                self.write(output, value, range);
-                continue;
-            }
-            let tied = assembly.inputs.iter().position(|(text, _)| text.parse() == Ok(at));
-            let value = match tied.map(|input| &inputs[input]) {
-                Some(value @ Val::Int(expr, ty))
-                    if is_barrier
-                        && self.exprs.ty(*expr).bits == storage.bits
-                        && ty.is_float() == output.ty.is_float() =>
-                {
-                    value.clone()
-                }
-                _ => self.havoc(origin.clone(), &output.ty, range),
-            };
-            let value = self.convert_int(value, &output.ty, range);
-            self.write(output, value, range);
-        }
-        Val::Void
+impl c_assembly::Lvalue for Lvalue {
+    fn ty(&self) -> &Type {
+        &self.ty
     }
 
-    /// Lowers a template that is one instruction of the table, on registers; `None`, and no code, for any other.
-    fn known_instruction(
-        &mut self,
-        code: &str,
-        assembly: &Assembly<'a>,
-        outputs: &[Lvalue],
-        inputs: &[Val],
-        range: Range,
-    ) -> Option<()> {
-        let instruction = c_sema::instructions::decode(code, self.machine.architecture)?;
-        let mut operands = assembly.outputs.iter().chain(&assembly.inputs);
-        let types = Vec::from_iter(outputs.iter().map(|output| output.ty.clone()));
-        (operands.all(|it| matches!(it.0.trim_start_matches(['=', '&']), "r" | "l"))
-            && !assembly.has_labels
-            && instructions::is_expandable(instruction, &types, inputs, self.machine.size_type()))
-        .then_some(())?;
-        if let Some(result) = instructions::expand(&mut self.emitter(range), instruction, inputs) {
-            let result = self.convert_int(result, &types[0], range);
-            self.write(&outputs[0], result, range);
-        }
-        Some(())
+    fn address(&self) -> Option<ExprId> {
+        if let Place::Memory(address) = self.place { Some(address) } else { None }
     }
 
-    /// Evaluates the outputs and inputs. An input in memory stands for its address.
-    fn assembly_operands(
-        &mut self,
-        assembly: &Assembly<'a>,
-        is_barrier: bool,
-        range: Range,
-    ) -> (Vec<Lvalue>, Vec<Val>) {
-        let (mut outputs, mut inputs) = (Vec::new(), Vec::new());
-        for &(constraint, operand) in &assembly.outputs {
-            self.mark_use(operand, Use::Write);
-            let mut output = self.lvalue(operand);
-            // Another output may be a part of the address.
-            if let Place::Memory(address) = &mut output.place
-                && !self.exprs.is_constant(*address)
-            {
-                *address = self.saved(*address, range);
-                self.memory.pointers.insert(*address);
-            }
-            if !(is_barrier && is_memory(constraint)) {
-                self.check_operand(&output, true, range);
-            }
-            outputs.push(output);
-        }
-        for &(constraint, operand) in &assembly.inputs {
-            let value = if is_memory(constraint) && self.unit().is_lvalue(operand) {
-                let input = self.lvalue(operand);
-                if !is_barrier {
-                    self.check_operand(&input, false, range);
-                }
-                if assembly.clobbers_memory && !is_barrier && address_of(&input).is_none() {
-                    self.unsupported(
-                        "inline assembly that may write to a variable that is only its input",
-                        range,
-                    );
-                }
-                address_of(&input).unwrap_or_else(|| self.rvalue(input, range))
-            } else {
-                self.value(operand)
-            };
-            inputs.push(match value {
-                Val::Int(expr, ty) if !outputs.is_empty() => {
-                    Val::Int(self.saved_as(expr, &ty, range), ty)
-                }
-                value => value,
-            });
-        }
-        (outputs, inputs)
-    }
-
-    /// Checks that a scalar operand is accessible. Aggregates often overstate what is accessed.
-    fn check_operand(&mut self, operand: &Lvalue, write: bool, range: Range) {
-        if let (&Place::Memory(address), None) = (&operand.place, operand.bits)
-            && operand.ty.storage(self.machine).is_some()
-            && let Some(size) = self.size_of(&operand.ty)
-        {
-            self.check_range(address, size, write, range);
-        }
+    fn is_bit_field(&self) -> bool {
+        self.bits.is_some()
     }
 }
 
-fn address_of(lvalue: &Lvalue) -> Option<Val> {
-    let Place::Memory(address) = lvalue.place else { return None };
-    Some(Val::Int(address, Type::Pointer(lvalue.ty.clone().into())))
+impl Host for Construct<'_, '_> {
+    type Lvalue = Lvalue;
+
+    forward! {
+        fn clobber_reachable(values: &[Val]) = assembly_effects;
+        fn mark() -> NodeId = node_of_its_own;
+    }
+
+    fn output(&mut self, at: ExprRef) -> Lvalue {
+        self.lower.mark_use(at, Use::Write);
+        let mut output = self.lower.lvalue(at);
+        if let Place::Memory(address) = &mut output.place
+            && !self.lower.exprs.is_constant(*address)
+        {
+            *address = self.lower.saved(*address, self.range);
+            self.lower.memory.pointers.insert(*address);
+        }
+        output
+    }
+
+    fn lvalue(&mut self, at: ExprRef) -> Option<Lvalue> {
+        self.lower.unit().is_lvalue(at).then(|| self.lower.lvalue(at))
+    }
+
+    fn value(&mut self, at: ExprRef) -> Val {
+        self.lower.value(at)
+    }
+
+    fn rvalue(&mut self, lvalue: &Lvalue) -> Val {
+        self.lower.rvalue(lvalue.clone(), self.range)
+    }
+
+    fn write(&mut self, lvalue: &Lvalue, value: Val) {
+        let value = self.lower.convert_int(value, &lvalue.ty, self.range);
+        self.lower.write(lvalue, value, self.range);
+    }
+
+    fn overwrite(&mut self, lvalue: &Lvalue, origin: HavocOrigin) {
+        match self.lower.any_value(origin, &lvalue.ty, self.range) {
+            Val::Aggregate(from, ty) => self.lower.copy(&lvalue.place, &from, &ty, self.range),
+            value @ Val::Int(..) => self.write(lvalue, value),
+            _ => self.lower.unsupported("inline assembly with an output of this type", self.range),
+        }
+    }
+
+    fn end_process(&mut self) {
+        self.lower.check_exit(Roots::StaticAndStack, self.range);
+        self.lower.cur = self.lower.fresh();
+    }
+
+    fn naked_arguments(&mut self) -> Option<Vec<Val>> {
+        let (lower, start) = (&mut *self.lower, self.range.0);
+        let mut earlier =
+            lower.ast().exprs.iter().filter(|(_, at)| (lower.cx.start..start).contains(&at.0));
+        if !lower.ast().naked.contains(&&*lower.cx.name)
+            || earlier.any(|(it, _)| matches!(it, Expr::Assembly(_)))
+        {
+            return None;
+        }
+        let func = lower.cx.func.index();
+        let params =
+            lower.funcs[func].params.clone().into_iter().zip(lower.signatures[func].params.clone());
+        let scalars = params.take_while(|(_, ty)| matches!(ty, Type::Int(_) | Type::Pointer(_)));
+        Some(scalars.map(|(var, ty)| lower.read(var, &ty)).collect())
+    }
+
+    fn return_from_naked(&mut self, result: Option<Val>) {
+        let (lower, range) = (&mut *self.lower, self.range);
+        match (lower.cx.ret_var, lower.cx.ret.clone(), result) {
+            (_, Type::Void, _) => {}
+            (Some(var), ty, Some(result))
+                if lower.vars[var.index()].ty.bits <= lower.machine.pointer_bits
+                    && !ty.is_float() =>
+            {
+                let value = lower.convert_int(result, &ty, range);
+                lower.emit(Op::Assign { var, value }, range);
+            }
+            _ => lower.unsupported("the result of a naked function", range),
+        }
+        lower.jump(lower.cx.exit, range);
+    }
+
+    fn is_symbol(&self, name: &str) -> bool {
+        self.lower.symbols.definition(self.lower.file, name).is_some()
+            || self.lower.links.is_noreturn(name)
+    }
+
+    fn is_function(&self, name: &str) -> bool {
+        self.lower.symbols.is_function(self.lower.file, name)
+    }
+
+    fn is_preemptible(&self) -> bool {
+        self.lower.preemptible
+    }
+
+    fn has_threads(&self) -> bool {
+        self.lower.has_threads()
+    }
+
+    fn state(&mut self, state: ProcessorState) -> Option<VarId> {
+        let lower = &mut *self.lower;
+        if !lower.preemptible && state != ProcessorState::Monitor {
+            return None;
+        }
+        let known = lower.annotations.interrupts.state.get(&state).copied();
+        let name = format!("({state:?})").to_lowercase();
+        let var = known.unwrap_or_else(|| lower.ghost(&name, STATE_TYPE, Scope::Global));
+        lower.vars[var.index()].role = cfa::Role::InterruptMask;
+        lower.annotations.interrupts.state.insert(state, var);
+        Some(var)
+    }
+
+    fn end_uninterrupted(&mut self, begin: NodeId) {
+        self.lower.end_uninterrupted(Some(begin), self.range);
+    }
+
+    fn note_flash_load(&mut self, var: VarId) {
+        self.lower.annotations.program_memory.loads.insert(var);
+    }
 }

@@ -132,7 +132,11 @@ impl<'a> Lower<'a> {
         let mut mismatches = Vec::new();
         for at in 0..self.funcs.len() {
             let func = FuncId::new(at);
-            if !self.preanalysis.is_function_taken(&self.funcs[at].name) {
+            let cfa::Function { name, body, .. } = &self.funcs[at];
+            let is_null = body.is_none()
+                && self.symbols.external(name).is_some_and(|it| it.weak)
+                && self.links.is_null(name);
+            if is_null || !self.preanalysis.is_function_callable(name) {
                 continue;
             }
             let agreement = self.agreement(func, ty, &values, usage != Usage::Discarded);
@@ -382,6 +386,15 @@ impl<'a> Lower<'a> {
 
     /// A call of a function without a body.
     pub(super) fn call_external(&mut self, call: &Call<'_, 'a>) -> Val {
+        let result = self.call_without_hooks(call);
+        if !self.machine.has_glibc() {
+            let (mut out, description) = self.library_call(call);
+            c_libc::run_hooks(&mut out, &description);
+        }
+        result
+    }
+
+    fn call_without_hooks(&mut self, call: &Call<'_, 'a>) -> Val {
         let Call { name, args, range, .. } = *call;
         if let Some(value) = self.call_alias(call).or_else(|| self.call_users_entry(call)) {
             return value;
@@ -408,7 +421,7 @@ impl<'a> Lower<'a> {
             return self.unsupported_value(format!("call of '{name}'"), range);
         }
         let (mut out, description) = self.library_call(call);
-        c_libc::refuse_own_system_call(&mut out, &description);
+        c_libc::refuse_hooks(&mut out, &description);
         if let Some(value) = self.lowered_model(call) {
             return value;
         }

@@ -49,6 +49,8 @@ pub(super) struct OpenContracts {
     /// Indices into [`Frames::frames`].
     frames: Vec<usize>,
     pub(super) loops: Vec<OpenLoop>,
+    /// The terms of the measure of the next loop statement.
+    pub(super) terms: Option<Vec<cfa_passes::Term>>,
     /// The bit-field whose storage unit is being stored.
     pub(super) written_bit_field: Option<BitField>,
 }
@@ -64,8 +66,9 @@ impl<'a> Lower<'a> {
     pub(super) fn contract_intrinsic(&mut self, call: &Call<'_, 'a>) -> Option<Val> {
         let (name, range, word) =
             (call.name.strip_prefix(PREFIX)?, call.range, self.machine.size_type());
-        // `<cpa.h>` and the entry of a library use these outside of contracts.
-        if !self.options.has_contracts && !matches!(name, "unsupported" | "client") {
+        // `<cpa.h>`, the entry of a library and the checks of termination use these outside of contracts.
+        if !self.options.has_contracts && !matches!(name, "unsupported" | "client" | "loop_measure")
+        {
             return None;
         }
         if let Some(marker) = name.strip_prefix("loop_") {

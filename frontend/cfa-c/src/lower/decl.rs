@@ -103,6 +103,7 @@ impl<'a> Lower<'a> {
         let (name, is_constant) = (declaration.name, declaration.qualification.top().constant);
         let init = if is_extern { None } else { declaration.initialiser };
         self.note_thread_local(declaration.at, binding);
+        self.note_placement(declaration.at, binding);
         if !is_extern {
             self.protect_constant(declaration, binding);
         }
@@ -255,7 +256,9 @@ impl<'a> Lower<'a> {
         let (unit, declaration) = (self.unit(), self.unit().declaration(id));
         let (name, ty) = (declaration.name, declaration.ty.clone());
         let full = format!("{}::{name}", self.cx.name);
-        let taken = self.preemptible || self.preanalysis.is_taken(name, (self.file, self.cx.start));
+        let taken = self.preemptible
+            || self.preanalysis.is_taken(name, (self.file, self.cx.start))
+            || self.ast().in_sections.contains(&name);
         let more = flexible_room(unit, &ty, declaration.initialiser);
         let binding =
             self.static_binding(&full, name, ty, taken, more, unit.requested_alignment(id));

@@ -117,7 +117,10 @@ impl<'a> Lower<'a> {
             Expr::LabelAddress(name) => self.label_address(*name, range),
             Expr::Block(stmts) => self.statement_expression(stmts),
             Expr::Init(_) => self.unsupported_value("initialiser in braces", range),
-            Expr::Assembly(assembly) => self.assembly(assembly, range),
+            Expr::Assembly(assembly) => {
+                c_assembly::lower(&mut self.emitter(range), assembly);
+                Val::Void
+            }
             Expr::Other(what) => self.unsupported_value((*what).to_owned(), range),
         }
     }
@@ -350,7 +353,12 @@ impl<'a> Lower<'a> {
 
     /// Conversion as if by assignment or cast.
     pub(super) fn convert(&mut self, value: Val, to: &Type, range: Range) -> Val {
-        c_arith::conversion(&mut self.emitter(range), value, to)
+        let is_number = !matches!(value.ty(), Type::Pointer(_));
+        let result = c_arith::conversion(&mut self.emitter(range), value, to);
+        if is_number && let Val::Int(pointer, Type::Pointer(_)) = result {
+            self.annotations.converted.insert(pointer);
+        }
+        result
     }
 
     /// Converts and returns the expression; the type is an integer or pointer type.

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What the lowering records about interrupt and signal handlers; a pass lets them run.
 
-use c_expand::MASK_TYPE;
 use c_libc::names::DELIVER_SIGNAL;
-use c_sema::interrupt_masks::{MaskAccess, PriorityAccess};
-use c_sema::preanalysis::{accesses_hardware, names_in_sections};
+use c_sema::preanalysis::{accesses_hardware, has_vector_table, names_in_sections, section_sizes};
+use c_syntax::annotations::{Annotation, is_vector_section};
 use cfa::firmware::Handler;
-use cfa::{Architecture, Construct, FuncId, NodeId, Op, Scope};
+use cfa::{Architecture, Construct, FuncId, NodeId, Op};
+use cfa_passes::handlers_named;
 
 use crate::ast::{ExprRef, Item, Range};
 use crate::error::LoadError;
@@ -14,7 +14,9 @@ use crate::types::Type;
 
 use cfa::threads::Primitive;
 
-use super::{Binding, Init, Lower, Rank, Val};
+use super::lvalue::{Lvalue, Place};
+use super::{Binding, Init, Lower, Rank};
+use crate::layout::size_align;
 
 impl Lower<'_> {
     /// Whether a handler or a thread may interrupt the program. Its static variables are then objects, so that
@@ -25,7 +27,7 @@ impl Lower<'_> {
                 if declarator.name().is_some_and(|(name, _)| self.preanalysis.is_function_taken(name)))
         };
         let (own, library) = (&self.asts[..self.library], &self.sources[self.library..]);
-        own.iter().any(|ast| !ast.handlers.is_empty())
+        own.iter().any(|ast| !ast.handlers.is_empty() || has_vector_table(ast))
             || library.iter().any(|source| source.text.contains(Primitive::ThreadBody.function()))
             || library.iter().any(|source| source.text.contains(DELIVER_SIGNAL))
                 && own.iter().flat_map(|ast| &ast.items).any(is_taken)
@@ -36,26 +38,14 @@ impl Lower<'_> {
         let (firmware, mut found) = (&self.options.firmware, Vec::new());
         for (file, ast) in self.asts.iter().enumerate() {
             for &(name, may_nest) in &ast.handlers {
-                let binding = self.symbol_binding(self.symbols.key(file, name));
-                let Some(&Binding::Func(func)) = binding else { continue };
-                let cfa::Function { body: Some(_), span, ref params, .. } =
-                    self.funcs[func.index()]
-                else {
-                    continue;
-                };
-                let named = firmware.handlers.iter().find(|handler| handler.name == name).cloned();
-                let nests = may_nest && self.machine.architecture == Architecture::Avr;
-                if nests || !params.is_empty() {
-                    let why = if nests { "unmasks interrupts" } else { "has parameters" };
-                    let what = format!("the interrupt handler '{name}', which {why}").into();
-                    let construct = Construct::Interfering(Box::new(what));
-                    let ops = vec![Op::Unsupported { construct }];
-                    self.inits.push(Init { ops, rank: Rank::Explicit, span });
+                if let Some(&Binding::Func(func)) =
+                    self.symbol_binding(self.symbols.key(file, name))
+                    && self.funcs[func.index()].body.is_some()
+                {
+                    found.extend(handlers_named(firmware, name).into_iter().map(|it| (func, it)));
+                    let unmasks = may_nest && self.machine.architecture == Architecture::Avr;
+                    self.annotations.interrupts.unmasks_at_entry.extend(unmasks.then_some(func));
                 }
-                found.push((
-                    func,
-                    named.unwrap_or(Handler { name: name.into(), ..Handler::default() }),
-                ));
             }
         }
         let is_missing = |handler: &&Handler| found.iter().all(|(_, it)| it.name != handler.name);
@@ -67,15 +57,41 @@ impl Lower<'_> {
         if let Some(name) = names.find(|name| self.funcs.iter().all(|it| *it.name != ***name)) {
             return Err(LoadError::NoFunction(name.clone()));
         }
-        found.sort_by_key(|(func, _)| *func);
-        found.dedup_by_key(|(func, _)| *func);
-        found.retain(|(func, _)| self.funcs[func.index()].params.is_empty());
         self.annotations.interrupts.handlers = found;
-        self.annotations.interrupts.vectors = self.functions_in_tables();
-        self.annotations.interrupts.installable = self.installable_functions();
+        self.annotations.linker.sizes = section_sizes(self.asts);
+        if accesses_hardware(&self.asts[..self.library], self.options) {
+            self.annotations.interrupts.vectors = self.functions_in_tables();
+            self.annotations.interrupts.installable = self.installable_functions();
+        }
         self.annotations.interrupts.signals =
             self.library_function(DELIVER_SIGNAL).filter(|_| self.preemptible);
         Ok(())
+    }
+
+    /// Makes every execution begin with an unsupported construct.
+    pub(super) fn refuse_at_start(&mut self, what: String, span: cfa::Span) {
+        let ops = vec![Op::Unsupported { construct: Construct::from(what).interfering() }];
+        self.inits.push(Init { ops, rank: Rank::Explicit, span });
+    }
+
+    /// Records what the attributes of a static object, which is declared at an offset, mean to the hardware.
+    pub(super) fn note_placement(&mut self, at: u32, binding: &Binding) {
+        let &Binding::Place(Place::Memory(address), _) = binding else { return };
+        let Some((object, _)) = self.exprs.as_address(address) else { return };
+        for annotation in self.ast().annotations.get(&at).into_iter().flatten() {
+            match annotation {
+                Annotation::ProgramMemory => {
+                    _ = self.annotations.program_memory.objects.insert(object)
+                }
+                Annotation::Section(name) if is_vector_section(name) => {
+                    self.annotations.interrupts.tables.push(object)
+                }
+                Annotation::Section(name) => {
+                    self.annotations.linker.members.push((name.clone(), object))
+                }
+                _ => {}
+            }
+        }
     }
 
     /// The functions that are put into objects with a section, as into a vector table.
@@ -93,12 +109,8 @@ impl Lower<'_> {
         found
     }
 
-    /// In a program that has access to the hardware, the functions whose address is taken and that
-    /// have the type of a handler.
+    /// The functions whose address is taken and that have the type of a handler.
     fn installable_functions(&self) -> Vec<FuncId> {
-        if !accesses_hardware(&self.asts[..self.library], self.options) {
-            return Vec::new();
-        }
         let mut found = self.taken_functions();
         found.retain(|func| {
             let signature = &self.signatures[func.index()];
@@ -118,42 +130,19 @@ impl Lower<'_> {
         (0..self.funcs.len()).map(FuncId::new).filter(is_taken).collect()
     }
 
-    /// Performs accesses to the processor's interrupt mask; returns the values of their outputs.
-    pub(super) fn access_mask(
-        &mut self,
-        accesses: Result<Vec<MaskAccess>, &str>,
-        inputs: &[Val],
-        range: Range,
-    ) -> Vec<(usize, Val)> {
-        let accesses = accesses.unwrap_or_else(|word| {
-            let what = format!("inline assembly that may unmask interrupts by '{word}'").into();
-            self.unsupported(Construct::Interfering(Box::new(what)), range);
-            Vec::new()
-        });
-        if accesses.is_empty() {
-            return Vec::new();
+    /// Records what the compiler knows about the alignment of a member at an offset in bytes, if that is less than its type needs.
+    pub(super) fn note_packing(&mut self, record: &Lvalue, member: &Lvalue, offset: u64) {
+        let alignment =
+            |ty| size_align(ty, self.records, self.machine).map_or(1, |(_, align)| align);
+        if let (&Place::Memory(whole), &Place::Memory(part), true) =
+            (&record.place, &member.place, self.preemptible)
+        {
+            let packed = &mut self.annotations.interrupts.packed;
+            let known = 1
+                << (packed.get(&whole).unwrap_or(&0) | alignment(&record.ty) | offset)
+                    .trailing_zeros();
+            packed.extend((known < alignment(&member.ty)).then_some((part, known)));
         }
-        let known = self.annotations.interrupts.mask;
-        let mask = known.unwrap_or_else(|| self.ghost("(masked)", MASK_TYPE, Scope::Global));
-        self.vars[mask.index()].role = cfa::Role::InterruptMask;
-        self.annotations.interrupts.mask = Some(mask);
-        c_expand::access_mask(&mut self.emitter(range), mask, &accesses, inputs)
-    }
-
-    /// The same for BASEPRI.
-    pub(super) fn access_priority(
-        &mut self,
-        accesses: &[PriorityAccess],
-        inputs: &[Val],
-        range: Range,
-    ) -> Vec<(usize, Val)> {
-        if accesses.is_empty() {
-            return Vec::new();
-        }
-        let known = self.annotations.interrupts.base_priority;
-        let var = known.unwrap_or_else(|| self.ghost("(BASEPRI)", MASK_TYPE, Scope::Global));
-        self.annotations.interrupts.base_priority = Some(var);
-        c_expand::access_priority(&mut self.emitter(range), var, accesses, inputs)
     }
 
     /// Whether an lvalue is volatile and its reads are inputs.

@@ -98,7 +98,7 @@ impl<'a> Lower<'a> {
     }
 
     /// The constructors or destructors in ascending order, with their priorities, files and offsets.
-    fn hooks(&self, at_exit: bool) -> Vec<(cfa::FuncId, u64, usize, u32)> {
+    fn hooks(&mut self, at_exit: bool) -> Vec<(cfa::FuncId, u64, usize, u32)> {
         let mut hooks = Vec::new();
         for (file, ast) in self.asts.iter().enumerate() {
             for &(name, hook) in ast.hooks.iter().filter(|(_, hook)| hook.at_exit == at_exit) {
@@ -106,7 +106,15 @@ impl<'a> Lower<'a> {
                     self.symbol_binding(self.symbols.key(file, name))
                     && let cfa::Function { body: Some(_), span, .. } = self.funcs[func.index()]
                     && span.file as usize == file
+                    && !(hook.is_in_section && name == self.options.entry)
                 {
+                    if hook.is_in_section
+                        && !(self.machine.architecture == cfa::Architecture::Avr
+                            && ast.naked.contains(&name))
+                    {
+                        self.refuse_at_start(format!("'{name}', which is in a section of the start-up code and is no naked function of AVR"), span);
+                    }
+                    self.annotations.linker.early.extend(hook.is_early().then_some(func));
                     hooks.push((func, hook.priority, file, span.start));
                 }
             }

@@ -113,8 +113,10 @@ impl<'a> Lower<'a> {
             return value;
         }
         let (mut out, description) = self.library_call(call);
-        c_libc::refuse_own_system_call(&mut out, &description);
-        c_libc::call_model(&mut out, &description, func)
+        c_libc::refuse_hooks(&mut out, &description);
+        let result = c_libc::call_model(&mut out, &description, func);
+        c_libc::run_hooks(&mut out, &description);
+        result
     }
 
     /// Lowers a call of a function that is modelled by the lowering; `None` for other functions.

@@ -230,11 +230,33 @@ impl<'a> Lower<'a> {
         let escapes =
             self.externals_in_memory && key.unit.is_none() && !self.calls_foreign_pointers();
         let is_libc = || c_libc::names::GLOBALS.iter().any(|(name, _)| *name == key.name);
-        let taken =
-            escapes || self.preemptible && !is_libc() || self.preanalysis.is_symbol_taken(key);
+        let taken = escapes
+            || self.preemptible && !is_libc()
+            || self.preanalysis.is_symbol_taken(key)
+            || self.ast().in_sections.contains(&key.name);
         let more = flexible_room(unit, &ty, declaration.initialiser);
-        let binding =
-            self.static_binding(key.name, key.name, ty, taken, more, unit.requested_alignment(id));
+        // Of an undefined array without a length, only the first element is known to exist.
+        let stored = match &ty {
+            Type::Array(element, None)
+                if (self.is_undefined_object(key)
+                    || is_libc() && self.symbols.definition(self.file, key.name).is_none())
+                    && element.storage(self.machine).is_some() =>
+            {
+                Type::Array(element.clone(), Some(c_libc::names::known_length(key.name)))
+            }
+            _ => ty.clone(),
+        };
+        let binding = match self.static_binding(
+            key.name,
+            key.name,
+            stored,
+            taken,
+            more,
+            unit.requested_alignment(id),
+        ) {
+            Binding::Place(place, _) if !is_libc() => Binding::Place(place, ty),
+            binding => binding,
+        };
         if key.unit.is_none() {
             for var in binding.vars() {
                 self.vars[var.index()].is_external = true;

@@ -3,10 +3,12 @@
 //!
 //! Such a symbol may be a variable of a file that was not given. It may also come from the linker: a
 //! number, or a place in or between other objects, whose declared type means nothing. A symbol that
-//! looks like the latter is not modelled. Any other is assumed to be an object of its own, except in
+//! looks like the latter is a place in a section, if that is known, and otherwise not modelled. Any other is assumed to be an object of its own, except in
 //! the operations that tell the difference. Those on constant addresses are found here, before they
 //! are folded; a pass finds the others.
 
+use c_sema::linker;
+use cfa::firmware::LinkerSymbol;
 use cfa::{ExprId, HavocOrigin, ObjectId, UndefinedFunctions};
 use cfa_passes::describe_undefined;
 
@@ -27,11 +29,24 @@ impl<'a> Lower<'a> {
             && !c_libc::names::GLOBALS.iter().any(|(name, _)| *name == key.name)
     }
 
-    /// The place of an undefined object whose name or type is that of a linker's symbol.
-    pub(super) fn linker_symbol(&self, key: SymbolKey<'a>, ty: &Type) -> Option<Place> {
-        let is_symbol =
-            c_libc::is_linker_symbol(key.name, ty, self.preanalysis.is_symbol_taken(key));
-        is_symbol.then(|| Place::Unmodelled(describe_undefined(key.name).into()))
+    /// The place of an undefined object that is a linker's symbol, or has the name or type of one.
+    pub(super) fn linker_symbol(&mut self, key: SymbolKey<'a>, ty: &Type) -> Option<Place> {
+        let (word, is_taken) = (self.machine.size_type(), self.preanalysis.is_symbol_taken(key));
+        match linker::linker_symbol(key.name, self.options) {
+            Some(LinkerSymbol::Number(value)) => {
+                return Some(Place::Memory(self.exprs.constant(word, value.into())));
+            }
+            Some(LinkerSymbol::Within(section, position)) => {
+                let var = self.ghost(&format!("&{}", key.name), word, cfa::Scope::Global);
+                self.annotations.linker.symbols.push((var, section, position));
+                let address = self.exprs.var(var, word);
+                self.memory.pointers.insert(address);
+                return Some(Place::Memory(address));
+            }
+            None if !linker::is_linker_symbol(key.name, ty, is_taken) => return None,
+            _ => {}
+        }
+        Some(Place::Unmodelled(describe_undefined(key.name).into()))
     }
 
     /// The undefined object that a constant pointer points to.

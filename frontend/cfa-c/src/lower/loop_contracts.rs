@@ -9,13 +9,15 @@
 //! | `havoc()` | the targets get any values |
 //! | `step()` | the checks after an iteration follow, up to the next intrinsic |
 //! | `begin()`, `end()` | enclose the loop statement |
+//! | `measure(text, term, ..)` | instead of all these: the clause `decreases` of the next loop, for `cfa-termination` |
 
 use cfa::{ExprId, NodeId, VarId};
 use cfa_passes::iteration::{Contents, LoopContract, Restricted, Target};
+use cfa_passes::{Measure, Term};
 
-use super::Lower;
 use super::contracts::MAX_PARTS;
 use super::lvalue::{Lvalue, Place};
+use super::{Lower, Val};
 use crate::ast::{Expr, ExprRef, Range};
 use crate::layout::{leaves, size_align};
 use crate::types::Type;
@@ -46,6 +48,9 @@ impl Lower<'_> {
     pub(super) fn loop_marker(&mut self, name: &str, args: &[ExprRef], range: Range) -> Option<()> {
         if !self.is_evaluated() {
             return Some(());
+        }
+        if name == "measure" {
+            return self.measure(args);
         }
         if let ("entry", &[is_inferred]) = (name, args) {
             self.frames(range);
@@ -112,6 +117,34 @@ impl Lower<'_> {
         }
         self.open_contracts.loops.push(open);
         Some(())
+    }
+
+    /// Lowers the terms of a measure to code that no execution reaches.
+    fn measure(&mut self, args: &[ExprRef]) -> Option<()> {
+        let (interrupted, mut terms) = (self.cur, Vec::new());
+        for &[text, term] in args.as_chunks().0 {
+            let text = String::from_utf8(c_libc::literal_format(self.ast(), text)?).ok()?;
+            self.cur = self.fresh();
+            let (start, first) = (self.cur, self.graph.edges.len());
+            terms.push(match self.value(term) {
+                Val::Int(value, ty) if !ty.is_float() => {
+                    let (edges, ends) = (first..self.graph.edges.len(), [start, self.cur]);
+                    self.memory.pointers.extend(matches!(ty, Type::Pointer(_)).then_some(value));
+                    Some(Term { text, edges, ends, value })
+                }
+                _ => None,
+            });
+        }
+        self.cur = interrupted;
+        self.open_contracts.terms = terms.into_iter().collect();
+        Some(())
+    }
+
+    /// Notes that the current node is the head of the loop that the latest measure belongs to, if it waits for that.
+    pub(super) fn attach_measure(&mut self) {
+        if let Some(terms) = self.open_contracts.terms.take() {
+            self.annotations.measures.push(Measure { head: self.cur, terms });
+        }
     }
 
     fn contents(&self, ty: &Type) -> Contents {

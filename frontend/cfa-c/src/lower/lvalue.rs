@@ -237,6 +237,7 @@ impl<'a> Lower<'a> {
             Vec::new()
         };
         let mut part = self.part(&record.place, bit, ty, width, known, &gaps);
+        self.note_packing(record, &part, bit / 8);
         if let Some(bits) = &mut part.bits {
             bits.share_location(self.machine, bit, adjacent_bit_fields(self.records, index, name)?);
         }

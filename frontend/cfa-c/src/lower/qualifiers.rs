@@ -4,7 +4,6 @@
 use c_sema::{model::Declaration, tables};
 
 use crate::ast::{Expr, ExprRef};
-use crate::qualifiers::Qualification;
 
 use super::assumptions::Assumption;
 use super::{Binding, Lower, Val};
@@ -31,25 +30,13 @@ impl<'a> Lower<'a> {
         if !self.has_qualifiers[self.file] {
             return;
         }
-        let own = self.unit().qualification(at);
-        let points_to_volatile =
-            |pointer: &ExprRef| self.unit().qualification(*pointer).target().top().volatile;
-        let firmware = &self.options.firmware;
+        let (unit, firmware) = (self.unit(), &self.options.firmware);
         let is_input = firmware.volatile_inputs && !matches!(value, Val::Aggregate(..));
-        let accesses = match self.ast().expr(at) {
-            _ if matches!(value, Val::Aggregate(_, ty) if self.unit().has_volatile_member(ty)) => {
-                true
-            }
-            Expr::Update { target, .. } | Expr::Assign(_, target, _) => {
-                self.unit().qualification(*target).top().volatile && !is_input
-            }
-            Expr::Cast(_, arg) => {
-                value.pointee().is_some() && points_to_volatile(arg) && !own.target().top().volatile
-            }
-            Expr::Call(callee, args) => {
-                args.iter().any(points_to_volatile) && !self.is_user_function(*callee)
-            }
-            _ => own.top().volatile && !is_input && !matches!(own, Qualification::Array(_)),
+        let accesses = match *self.ast().expr(at) {
+            _ if matches!(value, Val::Aggregate(_, ty) if unit.has_volatile_member(ty)) => true,
+            Expr::Cast(..) => value.pointee().is_some() && unit.accesses_volatile(at),
+            Expr::Call(callee, _) => unit.accesses_volatile(at) && !self.is_user_function(callee),
+            _ => unit.accesses_volatile(at) && !is_input,
         };
         if accesses && self.unevaluated_at.is_none() {
             let assumption = if firmware.volatile_inputs {

@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! References to symbols that need more than a binding: assembler labels, which are
-//! unsupported, undefined weak symbols, `noreturn`, and code that runs without a call.
+//! unsupported, undefined weak symbols and `noreturn`.
 
-use cfa::ir::{Op, Span};
-
-use crate::annotations::Annotation;
 use crate::ast::{ExprRef, Range};
 
 use super::assumptions::Assumption;
@@ -41,22 +38,5 @@ impl Lower<'_> {
         if self.symbols.has_divergent_inline(self.file, name) {
             self.rely_on(Assumption::ExternalDefinition(name.into()), range);
         }
-    }
-
-    /// The unsupported constructs that stop the program before it starts. All checks depend on them.
-    pub(super) fn implicit_code(&self) -> impl Iterator<Item = (Op, Span)> {
-        let has_sites = self.sites.wanted();
-        (0..).zip(self.asts).flat_map(move |(file, ast)| {
-            ast.links.iter().filter_map(move |(at, link)| {
-                let what = match link {
-                    Annotation::Unsupported(what) => what.as_str(),
-                    // A summary of a loop cannot reproduce the calls on its exits.
-                    Annotation::Cleanup(_) if has_sites => "the attribute 'cleanup'",
-                    _ => return None,
-                };
-                let construct = cfa::Construct::Interfering(Box::new(what.into()));
-                Some((Op::Unsupported { construct }, Span { file, start: *at, end: *at }))
-            })
-        })
     }
 }

@@ -2,6 +2,7 @@
 //! Program startup: static initialisation and the arguments of the entry function.
 
 use c_libc::EntryFunction;
+use c_sema::preanalysis::implicit_code;
 use cfa::ids::{FuncId, NodeId, RegionId};
 use cfa::ir::{AllocKind, Op, Span};
 use cfa_passes::ArgumentVector;
@@ -14,7 +15,13 @@ impl Lower<'_> {
     pub(super) fn initialisation(&mut self, main: FuncId) -> NodeId {
         let entry = self.funcs[main.index()].body.expect("the entry function has a body").entry;
         let main_span = self.funcs[main.index()].span;
-        let mut ops: Vec<(Op, Span)> = self.implicit_code().collect();
+        let mut ops = Vec::new();
+        for (file, (ast, source)) in (0..).zip(self.asts.iter().zip(self.sources)) {
+            for (at, what) in implicit_code(ast, &source.text, self.options, self.sites.wanted()) {
+                let construct = cfa::Construct::from(what).interfering();
+                ops.push((Op::Unsupported { construct }, Span { file, start: at, end: at }));
+            }
+        }
         self.initialise_library_globals();
         let mut inits = std::mem::take(&mut self.inits);
         inits.sort_by_key(|init| (init.span.file, init.span.start));

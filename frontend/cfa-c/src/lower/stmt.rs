@@ -144,6 +144,7 @@ impl<'a> Lower<'a> {
         let body = self.span(self.ast().stmt_range(first.unwrap_or(body)));
         let span = self.span(range);
         self.loop_statements.push(LoopStatement { head: self.cur, span, kind, body, block });
+        self.attach_measure();
     }
 
     fn body(

@@ -336,7 +336,13 @@ impl<'p> Machine<'p> {
 
     fn range(&mut self, pointer: ExprId, bytes: i128, writes: bool) -> Result<Range, Stop> {
         let pointer = self.pointer(pointer)?;
-        self.objects.range(pointer, bytes, writes).map_err(Stop::Fault)
+        let (first, last) = (pointer.number, pointer.number + bytes.max(1) - 1);
+        match self.objects.range(pointer, bytes, writes) {
+            Err(Fault::InvalidPointer) if self.module.is_device_memory(first, last) => Err(
+                Stop::Unmodelled("a pointer to a device that is made from the bytes of an integer"),
+            ),
+            result => result.map_err(Stop::Fault),
+        }
     }
 
     /// The object that `free` would release; `None` for a null pointer.
@@ -470,6 +476,9 @@ impl<'p> Machine<'p> {
                 _ => 0,
             },
             Query::IsUnknown => 0,
+            Query::SameObject { other } => {
+                found.zip(self.locate(other)?).is_some_and(|(own, other)| own.0 == other.0).into()
+            }
             Query::IsDevice { bytes } => {
                 let (first, bytes) = (self.number(pointer)?, self.number(bytes)?);
                 let is_inside = self.module.is_device_memory(first, first + bytes.max(1) - 1);

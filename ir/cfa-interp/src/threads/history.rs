@@ -7,7 +7,7 @@ use std::sync::Arc;
 use cfa::threads::AccessKind;
 use cfa::{EdgeId, NodeId, Op, Span};
 use cpa_core::interleaving::{
-    Action, Ending, Event, GATED_FUNCTIONS, Interleaving, ThreadId, Turn,
+    Action, Ending, Event, GATED_FUNCTIONS, Interleaving, TextGate, ThreadId, Turn,
 };
 use cpa_core::{Counterexample, Rest};
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -25,8 +25,6 @@ pub(super) struct History {
     races: BTreeMap<NodeId, Ending>,
     /// See [`Interleaving::turns`].
     turns: Vec<Turn>,
-    /// See [`Interleaving::atomics`].
-    atomics: Vec<Span>,
     /// The next turns of the threads that are at a gate. Each starts when its thread does something that others may notice.
     at_gate: FxHashMap<ThreadId, Turn>,
 }
@@ -67,16 +65,11 @@ impl World<'_> {
             .for_each(|history| _ = history.at_gate.insert(thread, Turn::of(thread)));
     }
 
-    /// Notes that the current thread has come to the gate after an atomic operation.
-    pub(super) fn add_atomic_gate(&mut self, operation: Span) {
+    /// Notes that the current thread has come to a gate in the user's code.
+    pub(super) fn add_text_gate(&mut self, gate: TextGate) {
         self.leave_gate();
         if let Some(history) = &mut self.history {
-            history
-                .at_gate
-                .insert(self.current, Turn { thread: self.current, follows_atomic: true });
-            if !history.atomics.contains(&operation) {
-                history.atomics.push(operation);
-            }
+            history.at_gate.insert(self.current, Turn { thread: self.current, gate: Some(gate) });
         }
     }
 
@@ -146,7 +139,7 @@ impl History {
             }
         }
         let turns = [Turn::of(ThreadId::MAIN)].into_iter().chain(self.turns).collect();
-        Some(Interleaving { events, ending, turns, atomics: self.atomics })
+        Some(Interleaving { events, ending, turns })
     }
 }
 

@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use cfa::threads::{AccessKind, MemoryOrder, Primitive};
 use cfa::{CmpOp, Fault, NodeId, Role, VarId};
-use cpa_core::interleaving::{Action, ThreadId};
+use cpa_core::interleaving::{Action, TextGate, ThreadId};
 
 use super::races::{Access, Channel};
 use super::world::{Atomic, Claim, Held, Status, Thread, WORD, Wait};
@@ -154,7 +154,7 @@ impl<'p> Runner<'p> {
                 *atomic =
                     atomic.and_then(|it| Some(Atomic { nested: it.nested.checked_sub(1)?, ..it }));
                 if site.call.is_none() {
-                    world.add_atomic_gate(span);
+                    world.add_text_gate(TextGate::AfterAtomic(span));
                 }
             }
             Primitive::Fence => world.detector.fence(id, order(0)?),

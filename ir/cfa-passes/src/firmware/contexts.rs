@@ -2,8 +2,11 @@
 //! Execution contexts: the program itself, and the handlers of each priority.
 //!
 //! A function that runs in several contexts is copied for each. So an interrupted function is never
-//! entered again, its local objects stay apart, and the dispatchers add no recursion. The one
-//! exception is the context of the signal handlers that interrupt others; see [`super::nesting`].
+//! entered again, and its local objects stay apart. The one exception is the context of the handlers that may
+//! interrupt themselves; see [`super::nesting`].
+//!
+//! If the program sets the priorities, each handler has a context, whose dispatcher may run all the others. That
+//! makes the call graph recursive, but no execution enters a handler again.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,11 +20,11 @@ use cfa_analysis::CallGraph;
 use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::masks::Masks;
+use super::masks::{FLAG, Masks, are_zero};
 use super::nesting::{INNER, OUTER};
-use crate::builder::Builder;
 use crate::long_jumps::Expansion;
 use crate::{Annotations, Local, Operand, Sites, Unsequenced};
+use cfa_builder::Builder;
 
 /// The code that runs at one priority.
 #[derive(Default)]
@@ -29,8 +32,8 @@ pub(super) struct Context {
     pub(super) functions: BTreeSet<FuncId>,
     /// The dispatcher of the handlers that may interrupt it, if there are any.
     pub(super) dispatcher: Option<Dispatcher>,
-    /// Whether its own handlers are among those.
-    pub(super) is_reentrant: bool,
+    /// The indices of the contexts of those handlers.
+    pub(super) interrupters: Vec<usize>,
     /// The global temporaries in which its copies of functions return structures.
     pub(super) returned_parts: Vec<VarId>,
 }
@@ -61,8 +64,10 @@ struct Root {
     func: FuncId,
     /// The input that decides whether it runs.
     cause: External,
-    /// Its own mask.
-    mask: Option<VarId>,
+    /// Its own masks.
+    masks: Vec<VarId>,
+    /// Its index in [`super::Interrupts::handlers`], unless it is for signals.
+    handler: Option<usize>,
     /// Whether only atomic operations hold it back.
     is_unmaskable: bool,
     /// The source that stands for its call.
@@ -76,8 +81,9 @@ pub(super) fn separate(
     sites: &mut Sites,
     mut jumps: Option<&mut Expansion>,
     masks: &Masks,
+    is_reentrant: bool,
 ) -> Vec<Context> {
-    let mut levels = levels(module, annotations, sites, masks);
+    let mut levels = levels(module, annotations, sites, masks, is_reentrant);
     let mut taken = call_graph(module).reachable([module.main]);
     let mut contexts = vec![Context { functions: taken.clone(), ..Context::default() }];
     for roots in &mut levels {
@@ -95,21 +101,29 @@ pub(super) fn separate(
         let returned_parts = renaming.vars.values().copied().filter(is_global).sorted().collect();
         contexts.push(Context { functions, returned_parts, ..Context::default() });
     }
-    let has_signals = annotations.interrupts.signals.is_some();
-    for at in 0..levels.len() {
-        if has_signals && at == INNER {
-            continue;
+    let roots_of = |context: usize| &levels[context - 1];
+    for at in 0..contexts.len() {
+        // The handler of this context, if the priorities in the registers say which ones interrupt it.
+        let running = (at > 0 && masks.priorities.active.is_some()).then(|| &roots_of(at)[0]);
+        let running = running.filter(|root| !root.is_unmaskable).and_then(|root| root.handler);
+        let first = match running {
+            Some(_) => 1,
+            None if is_reentrant && at == INNER => INNER,
+            None => at + 1,
+        };
+        let interrupters =
+            Vec::from_iter((first..contexts.len()).filter(|&it| it != at || running.is_none()));
+        if is_reentrant && at == INNER {
+            contexts[at].dispatcher = contexts[OUTER].dispatcher;
+        } else if !interrupters.is_empty() {
+            // Of the two copies of the handlers, a dispatcher runs only the first that follows.
+            let run = interrupters.iter().filter(|&&it| !(is_reentrant && at == 0 && it == INNER));
+            let roots = Vec::from_iter(run.flat_map(|&it| roots_of(it)).cloned());
+            let dispatcher = dispatcher(module, &roots, masks, running);
+            annotations.sequencing.dispatchers.push(dispatcher.func);
+            contexts[at].dispatcher = Some(dispatcher);
         }
-        // Of the two copies of the signal handlers, a dispatcher runs only the first that follows.
-        let skipped = if has_signals && at == 0 { 2 } else { 1 };
-        let roots = [levels[at].clone(), levels[at + skipped..].concat()].concat();
-        let dispatcher = dispatcher(module, &roots, masks);
-        annotations.sequencing.dispatchers.push(dispatcher.func);
-        contexts[at].dispatcher = Some(dispatcher);
-    }
-    if has_signals {
-        contexts[INNER].dispatcher = contexts[OUTER].dispatcher;
-        contexts[INNER].is_reentrant = true;
+        contexts[at].interrupters = interrupters;
     }
     let entry = module.funcs[module.main.index()].body.expect("it is the entry function").entry;
     let call = contexts[0].dispatcher.expect("there is a handler").call();
@@ -126,22 +140,29 @@ pub(super) fn call_graph(module: &Module) -> CallGraph {
     CallGraph::from_operations(module.funcs.len(), operations)
 }
 
-/// The handlers by priority, the least urgent first. Those of signals come twice.
+/// The handlers by priority, the least urgent first. Those that may interrupt themselves come twice.
 fn levels(
     module: &Module,
     annotations: &Annotations,
     sites: &Sites,
     masks: &Masks,
+    is_reentrant: bool,
 ) -> Vec<Vec<Root>> {
     let mut by_priority: BTreeMap<_, Vec<Root>> = BTreeMap::new();
-    for &(func, ref handler) in &annotations.interrupts.handlers {
-        by_priority.entry(handler.urgency()).or_default().push(Root {
+    for (index, &(func, ref handler)) in annotations.interrupts.handlers.iter().enumerate() {
+        let own_level =
+            (masks.priorities.active.is_some() && !handler.is_unmaskable).then_some(index);
+        by_priority.entry((handler.urgency(), own_level)).or_default().push(Root {
             func,
             cause: External::Interrupt(handler.name.as_str().into()),
-            mask: handler.irq.map(|irq| masks.of_irq[&irq]),
+            masks: masks.sources[index].masks().collect(),
+            handler: Some(index),
             is_unmaskable: handler.is_unmaskable,
             span: module.funcs[func.index()].span,
         });
+    }
+    if is_reentrant && annotations.interrupts.signals.is_none() {
+        return vec![by_priority.into_values().concat(); 2];
     }
     let signals = annotations.interrupts.signals.map(|func| {
         let mut calls = sites.calls.iter();
@@ -149,14 +170,21 @@ fn levels(
         let span = installation.map_or(module.funcs[module.main.index()].span, |call| call.2);
         // The program itself does not test the mask, which only serves to avoid needless nesting.
         [None, masks.of_signals].map(|mask| {
-            vec![Root { func, cause: External::SignalArrives, mask, is_unmaskable: false, span }]
+            let (cause, masks) = (External::SignalArrives, Vec::from_iter(mask));
+            vec![Root { func, cause, masks, handler: None, is_unmaskable: false, span }]
         })
     });
     signals.into_iter().flatten().chain(by_priority.into_values()).collect()
 }
 
-/// Generates a function that runs any sequence of the `roots` that the masks permit.
-fn dispatcher(module: &mut Module, roots: &[Root], masks: &Masks) -> Dispatcher {
+/// Generates a function that runs any sequence of the `roots` that the masks permit, and the priorities
+/// while the handler with the index `running` is active.
+fn dispatcher(
+    module: &mut Module,
+    roots: &[Root],
+    masks: &Masks,
+    running: Option<usize>,
+) -> Dispatcher {
     let func = FuncId::new(module.funcs.len());
     let body = Body { entry: module.graph.node(func, true), exit: module.graph.node(func, true) };
     // The span is empty, so that no source text is attributed to the function.
@@ -184,10 +212,11 @@ fn dispatcher(module: &mut Module, roots: &[Root], masks: &Masks) -> Dispatcher 
     for root in roots {
         let mut code = Builder::new(module, next, root.span);
         next = code.fresh();
-        let mut is_enabled = code.module.exprs.truth_const(true);
-        if let Some(mask) = root.mask {
-            let mask = code.module.read(mask);
-            is_enabled = code.module.exprs.not(mask);
+        let mut is_enabled = are_zero(code.module, &root.masks);
+        let maskable = root.handler.filter(|_| !root.is_unmaskable);
+        let permission = maskable.map(|it| masks.priorities.permission(code.module, it, running));
+        if let Some(permission) = &permission {
+            is_enabled = code.module.exprs.and(is_enabled, permission.may);
         }
         if !are_maskable && !root.is_unmaskable {
             let is_unmasked = masks.are_clear(code.module);
@@ -197,6 +226,17 @@ fn dispatcher(module: &mut Module, roots: &[Root], masks: &Masks) -> Dispatcher 
         code.branch(is_enabled, next);
         let runs = code.choice(root.cause.clone());
         code.branch(runs, next);
+        if let Some(permission) = permission {
+            let is_doubtful = code.module.exprs.not(permission.certainly);
+            code.doubt_if(
+                is_doubtful,
+                "whether its priority lets a handler run; see --priority-bits",
+            );
+        }
+        for &(var, what) in root.handler.iter().flat_map(|&it| &masks.sources[it].doubts) {
+            let is_doubtful = code.module.read(var);
+            code.doubt_if(is_doubtful, what);
+        }
         run(&mut code, root, masks);
         code.flow_to(head);
     }
@@ -207,11 +247,12 @@ fn dispatcher(module: &mut Module, roots: &[Root], masks: &Masks) -> Dispatcher 
 fn run(code: &mut Builder<'_>, root: &Root, masks: &Masks) {
     let is_signal = root.cause == External::SignalArrives;
     let mask = if is_signal { masks.of_signals } else { masks.set_in_handlers(code.module) };
+    let active = masks.priorities.active.as_ref().zip(root.handler).map(|(all, own)| all[own]);
     let set_mask = |code: &mut Builder<'_>, value| {
-        if let Some(var) = mask {
-            let value = code.module.exprs.constant(code.module.vars[var.index()].ty, value);
-            code.emit(Op::Assign { var, value });
-        }
+        let (value, zero) =
+            (code.module.exprs.constant(FLAG, value), code.module.exprs.constant(FLAG, 0));
+        mask.into_iter().chain(active).for_each(|var| code.emit(Op::Assign { var, value }));
+        masks.monitor.into_iter().for_each(|var| code.emit(Op::Assign { var, value: zero }));
     };
     let mut args = Vec::new();
     if is_signal {
@@ -222,6 +263,10 @@ fn run(code: &mut Builder<'_>, root: &Root, masks: &Masks) {
     set_mask(code, 1);
     code.emit(Op::Call { callee: root.func, args, result: None });
     set_mask(code, 0);
+    if let Some(var) = masks.faults.filter(|_| !root.is_unmaskable) {
+        let value = code.module.exprs.constant(FLAG, 0);
+        code.emit(Op::Assign { var, value });
+    }
 }
 
 /// The copies that one context has of functions and of what belongs to them.
@@ -369,7 +414,17 @@ impl Renaming {
 
     /// Extends what is known about the source to the copies.
     fn annotate(&mut self, module: &mut Module, annotations: &mut Annotations, sites: &mut Sites) {
-        let Annotations { scopes, sequencing, stubs, lvalues, prechecked, .. } = annotations;
+        let Annotations {
+            scopes,
+            sequencing,
+            stubs,
+            lvalues,
+            prechecked,
+            interrupts,
+            program_memory,
+            converted,
+            ..
+        } = annotations;
         for (address, local) in scopes.locals.clone() {
             let func = self.func(local.func);
             scopes.locals.insert(self.expr(module, address), Local { func, ..local });
@@ -383,6 +438,8 @@ impl Renaming {
             stubs.push(stub);
         }
         for (original, image) in self.exprs.iter().filter(|(original, image)| original != image) {
+            interrupts.packed.extend(interrupts.packed.get(original).map(|&bytes| (*image, bytes)));
+            converted.extend(converted.contains(original).then_some(*image));
             lvalues.extend(lvalues.get(original).cloned().map(|spans| (*image, spans)));
         }
         for (original, &copy) in &self.vars {
@@ -396,6 +453,7 @@ impl Renaming {
         extend(&mut sites.labels, |(name, at)| Some((name.clone(), node(at)?)));
         extend(&mut sites.marks, |(mark, at, span)| Some((*mark, node(at)?, *span)));
         extend(prechecked, func);
+        extend(&mut program_memory.loads, |var| self.vars.get(var).copied());
         extend(&mut sequencing.exiting, func);
         extend(&mut sequencing.sorts, |(sort, any)| Some((func(sort)?, func(any)?)));
         extend(&mut sequencing.argument_arrays, |array| self.objects.get(array).copied());

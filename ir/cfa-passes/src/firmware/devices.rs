@@ -5,62 +5,147 @@
 //! an error, wherever it lands. An access whose pointer may be such a number gets a test, and is
 //! kept for the case that the test fails.
 
-use cfa::firmware::External;
+use std::collections::BTreeSet;
+
 use cfa::objects::{Check, Query};
 use cfa::{
-    BinOp, CmpOp, ExprId, ExprKind, Fault, HavocOrigin, MARGIN, Module, ObjectOp, Op, Operands,
-    Options, PointerExpr, VarId,
+    BinOp, ExprId, ExprKind, Fault, HavocOrigin, MARGIN, Module, ObjectId, ObjectOp, Op, Operands,
+    Options,
 };
-use cfa_analysis::memory::{Carrier, Tainted};
-use cfa_devices::{addresses, holders_of_addresses, numbers, register_stores};
-use rustc_hash::FxHashSet;
+use cfa_analysis::memory::{Carrier, Provenance};
+use cfa_builder::Builder;
+use cfa_devices::direct_access::{self, Addresses, Given};
+use cfa_devices::registers::Registers;
+use cfa_devices::{device_pointers, is_device_constant, root};
 
-use super::masks::{OnWrite, RegisterBit};
-use super::unmodelled;
-use crate::builder::Builder;
+use super::processor::{VTOR, Watch};
+use super::vectors::object_in;
 use crate::survey::Survey;
 use crate::{Annotations, NeedsExternalsInMemory};
 
-/// The registers of a Cortex-M itself. Most of their bits keep what is written to them.
-const SYSTEM_CONTROL_SPACE: std::ops::RangeInclusive<i128> = 0xe000_e000..=0xe000_efff;
-
-/// What an access to a device does besides reading an input or dropping a value.
-struct Registers<'b> {
-    bits: &'b [RegisterBit],
-    /// The result of [`addresses`]. A device that is given one may write there.
-    addresses: Tainted,
-    /// Whether the model of the handlers relies on priorities that the program may change.
-    has_equal_priorities: bool,
-    /// Whether no interrupt handler is known.
-    lacks_handlers: bool,
-    /// The addresses of the processor's own registers that the program writes.
-    configured: FxHashSet<i128>,
+/// What an access to a device does.
+struct Devices<'a> {
+    registers: &'a Registers,
+    watch: &'a Watch,
+    addresses: Addresses<'a>,
+    given: Given,
+    /// The vector tables.
+    tables: Vec<ObjectId>,
 }
 
+/// Redirects the accesses to device memory, and changes the loads from memory that does not hold what the program
+/// has stored. Returns what is assumed.
 pub(super) fn redirect(
     module: &mut Module,
     annotations: &mut Annotations,
-    bits: &[RegisterBit],
+    registers: &Registers,
+    watch: &Watch,
+    options: &Options,
+) -> Result<Option<String>, NeedsExternalsInMemory> {
+    let survey = Survey::new(module, annotations, options)?;
+    let (pointers, provenance) =
+        (device_pointers(&survey.module, &annotations.converted), survey.provenance());
+    let may_reach_device = |at: usize| {
+        let pointer = pointer_of(&survey.module.graph.edges[at].op);
+        pointer.is_some_and(|pointer| pointers.contains(&Carrier::Expr(pointer)))
+    };
+    let is_checked = options.faults.contains(&Fault::InvalidPointer);
+    let addresses = Addresses::new(&survey.module, module, &provenance);
+    let mut devices = Devices {
+        registers,
+        watch,
+        addresses,
+        given: Given::default(),
+        tables: annotations.interrupts.tables.clone(),
+    };
+    if !module.device_memory.is_empty() {
+        let edges = module.reachable_edges();
+        for (at, surveyed) in survey.select_pairs(module, annotations, may_reach_device) {
+            annotations.device_tests.insert(at, module.graph.edges[at].src);
+            redirect_access(
+                module,
+                at,
+                &survey.module.graph.edges[surveyed].op,
+                &mut devices,
+                is_checked,
+            );
+        }
+        devices.given.finish(module, &devices.addresses, &edges);
+    }
+    let (given, objects) = (devices.given, &annotations.program_memory);
+    let is_given = !given.objects().is_empty();
+    if is_given || !objects.objects.is_empty() || !objects.loads.is_empty() {
+        overwrite_loads(module, annotations, &given, options)?;
+    }
+    Ok((!module.device_memory.is_empty()).then(|| direct_access::ASSUMPTION.into()))
+}
+
+/// The declared objects that a load may read, and whether it may read others.
+fn sources(
+    module: &Module,
+    provenance: &Provenance,
+    address: ExprId,
+) -> (BTreeSet<ObjectId>, bool) {
+    let pointer = provenance.value(module, address);
+    let declared =
+        BTreeSet::from_iter(pointer.objects().filter_map(|it| provenance.objects[it].declared));
+    let has_others = declared.len() < pointer.objects().count();
+    (declared, has_others)
+}
+
+/// Changes the loads from objects that a device may write, and those from the wrong address space of an AVR.
+fn overwrite_loads(
+    module: &mut Module,
+    annotations: &mut Annotations,
+    given: &Given,
     options: &Options,
 ) -> Result<(), NeedsExternalsInMemory> {
     let survey = Survey::new(module, annotations, options)?;
-    let numbers = numbers(&survey.module);
-    let may_reach_device = |at: usize| {
-        let pointer = pointer_of(&survey.module.graph.edges[at].op);
-        pointer.is_some_and(|pointer| numbers.contains(&Carrier::Expr(pointer)))
+    let (provenance, flash, written) =
+        (survey.provenance(), annotations.program_memory.clone(), given.objects());
+    let affected = |op: &Op| {
+        let &Op::Load { var, addr, .. } = op else { return None };
+        let (objects, has_others) = sources(&survey.module, &provenance, addr);
+        let is_misplaced = match flash.loads.contains(&var) {
+            true => has_others || !objects.is_subset(&flash.objects),
+            false => !objects.is_disjoint(&flash.objects),
+        };
+        (is_misplaced || !objects.is_disjoint(&written)).then_some((objects, is_misplaced))
     };
-    let is_checked = options.faults.contains(&Fault::InvalidPointer);
-    let written = register_stores(module).into_iter().map(|store| store.address);
-    let registers = Registers {
-        bits,
-        configured: written.filter(|address| SYSTEM_CONTROL_SPACE.contains(address)).collect(),
-        addresses: addresses(&survey.module, &holders_of_addresses(module)),
-        has_equal_priorities: unmodelled::has_equal_priorities(module, &annotations.interrupts),
-        lacks_handlers: annotations.interrupts.handlers.is_empty(),
-    };
-    for at in survey.select(module, annotations, may_reach_device) {
-        annotations.device_tests.insert(at, module.graph.edges[at].src);
-        redirect_access(module, at, &registers, is_checked);
+    let is_affected = |at: usize| affected(&survey.module.graph.edges[at].op).is_some();
+    for (at, surveyed) in survey.select_pairs(module, annotations, is_affected) {
+        let Op::Load { var, addr, .. } = module.graph.edges[at].op else { continue };
+        let (objects, is_misplaced) =
+            affected(&survey.module.graph.edges[surveyed].op).expect("it is selected");
+        // What a function of the library has been checked for at its call need not hold any more.
+        annotations.prechecked.remove(&module.func_of(at));
+        // The address may depend on the variable that is loaded.
+        let mut tests = Vec::new();
+        Builder::before(module, at, |code| {
+            let special =
+                objects.iter().filter(|it| written.contains(it) || flash.objects.contains(it));
+            tests.extend(special.map(|&object| (object, code.points_to(addr, object))));
+        });
+        Builder::after(module, at, |code| {
+            let mut is_in_flash = code.module.exprs.truth_const(false);
+            for (object, is_its) in tests {
+                match flash.objects.contains(&object) {
+                    true => is_in_flash = code.module.exprs.or(is_in_flash, is_its),
+                    false => given.overwrite(code, var, object, is_its),
+                }
+            }
+            if is_misplaced {
+                let is_wrong = if flash.loads.contains(&var) {
+                    code.module.exprs.not(is_in_flash)
+                } else {
+                    is_in_flash
+                };
+                let what = "a read that confuses program memory with data memory".into();
+                code.when(is_wrong, |code| {
+                    code.emit(Op::Havoc { var, origin: HavocOrigin::Unmodelled { what } })
+                });
+            }
+        });
     }
     Ok(())
 }
@@ -73,25 +158,14 @@ fn pointer_of(op: &Op) -> Option<ExprId> {
     }
 }
 
-/// The pointer to which the offsets and indices of an address are added.
-pub(super) fn root(module: &Module, mut address: ExprId) -> ExprId {
-    loop {
-        address = match module.exprs.get(address).kind {
-            ExprKind::Pointer(PointerExpr::Offset { base, .. }) => base,
-            ExprKind::Binary(BinOp::Add, left, right) => {
-                let is_device = |id| is_device_constant(module, id);
-                return [left, right].into_iter().find(|&id| is_device(id)).unwrap_or(address);
-            }
-            _ => return address,
-        };
-    }
-}
-
-fn is_device_constant(module: &Module, id: ExprId) -> bool {
-    module.exprs.as_const(id).is_some_and(|value| module.is_device_memory(value, value))
-}
-
-fn redirect_access(module: &mut Module, at: usize, registers: &Registers<'_>, is_checked: bool) {
+/// `surveyed` is the same access in the survey.
+fn redirect_access(
+    module: &mut Module,
+    at: usize,
+    surveyed: &Op,
+    devices: &mut Devices<'_>,
+    is_checked: bool,
+) {
     let cfa::Edge { op, dst, span, .. } = module.graph.edges[at].clone();
     let address = pointer_of(&op).expect("only accesses are selected");
     let bytes = match op {
@@ -120,7 +194,7 @@ fn redirect_access(module: &mut Module, at: usize, registers: &Registers<'_>, is
                             .into(),
                     );
                 }
-                access_device(code, &op, registers);
+                access_device(code, &op, surveyed, devices);
             });
         }
     }
@@ -135,7 +209,7 @@ fn redirect_access(module: &mut Module, at: usize, registers: &Registers<'_>, is
         if root != address && has_low_devices(code.module) {
             code.branch(root, otherwise);
         }
-        access_device(code, &op, registers);
+        access_device(code, &op, surveyed, devices);
         code.flow_to(dst);
         code.current = otherwise;
     });
@@ -154,99 +228,20 @@ fn may_be_offset(module: &Module, address: ExprId, root: ExprId) -> bool {
 }
 
 /// Performs an access that lies in device memory.
-fn access_device(code: &mut Builder<'_>, op: &Op, registers: &Registers<'_>) {
-    let bits = registers.bits;
+fn access_device(code: &mut Builder<'_>, op: &Op, surveyed: &Op, devices: &mut Devices<'_>) {
     match *op {
-        Op::Load { var, addr, .. } => {
-            let ty = code.module.vars[var.index()].ty;
-            let origin = HavocOrigin::External(External::Device);
-            let bits = Vec::from_iter(bits.iter().filter(|bit| may_cover(code, addr, ty, bit)));
-            if bits.is_empty() {
-                let address = code.module.exprs.as_const(addr);
-                if address.is_some_and(|address| registers.configured.contains(&address)) {
-                    let what = "a register of the processor that the program writes".into();
-                    return code.emit(Op::Havoc { var, origin: HavocOrigin::Unmodelled { what } });
-                }
-                return code.emit(Op::Havoc { var, origin });
-            }
-            // The address may depend on the variable that is loaded.
-            let result = code.temporary(ty);
-            code.emit(Op::Havoc { var: result, origin });
-            for bit in bits {
-                where_covered(code, addr, ty, bit, |code, mask| read_bit(code, result, bit, mask));
-            }
-            let value = code.module.read(result);
-            code.emit(Op::Assign { var, value });
-        }
+        Op::Load { var, addr, .. } => devices.registers.load(code, var, addr),
         Op::Store { addr, value, .. } => {
-            if registers.addresses.contains(&Carrier::Expr(value)) {
-                unmodelled::refuse(code, "an address that is given to a device, as for DMA");
+            let known = if let Op::Store { value, .. } = *surveyed { value } else { value };
+            // The processor only reads its vector table.
+            let is_table = code.module.exprs.as_const(addr) == Some(VTOR.into())
+                && object_in(code.module, value).is_some_and(|it| devices.tables.contains(&it));
+            if !is_table {
+                devices.given.give(code, &devices.addresses, value, known);
             }
-            if registers.lacks_handlers {
-                unmodelled::refuse_interrupts(code, addr, value);
-            }
-            if registers.has_equal_priorities {
-                unmodelled::refuse_priority(code, addr);
-            }
-            let ty = code.module.exprs.ty(value);
-            for bit in bits {
-                where_covered(code, addr, ty, bit, |code, mask| write_bit(code, value, bit, mask));
-            }
+            devices.watch.store(code, addr, value);
+            devices.registers.store(code, addr, value);
         }
         _ => {}
-    }
-}
-
-/// The address of the aligned access of a type that covers a bit.
-fn covering_address(ty: cfa::IntTy, bit: &RegisterBit) -> u64 {
-    bit.address - bit.address % u64::from(ty.bits / 8)
-}
-
-fn may_cover(code: &Builder<'_>, address: ExprId, ty: cfa::IntTy, bit: &RegisterBit) -> bool {
-    code.module.exprs.as_const(address).is_none_or(|it| it == covering_address(ty, bit).into())
-}
-
-/// Builds `then` for the case that an access covers a bit. It is given the bit in the accessed value.
-fn where_covered(
-    code: &mut Builder<'_>,
-    address: ExprId,
-    ty: cfa::IntTy,
-    bit: &RegisterBit,
-    then: impl FnOnce(&mut Builder<'_>, ExprId),
-) {
-    let start = covering_address(ty, bit);
-    let mut byte = (bit.address - start) as u32;
-    if code.module.machine.big_endian {
-        byte = ty.bits / 8 - 1 - byte;
-    }
-    let mask = code.module.exprs.constant(ty, 1 << (8 * byte + bit.bit));
-    let start = code.module.word(start.into());
-    let covers = code.module.exprs.cmp(CmpOp::Eq, address, start);
-    let covers = code.hidden(covers);
-    code.when(covers, |code| then(code, mask));
-}
-
-fn read_bit(code: &mut Builder<'_>, var: VarId, bit: &RegisterBit, mask: ExprId) {
-    let (value, is_masked) = (code.module.read(var), code.module.read(bit.mask));
-    let exprs = &mut code.module.exprs;
-    let others = exprs.unary(cfa::UnOp::BitNot, mask);
-    let [cleared, set] = [(BinOp::BitAnd, others), (BinOp::BitOr, mask)]
-        .map(|(op, operand)| exprs.binary(op, value, operand));
-    let value = exprs.ite(is_masked, cleared, set);
-    code.emit(Op::Assign { var, value });
-}
-
-fn write_bit(code: &mut Builder<'_>, written: ExprId, bit: &RegisterBit, mask: ExprId) {
-    let (var, exprs) = (bit.mask, &mut code.module.exprs);
-    let ty = code.module.vars[var.index()].ty;
-    let is_one = exprs.binary(BinOp::BitAnd, written, mask);
-    let [unmasked, masked] = [0, 1].map(|value| exprs.constant(ty, value));
-    match bit.on_write {
-        OnWrite::Assign => {
-            let value = exprs.ite(is_one, unmasked, masked);
-            code.emit(Op::Assign { var, value });
-        }
-        OnWrite::Set => code.when(is_one, |code| code.emit(Op::Assign { var, value: unmasked })),
-        OnWrite::Clear => code.when(is_one, |code| code.emit(Op::Assign { var, value: masked })),
     }
 }

@@ -3,16 +3,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::firmware::{Firmware, MaskFunctions};
+use cfa::firmware::{Bit, Firmware, Handler, Irq, MaskFunctions, Origin, ProcessorState};
 use cfa::{Architecture, BinOp, ExprId, FuncId, IntTy, Module, NodeId, Op, Scope, VarId};
+use cfa_builder::Builder;
+use cfa_devices::register_stores;
+use cfa_devices::registers::{MaskBit, OnWrite, Registers};
 
-use super::Interrupts;
-use super::contexts::Context;
+use super::contexts::{Context, call_graph};
+use super::priorities::Priorities;
+use super::processor::{self, Uses};
+use super::{Interrupts, refuse};
 use crate::Sites;
-use crate::builder::Builder;
 use crate::threads::COMPETITION_SECTION;
 
-const FLAG: IntTy = IntTy { bits: 8, signed: false };
+pub(super) const FLAG: IntTy = IntTy { bits: 8, signed: false };
 
 /// The functions that delimit an atomic operation in the library models.
 const LIBRARY_OPERATION: [&str; 2] = ["__begin_atomic", "__end_atomic"];
@@ -21,29 +25,24 @@ const SIGNAL_MASK: [&str; 2] = ["__hold_signals", "__admit_signals"];
 
 /// The number of the global interrupt enable bit in AVR's status register.
 const SREG_I: u32 = 7;
-/// The addresses of the first set-enable and clear-enable registers of a Cortex-M's NVIC.
-const NVIC_ISER: u64 = 0xe000_e100;
-const NVIC_ICER: u64 = 0xe000_e180;
 
-/// What writing a [`RegisterBit`] does.
-#[derive(Clone, Copy)]
-pub(super) enum OnWrite {
-    /// The bit takes the written value.
-    Assign,
-    /// A 1 sets it.
-    Set,
-    /// A 1 clears it.
-    Clear,
+/// What keeps one handler from running, besides the masks for all.
+#[derive(Default, Clone)]
+pub(super) struct Source {
+    /// The masks that the hardware has for it. They are set after a reset.
+    bits: Vec<VarId>,
+    /// The masks of the functions that an option names.
+    named: Vec<VarId>,
+    /// While one of these is not 0, the handler may be unable to run, for the reason that it is paired with.
+    pub(super) doubts: Vec<(VarId, &'static str)>,
+    /// That one of those which is set if the program is not seen to enable a handler that the user has not declared.
+    unexplained: Option<VarId>,
 }
 
-/// A bit of device memory that reads as 1 exactly if `mask` is 0.
-pub(super) struct RegisterBit {
-    /// The address of its byte.
-    pub(super) address: u64,
-    /// Its number in that byte.
-    pub(super) bit: u32,
-    pub(super) mask: VarId,
-    pub(super) on_write: OnWrite,
+impl Source {
+    pub(super) fn masks(&self) -> impl Iterator<Item = VarId> {
+        self.bits.iter().chain(&self.named).copied()
+    }
 }
 
 /// The masks. Each keeps its handlers from running while it is not 0.
@@ -57,12 +56,30 @@ pub(super) struct Masks {
     global: Vec<VarId>,
     /// Whether some handler is not maskable.
     has_unmaskable: bool,
-    /// Those of the NVIC, by handler.
-    pub(super) of_irq: BTreeMap<u16, VarId>,
+    /// Those of single handlers, in the order of [`Interrupts::handlers`].
+    pub(super) sources: Vec<Source>,
     /// That of the signals which would interrupt a signal handler. The models keep the set of those
     /// that the program has blocked.
     pub(super) of_signals: Option<VarId>,
-    pub(super) register_bits: Vec<RegisterBit>,
+    pub(super) priorities: Priorities,
+    /// The variable that each interrupt clears, so that an exclusive store fails.
+    pub(super) monitor: Option<VarId>,
+    /// FAULTMASK, which the return from a maskable handler clears.
+    pub(super) faults: Option<VarId>,
+    /// The doubts that are set at the start, and that the program clears.
+    initial_doubts: Vec<VarId>,
+    /// That one of them which any store that enables an interrupt clears.
+    pub(super) none_enabled: Option<VarId>,
+}
+
+/// Gives a bit of device memory the meaning of a mask.
+fn add_bit(module: &mut Module, registers: &mut Registers, bit: MaskBit) {
+    let (word, address) = (u64::from(module.machine.int_bits / 8), bit.bit.address);
+    let width = if module.machine.architecture == Architecture::Avr { 1 } else { word };
+    if !module.is_device_memory(address.into(), address.into()) {
+        module.device_memory.push(address & !(width - 1)..=address | (width - 1));
+    }
+    registers.bits.push(bit);
 }
 
 impl Masks {
@@ -71,63 +88,221 @@ impl Masks {
     pub(super) fn new(
         module: &mut Module,
         interrupts: &Interrupts,
+        (uses, registers): (&Uses, &mut Registers),
         sites: &Sites,
         jump: Option<VarId>,
         firmware: &Firmware,
     ) -> Self {
-        let (mut processor, mut register_bits) = (interrupts.mask, Vec::new());
+        let state = |state| interrupts.state.get(&state).copied();
+        let mut processor = state(ProcessorState::Mask);
         if module.machine.architecture == Architecture::Avr {
             let mask = processor.unwrap_or_else(|| module.ghost("(masked)", FLAG, Scope::Global));
             module.vars[mask.index()].role = cfa::Role::InterruptMask;
-            let (address, bit) = (sreg_address(module), SREG_I);
-            register_bits.push(RegisterBit { address, bit, mask, on_write: OnWrite::Assign });
-            module.device_memory.push(address..=address);
+            let bit = Bit::of(sreg_address(module), SREG_I);
+            add_bit(
+                module,
+                registers,
+                MaskBit { bit, mask, on_write: OnWrite::Assign, is_readable: true },
+            );
             processor = Some(mask);
         }
-        let mut of_irq = BTreeMap::new();
-        for irq in interrupts.handlers.iter().filter_map(|(_, handler)| handler.irq) {
-            let mask = module.ghost(&format!("(IRQ {irq} masked)"), FLAG, Scope::Global);
-            for (first, on_write) in [(NVIC_ISER, OnWrite::Set), (NVIC_ICER, OnWrite::Clear)] {
-                let (address, bit) = (first + u64::from(irq / 8), u32::from(irq % 8));
-                register_bits.push(RegisterBit { address, bit, mask, on_write });
-                module.device_memory.push(address & !3..=address | 3);
-            }
-            of_irq.entry(irq).or_insert(mask);
-        }
         let mut updates = BTreeMap::new();
-        let mut global = Vec::from_iter(processor);
-        let mut brackets = Brackets::of_calls(sites, [LIBRARY_OPERATION]);
+        let mut brackets = Brackets::of_calls(sites, LIBRARY_OPERATION);
         for &[begin, end] in &interrupts.atomic {
             brackets.begins.push(begin);
             brackets.ends.push(end);
         }
         let unfinished = brackets.count(module, "(atomic operations)", &mut updates);
         let operations = Vec::from_iter(unfinished.into_iter().chain(jump));
+        let mut global =
+            Vec::from_iter(processor.into_iter().chain(state(ProcessorState::FaultMask)));
         global.extend(&operations);
-        let named = firmware.critical_sections.iter().map(|pair| [&*pair.mask, &*pair.unmask]);
-        let sections = Brackets::of_calls(sites, named.chain([COMPETITION_SECTION]));
-        global.extend(sections.count(module, "(critical sections)", &mut updates));
-        let mut switched_by = |mask: &str, unmask: &str| {
-            let var = module.ghost(&format!("(masked by {mask})"), FLAG, Scope::Global);
-            for (name, value) in [(mask, 1), (unmask, 0)] {
-                let value = module.exprs.constant(FLAG, value);
-                for node in calls_of(sites, name) {
-                    updates.entry(node).or_default().push(Op::Assign { var, value });
-                }
-            }
-            var
+        global.extend(Brackets::of_calls(sites, COMPETITION_SECTION).count(
+            module,
+            "(atomic sections)",
+            &mut updates,
+        ));
+        let of_signals =
+            interrupts.signals.map(|_| switched_by(module, sites, SIGNAL_MASK, &mut updates));
+        let mut masks = Self {
+            processor,
+            operations,
+            global,
+            has_unmaskable: interrupts.handlers.iter().any(|(_, handler)| handler.is_unmaskable),
+            sources: Vec::new(),
+            of_signals,
+            priorities: Priorities::new(module, interrupts, uses, registers, firmware),
+            monitor: state(ProcessorState::Monitor),
+            faults: state(ProcessorState::FaultMask),
+            initial_doubts: Vec::new(),
+            none_enabled: None,
         };
-        for MaskFunctions { mask, unmask } in &firmware.mask_functions {
-            global.push(switched_by(mask, unmask));
+        let mut systick_is_off = None;
+        for (_, handler) in &interrupts.handlers {
+            let mut source = masks.source(module, handler, registers);
+            if uses.starts_systick
+                && handler.irq.is_none()
+                && handler.origin == Origin::Declared
+                && !handler.is_unmaskable
+            {
+                let is_off = *systick_is_off.get_or_insert_with(|| systick_mask(module, registers));
+                masks.initial_doubts.push(is_off);
+                source.doubts.push((is_off, "whether a handler runs before SysTick is started"));
+            }
+            masks.sources.push(source);
         }
-        let of_signals = interrupts.signals.map(|_| switched_by(SIGNAL_MASK[0], SIGNAL_MASK[1]));
+        for pair in &firmware.critical_sections {
+            let name = format!("(sections of {})", pair.mask);
+            if let Some(var) = Brackets::of_calls(sites, [&pair.mask, &pair.unmask]).count(
+                module,
+                &name,
+                &mut updates,
+            ) {
+                masks.add_named(module, interrupts, registers, pair, var);
+            }
+        }
+        for pair in &firmware.mask_functions {
+            let var = switched_by(module, sites, [&pair.mask, &pair.unmask], &mut updates);
+            masks.add_named(module, interrupts, registers, pair, var);
+        }
         Builder::at_nodes(module, updates);
-        let has_unmaskable = interrupts.handlers.iter().any(|(_, handler)| handler.is_unmaskable);
-        Self { processor, operations, global, has_unmaskable, of_irq, of_signals, register_bits }
+        masks
     }
 
+    /// The masks that the hardware has for a handler.
+    fn source(
+        &mut self,
+        module: &mut Module,
+        handler: &Handler,
+        registers: &mut Registers,
+    ) -> Source {
+        let mut source = Source::default();
+        if let Some([set, clear]) = handler.irq.and_then(processor::enable_bits) {
+            let mask = module.ghost(&format!("({} masked)", handler.name), FLAG, Scope::Global);
+            for (bit, on_write) in [(set, OnWrite::Set), (clear, OnWrite::Clear)] {
+                add_bit(module, registers, MaskBit { bit, mask, on_write, is_readable: true });
+            }
+            source.bits.push(mask);
+        }
+        if handler.irq == Some(Irq::SYSTICK) {
+            source.bits.push(systick_mask(module, registers));
+            // An interrupt that is pending is still taken after that bit is cleared.
+            let mask = module.ghost("(SysTick is stopped)", FLAG, Scope::Global);
+            let (bit, on_write) = (processor::TICKINT, OnWrite::Assign);
+            add_bit(module, registers, MaskBit { bit, mask, on_write, is_readable: false });
+            source
+                .doubts
+                .push((mask, "whether SysTick's interrupt is pending when it is disabled"));
+        }
+        if let Some(bit) = handler.enable {
+            let mask = module.ghost(&format!("({} disabled)", handler.name), FLAG, Scope::Global);
+            add_bit(
+                module,
+                registers,
+                MaskBit { bit, mask, on_write: OnWrite::Assign, is_readable: true },
+            );
+            source.bits.push(mask);
+        }
+        if handler.origin == Origin::Declared {
+            return source;
+        }
+        let what = "whether a handler runs that the program is not seen to enable";
+        let is_arm = module.machine.architecture == Architecture::Arm;
+        if is_arm && handler.irq.is_none() && !handler.is_unmaskable {
+            let var = *self
+                .none_enabled
+                .get_or_insert_with(|| module.ghost("(none enabled)", FLAG, Scope::Global));
+            self.initial_doubts.push(var);
+            source.doubts.push((var, what));
+        } else {
+            let var = module.ghost(&format!("({} unexplained)", handler.name), FLAG, Scope::Global);
+            source.unexplained = Some(var);
+            source.doubts.push((var, what));
+        }
+        source
+    }
+
+    /// Lets the variable for two functions that an option names mask the handlers that they are meant for.
+    ///
+    /// Unless the option names those, they are all. But where the body of the first function shows which handlers it
+    /// masks, only that counts.
+    fn add_named(
+        &mut self,
+        module: &mut Module,
+        interrupts: &Interrupts,
+        registers: &Registers,
+        pair: &MaskFunctions,
+        var: VarId,
+    ) {
+        let value = module.exprs.constant(module.vars[var.index()].ty, 0);
+        Builder::at_startup(module, vec![Op::Assign { var, value }]);
+        let named = Vec::from_iter(
+            (0..module.funcs.len())
+                .map(FuncId::new)
+                .filter(|func| *module.funcs[func.index()].name == *pair.mask),
+        );
+        let functions = call_graph(module).reachable(named.iter().copied());
+        let stores = register_stores(module)
+            .into_iter()
+            .filter(|it| functions.contains(&module.func_of(it.edge)));
+        let stores = Vec::from_iter(stores);
+        let is_modelled = |address: i128| {
+            registers.bits.iter().any(|it| {
+                i128::from(it.bit.address) & !3 == address & !3
+                    && (module.machine.architecture != Architecture::Avr
+                        || i128::from(it.bit.address) == address)
+            })
+        };
+        let writes_bits =
+            !stores.is_empty() && stores.iter().all(|store| is_modelled(store.address));
+        let base = interrupts.state.get(&ProcessorState::BasePriority);
+        let writes_base = base.is_some_and(|&base| !values_of(module, &functions, base).is_empty());
+        if pair.handlers.is_empty() && stores.is_empty() && !writes_base {
+            return self.global.push(var);
+        }
+        let is_unknown = |index: usize| {
+            !self.priorities.is_known(index) && !interrupts.handlers[index].1.is_unmaskable
+        };
+        let lacks_bits = |(source, (_, handler)): (&Source, &(FuncId, Handler))| {
+            source.bits.is_empty() && !handler.is_unmaskable
+        };
+        let is_unclear = !stores.is_empty()
+            && (!writes_bits || self.sources.iter().zip(&interrupts.handlers).any(lacks_bits))
+            || writes_base && (0..interrupts.handlers.len()).any(is_unknown);
+        if pair.handlers.is_empty() && is_unclear && interrupts.handlers.len() > 1 {
+            let MaskFunctions { mask, unmask, .. } = pair;
+            let what = format!(
+                "'{mask}', which may mask only some of the handlers; name those, as in {mask},{unmask},HANDLER"
+            );
+            let span = module.funcs[named[0].index()].span;
+            refuse(module, &what, span);
+        }
+        for (index, (_, handler)) in interrupts.handlers.iter().enumerate() {
+            let is_followed = writes_bits && !self.sources[index].bits.is_empty()
+                || writes_base && self.priorities.is_known(index);
+            let applies = if pair.handlers.is_empty() {
+                !is_followed
+            } else {
+                pair.handlers.contains(&handler.name)
+            };
+            if applies && !handler.is_unmaskable {
+                self.sources[index].named.push(var);
+            }
+        }
+    }
+
+    /// The variables whose change may let a handler run.
     pub(super) fn all(&self) -> impl Iterator<Item = VarId> {
-        self.global.iter().chain(self.of_irq.values()).chain(&self.of_signals).copied()
+        let own = self
+            .sources
+            .iter()
+            .flat_map(|it| it.masks().chain(it.doubts.iter().map(|(var, _)| *var)));
+        self.global
+            .iter()
+            .copied()
+            .chain(own)
+            .chain(self.of_signals)
+            .chain(self.priorities.variables())
     }
 
     /// Whether no mask for all maskable handlers is set.
@@ -157,23 +332,44 @@ impl Masks {
 
     /// Gives the masks their initial values, and returns what is assumed about them.
     ///
-    /// A mask that is set after a reset starts set only if `program` begins at `main` and visibly
+    /// A mask that is set after a reset starts set only if the program begins after one and visibly
     /// clears it. Otherwise code that is not analysed may do so, and the handlers must not be lost.
-    pub(super) fn initialise(&self, module: &mut Module, program: &Context) -> Option<String> {
-        let is_reset = &*module.funcs[module.main.index()].name == "main";
-        let assigned = |var| values_of(module, &program.functions, var);
-        let mut set = Vec::from_iter(self.set_in_handlers(module).filter(|&var| {
-            is_reset && assigned(var).iter().any(|&it| module.exprs.as_const(it) == Some(0))
-        }));
+    pub(super) fn initialise(
+        &self,
+        module: &mut Module,
+        interrupts: &Interrupts,
+        contexts: &[Context],
+    ) -> Option<String> {
+        let is_cleared = |var: VarId| {
+            let values = values_of(module, &contexts[0].functions, var);
+            interrupts.is_reset && values.iter().any(|&it| module.exprs.as_const(it) == Some(0))
+        };
+        let mut set = Vec::from_iter(self.set_in_handlers(module).filter(|&var| is_cleared(var)));
         let mut state =
             format!("interrupts start {}masked", if set.is_empty() { "un" } else { "" });
-        for (irq, &var) in &self.of_irq {
+        let running =
+            BTreeSet::from_iter(contexts.iter().flat_map(|context| &context.functions).copied());
+        let may_be_cleared = |var: &VarId| {
             let may_clear = |&value: &ExprId| module.exprs.as_const(value).is_none_or(|it| it == 0);
-            let is_set = is_reset && assigned(var).iter().any(may_clear);
-            state += &format!(", IRQ {irq} {}", if is_set { "disabled" } else { "enabled" });
-            set.extend(is_set.then_some(var));
+            interrupts.is_reset && values_of(module, &running, *var).iter().any(may_clear)
+        };
+        for (source, (_, handler)) in self.sources.iter().zip(&interrupts.handlers) {
+            let cleared = Vec::from_iter(source.bits.iter().copied().filter(may_be_cleared));
+            if source.bits.is_empty() || cleared.len() < source.bits.len() {
+                set.extend(source.unexplained);
+            }
+            if !source.bits.is_empty() {
+                state += &format!(
+                    ", '{}' {}",
+                    handler.name,
+                    if cleared.is_empty() { "enabled" } else { "disabled" }
+                );
+            }
+            set.extend(cleared);
         }
-        let ops = Vec::from_iter(self.all().map(|var| {
+        set.extend(&self.initial_doubts);
+        let own = self.all().filter(|var| !self.priorities.variables().any(|it| it == *var));
+        let ops = Vec::from_iter(BTreeSet::from_iter(own).into_iter().map(|var| {
             let ty = module.vars[var.index()].ty;
             Op::Assign { var, value: module.exprs.constant(ty, set.contains(&var).into()) }
         }));
@@ -181,12 +377,42 @@ impl Masks {
         if module.machine.architecture == Architecture::Avr {
             state += &format!(", SREG is at {:#x}", sreg_address(module));
         }
-        (self.processor.is_some() || !self.of_irq.is_empty())
+        (self.processor.is_some() || self.sources.iter().any(|source| !source.bits.is_empty()))
             .then(|| format!("{state}, and functions without a body do not unmask them"))
     }
 }
 
-fn are_zero(module: &mut Module, vars: &[VarId]) -> ExprId {
+/// A variable that is 1 until SysTick's interrupt is enabled or made pending.
+fn systick_mask(module: &mut Module, registers: &mut Registers) -> VarId {
+    let mask = module.ghost("(SysTick is off)", FLAG, Scope::Global);
+    for bit in [processor::TICKINT, processor::PENDSTSET] {
+        add_bit(
+            module,
+            registers,
+            MaskBit { bit, mask, on_write: OnWrite::Set, is_readable: false },
+        );
+    }
+    mask
+}
+
+/// A variable that the calls of one function set, and those of another clear.
+fn switched_by(
+    module: &mut Module,
+    sites: &Sites,
+    [mask, unmask]: [&str; 2],
+    updates: &mut BTreeMap<NodeId, Vec<Op>>,
+) -> VarId {
+    let var = module.ghost(&format!("(masked by {mask})"), FLAG, Scope::Global);
+    for (name, value) in [(mask, 1), (unmask, 0)] {
+        let value = module.exprs.constant(FLAG, value);
+        for node in calls_of(sites, name) {
+            updates.entry(node).or_default().push(Op::Assign { var, value });
+        }
+    }
+    var
+}
+
+pub(super) fn are_zero(module: &mut Module, vars: &[VarId]) -> ExprId {
     let mut result = module.exprs.truth_const(true);
     for &var in vars {
         let value = module.read(var);
@@ -201,7 +427,11 @@ fn sreg_address(module: &Module) -> u64 {
 }
 
 /// The values that some functions assign to a variable.
-fn values_of(module: &Module, functions: &BTreeSet<FuncId>, assigned: VarId) -> Vec<ExprId> {
+pub(super) fn values_of(
+    module: &Module,
+    functions: &BTreeSet<FuncId>,
+    assigned: VarId,
+) -> Vec<ExprId> {
     let edges = module.graph.edges.iter();
     let own = edges.filter(|edge| functions.contains(&module.graph.func(edge.src)));
     own.filter_map(|edge| match edge.op {
@@ -223,14 +453,9 @@ struct Brackets {
 }
 
 impl Brackets {
-    /// The calls of pairs of functions.
-    fn of_calls<'n>(sites: &Sites, pairs: impl IntoIterator<Item = [&'n str; 2]>) -> Self {
-        let mut brackets = Self::default();
-        for [begin, end] in pairs {
-            brackets.begins.extend(calls_of(sites, begin));
-            brackets.ends.extend(calls_of(sites, end));
-        }
-        brackets
+    /// The calls of two functions.
+    fn of_calls(sites: &Sites, [begin, end]: [&str; 2]) -> Self {
+        Self { begins: calls_of(sites, begin).collect(), ends: calls_of(sites, end).collect() }
     }
 
     /// Counts the open sections in a new variable, if there are any.

@@ -13,9 +13,11 @@
 //! | `survey` | the regions that each edge accesses |
 //! | `devices` | accesses to device memory |
 //! | `preemption` | the calls of the dispatchers; accesses that are not atomic |
-//! | `nesting` | signal handlers that interrupt each other |
+//! | `priorities` | the priorities in the registers of a Cortex-M, and BASEPRI |
+//! | `processor` | the addresses and meanings of those registers |
+//! | `nesting` | handlers that may interrupt themselves |
 //! | `jumps` | the steps whose effects outlast a `longjmp` out of a signal handler |
-//! | `unmodelled` | vector tables, priorities that the program sets, and the start of SysTick |
+//! | `vectors` | vector tables |
 
 mod contexts;
 mod devices;
@@ -23,20 +25,25 @@ mod jumps;
 mod masks;
 mod nesting;
 mod preemption;
-mod unmodelled;
+mod priorities;
+mod processor;
+mod vectors;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::firmware::{Firmware, Handler, MaskFunctions};
-use cfa::{Architecture, Construct, FuncId, Module, NodeId, ObjectId, Op, Options, VarId};
+use cfa::firmware::{Firmware, Handler, Irq, MaskFunctions, Origin, ProcessorState};
+use cfa::{Construct, FuncId, Module, NodeId, ObjectId, Op, Options, VarId};
+use cfa_devices::registers::{Registers, Tracked};
 use itertools::Itertools;
+use rustc_hash::FxHashMap;
 
 use self::contexts::Context;
 use self::masks::Masks;
 use self::nesting::Nesting;
-use crate::builder::Builder;
+use self::processor::{Served, Uses, Watch};
 use crate::long_jumps::Expansion;
 use crate::{Annotations, NeedsExternalsInMemory, Sites, addresses, callbacks};
+use cfa_builder::Builder;
 
 /// What the front end knows about handlers. Each variable that they may share with other code must
 /// be an object, so that its accesses are loads and stores.
@@ -44,26 +51,58 @@ use crate::{Annotations, NeedsExternalsInMemory, Sites, addresses, callbacks};
 pub struct Interrupts {
     /// The interrupt handlers.
     pub handlers: Vec<(FuncId, Handler)>,
-    /// The functions in the tables that may be vector tables.
+    /// Those that unmask interrupts before their bodies start.
+    pub unmasks_at_entry: Vec<FuncId>,
+    /// Whether the entry function runs right after a reset.
+    is_reset: bool,
+    /// The vector tables.
+    pub tables: Vec<ObjectId>,
+    /// The functions in those, and in other objects that have a section.
     pub vectors: Vec<FuncId>,
     /// The functions whose address the program may give to the hardware in some other way.
     pub installable: Vec<FuncId>,
     /// The model that runs the handler of the signal whose number it is given.
     pub signals: Option<FuncId>,
-    /// The ghost variable for the processor's interrupt mask, if inline assembly accesses it.
-    pub mask: Option<VarId>,
-    /// The same for BASEPRI.
-    pub base_priority: Option<VarId>,
+    /// The ghost variables for the parts of the processor's state that inline assembly accesses.
+    pub state: BTreeMap<ProcessorState, VarId>,
+    /// The addresses of members of packed structures, each with the alignment in bytes that the compiler knows of.
+    pub packed: FxHashMap<cfa::ExprId, u64>,
     /// The first and last nodes of the atomic operations.
     pub atomic: Vec<[NodeId; 2]>,
 }
 
+/// The interrupts that a function serves, given that it is a handler. What the user states comes first.
+pub fn handlers_named(firmware: &Firmware, name: &str) -> Vec<Handler> {
+    let named = |all: &[Handler]| Vec::from_iter(all.iter().filter(|it| it.name == name).cloned());
+    let known =
+        [named(&firmware.handlers), named(&firmware.vectors)].into_iter().find(|it| !it.is_empty());
+    known.unwrap_or_else(|| vec![Handler { name: name.into(), ..Handler::default() }])
+}
+
+/// What a program keeps in the program memory of an AVR, whose addresses mean other bytes to an ordinary load.
+#[derive(Clone, Default)]
+pub struct ProgramMemory {
+    /// The objects.
+    pub objects: BTreeSet<ObjectId>,
+    /// The variables that are loaded from there.
+    pub loads: BTreeSet<VarId>,
+}
+
 /// The state between the two parts of the transformation.
+#[derive(Default)]
+pub(crate) struct Hardware<'j> {
+    registers: Registers,
+    watch: Watch,
+    assumptions: Vec<String>,
+    pub(crate) preemption: Option<Preemption<'j>>,
+}
+
+/// The part of that which concerns handlers.
 pub(crate) struct Preemption<'j> {
     masks: Masks,
     /// The program itself, and then the handlers in ascending order of urgency.
     contexts: Vec<Context>,
-    /// How signal handlers interrupt each other, if the program has any.
+    /// How handlers interrupt themselves, if they may.
     nesting: Option<Nesting>,
     /// The jumps of the program, if one of them may leave a signal handler.
     jumps: Option<&'j Expansion>,
@@ -89,22 +128,113 @@ impl Preemption<'_> {
     }
 }
 
-/// Adds the masks, the dispatchers and the copies of functions. It precedes the placement of objects.
-pub(crate) fn add_handlers<'j>(
+/// Adds the registers, the masks, the dispatchers and the copies of functions. It precedes the placement of objects.
+pub(crate) fn add_hardware<'j>(
     module: &mut Module,
     annotations: &mut Annotations,
     sites: &mut Sites,
-    mut jumps: Option<&'j mut Expansion>,
+    jumps: Option<&'j mut Expansion>,
     options: &Options,
-) -> Option<Preemption<'j>> {
-    if let Some(code) = unmodelled::unknown_code(module, &annotations.interrupts, sites) {
+) -> Hardware<'j> {
+    vectors::validate(module, &mut annotations.interrupts.handlers, &options.firmware);
+    let reset = vectors::read_tables(module, annotations);
+    vectors::forget_movable_numbers(module, annotations);
+    let interrupts = &mut annotations.interrupts;
+    let is_table_known = reset.is_some() || options.firmware.reset.is_some();
+    let served = Served::of(&interrupts.handlers).filter(|_| !is_table_known);
+    interrupts.is_reset = reset == Some(module.main)
+        || options.entry == "main"
+        || options.firmware.reset.as_ref() == Some(&options.entry);
+    interrupts
+        .handlers
+        .retain(|(func, it)| it.origin == Origin::Declared || vectors::acts(module, sites, *func));
+    let has_merged = vectors::merge_shared(&mut interrupts.handlers);
+    if let Some(code) = vectors::unknown_code(module, interrupts, sites) {
         let at = module.graph.edges.len();
         refuse(module, &code.description, code.span);
         for handler in code.handlers {
             callbacks::keep_after(module, at, handler);
         }
     }
-    unmodelled::follow_base_priority(module, &annotations.interrupts);
+    let value = module.exprs.constant(masks::FLAG, 0);
+    for state in [ProcessorState::BasePriority, ProcessorState::Monitor] {
+        if let Some(&var) = interrupts.state.get(&state) {
+            Builder::at_startup(module, vec![Op::Assign { var, value }]);
+        }
+    }
+    let uses = Uses::of(module, interrupts.handlers.iter().map(|(func, _)| *func));
+    let mut hardware = Hardware::default();
+    hardware.assumptions.extend(find_systick(interrupts, &uses));
+    let has_guessed = !hardware.assumptions.is_empty();
+    hardware.watch.served = if has_guessed { Served::only(Irq::SYSTICK) } else { served };
+    hardware.registers = registers(module, &uses, &options.firmware, interrupts.is_reset);
+    let known = (&uses, &mut hardware.registers);
+    hardware.preemption = add_handlers(module, annotations, known, sites, jumps, options);
+    if let Some(Preemption { masks, .. }) = &hardware.preemption {
+        let maskable = annotations.interrupts.handlers.iter().filter(|(_, it)| !it.is_unmaskable);
+        let stated = Vec::from_iter(maskable.map(|(_, it)| it.priority));
+        let is_guessed =
+            stated.len() > 1 && (stated.contains(&None) || !stated.iter().all_unique());
+        hardware.watch.has_fixed_priorities =
+            has_merged || masks.priorities.active.is_none() && is_guessed;
+        hardware.watch.none_enabled = masks.none_enabled;
+    }
+    hardware.watch.follow_aliases(&hardware.registers);
+    hardware
+}
+
+/// The registers that are described. Those that keep a value get a variable, and so do those that are expected to and
+/// that are read at their addresses.
+fn registers(module: &mut Module, uses: &Uses, firmware: &Firmware, is_reset: bool) -> Registers {
+    let is_new = |own: &&cfa::firmware::Register| {
+        firmware.registers.iter().all(|it| it.address != own.address || it.kept == 0)
+    };
+    let own = Vec::from_iter(uses.written.iter().filter(is_new).cloned());
+    let others =
+        firmware.registers.iter().filter(|it| own.iter().all(|own| own.address != it.address));
+    let described = Vec::from_iter(others.chain(&own).cloned());
+    let loaded = module.graph.edges.iter().filter_map(|edge| match edge.op {
+        Op::Load { addr, .. } => module.exprs.as_const(addr),
+        _ => None,
+    });
+    let loaded = BTreeSet::from_iter(loaded);
+    let has_state = |it: &&cfa::firmware::Register| {
+        let first = i128::from(it.address);
+        let is_loaded = loaded.range(first..first + i128::from(it.bytes)).next().is_some();
+        it.kept != 0 || it.expected != 0 && (is_loaded || it.address == processor::AIRCR)
+    };
+    let tracked = described
+        .iter()
+        .filter(has_state)
+        .map(|it| Tracked::new(module, it.clone(), is_reset))
+        .collect();
+    Registers { bits: Vec::new(), tracked, described }
+}
+
+/// A program that enables no interrupt but SysTick's has a handler for that. Gives its number to the only
+/// handler that the user has declared without one, and returns the assumption.
+fn find_systick(interrupts: &mut Interrupts, uses: &Uses) -> Option<String> {
+    let is_known = interrupts.handlers.iter().any(|(_, handler)| handler.irq == Some(Irq::SYSTICK));
+    if is_known || !uses.starts_systick || uses.enables_devices {
+        return None;
+    }
+    let handlers = interrupts.handlers.iter_mut().map(|(_, handler)| handler);
+    let handler = handlers.filter(|it| it.irq.is_none() && !it.is_unmaskable).exactly_one().ok()?;
+    handler.irq = Some(Irq::SYSTICK);
+    Some(format!(
+        "'{}' is the handler of SysTick, the only interrupt that the program enables",
+        handler.name
+    ))
+}
+
+fn add_handlers<'j>(
+    module: &mut Module,
+    annotations: &mut Annotations,
+    known: (&Uses, &mut Registers),
+    sites: &mut Sites,
+    mut jumps: Option<&'j mut Expansion>,
+    options: &Options,
+) -> Option<Preemption<'j>> {
     let Interrupts { handlers, signals, .. } = &annotations.interrupts;
     if handlers.is_empty() && signals.is_none() {
         return None;
@@ -127,27 +257,33 @@ pub(crate) fn add_handlers<'j>(
         refuse(module, "'longjmp' in an interrupt handler", span);
         return None;
     }
-    let priorities = BTreeSet::from_iter(handlers.iter().map(|(_, handler)| handler.urgency()));
-    if !addresses::have_room(module, priorities.len() + signals.map_or(0, |_| nesting::INNER)) {
+    let in_progress = jumps.as_deref().map(Expansion::in_progress);
+    let masks =
+        Masks::new(module, &annotations.interrupts, known, sites, in_progress, &options.firmware);
+    let mut is_reentrant = signals.is_some();
+    if let Some(var) = masks.set_in_handlers(module) {
+        let value = module.exprs.constant(masks::FLAG, 0);
+        let entries = annotations
+            .interrupts
+            .unmasks_at_entry
+            .iter()
+            .filter_map(|it| module.funcs[it.index()].body);
+        let unmasking = entries.map(|body| (body.entry, vec![Op::Assign { var, value }])).collect();
+        Builder::at_nodes(module, unmasking);
+        let in_handlers = graph.reachable(handlers.iter().map(|(func, _)| *func));
+        is_reentrant |= masks::values_of(module, &in_handlers, var).contains(&value);
+    }
+    let levels = match masks.priorities.active {
+        Some(_) => handlers.len(),
+        None => BTreeSet::from_iter(handlers.iter().map(|(_, handler)| handler.urgency())).len(),
+    };
+    if !addresses::have_room(module, levels + if is_reentrant { nesting::INNER } else { 0 }) {
         refuse(module, "handlers whose local objects exceed the address space", place);
         return None;
     }
-    if let Some(func) = unmodelled::partial_mask(module, &annotations.interrupts, &options.firmware)
-    {
-        let cfa::Function { name, span, .. } = module.funcs[func.index()].clone();
-        refuse(module, &format!("'{name}', which may mask only some of the handlers"), span);
-    }
-    unmodelled::wait_for_systick(module, &annotations.interrupts);
-    unmodelled::follow_enable_bits(module, &annotations.interrupts);
-    let masks = Masks::new(
-        module,
-        &annotations.interrupts,
-        sites,
-        jumps.as_deref().map(Expansion::in_progress),
-        &options.firmware,
-    );
-    let contexts = contexts::separate(module, annotations, sites, jumps.as_deref_mut(), &masks);
-    let nesting = annotations.interrupts.signals.map(|_| Nesting::new(module, &contexts));
+    let contexts =
+        contexts::separate(module, annotations, sites, jumps.as_deref_mut(), &masks, is_reentrant);
+    let nesting = is_reentrant.then(|| Nesting::new(module, &contexts));
     let jumps = if leaves_handler { jumps.map(|jumps| &*jumps) } else { None };
     Some(Preemption { masks, contexts, nesting, jumps })
 }
@@ -156,10 +292,11 @@ pub(crate) fn add_handlers<'j>(
 pub(crate) fn interleave(
     module: &mut Module,
     annotations: &mut Annotations,
-    preemption: Option<&Preemption<'_>>,
+    Hardware { registers, watch, assumptions, preemption }: &Hardware<'_>,
     options: &Options,
 ) -> Result<Vec<String>, NeedsExternalsInMemory> {
-    let mut assumptions = Vec::from_iter(about_devices(&options.firmware));
+    let mut assumptions =
+        Vec::from_iter(about_devices(&options.firmware).into_iter().chain(assumptions.clone()));
     let Interrupts { vectors, .. } = &annotations.interrupts;
     if !vectors.is_empty() && !vectors.contains(&module.main) {
         assumptions.push(
@@ -179,13 +316,20 @@ pub(crate) fn interleave(
         if annotations.interrupts.handlers.is_empty() {
             assumptions.push("no interrupt handler runs; --interrupt names one".into());
         }
-        let bits = preemption.map_or(&[][..], |preemption| &preemption.masks.register_bits);
-        devices::redirect(module, annotations, bits, options)?;
+    }
+    let ProgramMemory { objects, loads } = &annotations.program_memory;
+    if !module.device_memory.is_empty() || !objects.is_empty() || !loads.is_empty() {
+        assumptions.extend(devices::redirect(module, annotations, registers, watch, options)?);
     }
     if let Some(preemption @ Preemption { masks, contexts, .. }) = preemption {
         preemption::insert(module, annotations, preemption, options)?;
-        let initially = masks.initialise(module, &contexts[0]);
-        assumptions.extend(about_handlers(module, &annotations.interrupts, &options.firmware));
+        let initially = masks.initialise(module, &annotations.interrupts, contexts);
+        assumptions.extend(about_handlers(
+            module,
+            &annotations.interrupts,
+            preemption,
+            &options.firmware,
+        ));
         assumptions.extend(initially);
         if preemption.jumps.is_some() {
             assumptions.push(
@@ -213,15 +357,20 @@ fn about_devices(firmware: &Firmware) -> Option<String> {
     (!ranges.is_empty()).then(|| {
         format!(
             "device memory ({ranges}) holds no object, may be accessed anywhere, and yields any \
-             value at each read; no device writes to other memory"
+             value at each read, except as far as its registers are described"
         )
     })
 }
 
-fn about_handlers(module: &Module, interrupts: &Interrupts, firmware: &Firmware) -> Vec<String> {
+fn about_handlers(
+    module: &Module,
+    interrupts: &Interrupts,
+    preemption: &Preemption<'_>,
+    firmware: &Firmware,
+) -> Vec<String> {
     let mut assumptions = vec![format!(
         "accesses to what handlers share happen as written, from left to right, and are atomic up \
-         to {} bits, even if misaligned",
+         to {} bits unless the compiler divides them",
         preemption::atomic_bits(module)
     )];
     if interrupts.signals.is_some() {
@@ -236,7 +385,11 @@ fn about_handlers(module: &Module, interrupts: &Interrupts, firmware: &Firmware)
         return assumptions;
     }
     let names = handlers.iter().map(|handler| format!("'{}'", handler.name)).unique().join(", ");
-    let nesting = if handlers.iter().map(|handler| handler.urgency()).all_equal() {
+    let nesting = if preemption.masks.priorities.active.is_some() {
+        "they interrupt each other as the priorities in the registers permit"
+    } else if preemption.masks.set_in_handlers(module).is_some() {
+        "no handler is interrupted unless it unmasks interrupts"
+    } else if handlers.iter().map(|handler| handler.urgency()).all_equal() {
         "no handler is interrupted"
     } else if handlers.iter().any(|handler| handler.is_unmaskable) {
         "one with nmi interrupts all without, and otherwise a handler is interrupted only by those \
@@ -245,20 +398,17 @@ fn about_handlers(module: &Module, interrupts: &Interrupts, firmware: &Firmware)
         "a handler is interrupted only by those with a lower priority number"
     };
     assumptions.push(format!(
-        "the only interrupt handlers are {names}; each may run whenever interrupts are not \
-         masked, whatever its device is set to, and {nesting}"
+        "the only interrupt handlers are {names}; each may run whenever it is not masked, \
+         whether or not its device has a cause, and {nesting}"
     ));
-    for MaskFunctions { mask, unmask } in
+    for MaskFunctions { mask, unmask, handlers } in
         firmware.critical_sections.iter().chain(&firmware.mask_functions)
     {
-        assumptions.push(format!("'{mask}' masks each handler without nmi until '{unmask}'"));
-    }
-    if module.machine.architecture == Architecture::Arm {
-        let unnumbered = handlers.iter().any(|handler| handler.irq.is_none());
-        let ignored = if unnumbered { ", nor does the NVIC one without irq=N" } else { "" };
-        assumptions.push(format!(
-            "BASEPRI and FAULTMASK mask no handler{ignored}; 'cpsid i' masks each one without nmi"
-        ));
+        let masked = match &handlers[..] {
+            [] => "each handler without nmi, as far as its body does not show which,".into(),
+            names => names.iter().map(|name| format!("'{name}'")).join(", "),
+        };
+        assumptions.push(format!("'{mask}' masks {masked} until '{unmask}'"));
     }
     assumptions
 }

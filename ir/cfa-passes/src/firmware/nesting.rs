@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Signal handlers that interrupt each other, to any depth.
+//! Handlers that interrupt each other to any depth: those of signals, and those of AVR and RISC-V that unmask interrupts.
 //!
 //! They have two contexts. The *outer* one interrupts the program, and is not recursive. The *inner*
 //! one interrupts the outer one and itself. So an analysis meets recursion only if it cannot exclude
@@ -11,9 +11,9 @@ use cfa::{FuncId, Module, NodeId, ObjectId, Op, Scope, VarId};
 
 use super::contexts::{Context, call_graph};
 use super::preemption::atomic_bits;
-use crate::builder::Builder;
+use cfa_builder::Builder;
 
-/// The indices of the two contexts, in a program with signal handlers.
+/// The indices of the two contexts, in a program with such handlers.
 pub(super) const OUTER: usize = 1;
 pub(super) const INNER: usize = 2;
 

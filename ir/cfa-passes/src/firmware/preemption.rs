@@ -12,14 +12,14 @@ use cfa::{
 use cfa_analysis::Effects;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::Preemption;
 use super::contexts::{Context, Dispatcher};
 use super::jumps::Survivors;
 use super::masks::Masks;
 use super::nesting::{self, INNER};
-use crate::builder::Builder;
+use super::{Interrupts, Preemption};
 use crate::survey::Survey;
 use crate::{Annotations, NeedsExternalsInMemory};
+use cfa_builder::Builder;
 
 /// The width of the widest access that takes one instruction.
 pub(super) fn atomic_bits(module: &Module) -> u32 {
@@ -65,10 +65,11 @@ pub(super) fn insert(
         let dispatcher = dispatcher.expect("only code that can be interrupted has conflicts");
         Builder::after(module, at, |code| dispatcher.emit(code));
         if !module.is_model(func) {
-            split(module, at, dispatcher);
+            let width = access_bits(module, at, &annotations.interrupts);
+            split(module, at, dispatcher, width);
         }
     }
-    if let Some(mask) = masks.set_in_handlers(module) {
+    if let Some(mask) = masks.set_in_handlers(module).filter(|_| nesting.is_none()) {
         let is_in_handler = |func| conflicts.context_of.get(&func).is_some_and(|&index| index > 0);
         refuse_nesting(module, mask, is_in_handler);
     }
@@ -117,8 +118,9 @@ impl<'s> Conflicts<'s> {
         for at in module.reachable_edges() {
             let (func, effects) = (module.func_of(at), this.effects(at));
             let context = this.context_of.get(&func).copied().unwrap_or(0);
-            let interrupted = ..context + usize::from(contexts[context].is_reentrant);
-            this.handlers[interrupted].iter_mut().for_each(|handlers| handlers.add(&effects));
+            let interrupted =
+                (0..contexts.len()).filter(|&it| contexts[it].interrupters.contains(&context));
+            interrupted.clone().for_each(|it| this.handlers[it].add(&effects));
             this.stubs.entry(func).and_modify(|stub| stub.add(&effects));
             let op = &module.graph.edges[at].op;
             if matches!(*op, Op::Alloc { kind, .. } if kind != AllocKind::Heap) {
@@ -127,12 +129,13 @@ impl<'s> Conflicts<'s> {
             if matches!(op.as_object(), Some(ObjectOp::Check(Check::NoLeaks(_))))
                 && options.faults.contains(&Fault::UnfreedMemory)
             {
-                this.see_allocations[interrupted].fill(true);
+                interrupted.for_each(|it| this.see_allocations[it] = true);
             }
         }
         for (handlers, context) in this.handlers.iter_mut().zip(contexts) {
             if context.dispatcher.is_some() {
                 handlers.reads.extend(masks.all());
+                handlers.writes.extend(masks.monitor);
             }
         }
         this.see_lifetimes = (0..contexts.len()).map(|at| this.sees_lifetimes(at)).collect();
@@ -223,26 +226,39 @@ fn overwrites(writer: &Effects, other: &Effects) -> bool {
         || !writer.stores.is_disjoint(&other.stores)
 }
 
+/// The most bits of the access on an edge that take one instruction.
+fn access_bits(module: &Module, at: usize, interrupts: &Interrupts) -> u32 {
+    let (widest, op) = (atomic_bits(module), &module.graph.edges[at].op);
+    let (&Op::Load { addr, .. } | &Op::Store { addr, .. }) = op else { return widest };
+    if !module.machine.divides_misaligned_accesses() {
+        return widest;
+    }
+    let base = |&address: &ExprId| match module.exprs.get(address).kind {
+        cfa::ExprKind::Pointer(cfa::PointerExpr::Offset { base, .. }) => Some(base),
+        _ => None,
+    };
+    let packed =
+        std::iter::successors(Some(addr), base).find_map(|it| interrupts.packed.get(&it).copied());
+    // The compiler knows the alignment of a declared object.
+    let alignment = match module.exprs.as_address(addr) {
+        Some((object, offset)) => module.objects[object.index()].align | offset as u64,
+        None => packed.unwrap_or(0) | known_offset(module, addr) as u64,
+    };
+    8 << (alignment | u64::from(widest / 8)).trailing_zeros()
+}
+
 /// Lets handlers run between the words of a wide access. While they are masked, it stays one step.
 ///
 /// Each step accesses the whole object and takes or changes one word of it, so the regions are those
 /// of the program.
-fn split(module: &mut Module, at: usize, dispatcher: Dispatcher) {
+fn split(module: &mut Module, at: usize, dispatcher: Dispatcher, width: u32) {
     let cfa::Edge { op, dst, .. } = module.graph.edges[at].clone();
     let (addr, ty) = match op {
         Op::Load { var, addr, .. } => (addr, module.vars[var.index()].ty),
         Op::Store { addr, value, .. } => (addr, module.exprs.ty(value)),
         _ => return,
     };
-    let width = atomic_bits(module);
     if ty.bits <= width {
-        // For these processors, a compiler may divide a misaligned access.
-        let may_be_divided =
-            matches!(module.machine.architecture, Architecture::Arm | Architecture::RiscV);
-        if may_be_divided && known_offset(module, addr) % i128::from(ty.bits.div_ceil(8)) != 0 {
-            let what = "a misaligned access that a handler may interrupt";
-            Builder::before(module, at, |code| super::unmodelled::refuse(code, what));
-        }
         return;
     }
     Builder::before(module, at, |code| {
@@ -334,7 +350,8 @@ fn refuse_nesting(module: &mut Module, mask: VarId, is_in_handler: impl Fn(FuncI
             Builder::after(module, at, |code| {
                 let is_set = code.module.read(mask);
                 let is_clear = code.module.exprs.not(is_set);
-                let what = "interrupt handler that unmasks interrupts".into();
+                let what =
+                    "interrupt handler that may unmask interrupts by restoring a register".into();
                 let construct = Construct::Interfering(Box::new(what));
                 code.when(is_clear, |code| code.emit(Op::Unsupported { construct }));
             });

@@ -14,10 +14,13 @@ use cfa::{
     ObjectId, ObjectOp, Op, Program, Scope, VarId,
 };
 
+use super::targets::havoc_variable;
 use super::targets::input;
+use super::targets::load_if;
+use super::targets::value_of;
 use super::{Base, LoopContract, NaturalLoop, Writes, entering, lazy_havoc};
-use crate::builder::Builder;
 use crate::{FrameState, FrameTest, Frames, Lowered, Permit, Sites, frames};
+use cfa_builder::Builder;
 
 const COUNT: IntTy = IntTy { bits: 64, signed: false };
 
@@ -108,7 +111,7 @@ pub fn abstract_loops(
             module.graph.edges[at].op =
                 Op::Unsupported { construct: "code without a body in a loop".into() };
         } else if let Some(needed) = needed_permit(module, at) {
-            Builder::before(module, at, |code| tests.push(code.require_permit(needed)));
+            Builder::before(module, at, |code| tests.push(require_permit(code, needed)));
         }
     }
     let insert = |(guess, contract)| insert_contract(module, guess, contract, sites);
@@ -189,95 +192,93 @@ fn insert_contract(
     let counter = module.temporary("count", COUNT, Scope::Local(func));
     let (count, mut saved) = (module.read(counter), BTreeMap::new());
     Builder::after(module, contract.first, |code| {
-        contract.entry = code.marker();
+        contract.entry = marker(code);
         for (&var, quantity) in &guess.quantities {
             if let Quantity::First(_) = quantity {
-                saved.insert(var, code.measure(quantity, count));
+                saved.insert(var, measure(code, quantity, count));
             }
         }
         let value = code.module.exprs.constant(COUNT, 0);
         code.emit(Op::Assign { var: counter, value });
         let is_later = code.havoc(input(), IntTy::INT);
         code.when(is_later, |code| {
-            contract.havoc = code.marker();
-            code.havoc_variable(counter, None);
-            for holds in code.invariant(guess, &saved, count) {
+            contract.havoc = marker(code);
+            havoc_variable(code, counter, None);
+            for holds in invariant(code, guess, &saved, count) {
                 let blocked = code.fresh();
                 code.branch(holds, blocked);
             }
         });
-        contract.begin = code.marker();
+        contract.begin = marker(code);
     });
     contract.first = module.graph.edges.len() - 1;
 
     let (step, one) = (module.graph.node(func, false), module.exprs.constant(COUNT, 1));
     let (value, mut failures) = (module.exprs.binary(BinOp::Add, count, one), Vec::new());
     let mut code = Builder::new(module, step, span);
-    contract.step = code.marker();
+    contract.step = marker(&mut code);
     code.emit(Op::Assign { var: counter, value });
-    for holds in code.invariant(guess, &saved, count) {
+    for holds in invariant(&mut code, guess, &saved, count) {
         let failure = code.module.graph.node(func, true);
         code.branch(holds, failure);
         sites.marks.push((Mark::Obligation, failure, span));
         failures.push(failure);
     }
-    contract.stop = code.marker();
+    contract.stop = marker(&mut code);
     Places { counter, failures }
 }
 
-impl Builder<'_> {
-    /// Emits a skip edge, and returns its index.
-    fn marker(&mut self) -> usize {
-        self.emit(Op::Skip);
-        self.module.graph.edges.len() - 1
-    }
+/// Emits a skip edge, and returns its index.
+fn marker(code: &mut Builder<'_>) -> usize {
+    code.emit(Op::Skip);
+    code.module.graph.edges.len() - 1
+}
 
-    /// Refuses a write without an object, or outside the current frame.
-    fn require_permit(&mut self, needed: Permit) -> FrameTest {
-        let (var, value) = (self.temporary(IntTy::INT), self.module.exprs.truth_const(true));
-        self.emit(Op::Assign { var, value });
-        let (edge, object) =
-            (self.module.graph.edges.len() - 1, self.query(Query::Object, needed.start));
-        let (is_outside, has_none) = (self.module.read(var), self.module.exprs.not(object));
-        let is_refused = self.module.exprs.or(is_outside, has_none);
-        self.unsupported_if(is_refused, "write outside the inferred frame of a loop");
-        FrameTest { edge, needed }
-    }
+/// Refuses a write without an object, or outside the current frame.
+fn require_permit(code: &mut Builder<'_>, needed: Permit) -> FrameTest {
+    let (var, value) = (code.temporary(IntTy::INT), code.module.exprs.truth_const(true));
+    code.emit(Op::Assign { var, value });
+    let (edge, object) =
+        (code.module.graph.edges.len() - 1, code.query(Query::Object, needed.start));
+    let (is_outside, has_none) = (code.module.read(var), code.module.exprs.not(object));
+    let is_refused = code.module.exprs.or(is_outside, has_none);
+    code.unsupported_if(is_refused, "write outside the inferred frame of a loop");
+    FrameTest { edge, needed }
+}
 
-    /// A new variable with the current value of a quantity.
-    fn measure(&mut self, quantity: &Quantity, count: ExprId) -> VarId {
-        let value = match *quantity {
-            Quantity::First(ref quantity) => return self.measure(quantity, count),
-            Quantity::Count => count,
-            Quantity::Variable(var) => self.module.read(var),
-            Quantity::Cell(ref base, offset, ty) => {
-                let (base, bytes) = (self.value_of(base), self.module.word((ty.bits / 8).into()));
-                let address = self.module.exprs.displace(base, offset.into());
-                let is_readable = self.query(Query::Accessible { bytes, write: false }, address);
-                self.load_if(is_readable, address, ty)
-            }
-            Quantity::Pointer(ref base) => {
-                let pointer = self.value_of(base);
-                self.query(Query::Offset, pointer)
-            }
-        };
-        let var = self.temporary(self.module.exprs.ty(value));
-        self.emit(Op::Assign { var, value });
-        var
-    }
-
-    /// The conjuncts of an invariant, given the variables for the first values.
-    fn invariant(
-        &mut self,
-        guess: &GuessedLoop,
-        saved: &BTreeMap<VarId, VarId>,
-        count: ExprId,
-    ) -> Vec<ExprId> {
-        let mut images = saved.clone();
-        for (&var, quantity) in &guess.quantities {
-            images.entry(var).or_insert_with(|| self.measure(quantity, count));
+/// A new variable with the current value of a quantity.
+fn measure(code: &mut Builder<'_>, quantity: &Quantity, count: ExprId) -> VarId {
+    let value = match *quantity {
+        Quantity::First(ref quantity) => return measure(code, quantity, count),
+        Quantity::Count => count,
+        Quantity::Variable(var) => code.module.read(var),
+        Quantity::Cell(ref base, offset, ty) => {
+            let (base, bytes) = (value_of(code, base), code.module.word((ty.bits / 8).into()));
+            let address = code.module.exprs.displace(base, offset.into());
+            let is_readable = code.query(Query::Accessible { bytes, write: false }, address);
+            load_if(code, is_readable, address, ty)
         }
-        let import = |&holds| self.module.exprs.import(&guess.exprs, holds, &|var| images[&var]);
-        guess.invariant.iter().map(import).collect()
+        Quantity::Pointer(ref base) => {
+            let pointer = value_of(code, base);
+            code.query(Query::Offset, pointer)
+        }
+    };
+    let var = code.temporary(code.module.exprs.ty(value));
+    code.emit(Op::Assign { var, value });
+    var
+}
+
+/// The conjuncts of an invariant, given the variables for the first values.
+fn invariant(
+    code: &mut Builder<'_>,
+    guess: &GuessedLoop,
+    saved: &BTreeMap<VarId, VarId>,
+    count: ExprId,
+) -> Vec<ExprId> {
+    let mut images = saved.clone();
+    for (&var, quantity) in &guess.quantities {
+        images.entry(var).or_insert_with(|| measure(code, quantity, count));
     }
+    let import = |&holds| code.module.exprs.import(&guess.exprs, holds, &|var| images[&var]);
+    guess.invariant.iter().map(import).collect()
 }

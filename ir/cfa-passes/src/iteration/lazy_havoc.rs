@@ -7,7 +7,8 @@
 use cfa::objects::Query;
 use cfa::{BinOp, CmpOp, ExprId, Module, ObjectOp, Op, Role, Scope, VarId};
 
-use crate::builder::Builder;
+use super::targets::havoc_variable;
+use cfa_builder::Builder;
 
 /// The start and the end of the hull of all ranges that one havoc has covered.
 type Hull = [VarId; 2];
@@ -25,7 +26,7 @@ pub(super) fn apply(module: &mut Module) {
             && module.exprs.converted_var(from).is_some_and(is_source)
         {
             let hull = [(); 2].map(|()| module.ghost("(stale)", word, Scope::Global));
-            Builder::replace(module, at, |code| code.extend_hull(hull, to, size));
+            Builder::replace(module, at, |code| extend_hull(code, hull, to, size));
             hulls.push(hull);
         }
     }
@@ -47,44 +48,38 @@ pub(super) fn apply(module: &mut Module) {
             _ => continue,
         };
         let mut is_stale = pointer;
-        Builder::before(module, at, |code| is_stale = code.overlaps(&hulls, pointer, size));
+        Builder::before(module, at, |code| is_stale = overlaps(code, &hulls, pointer, size));
         Builder::after(module, at, |code| match integer {
-            Some(var) => code.when(is_stale, |code| code.havoc_variable(var, None)),
+            Some(var) => code.when(is_stale, |code| havoc_variable(code, var, None)),
             None => code.unsupported_if(is_stale, "pointer or copy from a havocked range"),
         });
     }
 }
 
-impl Builder<'_> {
-    /// The start and the end of a range in the reference placement.
-    fn bounds(&mut self, pointer: ExprId, size: ExprId) -> [ExprId; 2] {
-        let [object, offset] =
-            [Query::Object, Query::Offset].map(|query| self.query(query, pointer));
-        let start = self.module.exprs.binary(BinOp::Add, object, offset);
-        [start, self.module.exprs.binary(BinOp::Add, start, size)]
-    }
+/// The start and the end of a range in the reference placement.
+fn bounds(code: &mut Builder<'_>, pointer: ExprId, size: ExprId) -> [ExprId; 2] {
+    let [object, offset] = [Query::Object, Query::Offset].map(|query| code.query(query, pointer));
+    let start = code.module.exprs.binary(BinOp::Add, object, offset);
+    [start, code.module.exprs.binary(BinOp::Add, start, size)]
+}
 
-    fn extend_hull(&mut self, hull: Hull, pointer: ExprId, size: ExprId) {
-        let ([low, high], [start, end]) =
-            (hull.map(|var| self.module.read(var)), self.bounds(pointer, size));
-        let exprs = &mut self.module.exprs;
-        let (is_lower, is_higher) =
-            (exprs.cmp(CmpOp::Lt, start, low), exprs.cmp(CmpOp::Lt, high, end));
-        let joined = [exprs.ite(is_lower, start, low), exprs.ite(is_higher, end, high)];
-        hull.into_iter().zip(joined).for_each(|(var, value)| self.emit(Op::Assign { var, value }));
-    }
+fn extend_hull(code: &mut Builder<'_>, hull: Hull, pointer: ExprId, size: ExprId) {
+    let ([low, high], [start, end]) =
+        (hull.map(|var| code.module.read(var)), bounds(code, pointer, size));
+    let exprs = &mut code.module.exprs;
+    let (is_lower, is_higher) = (exprs.cmp(CmpOp::Lt, start, low), exprs.cmp(CmpOp::Lt, high, end));
+    let joined = [exprs.ite(is_lower, start, low), exprs.ite(is_higher, end, high)];
+    hull.into_iter().zip(joined).for_each(|(var, value)| code.emit(Op::Assign { var, value }));
+}
 
-    fn overlaps(&mut self, hulls: &[Hull], pointer: ExprId, size: ExprId) -> ExprId {
-        let ([start, end], mut any) =
-            (self.bounds(pointer, size), self.module.exprs.truth_const(false));
-        for hull in hulls {
-            let ([low, high], exprs) =
-                (hull.map(|var| self.module.read(var)), &mut self.module.exprs);
-            let (begins, ends) =
-                (exprs.cmp(CmpOp::Lt, start, high), exprs.cmp(CmpOp::Lt, low, end));
-            let overlaps = exprs.and(begins, ends);
-            any = exprs.or(any, overlaps);
-        }
-        self.hidden(any)
+fn overlaps(code: &mut Builder<'_>, hulls: &[Hull], pointer: ExprId, size: ExprId) -> ExprId {
+    let ([start, end], mut any) =
+        (bounds(code, pointer, size), code.module.exprs.truth_const(false));
+    for hull in hulls {
+        let ([low, high], exprs) = (hull.map(|var| code.module.read(var)), &mut code.module.exprs);
+        let (begins, ends) = (exprs.cmp(CmpOp::Lt, start, high), exprs.cmp(CmpOp::Lt, low, end));
+        let overlaps = exprs.and(begins, ends);
+        any = exprs.or(any, overlaps);
     }
+    code.hidden(any)
 }

@@ -35,13 +35,20 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 pub(crate) use self::guessed::permits_guesses;
 pub use self::guessed::{GuessedLoop, Places, Quantity, abstract_loops};
+use self::targets::booleans_of;
+use self::targets::havoc_target;
+use self::targets::havoc_variable;
+use self::targets::objects_of;
+use self::targets::refuse_invalid_booleans;
+use self::targets::refuse_moves;
+use self::targets::target_of;
 pub use self::targets::{Contents, Target};
 use self::writes::Width;
 pub use self::writes::{Access, Base, Hints, Pointer, Restricted, Write, Writes, Written};
 use crate::Sites;
-use crate::builder::Builder;
 use crate::frames::{Frame, FrameKind, Frames, Slots};
 use crate::long_jumps::LongJumps;
+use cfa_builder::Builder;
 
 /// More elements of one array that have constant indices become one target.
 const MAX_ELEMENTS: usize = 8;
@@ -325,11 +332,11 @@ fn cut(
     let mut is_first = None;
     Builder::after(module, contract.entry, |code| {
         is_first = contract.is_peeled.then(|| code.flag(true));
-        guessed.extend(guesses.iter().map(|access| code.target_of(access)));
+        guessed.extend(guesses.iter().map(|access| target_of(code, access)));
         targets.extend(contract.targets.iter().chain(&guessed).cloned());
         // Where targets overlap, the one that can hold more values comes later.
         targets.sort_by_key(|target| target.restriction().is_none());
-        objects = code.objects_of(&pointers, &targets);
+        objects = objects_of(code, &pointers, &targets);
         if contract.is_inferred && !contract.is_guessed && !guessed.is_empty() {
             is_omitted = Some(code.flag(false));
         }
@@ -369,23 +376,23 @@ fn cut(
             after
         });
         for &var in &variables {
-            code.havoc_variable(var, types.get(&var).copied());
+            havoc_variable(code, var, types.get(&var).copied());
         }
         let is_kept = code.module.exprs.not(exceeds);
         code.when(is_kept, |code| {
             for target in &targets {
-                code.when(target.start, |code| code.havoc_target(target));
+                code.when(target.start, |code| havoc_target(code, target));
             }
         });
         after.into_iter().for_each(|node| code.flow_to(node));
     });
     let (mut booleans, mut ends) = (Vec::new(), graph.exits);
-    Builder::after(module, contract.begin, |code| booleans = code.booleans_of(&targets));
+    Builder::after(module, contract.begin, |code| booleans = booleans_of(code, &targets));
     Builder::after(module, contract.stop, |code| {
-        let now = code.booleans_of(&targets);
-        code.refuse_invalid_booleans(&booleans, &now);
-        let now = code.objects_of(&pointers, &targets);
-        code.refuse_moves(&objects, &now);
+        let now = booleans_of(code, &targets);
+        refuse_invalid_booleans(code, &booleans, &now);
+        let now = objects_of(code, &pointers, &targets);
+        refuse_moves(code, &objects, &now);
         if let Some((var, havoc)) = again {
             let (is_first, value, stop) =
                 (code.module.read(var), code.module.exprs.truth_const(false), code.fresh());

@@ -6,8 +6,8 @@ use cfa::objects::{CopyShape, Query};
 use cfa::{AllocKind, CmpOp, ExprId, HavocOrigin, IntTy, ObjectOp, Op, RegionId, Role, VarId};
 
 use super::writes::{Access, Base, Restricted, Width};
-use crate::builder::Builder;
 use crate::frames::Permit;
+use cfa_builder::Builder;
 
 /// A range of memory that a loop may write. Its expressions keep their values in the loop.
 #[derive(Clone)]
@@ -49,204 +49,204 @@ pub(super) fn input() -> HavocOrigin {
     HavocOrigin::Nondet { function: "havoc".into() }
 }
 
-impl Builder<'_> {
-    /// Computes the bytes of a guess. The target is empty unless they may be written.
-    pub(super) fn target_of(&mut self, Access { pointer, width }: &Access) -> Target {
-        let base = self.value_of(&pointer.base);
-        let exact = self.module.exprs.displace(base, pointer.offset.unwrap_or(0).into());
-        let (address, size, contents) = match (*width, &pointer.array) {
-            (Width::Scalar(ty, restriction), _) => {
-                (exact, self.module.word((ty.bits / 8).into()), Contents::Scalar(ty, restriction))
-            }
-            (Width::Bytes(size), _) => (exact, size, Contents::Units(1)),
-            (Width::Any, Some(array)) => {
-                let address = self.module.exprs.displace(base, array.start.into());
-                (
-                    address,
-                    self.module.word(array.end.abs_diff(array.start).into()),
-                    Contents::Units(1),
-                )
-            }
-            (Width::Any, None) => {
-                let [offset, size] =
-                    [Query::Offset, Query::Size].map(|query| self.query(query, base));
-                (self.module.exprs.offset(base, offset, -1), size, Contents::Units(1))
-            }
-        };
-        let size = if self.module.exprs.is_constant(size) { size } else { self.saved(size) };
-        let is_writable = self.query(Query::Accessible { bytes: size, write: true }, address);
-        let start = self.pointer_if(is_writable, |_| address);
-        Target { start, size, contents }
-    }
+/// Computes the bytes of a guess. The target is empty unless they may be written.
+pub(super) fn target_of(code: &mut Builder<'_>, Access { pointer, width }: &Access) -> Target {
+    let base = value_of(code, &pointer.base);
+    let exact = code.module.exprs.displace(base, pointer.offset.unwrap_or(0).into());
+    let (address, size, contents) = match (*width, &pointer.array) {
+        (Width::Scalar(ty, restriction), _) => {
+            (exact, code.module.word((ty.bits / 8).into()), Contents::Scalar(ty, restriction))
+        }
+        (Width::Bytes(size), _) => (exact, size, Contents::Units(1)),
+        (Width::Any, Some(array)) => {
+            let address = code.module.exprs.displace(base, array.start.into());
+            (address, code.module.word(array.end.abs_diff(array.start).into()), Contents::Units(1))
+        }
+        (Width::Any, None) => {
+            let [offset, size] = [Query::Offset, Query::Size].map(|query| code.query(query, base));
+            (code.module.exprs.offset(base, offset, -1), size, Contents::Units(1))
+        }
+    };
+    let size = if code.module.exprs.is_constant(size) { size } else { saved(code, size) };
+    let is_writable = code.query(Query::Accessible { bytes: size, write: true }, address);
+    let start = pointer_if(code, is_writable, |_| address);
+    Target { start, size, contents }
+}
 
-    pub(super) fn value_of(&mut self, base: &Base) -> ExprId {
-        match base {
-            Base::Object(object) => self.module.address(*object),
-            Base::Value(value) => *value,
-            Base::Loaded(cell, offset) => {
-                let cell = self.value_of(cell);
-                let cell = self.module.exprs.displace(cell, (*offset).into());
-                let bytes = self.module.word((self.module.machine.pointer_bits / 8).into());
-                let is_readable = self.query(Query::Accessible { bytes, write: false }, cell);
-                self.pointer_if(is_readable, |code| code.load_pointer(cell))
-            }
+pub(super) fn value_of(code: &mut Builder<'_>, base: &Base) -> ExprId {
+    match base {
+        Base::Object(object) => code.module.address(*object),
+        Base::Value(value) => *value,
+        Base::Loaded(cell, offset) => {
+            let cell = value_of(code, cell);
+            let cell = code.module.exprs.displace(cell, (*offset).into());
+            let bytes = code.module.word((code.module.machine.pointer_bits / 8).into());
+            let is_readable = code.query(Query::Accessible { bytes, write: false }, cell);
+            pointer_if(code, is_readable, |code| load_pointer(code, cell))
         }
     }
+}
 
-    /// A new variable with the pointer that `compute` yields if `cond` holds, and otherwise null.
-    fn pointer_if(&mut self, cond: ExprId, compute: impl FnOnce(&mut Self) -> ExprId) -> ExprId {
-        let (var, null) = (self.temporary(self.module.machine.size_type()), self.module.word(0));
-        self.emit(Op::Assign { var, value: null });
-        self.when(cond, |code| {
-            let value = compute(code);
+/// A new variable with the pointer that `compute` yields if `cond` holds, and otherwise null.
+fn pointer_if(
+    code: &mut Builder<'_>,
+    cond: ExprId,
+    compute: impl FnOnce(&mut Builder<'_>) -> ExprId,
+) -> ExprId {
+    let (var, null) = (code.temporary(code.module.machine.size_type()), code.module.word(0));
+    code.emit(Op::Assign { var, value: null });
+    code.when(cond, |code| {
+        let value = compute(code);
+        code.emit(Op::Assign { var, value });
+    });
+    let pointer = code.module.read(var);
+    code.module.pointers.insert(pointer);
+    pointer
+}
+
+fn saved(code: &mut Builder<'_>, value: ExprId) -> ExprId {
+    let var = code.temporary(code.module.exprs.ty(value));
+    code.emit(Op::Assign { var, value });
+    code.module.read(var)
+}
+
+/// The integer at an address if `cond` holds, and otherwise 0.
+pub(super) fn load_if(code: &mut Builder<'_>, cond: ExprId, addr: ExprId, ty: IntTy) -> ExprId {
+    let (var, value) = (code.temporary(ty), code.module.exprs.constant(ty, 0));
+    code.emit(Op::Assign { var, value });
+    code.when(cond, |code| code.emit(Op::Load { var, addr, region: RegionId::SHARED }));
+    code.module.read(var)
+}
+
+fn load_pointer(code: &mut Builder<'_>, address: ExprId) -> ExprId {
+    let pointer = code.load(address, code.module.machine.size_type(), RegionId::SHARED);
+    code.module.pointers.insert(pointer);
+    pointer
+}
+
+/// Gives a variable any value of its type. A pointer stays in its object.
+pub(super) fn havoc_variable(code: &mut Builder<'_>, var: VarId, restriction: Option<Restricted>) {
+    let old = code.module.read(var);
+    match restriction {
+        None => code.emit(Op::Havoc { var, origin: input() }),
+        Some(Restricted::Boolean) => {
+            let ty = code.module.exprs.ty(old);
+            let bits = code.havoc(input(), ty);
+            let truth = code.module.exprs.truth(bits);
+            let value = code.module.exprs.cast(truth, ty);
             code.emit(Op::Assign { var, value });
-        });
-        let pointer = self.module.read(var);
-        self.module.pointers.insert(pointer);
-        pointer
-    }
-
-    fn saved(&mut self, value: ExprId) -> ExprId {
-        let var = self.temporary(self.module.exprs.ty(value));
-        self.emit(Op::Assign { var, value });
-        self.module.read(var)
-    }
-
-    /// The integer at an address if `cond` holds, and otherwise 0.
-    pub(super) fn load_if(&mut self, cond: ExprId, addr: ExprId, ty: IntTy) -> ExprId {
-        let (var, value) = (self.temporary(ty), self.module.exprs.constant(ty, 0));
-        self.emit(Op::Assign { var, value });
-        self.when(cond, |code| code.emit(Op::Load { var, addr, region: RegionId::SHARED }));
-        self.module.read(var)
-    }
-
-    fn load_pointer(&mut self, address: ExprId) -> ExprId {
-        let pointer = self.load(address, self.module.machine.size_type(), RegionId::SHARED);
-        self.module.pointers.insert(pointer);
-        pointer
-    }
-
-    /// Gives a variable any value of its type. A pointer stays in its object.
-    pub(super) fn havoc_variable(&mut self, var: VarId, restriction: Option<Restricted>) {
-        let old = self.module.read(var);
-        match restriction {
-            None => self.emit(Op::Havoc { var, origin: input() }),
-            Some(Restricted::Boolean) => {
-                let ty = self.module.exprs.ty(old);
-                let bits = self.havoc(input(), ty);
-                let truth = self.module.exprs.truth(bits);
-                let value = self.module.exprs.cast(truth, ty);
-                self.emit(Op::Assign { var, value });
-            }
-            Some(Restricted::Pointer) => self.move_pointer(old, |value| Op::Assign { var, value }),
         }
+        Some(Restricted::Pointer) => move_pointer(code, old, |value| Op::Assign { var, value }),
     }
+}
 
-    /// The same for a target that is not empty.
-    pub(super) fn havoc_target(&mut self, target: &Target) {
-        let (addr, region) = (target.start, RegionId::SHARED);
-        match target.contents {
-            Contents::Scalar(ty, None) => {
-                let value = self.havoc(input(), ty);
-                self.emit(Op::Store { addr, value, region });
-            }
-            // It may also keep a byte that is neither 0 nor 1.
-            Contents::Scalar(ty, Some(Restricted::Boolean)) => {
-                let (old, new) = (self.load(addr, ty, region), self.havoc(input(), ty));
-                let is_invalid = self.exceeds_one(new);
-                let value = self.module.exprs.ite(is_invalid, old, new);
-                self.emit(Op::Store { addr, value, region });
-            }
-            Contents::Scalar(_, Some(Restricted::Pointer)) => {
-                let old = self.load_pointer(addr);
-                self.move_pointer(old, |value| Op::Store { addr, value, region });
-            }
-            Contents::Parts(ref parts) => {
-                for &(offset, ty) in parts {
-                    let addr = self.module.exprs.displace(addr, offset.into());
-                    let value = self.havoc(input(), ty);
-                    self.emit(Op::Store { addr, value, region });
-                }
-            }
-            // The contents of a new object are arbitrary.
-            Contents::Units(unit) => {
-                let (var, size) = (self.temporary(self.module.machine.size_type()), target.size);
-                self.module.vars[var.index()].role = Role::HavocSource;
-                self.emit(Op::Alloc { var, size, kind: AllocKind::Static, region });
-                let from = self.module.read(var);
-                self.module.pointers.insert(from);
-                self.emit(
-                    ObjectOp::Copy { to: addr, from, size, shape: CopyShape::Units(unit) }.into(),
-                );
+/// The same for a target that is not empty.
+pub(super) fn havoc_target(code: &mut Builder<'_>, target: &Target) {
+    let (addr, region) = (target.start, RegionId::SHARED);
+    match target.contents {
+        Contents::Scalar(ty, None) => {
+            let value = code.havoc(input(), ty);
+            code.emit(Op::Store { addr, value, region });
+        }
+        // It may also keep a byte that is neither 0 nor 1.
+        Contents::Scalar(ty, Some(Restricted::Boolean)) => {
+            let (old, new) = (code.load(addr, ty, region), code.havoc(input(), ty));
+            let is_invalid = exceeds_one(code, new);
+            let value = code.module.exprs.ite(is_invalid, old, new);
+            code.emit(Op::Store { addr, value, region });
+        }
+        Contents::Scalar(_, Some(Restricted::Pointer)) => {
+            let old = load_pointer(code, addr);
+            move_pointer(code, old, |value| Op::Store { addr, value, region });
+        }
+        Contents::Parts(ref parts) => {
+            for &(offset, ty) in parts {
+                let addr = code.module.exprs.displace(addr, offset.into());
+                let value = code.havoc(input(), ty);
+                code.emit(Op::Store { addr, value, region });
             }
         }
-    }
-
-    fn exceeds_one(&mut self, byte: ExprId) -> ExprId {
-        let one = self.module.exprs.constant(self.module.exprs.ty(byte), 1);
-        self.module.exprs.cmp(CmpOp::Lt, one, byte)
-    }
-
-    /// The bytes that the Booleans among some targets hold now; 0 for an empty target.
-    pub(super) fn booleans_of(&mut self, targets: &[Target]) -> Vec<ExprId> {
-        let mut bytes = Vec::new();
-        for &Target { start: addr, ref contents, .. } in targets {
-            if let Contents::Scalar(ty, Some(Restricted::Boolean)) = *contents {
-                bytes.push(self.load_if(addr, addr, ty));
-            }
-        }
-        bytes
-    }
-
-    /// Refuses the executions in which a Boolean has changed to a byte other than 0 and 1.
-    pub(super) fn refuse_invalid_booleans(&mut self, before: &[ExprId], now: &[ExprId]) {
-        for (&before, &now) in before.iter().zip(now) {
-            let (differs, is_invalid) =
-                (self.module.exprs.cmp(CmpOp::Ne, before, now), self.exceeds_one(now));
-            let cond = self.module.exprs.and(is_invalid, differs);
-            self.unsupported_if(cond, "_Bool that a loop with a contract sets to neither 0 nor 1");
-        }
-    }
-
-    /// Writes a pointer with any offset in the object of `old`. One without an object becomes unknown.
-    fn move_pointer(&mut self, old: ExprId, write: impl Fn(ExprId) -> Op) {
-        let word = self.module.machine.size_type();
-        let object = self.query(Query::Object, old);
-        let (has_none, after) = (self.fresh(), self.fresh());
-        self.branch(object, has_none);
-        let distance = self.havoc(input(), word);
-        let moved = self.module.exprs.offset(old, distance, 1);
-        self.emit(write(moved));
-        self.flow_to(after);
-        self.current = has_none;
-        let what = "pointer that a loop with a contract assigns".into();
-        let unknown = self.havoc(HavocOrigin::Unmodelled { what }, word);
-        self.module.pointers.extend([old, unknown]);
-        self.emit(write(unknown));
-        self.flow_to(after);
-    }
-
-    /// The objects that some variables and the pointers among some targets point to now; 0 for none.
-    pub(super) fn objects_of(&mut self, variables: &[VarId], targets: &[Target]) -> Vec<ExprId> {
-        let mut pointers = Vec::from_iter(variables.iter().map(|&var| self.module.read(var)));
-        for target in targets {
-            if target.restriction() == Some(Restricted::Pointer) {
-                pointers
-                    .push(self.pointer_if(target.start, |code| code.load_pointer(target.start)));
-            }
-        }
-        pointers.into_iter().map(|pointer| self.query(Query::Object, pointer)).collect()
-    }
-
-    /// Refuses the executions in which a pointer had an object `before`, and has another one `now`.
-    pub(super) fn refuse_moves(&mut self, before: &[ExprId], now: &[ExprId]) {
-        for (&before, &now) in before.iter().zip(now) {
-            let differs = self.module.exprs.cmp(CmpOp::Ne, before, now);
-            let has_moved = self.module.exprs.and(before, differs);
-            self.unsupported_if(
-                has_moved,
-                "pointer that a loop with a contract moves to another object",
+        // The contents of a new object are arbitrary.
+        Contents::Units(unit) => {
+            let (var, size) = (code.temporary(code.module.machine.size_type()), target.size);
+            code.module.vars[var.index()].role = Role::HavocSource;
+            code.emit(Op::Alloc { var, size, kind: AllocKind::Static, region });
+            let from = code.module.read(var);
+            code.module.pointers.insert(from);
+            code.emit(
+                ObjectOp::Copy { to: addr, from, size, shape: CopyShape::Units(unit) }.into(),
             );
         }
+    }
+}
+
+fn exceeds_one(code: &mut Builder<'_>, byte: ExprId) -> ExprId {
+    let one = code.module.exprs.constant(code.module.exprs.ty(byte), 1);
+    code.module.exprs.cmp(CmpOp::Lt, one, byte)
+}
+
+/// The bytes that the Booleans among some targets hold now; 0 for an empty target.
+pub(super) fn booleans_of(code: &mut Builder<'_>, targets: &[Target]) -> Vec<ExprId> {
+    let mut bytes = Vec::new();
+    for &Target { start: addr, ref contents, .. } in targets {
+        if let Contents::Scalar(ty, Some(Restricted::Boolean)) = *contents {
+            bytes.push(load_if(code, addr, addr, ty));
+        }
+    }
+    bytes
+}
+
+/// Refuses the executions in which a Boolean has changed to a byte other than 0 and 1.
+pub(super) fn refuse_invalid_booleans(code: &mut Builder<'_>, before: &[ExprId], now: &[ExprId]) {
+    for (&before, &now) in before.iter().zip(now) {
+        let (differs, is_invalid) =
+            (code.module.exprs.cmp(CmpOp::Ne, before, now), exceeds_one(code, now));
+        let cond = code.module.exprs.and(is_invalid, differs);
+        code.unsupported_if(cond, "_Bool that a loop with a contract sets to neither 0 nor 1");
+    }
+}
+
+/// Writes a pointer with any offset in the object of `old`. One without an object becomes unknown.
+fn move_pointer(code: &mut Builder<'_>, old: ExprId, write: impl Fn(ExprId) -> Op) {
+    let word = code.module.machine.size_type();
+    let object = code.query(Query::Object, old);
+    let (has_none, after) = (code.fresh(), code.fresh());
+    code.branch(object, has_none);
+    let distance = code.havoc(input(), word);
+    let moved = code.module.exprs.offset(old, distance, 1);
+    code.emit(write(moved));
+    code.flow_to(after);
+    code.current = has_none;
+    let what = "pointer that a loop with a contract assigns".into();
+    let unknown = code.havoc(HavocOrigin::Unmodelled { what }, word);
+    code.module.pointers.extend([old, unknown]);
+    code.emit(write(unknown));
+    code.flow_to(after);
+}
+
+/// The objects that some variables and the pointers among some targets point to now; 0 for none.
+pub(super) fn objects_of(
+    code: &mut Builder<'_>,
+    variables: &[VarId],
+    targets: &[Target],
+) -> Vec<ExprId> {
+    let mut pointers = Vec::from_iter(variables.iter().map(|&var| code.module.read(var)));
+    for target in targets {
+        if target.restriction() == Some(Restricted::Pointer) {
+            pointers.push(pointer_if(code, target.start, |code| load_pointer(code, target.start)));
+        }
+    }
+    pointers.into_iter().map(|pointer| code.query(Query::Object, pointer)).collect()
+}
+
+/// Refuses the executions in which a pointer had an object `before`, and has another one `now`.
+pub(super) fn refuse_moves(code: &mut Builder<'_>, before: &[ExprId], now: &[ExprId]) {
+    for (&before, &now) in before.iter().zip(now) {
+        let differs = code.module.exprs.cmp(CmpOp::Ne, before, now);
+        let has_moved = code.module.exprs.and(before, differs);
+        code.unsupported_if(
+            has_moved,
+            "pointer that a loop with a contract moves to another object",
+        );
     }
 }

@@ -1,0 +1,11 @@
+// expect: TRUE
+// run: --target avr --interrupt handler
+void reach_error(void);
+static volatile int is_inconsistent;
+void handler(void) { if (is_inconsistent) reach_error(); }
+int main(void) {
+  __asm volatile("cli");
+  is_inconsistent = 1;
+  __asm volatile("sei\n cli");
+  is_inconsistent = 0;
+}

@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The instructions that have their meaning.
+//!
+//! The sources are the *Armv7-M Architecture Reference Manual*, 2021, chapters A7 and B5; *The RISC-V Instruction
+//! Set Manual*, volume I, 2019, sections 2.6 and 9.1; and the *AVR Instruction Set Manual*, 2021.
+
+use crate::template::Statement;
+use c_arith::{BitFunction, Digit, End};
+use cfa::{Architecture, BinOp, IntTy};
+
+/// How a value is written to a special register.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Update {
+    /// It replaces the register.
+    Assign,
+    /// Its bits are set.
+    Set,
+    /// Its bits are cleared.
+    Clear,
+}
+
+/// What a mnemonic means. The operands are listed in their order.
+#[derive(Clone, Copy)]
+pub(crate) enum Meaning {
+    /// It waits, orders accesses or stops in a debugger.
+    Hint,
+    /// destination, source
+    Move,
+    /// destination, source
+    Bits(BitFunction),
+    /// destination, source, and another source unless the destination is the first
+    Arithmetic(BinOp),
+    /// destination, address
+    Load(IntTy),
+    /// source, address
+    Store(IntTy),
+    /// destination, address
+    LoadExclusive(IntTy),
+    /// status, source, address
+    StoreExclusive(IntTy),
+    ClearExclusive,
+    /// destination, `Z`
+    LoadFromFlash,
+    /// It masks interrupts, or else unmasks them. On Arm, the operand says which masks are meant.
+    Mask(bool),
+    /// destination, special register
+    Read(Space),
+    /// special register, source
+    Write(Space, Update),
+    /// destination, special register, source
+    Exchange(Update),
+    /// port, number of a bit
+    WriteBit(Update),
+}
+
+/// How a special register is given.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Space {
+    /// By its name, or its number among the registers of the processor.
+    Processor,
+    /// By its number among the ports of an AVR.
+    Port,
+    /// By its address.
+    Data,
+}
+
+const fn unsigned(bits: u32) -> IntTy {
+    IntTy { bits, signed: false }
+}
+
+const fn signed(bits: u32) -> IntTy {
+    IntTy { bits, signed: true }
+}
+
+/// Each row has the mnemonics of one meaning.
+type Table = &'static [(&'static str, Meaning)];
+
+const ARM: Table = &[
+    ("nop dmb dsb isb sev wfe wfi yield bkpt", Meaning::Hint),
+    ("mov movs mov.w", Meaning::Move),
+    ("clz", Meaning::Bits(BitFunction::Run(End::Leading, Digit::Zero))),
+    ("rbit", Meaning::Bits(BitFunction::Reverse(1))),
+    ("rev", Meaning::Bits(BitFunction::Reverse(8))),
+    ("and ands", Meaning::Arithmetic(BinOp::BitAnd)),
+    ("orr orrs", Meaning::Arithmetic(BinOp::BitOr)),
+    ("eor eors", Meaning::Arithmetic(BinOp::BitXor)),
+    ("ldr lda", Meaning::Load(unsigned(32))),
+    ("ldrh ldah", Meaning::Load(unsigned(16))),
+    ("ldrb ldab", Meaning::Load(unsigned(8))),
+    ("ldrsh", Meaning::Load(signed(16))),
+    ("ldrsb", Meaning::Load(signed(8))),
+    ("str stl", Meaning::Store(unsigned(32))),
+    ("strh stlh", Meaning::Store(unsigned(16))),
+    ("strb stlb", Meaning::Store(unsigned(8))),
+    ("ldrex ldaex", Meaning::LoadExclusive(unsigned(32))),
+    ("ldrexh ldaexh", Meaning::LoadExclusive(unsigned(16))),
+    ("ldrexb ldaexb", Meaning::LoadExclusive(unsigned(8))),
+    ("strex stlex", Meaning::StoreExclusive(unsigned(32))),
+    ("strexh stlexh", Meaning::StoreExclusive(unsigned(16))),
+    ("strexb stlexb", Meaning::StoreExclusive(unsigned(8))),
+    ("clrex", Meaning::ClearExclusive),
+    ("cpsid", Meaning::Mask(true)),
+    ("cpsie", Meaning::Mask(false)),
+    ("mrs", Meaning::Read(Space::Processor)),
+    ("msr", Meaning::Write(Space::Processor, Update::Assign)),
+];
+
+const RISC_V: Table = &[
+    ("nop fence fence.i wfi pause", Meaning::Hint),
+    ("mv li", Meaning::Move),
+    ("and andi", Meaning::Arithmetic(BinOp::BitAnd)),
+    ("or ori", Meaning::Arithmetic(BinOp::BitOr)),
+    ("ld", Meaning::Load(signed(64))),
+    ("lw", Meaning::Load(signed(32))),
+    ("lh", Meaning::Load(signed(16))),
+    ("lb", Meaning::Load(signed(8))),
+    ("lwu", Meaning::Load(unsigned(32))),
+    ("lhu", Meaning::Load(unsigned(16))),
+    ("lbu", Meaning::Load(unsigned(8))),
+    ("sd", Meaning::Store(unsigned(64))),
+    ("sw", Meaning::Store(unsigned(32))),
+    ("sh", Meaning::Store(unsigned(16))),
+    ("sb", Meaning::Store(unsigned(8))),
+    ("csrr", Meaning::Read(Space::Processor)),
+    ("csrw csrwi", Meaning::Write(Space::Processor, Update::Assign)),
+    ("csrs csrsi", Meaning::Write(Space::Processor, Update::Set)),
+    ("csrc csrci", Meaning::Write(Space::Processor, Update::Clear)),
+    ("csrrw csrrwi", Meaning::Exchange(Update::Assign)),
+    ("csrrs csrrsi", Meaning::Exchange(Update::Set)),
+    ("csrrc csrrci", Meaning::Exchange(Update::Clear)),
+];
+
+const AVR: Table = &[
+    ("nop sleep wdr break", Meaning::Hint),
+    ("mov ldi", Meaning::Move),
+    ("and andi", Meaning::Arithmetic(BinOp::BitAnd)),
+    ("or ori", Meaning::Arithmetic(BinOp::BitOr)),
+    ("lpm", Meaning::LoadFromFlash),
+    ("cli", Meaning::Mask(true)),
+    ("sei", Meaning::Mask(false)),
+    ("in", Meaning::Read(Space::Port)),
+    ("out", Meaning::Write(Space::Port, Update::Assign)),
+    ("lds", Meaning::Read(Space::Data)),
+    ("sts", Meaning::Write(Space::Data, Update::Assign)),
+    ("sbi", Meaning::WriteBit(Update::Set)),
+    ("cbi", Meaning::WriteBit(Update::Clear)),
+];
+
+/// The meaning of a mnemonic in lower case.
+pub(crate) fn meaning(mnemonic: &str, architecture: Architecture) -> Option<Meaning> {
+    let table = match architecture {
+        Architecture::Arm => ARM,
+        Architecture::RiscV => RISC_V,
+        Architecture::Avr => AVR,
+        _ => return None,
+    };
+    let row = table.iter().find(|(names, _)| names.split(' ').any(|name| name == mnemonic));
+    row.map(|&(_, meaning)| meaning)
+}
+
+/// Whether a statement may keep a later one from being executed, or repeat an earlier one.
+pub(crate) fn may_branch(statement: &Statement, architecture: Architecture) -> bool {
+    let mnemonic = statement.mnemonic.trim_start_matches("c.");
+    if statement.operands.first().is_some_and(|it| it == "pc") {
+        return true;
+    }
+    let prefixes: &[&str] = match architecture {
+        Architecture::Arm => &["b", "cb", "it", "tb"],
+        Architecture::Avr => &["br", "sbr", "sbic", "sbis", "cpse", "rjmp", "jmp"],
+        _ => &["b", "j"],
+    };
+    let mut prefixes = prefixes.iter().chain(&[
+        ".if",
+        ".rept",
+        ".irp",
+        ".macro",
+        ".section",
+        ".pushsection",
+        ".subsection",
+    ]);
+    meaning(mnemonic, architecture).is_none() && prefixes.any(|it| mnemonic.starts_with(it))
+}
+
+/// Whether a statement that is not translated may unmask interrupts, whatever its operands are.
+pub(crate) fn may_unmask(mnemonic: &str, architecture: Architecture) -> bool {
+    const ENCODED: &str =
+        ".byte .short .hword .word .long .2byte .4byte .inst .inst.n .inst.w .insn";
+    let is_encoded = ENCODED.split(' ').any(|directive| directive == mnemonic);
+    match architecture {
+        // With a condition, these have a suffix.
+        Architecture::Arm => {
+            is_encoded || mnemonic.starts_with("msr") || mnemonic.starts_with("cps")
+        }
+        Architecture::Avr => is_encoded || matches!(mnemonic, "reti" | "bset" | "sei"),
+        Architecture::RiscV => is_encoded || mnemonic == "mret",
+        _ => false,
+    }
+}

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The meaning of GNU inline assembly.
+//!
+//! A template is translated instruction by instruction, as far as a table knows them:
+//!
+//! ```c
+//! asm("mrs %0, basepri; mov %1, #0xa0; msr basepri, %1" : "=r"(old), "=r"(level));  // old = BASEPRI; BASEPRI = 0xa0;
+//! ```
+//!
+//! Any other instruction makes the registers that it names unknown. Its effect on memory is then
+//! over-approximated by the constraints and clobbers, unless the template may do more than those declare.
+//!
+//! ```
+//! use c_assembly::Template;
+//!
+//! let template = Template::new("1: ldr %0, [%1, #4] @ the status", cfa::Architecture::Arm);
+//! assert!(!template.is_barrier() && !template.stores());
+//! ```
+//!
+//! | Module | Contents |
+//! |---|---|
+//! | `statement` | the operands, and the effects that the constraints and clobbers allow |
+//! | `template` | statements, and what their mnemonics say about undeclared effects |
+//! | `instructions` | the table |
+//! | `translation` | the code for the instructions of the table |
+//! | `processor` | the code for special registers |
+
+mod instructions;
+mod processor;
+mod statement;
+mod template;
+mod translation;
+
+use c_expand::{Emitter, Val};
+use c_sema::types::Type;
+use c_syntax::ast::ExprRef;
+use cfa::firmware::ProcessorState;
+use cfa::{ExprId, HavocOrigin, IntTy, NodeId, VarId};
+
+pub use crate::statement::lower;
+pub use crate::template::Template;
+
+/// The type of the variable for a [`ProcessorState`].
+pub const STATE_TYPE: IntTy = IntTy { bits: 8, signed: false };
+
+/// An lvalue that has been evaluated.
+pub trait Lvalue {
+    /// Its type.
+    fn ty(&self) -> &Type;
+    /// Its address, if it is in memory.
+    fn address(&self) -> Option<ExprId>;
+    /// Whether it is a bit-field.
+    fn is_bit_field(&self) -> bool;
+}
+
+/// The lowering of one statement.
+pub trait Host: Emitter + Sized {
+    /// Its lvalues.
+    type Lvalue: Lvalue;
+
+    /// Evaluates an output. Its address does not change when another one is written.
+    fn output(&mut self, at: ExprRef) -> Self::Lvalue;
+    /// Evaluates an expression as an lvalue, if it is one.
+    fn lvalue(&mut self, at: ExprRef) -> Option<Self::Lvalue>;
+    /// Evaluates an expression.
+    fn value(&mut self, at: ExprRef) -> Val;
+    /// Reads an lvalue.
+    fn rvalue(&mut self, lvalue: &Self::Lvalue) -> Val;
+    /// Converts and stores a scalar.
+    fn write(&mut self, lvalue: &Self::Lvalue, value: Val);
+    /// Stores any value.
+    fn overwrite(&mut self, lvalue: &Self::Lvalue, origin: HavocOrigin);
+    /// Gives any values to the memory that can be reached from some values.
+    fn clobber_reachable(&mut self, values: &[Val]);
+    /// Ends the process.
+    fn end_process(&mut self);
+    /// The first scalar arguments of the current function, if that is naked and this is its first such statement.
+    fn naked_arguments(&mut self) -> Option<Vec<Val>>;
+    /// Returns from that function, with the value of the register for its result if that is known.
+    fn return_from_naked(&mut self, result: Option<Val>);
+
+    /// Whether a name is that of an object or a function of the program, or of a function that does not return.
+    fn is_symbol(&self, name: &str) -> bool;
+    /// Whether it is that of a function.
+    fn is_function(&self, name: &str) -> bool;
+    /// Whether a handler or a thread may interrupt the program.
+    fn is_preemptible(&self) -> bool;
+    /// Whether the program has threads.
+    fn has_threads(&self) -> bool;
+
+    /// The variable for a part of the processor's state; `None` if nothing depends on that.
+    fn state(&mut self, state: ProcessorState) -> Option<VarId>;
+    /// Passes through a new node that has no other edges, and returns it.
+    fn mark(&mut self) -> NodeId;
+    /// Records that no handler runs from a marked node to the current one.
+    fn end_uninterrupted(&mut self, begin: NodeId);
+    /// Records that a variable is loaded from program memory, and not from data memory.
+    fn note_flash_load(&mut self, var: VarId);
+}

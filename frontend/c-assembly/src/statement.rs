@@ -1,0 +1,245 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The lowering of a whole statement: its operands, the translation of its template, and the over-approximation of
+//! what that leaves, by the constraints and clobbers.
+
+use c_expand::{Assumption, Val};
+use c_sema::types::Type;
+use c_syntax::ast::Assembly;
+use cfa::objects::Query;
+use cfa::{Construct, ExprId, HavocOrigin, ObjectOp, UndefinedFunctions};
+
+use crate::template::{Template, is_memory};
+use crate::translation::{Translation, translate};
+use crate::{Host, Lvalue};
+
+/// An operand of a statement. The outputs come first.
+pub(crate) struct Operand {
+    /// Such as `=&r`.
+    pub(crate) constraint: String,
+    /// Its type, if it is an output.
+    pub(crate) output: Option<Type>,
+    /// Its value before the statement, if it is read and is not in memory.
+    pub(crate) value: Option<Val>,
+    /// Whether its constraint admits only memory.
+    pub(crate) is_in_memory: bool,
+    /// Its address, if it has one.
+    pub(crate) address: Option<ExprId>,
+}
+
+impl Operand {
+    /// Whether its constraint admits only constants.
+    pub(crate) fn is_immediate(&self) -> bool {
+        self.constraint.chars().all(|it| matches!(it, 'i' | 'n' | 'I'..='P'))
+    }
+}
+
+/// The evaluated operands of a statement. An input in memory stands for its address.
+struct Operands<H: Host> {
+    outputs: Vec<H::Lvalue>,
+    inputs: Vec<Val>,
+    /// All of them, as the translation takes them.
+    all: Vec<Operand>,
+}
+
+/// Lowers a statement.
+pub fn lower<H: Host>(out: &mut H, assembly: &Assembly<'_>) {
+    let template = Template::new(&assembly.template, out.machine().architecture);
+    let operands = evaluate(out, assembly, template.is_barrier());
+    if assembly.has_labels {
+        // No edge leads to the labels, so it blocks all proofs.
+        return out.refuse(Construct::from("inline assembly that jumps to labels").interfering());
+    }
+    if template.traps() {
+        return out.end_process();
+    }
+    let translation = if template.is_barrier() {
+        Translation { is_complete: true, ..Translation::default() }
+    } else {
+        let arguments = out.naked_arguments();
+        translate(out, &template, &operands.all, arguments)
+    };
+    if let Some(word) = translation.unmasking.as_ref().filter(|_| out.is_preemptible()) {
+        let what = format!("inline assembly that may unmask interrupts by '{word}'");
+        out.refuse(Construct::from(what).interfering());
+    }
+    if let Some(result) = translation.returned {
+        return out.return_from_naked(result);
+    }
+    if !translation.is_complete {
+        let may_call = out.options().undefined_functions == UndefinedFunctions::Competition;
+        let effect = template.undeclared_effect(
+            may_call,
+            |word| out.is_symbol(word),
+            |word| out.is_function(word),
+        );
+        match effect {
+            Some(construct) => return out.refuse(construct),
+            None => over_approximate(out, assembly, &template, &operands),
+        }
+    } else if template.stores() && out.has_threads() {
+        out.refuse(WITH_THREADS);
+    }
+    write_outputs(out, assembly, &template, &operands, &translation);
+}
+
+const WITH_THREADS: &str = "inline assembly on memory in a program with threads";
+
+fn address_of(lvalue: &impl Lvalue) -> Option<Val> {
+    Some(Val::Int(lvalue.address()?, Type::Pointer(lvalue.ty().clone().into())))
+}
+
+/// Checks that a scalar operand is accessible. Aggregates often overstate what is accessed.
+fn check<H: Host>(out: &mut H, operand: &H::Lvalue, write: bool) {
+    if let Some(address) = operand.address().filter(|_| !operand.is_bit_field())
+        && operand.ty().storage(out.machine()).is_some()
+        && let Some(size) = out.size_of(operand.ty())
+    {
+        out.check_access(address, size, write);
+    }
+}
+
+fn evaluate<H: Host>(out: &mut H, assembly: &Assembly<'_>, is_barrier: bool) -> Operands<H> {
+    let architecture = out.machine().architecture;
+    let (mut outputs, mut inputs, mut all) = (Vec::new(), Vec::new(), Vec::new());
+    for &(constraint, at) in &assembly.outputs {
+        let (output, is_in_memory) = (out.output(at), is_memory(constraint, architecture));
+        if !(is_barrier && is_in_memory) {
+            check(out, &output, true);
+        }
+        let is_read = constraint.contains('+') && !is_in_memory && !is_barrier;
+        let value = is_read.then(|| out.rvalue(&output));
+        let (constraint, ty) = (constraint.into(), Some(output.ty().clone()));
+        all.push(Operand {
+            constraint,
+            output: ty,
+            value,
+            is_in_memory,
+            address: output.address(),
+        });
+        outputs.push(output);
+    }
+    for &(constraint, at) in &assembly.inputs {
+        let is_in_memory = is_memory(constraint, architecture);
+        let lvalue = if is_in_memory { out.lvalue(at) } else { None };
+        let value = match &lvalue {
+            Some(input) => {
+                if !is_barrier {
+                    check(out, input, false);
+                }
+                if assembly.clobbers_memory && !is_barrier && input.address().is_none() {
+                    out.refuse(
+                        "inline assembly that may write to a variable that is only its input",
+                    );
+                }
+                address_of(input).unwrap_or_else(|| out.rvalue(input))
+            }
+            None => out.value(at),
+        };
+        let value = match value {
+            Val::Int(expr, ty) if !outputs.is_empty() && !out.exprs().is_constant(expr) => {
+                Val::Int(out.saved_as(expr, &ty), ty)
+            }
+            value => value,
+        };
+        let (own, address) =
+            ((!is_in_memory).then(|| value.clone()), lvalue.and_then(|it| it.address()));
+        all.push(Operand {
+            constraint: constraint.into(),
+            output: None,
+            value: own,
+            is_in_memory,
+            address,
+        });
+        inputs.push(value);
+    }
+    Operands { outputs, inputs, all }
+}
+
+/// Emits what the instructions that are not translated may do to memory.
+fn over_approximate<H: Host>(
+    out: &mut H,
+    assembly: &Assembly<'_>,
+    template: &Template,
+    operands: &Operands<H>,
+) {
+    let has_memory = assembly.clobbers_memory
+        || operands.all.iter().any(|it| it.output.is_some() && it.is_in_memory);
+    if !has_memory && template.stores() {
+        out.refuse("inline assembly that stores without a \"memory\" clobber");
+    }
+    if has_memory && out.has_threads() {
+        out.refuse(WITH_THREADS);
+    }
+    out.rely_on(Assumption::Assembly);
+    let mut exposed = if assembly.clobbers_memory { operands.inputs.clone() } else { Vec::new() };
+    for (output, Operand { constraint, is_in_memory, .. }) in
+        operands.outputs.iter().zip(&operands.all)
+    {
+        let is_scalar = output.ty().storage(out.machine()).is_some();
+        if assembly.clobbers_memory && constraint.contains('+') {
+            exposed.push(out.rvalue(output));
+        }
+        if !is_scalar
+            || assembly.clobbers_memory && (*is_in_memory || constraint.contains(['m', 'o', 'g']))
+        {
+            exposed.extend(address_of(output));
+        }
+    }
+    if template.stores()
+        && (out.is_preemptible() || !out.options().firmware.device_memory.is_empty())
+    {
+        let outputs = operands.outputs.iter().filter_map(address_of);
+        exposed.iter().cloned().chain(outputs).for_each(|it| refuse_device(out, it));
+    }
+    out.clobber_reachable(&exposed);
+}
+
+/// A store that is not translated would be lost to the masks and registers.
+fn refuse_device(out: &mut impl Host, operand: Val) {
+    let word = out.machine().size_type();
+    let Val::Int(value, Type::Int(_) | Type::Pointer(_)) = operand else { return };
+    if out.exprs().ty(value).bits != word.bits {
+        return;
+    }
+    let (pointer, var, bytes) =
+        (out.exprs().cast(value, word), out.integer_temporary(word), out.size(1));
+    out.emit(ObjectOp::Query { var, pointer, query: Query::IsDevice { bytes } }.into());
+    let is_device = out.exprs().var(var, word);
+    let what = "inline assembly that may store to a device";
+    out.when(is_device, |out| out.refuse(Construct::from(what).interfering()));
+}
+
+fn write_outputs<H: Host>(
+    out: &mut H,
+    assembly: &Assembly<'_>,
+    template: &Template,
+    operands: &Operands<H>,
+    translation: &Translation,
+) {
+    let (is_barrier, is_complete) = (template.is_barrier(), translation.is_complete);
+    let origin = if !is_barrier && template.reads_inputs() {
+        HavocOrigin::Output { function: "asm".into() }
+    } else {
+        HavocOrigin::Unmodelled { what: "result of inline assembly".into() }
+    };
+    for (at, (output, operand)) in operands.outputs.iter().zip(&operands.all).enumerate() {
+        if is_barrier && operand.constraint.contains('+') || is_complete && operand.is_in_memory {
+            continue;
+        }
+        let Some(storage) = output.ty().storage(out.machine()) else {
+            if is_complete || output.address().is_none() {
+                out.overwrite(output, origin.clone());
+            }
+            continue;
+        };
+        let tied = assembly.inputs.iter().position(|(text, _)| text.parse() == Ok(at));
+        let kept = tied.map(|input| &operands.inputs[input]).filter(|value| {
+            matches!(value, Val::Int(expr, ty)
+                if is_barrier && out.exprs().ty(*expr).bits == storage.bits && ty.is_float() == output.ty().is_float())
+        });
+        match translation.outputs.get(at).and_then(Option::as_ref).or(kept) {
+            Some(value) => out.write(output, value.clone()),
+            None => out.overwrite(output, origin.clone()),
+        }
+    }
+}

@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What the template of GNU inline assembly may do, judged by its mnemonics.
+
+use cfa::{Architecture, Construct};
+
+/// Instructions that only wait or order memory accesses.
+const BARRIERS: [&str; 6] = ["nop", "rep", "pause", "mfence", "lfence", "sfence"];
+
+/// Instructions whose results come from the environment.
+const INPUTS: [&str; 5] = ["in", "inb", "inw", "inl", "rdtsc"];
+
+/// Instructions that run other code or may not continue.
+const TRANSFERS: &str = "call calll callq lcall ljmp ret retl retq iret iretq int int3 syscall \
+                         sysenter hlt ud2 svc swi bkpt brk udf bl blx bx blr br ecall ebreak \
+                         jal jalr jr mret sret tail icall eicall rcall ijmp eijmp reti bctr bctrl \
+                         blrl sc rfi trap";
+
+/// The transfers that return, or enter the system or a debugger. The others may call any function.
+const RETURNS_AND_TRAPS: &str = "ret retl retq iret iretq int int3 syscall sysenter hlt ud2 svc swi \
+                                 bkpt brk udf ecall ebreak mret sret reti sc rfi trap";
+
+/// Instructions that change the floating-point environment.
+const MODE_SWITCHES: &str = "ldmxcsr vldmxcsr fldcw fldenv vmsr fsrm fsrmi fscsr mtfsf mtfsfi";
+
+/// Whether a constraint admits only memory operands.
+pub(crate) fn is_memory(constraint: &str, architecture: Architecture) -> bool {
+    let own = match architecture {
+        Architecture::Arm | Architecture::AArch64 => 'Q',
+        Architecture::RiscV => 'A',
+        _ => 'm',
+    };
+    constraint.chars().all(|c| c == own || "=+&moV".contains(c))
+}
+
+/// A template with a blank in place of each comment, and `;` between the statements of a line.
+fn without_comments(mut template: &str, architecture: Architecture) -> String {
+    let (comment, separator) = match architecture {
+        Architecture::Arm => ("@", ';'),
+        Architecture::AArch64 => ("//", ';'),
+        Architecture::Avr => (";", '$'),
+        Architecture::X86 | Architecture::RiscV | Architecture::PowerPc => ("#", ';'),
+    };
+    let mut code = String::new();
+    let mut is_quoted = false;
+    while let Some(first) = template.chars().next() {
+        let starts_line = || code.chars().rev().take_while(|c| *c != '\n').all(char::is_whitespace);
+        let (length, replacement) = if is_quoted {
+            let is_escape = template.starts_with("\\\"") || template.starts_with("\\\\");
+            (if is_escape { 2 } else { first.len_utf8() }, first)
+        } else if let Some(rest) = template.strip_prefix("/*") {
+            (rest.find("*/").map_or(template.len(), |end| end + 4), ' ')
+        } else if template.starts_with(comment)
+            || template.starts_with("//")
+            || first == '#' && starts_line()
+        {
+            (template.find('\n').unwrap_or(template.len()), ' ')
+        } else {
+            (first.len_utf8(), if first == separator { ';' } else { first })
+        };
+        is_quoted = first != '\n' && is_quoted != (first == '"');
+        code.push(replacement);
+        template = &template[length..];
+    }
+    code
+}
+
+/// An instruction or a directive.
+pub(crate) struct Statement {
+    /// In lower case.
+    pub(crate) mnemonic: String,
+    /// In lower case and without blanks.
+    pub(crate) operands: Vec<String>,
+    /// The names and numbers in it as they are written, the mnemonic first.
+    pub(crate) words: Vec<String>,
+}
+
+impl Statement {
+    fn parse(mut text: &str) -> Option<Self> {
+        let is_separator = |c: char| !c.is_ascii_alphanumeric() && !"_%.=".contains(c);
+        while let Some((label, rest)) = text.split_once(':')
+            && !label.trim().contains(is_separator)
+        {
+            text = rest;
+        }
+        let words = text.split(|c| is_separator(c) || c == '=').filter(|word| !word.is_empty());
+        let words = Vec::from_iter(words.map(String::from));
+        let (_, rest) = text.split_once(words.first()?)?;
+        let (mut operands, mut depth) = (vec![String::new()], 0);
+        for c in rest.chars().filter(|c| !c.is_whitespace()) {
+            depth += i32::from("([{".contains(c)) - i32::from(")]}".contains(c));
+            match operands.last_mut() {
+                Some(operand) if c != ',' || depth > 0 => operand.push(c.to_ascii_lowercase()),
+                _ => operands.push(String::new()),
+            }
+        }
+        operands.retain(|operand| !operand.is_empty());
+        Some(Self { mnemonic: words[0].to_ascii_lowercase(), operands, words })
+    }
+}
+
+/// The statements of a template, without labels and comments.
+pub struct Template {
+    pub(crate) statements: Vec<Statement>,
+    pub(crate) architecture: Architecture,
+}
+
+impl Template {
+    /// Splits a template into statements.
+    pub fn new(text: &str, architecture: Architecture) -> Self {
+        let code = without_comments(text, architecture);
+        Self {
+            statements: code.split([';', '\n']).filter_map(Statement::parse).collect(),
+            architecture,
+        }
+    }
+
+    fn words(&self) -> impl Iterator<Item = Vec<&str>> {
+        self.statements.iter().map(|statement| statement.words.iter().map(String::as_str).collect())
+    }
+
+    /// Whether it is empty, or only waits or orders memory accesses on x86.
+    pub fn is_barrier(&self) -> bool {
+        self.words().flatten().all(|word| BARRIERS.contains(&word))
+    }
+
+    /// Whether all its results come from the environment.
+    pub fn reads_inputs(&self) -> bool {
+        self.words().all(|words| INPUTS.contains(&words[0]))
+    }
+
+    /// Whether it stores to the address in a register.
+    pub fn stores(&self) -> bool {
+        self.statements.iter().any(|statement| is_store(&statement.mnemonic, self.architecture))
+    }
+
+    /// Whether it ends the process at once.
+    pub fn traps(&self) -> bool {
+        self.words().next().is_some_and(|words| words[0] == "ud2")
+    }
+
+    /// The unsupported construct, if an instruction or a word that `is_symbol` does more than the operands
+    /// declare. With `may_call`, the instruction `call` does not count.
+    pub fn undeclared_effect(
+        &self,
+        may_call: bool,
+        is_symbol: impl Fn(&str) -> bool,
+        is_function: impl Fn(&str) -> bool,
+    ) -> Option<Construct> {
+        let word = self.words().find_map(|words| {
+            let transfers = is_transfer(&words) && !(may_call && words[0] == "call");
+            let sets_rounding = words[0].starts_with("csr")
+                && words[0] != "csrr"
+                && words.iter().any(|word| is_in("fcsr frm", word));
+            if is_in(MODE_SWITCHES, words[0]) || sets_rounding || transfers {
+                return Some(words[0]);
+            }
+            words[1..].iter().copied().find(|word| is_symbol(word))
+        })?;
+        let construct = Construct::from(format!("inline assembly that uses '{word}'"));
+        Some(if self.may_run_functions(is_function) { construct.interfering() } else { construct })
+    }
+
+    /// Whether it may run a function of the program: it jumps away, or has a word that `is_function`.
+    fn may_run_functions(&self, is_function: impl Fn(&str) -> bool) -> bool {
+        self.words().any(|words| {
+            let returns = is_in(RETURNS_AND_TRAPS, words[0])
+                || matches!(words[..], ["bx", "lr"] | ["jr", "ra"] | ["blr"]);
+            is_transfer(&words) && !returns || words[1..].iter().any(|word| is_function(word))
+        })
+    }
+}
+
+/// A number as an assembler reads it.
+pub(crate) fn literal(text: &str) -> Option<i128> {
+    let text = text.trim_start_matches('#');
+    if let Some(magnitude) = text.strip_prefix('-') {
+        return literal(magnitude).map(|value| -value);
+    }
+    let (digits, radix) = match text.as_bytes() {
+        [b'0', b'x', ..] => (&text[2..], 16),
+        [b'0', b'b', ..] => (&text[2..], 2),
+        [b'0', ..] => (text, 8),
+        _ => (text, 10),
+    };
+    u64::from_str_radix(digits, radix).ok().map(i128::from)
+}
+
+impl Statement {
+    /// Whether it may write the register r1 of an AVR, as a multiplication does.
+    pub(crate) fn may_change_r1(&self) -> bool {
+        self.mnemonic.contains("mul")
+            || self.operands.first().is_some_and(|it| matches!(&**it, "r1" | "__zero_reg__"))
+    }
+}
+
+/// Whether an instruction stores to the address in a register, whichever form its operands have.
+fn is_store(mnemonic: &str, architecture: Architecture) -> bool {
+    let starts_with =
+        |prefixes: &[&str]| prefixes.iter().any(|prefix| mnemonic.starts_with(prefix));
+    match architecture {
+        Architecture::Arm | Architecture::AArch64 => starts_with(&["st", "vst", "swp"]),
+        Architecture::RiscV => {
+            matches!(mnemonic.trim_start_matches("c."), "sb" | "sh" | "sw" | "sd" | "fsw" | "fsd")
+                || starts_with(&["sc.", "amo"])
+        }
+        Architecture::Avr => matches!(mnemonic, "st" | "std" | "xch" | "las" | "lac" | "lat"),
+        Architecture::PowerPc => starts_with(&["st"]),
+        Architecture::X86 => false,
+    }
+}
+
+fn is_in(list: &str, word: &str) -> bool {
+    list.split(' ').any(|one| one.eq_ignore_ascii_case(word))
+}
+
+/// Whether an instruction with its operands runs other code or may not continue.
+fn is_transfer(words: &[&str]) -> bool {
+    let is_indirect_jump =
+        words[0].starts_with("jmp") && words.iter().any(|word| word.starts_with('%'));
+    is_indirect_jump || is_in(TRANSFERS, words[0])
+}

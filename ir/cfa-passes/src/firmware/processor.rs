@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The registers of a Cortex-M itself (*Armv7-M Architecture Reference Manual*, 2021, chapter B3).
+
+use std::ops::RangeInclusive;
+
+use cfa::firmware::{Bit, Handler, Irq, Origin, Register};
+use cfa::{Architecture, BinOp, CmpOp, ExprId, FuncId, Module, Op, VarId};
+use cfa_builder::Builder;
+use cfa_devices::register_stores;
+use cfa_devices::registers::Registers;
+use itertools::Itertools;
+
+/// The first set-enable, clear-enable and priority registers of the NVIC.
+const NVIC_ISER: u64 = 0xe000_e100;
+const NVIC_ICER: u64 = 0xe000_e180;
+const NVIC_IPR: u64 = 0xe000_e400;
+/// All set-enable registers.
+const SET_ENABLE: RangeInclusive<i128> = 0xe000_e100..=0xe000_e13f;
+/// The priority of the first system handler that has one, whose number is -12.
+const SHPR: u64 = 0xe000_ed18;
+/// The priority registers: those of the NVIC, and those of the system handlers.
+const PRIORITIES: [RangeInclusive<i128>; 2] =
+    [0xe000_e400..=0xe000_e5ef, 0xe000_ed18..=0xe000_ed23];
+/// SysTick's control and reload registers.
+const SYST_CSR: u64 = 0xe000_e010;
+const SYST_RVR: u64 = 0xe000_e014;
+/// The register whose bits 8 to 10 say how many bits of a priority do not matter for nesting.
+pub(super) const AIRCR: u64 = 0xe000_ed0c;
+/// The register with the address of the vector table.
+pub(super) const VTOR: u64 = 0xe000_ed08;
+/// The bit that enables SysTick's interrupt, and the one that makes it pending.
+pub(super) const TICKINT: Bit = Bit::of(SYST_CSR, 1);
+pub(super) const PENDSTSET: Bit = Bit::of(0xe000_ed04, 26);
+/// The peripherals each of whose bits may also have a word of its own, and the first such word.
+const BIT_BAND: RangeInclusive<u64> = 0x4000_0000..=0x400f_ffff;
+const BIT_BAND_ALIAS: i128 = 0x4200_0000;
+/// All registers of the processor.
+const SYSTEM_CONTROL_SPACE: RangeInclusive<i128> = 0xe000_e000..=0xe000_efff;
+
+/// The bits by which the NVIC enables and disables an interrupt of a device.
+pub(super) fn enable_bits(Irq(number): Irq) -> Option<[Bit; 2]> {
+    let number = u32::try_from(number).ok()?;
+    Some([NVIC_ISER, NVIC_ICER].map(|first| Bit::of(first, number)))
+}
+
+/// The address of the byte with the priority of an interrupt.
+pub(super) fn priority_address(Irq(number): Irq) -> u64 {
+    let (first, index) = if number < 0 { (SHPR, number + 12) } else { (NVIC_IPR, number) };
+    first + index as u64
+}
+
+/// What the text of a program shows about its use of those registers.
+#[derive(Default)]
+pub(super) struct Uses {
+    pub(super) sets_priorities: bool,
+    pub(super) enables_devices: bool,
+    /// Whether it may enable SysTick's interrupt.
+    pub(super) starts_systick: bool,
+    /// The registers that it writes at constant addresses.
+    pub(super) written: Vec<Register>,
+}
+
+impl Uses {
+    /// Those of the reachable functions and the `handlers`.
+    pub(super) fn of(module: &Module, handlers: impl Iterator<Item = FuncId>) -> Self {
+        let mut uses = Self::default();
+        if module.machine.architecture != Architecture::Arm {
+            return uses;
+        }
+        let running = super::contexts::call_graph(module).reachable(handlers.chain([module.main]));
+        for store in register_stores(module) {
+            if !running.contains(&module.func_of(store.edge))
+                || !SYSTEM_CONTROL_SPACE.contains(&store.address)
+            {
+                continue;
+            }
+            let is_priority = PRIORITIES.iter().any(|range| range.contains(&store.address));
+            uses.sets_priorities |= is_priority;
+            uses.enables_devices |= SET_ENABLE.contains(&store.address);
+            uses.starts_systick |= store.address == SYST_CSR.into()
+                && module
+                    .exprs
+                    .as_const(store.value)
+                    .is_none_or(|value| value >> TICKINT.number & 1 == 1);
+            let address = store.address as u64 & !3;
+            if uses.written.iter().all(|known| known.address != address) {
+                uses.written.push(described(address));
+            }
+        }
+        uses
+    }
+}
+
+/// What the architecture says about the register at an address.
+fn described(address: u64) -> Register {
+    let register = Register { address, bytes: 4, writable: u32::MAX.into(), ..Register::default() };
+    match address {
+        SYST_CSR => Register { kept: 0b11, expected: 0b100, reset: Some(0), ..register },
+        SYST_RVR => {
+            Register { kept: u32::MAX.into(), writable: 0xff_ffff, reset: None, ..register }
+        }
+        AIRCR => Register { expected: 0x700, writable: 0x700, reset: Some(0), ..register },
+        // The current value of SysTick.
+        0xe000_e018 => register,
+        _ => Register { expected: u32::MAX.into(), ..register },
+    }
+}
+
+/// The interrupts that have handlers, in a program whose vector table is not known.
+pub(super) struct Served(Vec<Irq>);
+
+impl Served {
+    /// `None` if the user has declared the handlers, or the number of one is not known.
+    pub(super) fn of(handlers: &[(FuncId, Handler)]) -> Option<Self> {
+        let maskable = handlers.iter().filter(|(_, it)| !it.is_unmaskable);
+        let numbers = maskable.map(|(_, it)| it.irq.filter(|_| it.origin != Origin::Declared));
+        numbers.collect::<Option<_>>().map(Self)
+    }
+
+    pub(super) fn only(irq: Irq) -> Option<Self> {
+        Some(Self(vec![irq]))
+    }
+
+    /// The bits of a value for a set-enable register that enable other interrupts.
+    fn others(&self, code: &mut Builder<'_>, address: ExprId, mut value: ExprId) -> ExprId {
+        let (exprs, machine) = (&mut code.module.exprs, code.module.machine);
+        let ty = exprs.ty(value);
+        let numbers = self.0.iter().filter_map(|&Irq(number)| u64::try_from(number).ok());
+        let words =
+            numbers.into_grouping_map_by(|it| it / 32).fold(0, |bits, _, it| bits | 1 << (it % 32));
+        for (word, bits) in words.into_iter().sorted().filter(|_| ty.bits == 32) {
+            let own = exprs.constant(machine.size_type(), (NVIC_ISER + 4 * word).into());
+            let (is_own, mask) =
+                (exprs.cmp(CmpOp::Eq, address, own), exprs.constant(ty, ty.wrap(!bits)));
+            let rest = exprs.binary(BinOp::BitAnd, value, mask);
+            value = exprs.ite(is_own, rest, value);
+        }
+        value
+    }
+}
+
+/// What a store to a device does that the model of the hardware lacks.
+#[derive(Default)]
+pub(super) struct Watch {
+    /// Whether the model has priorities that are neither stated nor read from the registers.
+    pub(super) has_fixed_priorities: bool,
+    /// The only interrupts that may be enabled.
+    pub(super) served: Option<Served>,
+    /// The variable that is 1 until the program enables some interrupt.
+    pub(super) none_enabled: Option<VarId>,
+    /// The addresses in the bit-band alias of the bits that have a state.
+    aliases: Vec<RangeInclusive<i128>>,
+}
+
+impl Watch {
+    /// Watches the aliases of the bits that the model relies on. Whether a processor has those is not known.
+    pub(super) fn follow_aliases(&mut self, registers: &Registers) {
+        let bits = registers.bits.iter().map(|it| (it.bit.address, it.bit.number, 1));
+        let kept = registers.tracked.iter().map(|it| &it.register).filter(|it| it.kept != 0);
+        for (address, first, count) in bits.chain(kept.map(|it| (it.address, 0, 8 * it.bytes))) {
+            if BIT_BAND.contains(&address) {
+                let alias = BIT_BAND_ALIAS
+                    + 32 * i128::from(address - BIT_BAND.start())
+                    + 4 * i128::from(first);
+                self.aliases.push(alias..=alias + 4 * i128::from(count) - 1);
+            }
+        }
+    }
+
+    /// Emits the code for a store to a device.
+    pub(super) fn store(&self, code: &mut Builder<'_>, address: ExprId, value: ExprId) {
+        if code.module.machine.architecture != Architecture::Arm {
+            return;
+        }
+        for registers in PRIORITIES.into_iter().filter(|_| self.has_fixed_priorities) {
+            let what =
+                "a change of interrupt priorities; state them by --interrupt NAME,priority=N";
+            where_within(code, address, registers, |code| code.refuse(what));
+        }
+        if let Some(var) = self.none_enabled {
+            let zero = code.module.exprs.constant(code.module.vars[var.index()].ty, 0);
+            where_within(code, address, SET_ENABLE, |code| {
+                code.when(value, |code| code.emit(Op::Assign { var, value: zero }));
+            });
+        }
+        for alias in &self.aliases {
+            let what = "a store to the bit-band alias of an enable bit or a described register";
+            where_within(code, address, alias.clone(), |code| code.refuse(what));
+        }
+        let Some(served) = &self.served else { return };
+        let what = "an interrupt that is enabled without a handler; name it with --interrupt";
+        where_within(code, address, SET_ENABLE, |code| {
+            let others = served.others(code, address, value);
+            let others = code.hidden(others);
+            code.when(others, |code| code.refuse(what));
+        });
+        let exprs = &mut code.module.exprs;
+        if exprs.as_const(address) == Some(SYST_CSR.into()) && !served.0.contains(&Irq::SYSTICK) {
+            let bit = exprs.constant(exprs.ty(value), 1 << TICKINT.number);
+            let is_enabled = exprs.binary(BinOp::BitAnd, value, bit);
+            let is_enabled = code.hidden(is_enabled);
+            code.when(is_enabled, |code| {
+                code.refuse("SysTick's interrupt without a handler; name it with --interrupt");
+            });
+        }
+    }
+}
+
+fn where_within(
+    code: &mut Builder<'_>,
+    address: ExprId,
+    registers: RangeInclusive<i128>,
+    then: impl FnOnce(&mut Builder<'_>),
+) {
+    let is_outside = code.module.exprs.outside(address, *registers.start(), *registers.end());
+    let is_inside = code.module.exprs.not(is_outside);
+    let is_inside = code.hidden(is_inside);
+    code.when(is_inside, then);
+}

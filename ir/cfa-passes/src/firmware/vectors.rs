@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The handlers in vector tables, and the code that the hardware may run in other ways.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use cfa::firmware::{Firmware, Handler, Irq, Origin};
+use cfa::{Architecture, Edge, FuncId, Module, NodeId, Op, Role, Scope, Span};
+use cfa_analysis::CallGraph;
+use itertools::Itertools;
+
+use super::{Interrupts, contexts, refuse};
+use crate::{Annotations, Sites};
+
+/// The most interrupts of one function that are told apart.
+const MAX_VECTORS_OF_FUNCTION: usize = 4;
+
+/// Leaves one handler for each interrupt of a function, and refuses those that cannot be run.
+pub(super) fn validate(
+    module: &mut Module,
+    handlers: &mut Vec<(FuncId, Handler)>,
+    firmware: &Firmware,
+) {
+    let is_missing = |it: &&Handler| {
+        it.origin == Origin::Linked && handlers.iter().all(|(_, own)| own.name != it.name)
+    };
+    if let Some(Handler { name, .. }) = firmware.vectors.iter().find(is_missing) {
+        let span = module.funcs[module.main.index()].span;
+        refuse(module, &format!("the handler '{name}' of the image, which no file defines"), span);
+    }
+    let all = std::mem::take(handlers).into_iter().sorted_by_key(|(func, _)| *func);
+    for (func, handler) in all.unique_by(|(func, it)| {
+        (*func, it.irq, it.enable.map(|it| (it.address, it.number)), it.is_unmaskable)
+    }) {
+        let cfa::Function { name, span, params, .. } = module.funcs[func.index()].clone();
+        if params.is_empty() {
+            handlers.push((func, handler));
+        } else {
+            refuse(module, &format!("the interrupt handler '{name}', which has parameters"), span);
+        }
+    }
+}
+
+/// The reset handler of a Cortex-M, if it is in a vector table. Adds the other functions in such tables to the handlers.
+pub(super) fn read_tables(module: &Module, annotations: &mut Annotations) -> Option<FuncId> {
+    let Annotations { interrupts, callbacks, .. } = annotations;
+    if module.machine.architecture != Architecture::Arm || interrupts.tables.is_empty() {
+        return None;
+    }
+    let mut tables = BTreeMap::<_, BTreeMap<i16, FuncId>>::new();
+    for at in module.startup_edges() {
+        if let Op::Store { addr, value, .. } = module.graph.edges[at].op
+            && let Some((table, offset)) = module.exprs.as_address(addr)
+            && interrupts.tables.contains(&table)
+            && let Some(&func) =
+                object_in(module, value).and_then(|it| callbacks.functions.get(&it))
+        {
+            tables.entry(table).or_default().insert((offset / 4) as i16, func);
+        }
+    }
+    let graph = contexts::call_graph(module);
+    let starts = |func: &&FuncId| graph.reachable([**func]).contains(&module.main);
+    let (mut reset, mut numbers) = (None, BTreeMap::<FuncId, Vec<Option<Irq>>>::new());
+    for table in tables.values() {
+        // A whole table begins with the stack pointer and the reset handler.
+        let own = table.get(&1).filter(starts).filter(|_| !table.contains_key(&0)).copied();
+        reset = reset.or(own);
+        let first = own.or_else(|| table.values().find(starts).copied());
+        for (&index, &func) in table.iter().filter(|(_, func)| Some(**func) != first) {
+            numbers.entry(func).or_default().push(own.map(|_| Irq::of_vector(index)));
+        }
+    }
+    for (func, numbers) in numbers {
+        let function = &module.funcs[func.index()];
+        if func == module.main || function.body.is_none() || !function.params.is_empty() {
+            continue;
+        }
+        let name = String::from(&*function.name);
+        let handlers = numbers.iter().filter_map(|irq| match irq {
+            Some(irq) => Handler::of_vector(name.clone(), *irq, Origin::Found),
+            None => {
+                Some(Handler { name: name.clone(), origin: Origin::Found, ..Handler::default() })
+            }
+        });
+        let handlers = Vec::from_iter(handlers);
+        interrupts.vectors.retain(|&it| it != func);
+        interrupts.installable.retain(|&it| it != func);
+        match interrupts.handlers.iter_mut().find(|(known, _)| *known == func) {
+            Some((_, known)) if handlers.len() == 1 && !known.is_unmaskable => {
+                known.irq = known.irq.or(handlers[0].irq)
+            }
+            Some((_, known)) if known.origin != Origin::Found => {}
+            _ => {
+                interrupts.handlers.retain(|(known, _)| *known != func);
+                interrupts.handlers.extend(handlers.into_iter().map(|it| (func, it)));
+            }
+        }
+    }
+    reset
+}
+
+/// Takes the numbers from the handlers that the program may put into other vectors: all if it writes to a vector table,
+/// and otherwise those whose addresses it stores or passes on.
+pub(super) fn forget_movable_numbers(module: &Module, annotations: &mut Annotations) {
+    let Annotations { interrupts, callbacks, .. } = annotations;
+    if interrupts.handlers.iter().all(|(_, it)| it.irq.is_none() || it.origin == Origin::Declared) {
+        return;
+    }
+    let (startup, mut values, mut writes_table) = (module.startup_edges(), Vec::new(), false);
+    let is_in_table = |address| {
+        let object = module.exprs.as_address(cfa_devices::root(module, address));
+        object.is_some_and(|(object, _)| interrupts.tables.contains(&object))
+    };
+    for (at, edge) in module.graph.edges.iter().enumerate() {
+        match edge.op {
+            Op::Store { addr, .. } if is_in_table(addr) => {
+                writes_table |= startup.binary_search(&at).is_err()
+            }
+            Op::Store { value, .. } | Op::Assign { value, .. } => values.push(value),
+            Op::Call { ref args, .. } => values.extend(args),
+            _ => {}
+        }
+    }
+    let objects = values.into_iter().filter_map(|value| object_in(module, value));
+    let moved = BTreeSet::from_iter(objects.filter_map(|it| callbacks.functions.get(&it)));
+    for (func, handler) in &mut interrupts.handlers {
+        if handler.origin != Origin::Declared && (writes_table || moved.contains(func)) {
+            handler.irq = None;
+        }
+    }
+}
+
+/// Leaves one handler of each function that serves very many interrupts. Returns whether there is such a function.
+pub(super) fn merge_shared(handlers: &mut Vec<(FuncId, Handler)>) -> bool {
+    let counts = handlers.iter().counts_by(|(func, _)| *func);
+    let is_shared = |func: &FuncId| counts[func] > MAX_VECTORS_OF_FUNCTION;
+    let all = std::mem::take(handlers).into_iter().enumerate();
+    let kept = all
+        .unique_by(|(at, (func, it))| (*func, it.is_unmaskable, (!is_shared(func)).then_some(*at)));
+    for (_, (func, mut handler)) in kept {
+        if is_shared(&func) {
+            (handler.irq, handler.enable) = (None, None);
+        }
+        handlers.push((func, handler));
+    }
+    counts.keys().any(is_shared)
+}
+
+/// The object whose address a value is, even as an integer.
+pub(super) fn object_in(module: &Module, value: cfa::ExprId) -> Option<cfa::ObjectId> {
+    let parts = cfa::reachable([value], |id| module.exprs.operands(id));
+    parts.into_iter().filter_map(|id| Some(module.exprs.as_address(id)?.0)).min()
+}
+
+/// Code that the hardware may run and that is not analysed.
+pub(super) struct UnknownCode {
+    /// A noun phrase for the first such function, with what to do.
+    pub(super) description: String,
+    /// The place of that function.
+    pub(super) span: Span,
+    /// The functions that may be handlers.
+    pub(super) handlers: Vec<FuncId>,
+}
+
+/// Finds such code in vector tables, and among the functions whose address is taken.
+pub(super) fn unknown_code(
+    module: &Module,
+    interrupts: &Interrupts,
+    sites: &Sites,
+) -> Option<UnknownCode> {
+    if interrupts.vectors.is_empty() && interrupts.installable.is_empty() {
+        return None;
+    }
+    let graph = contexts::call_graph(module);
+    let handlers = Vec::from_iter(interrupts.handlers.iter().map(|(handler, _)| *handler));
+    let called = graph.reachable(handlers.iter().copied().chain([module.main]));
+    let uncalled = interrupts.installable.iter().filter(|func| !called.contains(func));
+    let mut candidates =
+        Vec::from_iter(interrupts.vectors.iter().chain(uncalled).copied().unique());
+    candidates.retain(|func| !handlers.contains(func) && *func != module.main);
+
+    let mut problem = None;
+    // The first function that leads to the entry function is the reset handler.
+    let starts = |func: &FuncId| graph.reachable([*func]).contains(&module.main);
+    let is_entry = interrupts.vectors.contains(&module.main);
+    if let Some(position) = candidates.iter().position(starts).filter(|_| !is_entry) {
+        let reset = candidates.remove(position);
+        let cfa::Function { name, span, .. } = &module.funcs[reset.index()];
+        let before = callees_before_entry(module, &graph, reset);
+        if let Some(global) = written_global(module, &before) {
+            let what = format!(
+                "'{name}', which may set '{global}' before the entry function; use --function {name}"
+            );
+            problem = Some((what, *span));
+        }
+        candidates.retain(|func| interrupts.vectors.contains(func) || !before.contains(func));
+    }
+    candidates.retain(|&func| acts(module, sites, func));
+    if let Some(handler) = candidates.first() {
+        let cfa::Function { name, span, .. } = &module.funcs[handler.index()];
+        let what = format!("'{name}', which may be installed as a handler; add --interrupt {name}");
+        problem = Some((what, *span));
+    }
+    let (description, span) = problem?;
+    Some(UnknownCode { description, span, handlers: candidates })
+}
+
+/// A function and all that it may call other than through the entry function.
+fn callees_before_entry(module: &Module, graph: &CallGraph, func: FuncId) -> BTreeSet<FuncId> {
+    let (mut found, mut todo) = (BTreeSet::new(), vec![func]);
+    while let Some(func) = todo.pop() {
+        if func != module.main && found.insert(func) {
+            todo.extend(graph.callees(func));
+        }
+    }
+    found
+}
+
+/// The name of a global that one of the functions assigns to.
+fn written_global<'m>(module: &'m Module, functions: &BTreeSet<FuncId>) -> Option<&'m str> {
+    let mut edges = module.graph.edges.iter();
+    edges.find_map(|edge| {
+        if !functions.contains(&module.graph.func(edge.src)) {
+            return None;
+        }
+        if let Op::Store { addr, .. } = edge.op {
+            let (object, _) = module.exprs.as_address(cfa_devices::root(module, addr))?;
+            let object = &module.objects[object.index()];
+            return (object.scope == Scope::Global).then_some(&*object.name);
+        }
+        let var = &module.vars[edge.op.written()?.index()];
+        let is_named = !var.temporary && matches!(var.role, Role::Ordinary | Role::Library);
+        (var.scope == Scope::Global && is_named).then_some(&*var.name)
+    })
+}
+
+/// Whether a function may have an effect or a check.
+pub(super) fn acts(module: &Module, sites: &Sites, func: FuncId) -> bool {
+    let is_own = |node: NodeId| module.graph.func(node) == func;
+    let has_effect =
+        |edge: &Edge| is_own(edge.src) && !matches!(edge.op, Op::Skip | Op::Assume { .. });
+    module.graph.edges.iter().any(has_effect)
+        || sites.calls.iter().any(|&(_, node, _)| is_own(node))
+}

@@ -1,0 +1,417 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The sections that a program finds by the symbols of the linker.
+//!
+//! ```c
+//! for (uint32_t *to = &_sbss; to < &_ebss;) *to++ = 0;
+//! ```
+//!
+//! Each section is an object of its own, and the symbols point into it. The static objects of the program stay
+//! apart from it, with their initial values. That is right as long as the program only writes to their section, and
+//! does so before it uses any of them. All else is unsupported, and so is leaving a section.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use cfa::firmware::{Contents, Position, Section};
+use cfa::objects::{Check, Query};
+use cfa::{
+    AllocKind, BinOp, ExprId, FuncId, FunctionRole, HavocOrigin, IntTy, Module, ObjectId, ObjectOp,
+    Op, Options, RegionId, Scope, VarId,
+};
+use cfa_analysis::CallGraph;
+use cfa_builder::Builder;
+use itertools::Itertools;
+
+use crate::survey::Survey;
+use crate::{Annotations, NeedsExternalsInMemory};
+
+/// The alignment in bytes of a section, and of the parts of one whose size is not known.
+const ALIGNMENT: u64 = 4;
+
+/// What the front end knows about the linker's work.
+#[derive(Clone, Default)]
+pub struct Linker {
+    /// The global variable that holds the address of each symbol, and its meaning.
+    pub symbols: Vec<(VarId, Section, Position)>,
+    /// The objects that an attribute puts into a section, with the name of that.
+    pub members: Vec<(String, ObjectId)>,
+    /// The least number of members of each such section, with those in code that is not linked.
+    pub sizes: BTreeMap<String, usize>,
+    /// The functions that run before the static objects have their initial values.
+    pub early: Vec<FuncId>,
+}
+
+/// The sections that [`allocate`] has created.
+#[derive(Default)]
+pub(crate) struct Sections {
+    /// For each, the edge that allocates it, the variable with its address, and what it holds.
+    all: Vec<(usize, VarId, Contents)>,
+    pub(crate) assumptions: BTreeSet<String>,
+}
+
+/// Creates the sections whose symbols the program uses, and defines those, ahead of all initialisers.
+pub(crate) fn allocate(module: &mut Module, linker: &Linker) -> Sections {
+    let mut sections = Sections::default();
+    if linker.symbols.is_empty() {
+        return sections;
+    }
+    let operands = module.graph.edges.iter().flat_map(|edge| edge.op.operands());
+    let used = BTreeSet::from_iter(operands.flat_map(|id| module.exprs.vars(id)));
+    let mut symbols = BTreeMap::<_, Vec<_>>::new();
+    for (var, section, position) in linker.symbols.iter().filter(|(var, ..)| used.contains(var)) {
+        symbols.entry(section).or_default().push((*var, *position));
+    }
+    if symbols.is_empty() {
+        return sections;
+    }
+    Builder::at_startup(module, Vec::new());
+    let (start, span, startup) =
+        (module.start, module.funcs[module.main.index()].span, module.startup_edges());
+    let leaving = module.graph.leaving();
+    Builder::at_node(module, start, leaving.of(start.index()), span, |code| {
+        let is_guessed = |it: &&Section| it.size.is_none() && it.contents != Contents::Table;
+        let parts = symbols.keys().any(is_guessed).then(|| unknown_parts(code));
+        for (section, symbols) in symbols {
+            let members = linker.members.iter().filter(|(name, _)| *name == section.name);
+            let least = linker.sizes.get(&section.name).copied().unwrap_or(0);
+            if section.contents == Contents::Table && least > members.clone().count() {
+                code.refuse(&format!(
+                    "the section '{}', which has members in functions that are not called",
+                    section.name
+                ));
+            }
+            let members = Vec::from_iter(members.map(|&(_, object)| object).unique());
+            let size = match (section.size, section.contents) {
+                (Some(size), _) => code.module.word(size.into()),
+                (None, Contents::Table) => {
+                    code.module.word(offsets(code.module, &members).1.into())
+                }
+                (None, Contents::InitialValues) => parts.expect("it is guessed")[0],
+                (None, _) => parts.expect("it is guessed")[2],
+            };
+            let (word, at) = (code.module.machine.size_type(), code.module.graph.edges.len());
+            let var = code.module.ghost(&format!("({})", section.name), word, Scope::Global);
+            code.emit(Op::Alloc { var, size, kind: AllocKind::Static, region: RegionId::SHARED });
+            let alignments = members.iter().map(|it| code.module.objects[it.index()].align);
+            code.module.alignments.insert(at, alignments.fold(ALIGNMENT, u64::max));
+            let base = code.module.read(var);
+            code.module.pointers.insert(base);
+            for (symbol, position) in symbols {
+                let offset = match position {
+                    Position::Offset(bytes) => code.module.word(bytes.into()),
+                    Position::EndOfData => parts.expect("it is guessed")[0],
+                    Position::StartOfZeros => parts.expect("it is guessed")[1],
+                    Position::End => size,
+                };
+                let value = code.module.exprs.offset(base, offset, 1);
+                code.emit(Op::Assign { var: symbol, value });
+            }
+            if section.contents == Contents::Table && !members.is_empty() {
+                fill_table(code, base, &members, &startup);
+            }
+            sections.assumptions.extend(assumption(section, members.len()));
+            sections.all.push((at, var, section.contents));
+        }
+    });
+    sections
+}
+
+fn assumption(Section { name, contents, size }: &Section, members: usize) -> Option<String> {
+    Some(match contents {
+        Contents::Statics if size.is_some() => "the start-up code gives the static objects their initial values".into(),
+        Contents::Statics => "the symbols with the usual names are the bounds of .data and of .bss after it, where the \
+            start-up code gives the static objects their initial values; --image shows what they are"
+            .into(),
+        Contents::Table if members > 1 => {
+            format!("the objects in the section '{name}' lie in the order of their definitions, or in the opposite one")
+        }
+        _ => return None,
+    })
+}
+
+/// The ends of the initialised objects, of the gap after them, and of the cleared objects.
+fn unknown_parts(code: &mut Builder<'_>) -> [ExprId; 3] {
+    let (word, mut end) = (code.module.machine.size_type(), code.module.word(0));
+    // Three parts of so many words leave room for the other objects.
+    let count = IntTy { bits: if word.bits > 16 { 16 } else { 8 }, signed: false };
+    [(); 3].map(|()| {
+        let what = "the size of a section; --image shows it".into();
+        let words = code.havoc(HavocOrigin::Unmodelled { what }, count);
+        let (unit, exprs) = (code.module.word(ALIGNMENT.into()), &mut code.module.exprs);
+        let words = exprs.cast(words, word);
+        let bytes = exprs.binary(BinOp::Mul, words, unit);
+        end = exprs.binary(BinOp::Add, end, bytes);
+        end
+    })
+}
+
+/// The offsets of some objects that lie one after another, and their end.
+fn offsets(module: &Module, members: &[ObjectId]) -> (Vec<u64>, u64) {
+    let (mut offsets, mut end) = (Vec::new(), 0u64);
+    for object in members.iter().map(|it| &module.objects[it.index()]) {
+        offsets.push(end.next_multiple_of(object.align));
+        end = end.next_multiple_of(object.align) + object.size;
+    }
+    (offsets, end)
+}
+
+/// Repeats the initialisers of the `members` for a table at `base`, in which they then live.
+fn fill_table(code: &mut Builder<'_>, base: ExprId, members: &[ObjectId], startup: &[usize]) {
+    let module = &*code.module;
+    let member_of =
+        |address| module.exprs.as_address(address).filter(|(object, _)| members.contains(object));
+    let mut initialisers = Vec::new();
+    let mut is_named = false;
+    for (at, edge) in module.graph.edges.iter().enumerate() {
+        let mut operands = edge.op.operands().to_vec();
+        if let Op::Store { addr, .. } | Op::Zero { addr, .. } = edge.op
+            && startup.binary_search(&at).is_ok()
+            && let Some(place) = member_of(addr)
+        {
+            operands.remove(0);
+            initialisers.push((place, edge.op.clone()));
+        }
+        is_named |= operands.iter().any(|&id| mentions(module, id, members));
+    }
+    let objects = || members.iter().map(|it| &module.objects[it.index()]);
+    // A compiler may pad objects of different sizes.
+    let are_alike = objects().map(|it| (it.size, it.align)).all_equal()
+        && objects().all(|it| it.table.is_none());
+    let has_variables = initialisers
+        .iter()
+        .any(|(_, op)| op.operands().iter().any(|&id| !module.exprs.vars(id).is_empty()));
+    if is_named || !are_alike || has_variables {
+        return code.refuse(
+            "a table in a section whose objects differ in size, or are also used by their names",
+        );
+    }
+    let (offsets, end) = (offsets(module, members).0, code.fresh());
+    let fill = |code: &mut Builder<'_>, offsets: &[u64]| {
+        for ((object, within), op) in &initialisers {
+            let position = members.iter().position(|it| it == object).expect("it is a member");
+            let mut op = op.clone();
+            *op.operands_mut()[0] = code
+                .module
+                .exprs
+                .displace(base, i128::from(offsets[position]) + i128::from(*within));
+            code.emit(op);
+        }
+        code.flow_to(end);
+    };
+    if members.len() > 1 {
+        let what = "the order of the objects in a section".into();
+        let (is_reversed, otherwise) =
+            (code.havoc(HavocOrigin::Unmodelled { what }, IntTy::INT), code.fresh());
+        code.branch(is_reversed, otherwise);
+        fill(code, &Vec::from_iter(offsets.iter().rev().copied()));
+        code.current = otherwise;
+    }
+    fill(code, &offsets);
+}
+
+fn mentions(module: &Module, id: ExprId, objects: &[ObjectId]) -> bool {
+    match module.exprs.as_address(id) {
+        Some((object, _)) => objects.contains(&object),
+        None => module.exprs.operands(id).any(|operand| mentions(module, operand, objects)),
+    }
+}
+
+/// Inserts the unsupported edges.
+pub(crate) fn confine(
+    module: &mut Module,
+    annotations: &Annotations,
+    sections: &Sections,
+    options: &Options,
+) -> Result<(), NeedsExternalsInMemory> {
+    if sections.all.is_empty() && annotations.linker.early.is_empty() {
+        return Ok(());
+    }
+    let survey = Survey::new(module, annotations, options)?;
+    let (provenance, startup) = (survey.provenance(), module.startup_edges());
+    let objects_of =
+        |pointer| BTreeSet::from_iter(provenance.value(&survey.module, pointer).objects());
+    let sections_of = |pointer| {
+        let objects = objects_of(pointer);
+        let is_among = |at| provenance.sites.get(at).is_some_and(|site| objects.contains(site));
+        Vec::from_iter(
+            sections
+                .all
+                .iter()
+                .filter(|(at, ..)| is_among(at))
+                .map(|&(_, var, contents)| (var, contents)),
+        )
+    };
+    let initialised = initialised(module, &startup);
+    let uses_static = |module: &Module, op: &Op| {
+        let objects = accesses(op).into_iter().flat_map(|(pointer, _)| objects_of(pointer));
+        let vars =
+            op.operands().into_iter().flat_map(|id| module.exprs.vars(id)).chain(op.written());
+        let mut used = objects
+            .filter_map(|it| provenance.objects[it].declared)
+            .map(Static::Object)
+            .chain(vars.map(Static::Var));
+        used.any(|it| initialised.contains(&it))
+    };
+    let mut edges = module.reachable_edges();
+    edges.retain(|at| startup.binary_search(at).is_err());
+    let calls = CallGraph::from_operations(
+        module.funcs.len(),
+        edges.iter().map(|&at| (module.func_of(at), &module.graph.edges[at].op)),
+    );
+    let early = calls.reachable(annotations.linker.early.iter().copied());
+    let touches = |op: &Op| {
+        accesses(op)
+            .iter()
+            .flat_map(|&(it, _)| sections_of(it))
+            .any(|(_, it)| it == Contents::Statics)
+    };
+    let writers = BTreeSet::from_iter(
+        edges
+            .iter()
+            .filter(|&&at| touches(&module.graph.edges[at].op))
+            .map(|&at| module.func_of(at)),
+    );
+    // A function that neither is nor calls one of those counts as one step.
+    // A dispatcher uses nothing while its handlers are masked.
+    let leads_to_writer = |func: FuncId| {
+        let is_dispatcher = module.funcs[func.index()].role == FunctionRole::Dispatcher;
+        !writers.is_empty() && (is_dispatcher || !calls.reachable([func]).is_disjoint(&writers))
+    };
+    let leading = BTreeSet::from_iter(
+        calls.reachable([module.main]).into_iter().filter(|&it| leads_to_writer(it)),
+    );
+    let users = edges.iter().filter(|&&at| uses_static(module, &module.graph.edges[at].op));
+    let users = BTreeSet::from_iter(users.map(|&at| module.func_of(at)));
+    let are_used = module.ghost("(statics are used)", IntTy::INT, Scope::Global);
+    let [clear, set] =
+        [0, 1].map(|it| Op::Assign { var: are_used, value: module.exprs.constant(IntTy::INT, it) });
+    Builder::at_startup(module, vec![clear]);
+    for at in edges {
+        let (op, func) = (module.graph.edges[at].op.clone(), module.func_of(at));
+        let is_use = match op {
+            Op::Call { callee, .. } if leading.contains(&func) && !leading.contains(&callee) => {
+                !calls.reachable([callee]).is_disjoint(&users)
+            }
+            _ => false,
+        } || (leading.contains(&func) || early.contains(&func))
+            && uses_static(module, &op);
+        let relation = match op.as_object() {
+            Some(&ObjectOp::Check(Check::SameObject(both))) => Some(both),
+            _ => None,
+        };
+        let relation = relation.filter(|both| both.iter().any(|&it| !sections_of(it).is_empty()));
+        if !is_use
+            && relation.is_none()
+            && accesses(&op).iter().all(|&(it, _)| sections_of(it).is_empty())
+        {
+            continue;
+        }
+        let build = |code: &mut Builder<'_>| {
+            for (pointer, access) in accesses(&op) {
+                sections_of(pointer)
+                    .into_iter()
+                    .for_each(|section| confine_access(code, pointer, access, section, are_used));
+            }
+            if let Some([pointer, other]) = relation {
+                let is_same = code.query(Query::SameObject { other }, pointer);
+                let differs = code.module.exprs.not(is_same);
+                code.unsupported_if(
+                    differs,
+                    "the position of a section, which the linker may place anywhere",
+                );
+            }
+            if is_use && early.contains(&func) {
+                code.refuse("a use of a static object that may precede its initialisation");
+            } else if is_use {
+                code.emit(set.clone());
+            }
+        };
+        if matches!(op, Op::Assume { .. }) {
+            Builder::after(module, at, build);
+        } else {
+            Builder::before(module, at, build);
+        }
+    }
+    Ok(())
+}
+
+/// A variable or an object of the program with static storage.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Static {
+    Var(VarId),
+    Object(ObjectId),
+}
+
+/// Those that the start-up code initialises.
+fn initialised(module: &Module, startup: &[usize]) -> BTreeSet<Static> {
+    let target = |&at: &usize| match module.graph.edges[at].op {
+        Op::Assign { var, .. } if !module.vars[var.index()].temporary => Some(Static::Var(var)),
+        Op::Store { addr, .. } | Op::Zero { addr, .. } => {
+            let (object, _) = module.exprs.as_address(addr)?;
+            (!module.objects[object.index()].constant).then_some(Static::Object(object))
+        }
+        _ => None,
+    };
+    startup.iter().filter_map(target).collect()
+}
+
+/// What an operation does with memory.
+#[derive(Clone, Copy)]
+struct Access {
+    size: Size,
+    is_write: bool,
+}
+
+#[derive(Clone, Copy)]
+enum Size {
+    OfVar(VarId),
+    OfValue(ExprId),
+    Bytes(ExprId),
+}
+
+/// The accesses of an operation, with their addresses. The check of a range precedes each copy and fill.
+fn accesses(op: &Op) -> Vec<(ExprId, Access)> {
+    let access = |size, is_write| Access { size, is_write };
+    match (op, op.as_object()) {
+        (&Op::Load { var, addr, .. }, _) => vec![(addr, access(Size::OfVar(var), false))],
+        (&Op::Store { addr, value, .. }, _) => vec![(addr, access(Size::OfValue(value), true))],
+        (_, Some(&ObjectOp::Check(Check::Access { pointer, bytes, write }))) => {
+            vec![(pointer, access(Size::Bytes(bytes), write))]
+        }
+        (_, Some(&ObjectOp::Fill { to, size, .. })) => vec![(to, access(Size::Bytes(size), true))],
+        (_, Some(&ObjectOp::Copy { to, from, size, .. })) => {
+            vec![(from, access(Size::Bytes(size), false)), (to, access(Size::Bytes(size), true))]
+        }
+        _ => Vec::new(),
+    }
+}
+
+/// Emits the tests of an access that may go to a section, which is given by its variable.
+fn confine_access(
+    code: &mut Builder<'_>,
+    pointer: ExprId,
+    access: Access,
+    (section, contents): (VarId, Contents),
+    are_used: VarId,
+) {
+    let bytes = match access.size {
+        Size::OfVar(var) => code.module.word((code.module.vars[var.index()].ty.bits / 8).into()),
+        Size::OfValue(value) => code.module.word((code.module.exprs.ty(value).bits / 8).into()),
+        Size::Bytes(bytes) => bytes,
+    };
+    let is_valid = code.query(Query::Accessible { bytes, write: false }, pointer);
+    let other = code.module.read(section);
+    let is_its = code.query(Query::SameObject { other }, pointer);
+    code.when(is_its, |code| {
+        let leaves = code.module.exprs.not(is_valid);
+        code.when(leaves, |code| code.refuse("an access outside of the section that a symbol of the linker is in"));
+        let what = "an access to static objects by a symbol of the linker, other than their initialisation";
+        match (contents, access.is_write) {
+            (Contents::Statics, true) => {
+                let is_late = code.module.read(are_used);
+                code.when(is_late, |code| code.refuse(what));
+            }
+            (Contents::Statics, false) | (Contents::InitialValues, true) => code.refuse(what),
+            _ => {}
+        }
+    });
+}

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The cycles of a module, as the components of a weak topological order (Bourdoncle, 1993).
+//!
+//! An execution that does not end either nests calls ever deeper, or visits the head of one component again
+//! and again without leaving that. This holds for any jumps, also into the body of a loop.
+
+use cfa::builder::Adjacency;
+use cfa::{FuncId, Module, NodeId, Op, Span};
+use indexmap::IndexSet;
+use itertools::Itertools;
+use rustc_hash::{FxBuildHasher, FxHashSet};
+
+use crate::Overview;
+
+/// A way in which an execution may fail to end.
+pub(crate) struct Cycle {
+    /// The node at which each iteration starts.
+    pub(crate) head: NodeId,
+    /// The edges of its function that an iteration may take.
+    pub(crate) edges: Vec<usize>,
+    /// The loop statement, the jump or the first recursive call.
+    pub(crate) span: Span,
+    pub(crate) shape: Shape,
+}
+
+/// How an iteration ends. All numbers are those of edges.
+pub(crate) enum Shape {
+    Loop {
+        /// Those that lead into it.
+        entries: Vec<usize>,
+        /// Those from within it to the head.
+        back_edges: Vec<usize>,
+        /// Those after which nothing happens until the head. The paths that end with them are not yet joined.
+        last_steps: Vec<usize>,
+    },
+    Recursion {
+        /// The calls that may lead to another call of the function.
+        calls: Vec<usize>,
+        /// Whether all of them call the function itself.
+        is_direct: bool,
+    },
+}
+
+/// The cycles in the user's functions and those that these may keep going, each before those within it.
+pub(crate) fn find(module: &Module, overview: &Overview) -> Vec<Cycle> {
+    let edges = &module.graph.edges;
+    let reachable = overview.edges.iter().flatten().map(|&at| (edges[at].dst.index(), at));
+    let entering = Adjacency::with_items(module.graph.len(), reachable);
+    let (leaving, mut cycles) = (module.graph.leaving(), Vec::new());
+    for func in (0..module.funcs.len()).map(FuncId::new) {
+        let is_users = overview.is_users(module, func);
+        if is_users {
+            cycles.extend(recursion(module, overview, func));
+        } else if !module.is_model(func) {
+            continue;
+        }
+        let mut waiting = components(module, &overview.edges[func.index()]);
+        while let Some(component) = waiting.pop() {
+            if !is_users && !overview.is_kept_going(module, &component) {
+                continue;
+            }
+            let cycle = as_loop(module, [&entering, &leaving], component);
+            let inner = cycle.edges.iter().copied().filter(|&at| edges[at].dst != cycle.head);
+            waiting.extend(components(module, &Vec::from_iter(inner)));
+            cycles.push(cycle);
+        }
+    }
+    cycles
+}
+
+fn recursion(module: &Module, overview: &Overview, func: FuncId) -> Option<Cycle> {
+    let edges = &overview.edges[func.index()];
+    let callee = |at: usize| match module.graph.edges[at].op {
+        Op::Call { callee, .. } => Some(callee),
+        _ => None,
+    };
+    let is_recursive =
+        |at: &usize| callee(*at).is_some_and(|it| overview.calls.same_component(it, func));
+    let calls = Vec::from_iter(edges.iter().copied().filter(is_recursive));
+    let is_direct = calls.iter().all(|&at| callee(at) == Some(func));
+    Some(Cycle {
+        span: module.graph.edges[*calls.first()?].span,
+        head: module.funcs[func.index()].body?.entry,
+        edges: edges.clone(),
+        shape: Shape::Recursion { calls, is_direct },
+    })
+}
+
+/// The edges within each strongly connected component of the graph that some edges form.
+fn components(module: &Module, edges: &[usize]) -> Vec<Vec<usize>> {
+    let mut nodes = IndexSet::<NodeId, FxBuildHasher>::default();
+    let ends = Vec::from_iter(edges.iter().map(|&at| {
+        let edge = &module.graph.edges[at];
+        (nodes.insert_full(edge.src).0, nodes.insert_full(edge.dst).0)
+    }));
+    let successors = Adjacency::with_items(nodes.len(), ends.iter().copied());
+    let component =
+        cfa::components(nodes.len(), |node, at| Some(*successors.of(node).get(at)? as usize));
+    let inner = edges.iter().zip(ends).filter(|(_, (src, dst))| component[*src] == component[*dst]);
+    let groups = inner.map(|(&at, (src, _))| (component[src], at)).into_group_map();
+    groups.into_values().sorted().collect()
+}
+
+/// The loop that has the edges of a component.
+fn as_loop(module: &Module, [entering, leaving]: [&Adjacency; 2], edges: Vec<usize>) -> Cycle {
+    let (all, own) = (&module.graph.edges, FxHashSet::from_iter(edges.iter().copied()));
+    let into = |node: NodeId| entering.of(node.index()).iter().map(|&at| at as usize);
+    let nodes = edges.iter().map(|&at| all[at].src).unique();
+    let entries = Vec::from_iter(nodes.flat_map(into).filter(|at| !own.contains(at)).sorted());
+    let head = all[*entries.first().unwrap_or(&edges[0])].dst;
+    let back_edges = Vec::from_iter(into(head).filter(|at| own.contains(at)));
+    let is_idle = |at: usize| {
+        all[at].op == Op::Skip && all[at].src != head && leaving.of(all[at].src.index()).len() == 1
+    };
+    let earlier = |at: usize| into(all[at].src).filter(move |it| is_idle(at) && it != &at);
+    let tails = cfa::reachable(back_edges.iter().copied(), earlier).into_iter();
+    let last_steps = tails.filter(|at| !is_idle(*at) && own.contains(at)).sorted().collect();
+    let spans = back_edges.iter().map(|&at| all[at].span);
+    let span = spans.min_by_key(|span| (span.file, span.start)).expect("the head is on a cycle");
+    Cycle { head, edges, span, shape: Shape::Loop { entries, back_edges, last_steps } }
+}

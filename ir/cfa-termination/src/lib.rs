@@ -1,0 +1,300 @@
+// SPDX-License-Identifier: Apache-2.0
+//! A check of termination for each loop, cycle of jumps and recursion in the user's code.
+//!
+//! ```c
+//! while (at < size) {   // remember `at`; in the iterations 0, 1, 2, 4, 8 and so on, also save the state
+//!     at += data[at];
+//! }                     // probe whether `at` has increased; fail if the state is the saved one
+//! ```
+//!
+//! The guard of the check fails if the state repeats (`lassos`), or after 2^63 iterations. So any engine may refute
+//! or prove it. Abstract interpretation proves it by the probes of a ranking function instead (`rankings`, `mutual`).
+//! A clause `decreases` is one more guess (`stated`). A loop that merely counts needs no probe ([`cfa_counters`]).
+//!
+//! ```
+//! let text = "unsigned input(void); int main(void) { for (unsigned left = input(); left > 1;) left /= 2; }";
+//! let mut options = cfa::Options::default();
+//! options.faults.insert(cfa::Fault::NonTermination);
+//! let program = cfa_c::load(&[cfa::Source { name: "a.c".into(), text: text.into() }], &options)?;
+//! let mut guesses = program.derivation.cycles.rankings.iter().map(|ranking| ranking.describe(&program));
+//! assert!(guesses.any(|guess| guess == "`left` decreases"));
+//! # Ok::<(), cfa_c::LoadError>(())
+//! ```
+
+mod cycles;
+mod lassos;
+mod mutual;
+mod rankings;
+mod stated;
+mod waits;
+
+use std::collections::BTreeMap;
+
+use cfa::termination::{CycleId, Cycles, Direction, POLL, Ranking};
+use cfa::{ExprId, Exprs, FuncId, FunctionRole, Module, ObjectOp, Op, Options, Scope, VarId};
+use cfa_analysis::CallGraph;
+use cfa_counters::{Loop, Place};
+use itertools::Itertools;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::cycles::{Cycle, Shape};
+use crate::lassos::{Counters, Lasso, State};
+use crate::mutual::{Group, Member};
+use crate::rankings::{Candidate, Probes};
+pub use crate::stated::{Measure, Term};
+use cfa_builder::Builder;
+
+/// What is assumed about the code whose cycles get no check.
+const RETURNS: &str = "the functions of the C library return, and so do those without a body";
+/// What is assumed about a loop that moves a pointer.
+const ACCESSES: &str = "no loop goes on for ever with a pointer that has left its object";
+
+/// What the pass must know about the source of a module.
+pub struct Annotations<'a> {
+    /// The lvalues, whose text names a quantity.
+    pub lvalues: &'a cfa_shadow::Lvalues,
+    /// The functions that stand for code without a body.
+    pub stubs: FxHashSet<FuncId>,
+    /// The clauses `decreases`.
+    pub measures: &'a [Measure],
+}
+
+/// What [`instrument`] has added.
+pub struct Instrumentation {
+    /// The guesses.
+    pub cycles: Cycles,
+    /// The edges of its loads. Each follows a test of its address, and needs no check.
+    pub loads: Vec<usize>,
+    /// What the proofs assume.
+    pub assumptions: Vec<String>,
+}
+
+/// The values of the parameters in the next iteration of a recursion. There are none for a loop.
+type Arguments = FxHashMap<VarId, ExprId>;
+
+/// What the analysis of all cycles needs to know about the module from before its instrumentation.
+struct Overview {
+    /// The reachable edges of each function, without those that initialise the program.
+    edges: Vec<Vec<usize>>,
+    calls: CallGraph,
+    is_pointer: Vec<bool>,
+    /// The functions that stand for code without a body.
+    stubs: FxHashSet<FuncId>,
+    /// Whether a thread or foreign code may change memory at any time.
+    has_interference: bool,
+}
+
+impl Overview {
+    fn new(module: &Module, annotations: &Annotations<'_>) -> Self {
+        let startup = FxHashSet::from_iter(module.startup_edges());
+        let mut edges = vec![Vec::new(); module.funcs.len()];
+        let reachable = module.reachable_edges();
+        for &at in reachable.iter().filter(|at| !startup.contains(at)) {
+            edges[module.func_of(at).index()].push(at);
+        }
+        let operations =
+            reachable.iter().map(|&at| (module.func_of(at), &module.graph.edges[at].op));
+        let interferes = |&at: &usize| matches!(&module.graph.edges[at].op, Op::Unsupported { construct } if construct.may_interfere());
+        Self {
+            has_interference: module.has_threads() || reachable.iter().any(interferes),
+            edges,
+            calls: CallGraph::from_operations(module.funcs.len(), operations),
+            is_pointer: module.pointer_variables(),
+            stubs: annotations.stubs.clone(),
+        }
+    }
+
+    /// Whether the user has written a function.
+    fn is_users(&self, module: &Module, func: FuncId) -> bool {
+        !module.is_model(func)
+            && module.funcs[func.index()].role != FunctionRole::Dispatcher
+            && !self.stubs.contains(&func)
+    }
+
+    /// Whether a call of a function changes neither memory nor a global variable of the program, and polls nothing.
+    fn is_harmless(&self, module: &Module, func: FuncId) -> bool {
+        let is_harmless = |&at: &usize| match &module.graph.edges[at].op {
+            Op::Store { .. } | Op::Zero { .. } | Op::Unsupported { .. } => false,
+            Op::Havoc { origin, .. } if origin.unmodelled() == Some(POLL) => false,
+            Op::Object(op) => matches!(**op, ObjectOp::Check(_)),
+            op => op.written().is_none_or(|var| module.vars[var.index()].scope != Scope::Global),
+        };
+        // A stub has no edges yet.
+        let called = self.calls.reachable([func]);
+        called
+            .iter()
+            .all(|it| !self.stubs.contains(it) && self.edges[it.index()].iter().all(is_harmless))
+    }
+
+    /// The first candidate with which a loop counts, and its direction.
+    fn counter<'c>(
+        &self,
+        module: &Module,
+        cycle: &Cycle,
+        candidates: &'c [Candidate],
+    ) -> Option<(&'c Candidate, Direction)> {
+        let harmless =
+            callees_of(module, &cycle.edges).unique().filter(|&it| self.is_harmless(module, it));
+        let harmless = FxHashSet::from_iter(harmless);
+        let is_harmless = &|func| harmless.contains(&func);
+        let own = Loop { module, head: cycle.head, edges: &cycle.edges, is_harmless };
+        candidates.iter().find_map(|candidate| {
+            let counter = candidate.counter()?;
+            let is_local = matches!(counter.place, Place::Variable(var) if module.vars[var.index()].scope != Scope::Global);
+            // Device memory may fill the address space.
+            let applies = matches!(cycle.shape, Shape::Loop { .. })
+                && (is_local || !self.has_interference)
+                && (!counter.is_pointer || module.device_memory.is_empty());
+            Some((candidate, applies.then(|| own.direction(counter))??))
+        })
+    }
+
+    /// Whether the user's code may keep a loop of the library going, as an exit handler does that registers
+    /// itself again. That is so if the loop calls it, and it calls a model that has some effect.
+    fn is_kept_going(&self, module: &Module, edges: &[usize]) -> bool {
+        let is_called = |func: &FuncId| module.funcs[func.index()].role != FunctionRole::Dispatcher;
+        let callees = |func| self.calls.callees(func).iter().copied().filter(is_called);
+        let called = cfa::reachable(callees_of(module, edges).filter(is_called), callees);
+        let callbacks = called.into_iter().filter(|&func| self.is_users(module, func));
+        let writes_state = |&at: &usize| match module.graph.edges[at].op {
+            Op::Store { .. } => true,
+            ref op => {
+                op.written().is_some_and(|var| module.vars[var.index()].scope == Scope::Global)
+            }
+        };
+        let models =
+            cfa::reachable(callbacks, callees).into_iter().filter(|&it| module.is_model(it));
+        models.flat_map(|func| &self.edges[func.index()]).any(writes_state)
+    }
+}
+
+/// The functions that some edges call.
+fn callees_of<'m>(module: &'m Module, edges: &'m [usize]) -> impl Iterator<Item = FuncId> + 'm {
+    edges.iter().filter_map(|&at| match module.graph.edges[at].op {
+        Op::Call { callee, .. } => Some(callee),
+        _ => None,
+    })
+}
+
+/// An expression with some variables replaced.
+fn substituted(exprs: &mut Exprs, id: ExprId, arguments: &Arguments) -> ExprId {
+    if let cfa::ExprKind::Var(var) = exprs.get(id).kind {
+        return arguments.get(&var).copied().unwrap_or(id);
+    }
+    let operands = Vec::from_iter(exprs.operands(id));
+    if operands.is_empty() || arguments.is_empty() {
+        return id;
+    }
+    let operands = Vec::from_iter(operands.iter().map(|&it| substituted(exprs, it, arguments)));
+    exprs.with_operands(id, &operands)
+}
+
+/// The arguments of the call on an edge, by the parameters of its callee.
+fn arguments_of(module: &Module, call: usize) -> Arguments {
+    let Op::Call { callee, args, .. } = &module.graph.edges[call].op else {
+        return Arguments::default();
+    };
+    module.funcs[callee.index()].params.iter().copied().zip(args.iter().copied()).collect()
+}
+
+/// Adds the guards and probes of all cycles.
+pub fn instrument(
+    module: &mut Module,
+    annotations: &Annotations<'_>,
+    options: &Options,
+) -> Instrumentation {
+    let stated = stated::extract(module, annotations.measures);
+    let overview = Overview::new(module, annotations);
+    let cycles = cycles::find(module, &overview);
+    let waiting = cycles.iter().filter(|cycle| waits::waits_for_input(module, &overview, cycle));
+    let waiting = waiting.map(|cycle| cycle.span).collect();
+    let states = Vec::from_iter(cycles.iter().map(|cycle| State::of(module, &overview, cycle)));
+    let component = |module: &Module, cycle: &Cycle| {
+        let is_mutual = matches!(cycle.shape, Shape::Recursion { is_direct: false, .. });
+        is_mutual.then(|| overview.calls.component(module.graph.func(cycle.head)))
+    };
+    let (mut probes, mut members) = (Vec::new(), BTreeMap::<_, Vec<_>>::new());
+    let (mut rankings, mut probe_count, mut moves_pointer) = (Vec::new(), 0, false);
+    for ((id, cycle), state) in (0..).map(CycleId).zip(&cycles).zip(&states) {
+        let mut candidates = Candidate::all(module, annotations, &overview, cycle, state);
+        if let Some(component) = component(module, cycle) {
+            let candidates = std::mem::take(&mut candidates);
+            members.entry(component).or_default().push(Member { id, cycle, candidates });
+        }
+        if let Some((candidate, direction)) = overview.counter(module, cycle, &candidates) {
+            moves_pointer |= candidate.counter().is_some_and(|counter| counter.is_pointer);
+            let components = vec![(candidate.quantity, direction)];
+            rankings.push(Ranking { cycle: id, components, probes: Vec::new() });
+            candidates.clear();
+        }
+        let terms = stated.of_loops.get(&cycle.head).cloned().unwrap_or_default();
+        let own = Probes::new(module, cycle, terms, candidates, &mut probe_count);
+        rankings.extend(own.rankings(id));
+        probes.push(own);
+    }
+    let as_group =
+        |(at, members): (_, Vec<_>)| (at, Group::new(module, &members, &mut probe_count));
+    let groups = BTreeMap::from_iter(members.into_iter().map(as_group));
+    rankings.extend(groups.values().flat_map(Group::rankings));
+    let counters = Counters::add(module, &overview, &cycles, options);
+    let first_generated = module.graph.edges.len();
+    for (at, cycle) in cycles.iter().enumerate() {
+        let lasso =
+            Lasso::new(module, &overview, cycle, CycleId(at as u32), &states[at], &counters);
+        let group = component(module, cycle).map(|component| &groups[&component]);
+        emit(module, cycle, &lasso, &probes[at], group);
+    }
+    let is_load = |at: &usize| matches!(module.graph.edges[*at].op, Op::Load { .. });
+    let loads = (first_generated..module.graph.edges.len()).filter(is_load).collect();
+    let mut assumptions = vec![RETURNS.into()];
+    if moves_pointer && !options.faults.contains(&cfa::Fault::OutOfBoundsRead) {
+        assumptions.push(ACCESSES.into());
+    }
+    Instrumentation {
+        cycles: Cycles { rankings, waiting, terms: stated.texts },
+        loads,
+        assumptions,
+    }
+}
+
+/// Inserts the code for one cycle. A mutual recursion has the probes of its group.
+fn emit(module: &mut Module, cycle: &Cycle, lasso: &Lasso, probes: &Probes, group: Option<&Group>) {
+    let (leaving, func) = (module.graph.leaving(), module.graph.func(cycle.head));
+    Builder::at_node(module, cycle.head, leaving.of(cycle.head.index()), cycle.span, |code| {
+        lasso.save(code);
+        probes.remember(code);
+        group.inspect(|group| group.remember(code, func));
+    });
+    match &cycle.shape {
+        Shape::Loop { entries, back_edges, last_steps } => {
+            for &at in entries {
+                Builder::after(module, at, |code| {
+                    lasso.reset(code);
+                    probes.reset(code);
+                });
+            }
+            for &at in back_edges {
+                Builder::after(module, at, |code| lasso.check_iteration(code));
+            }
+            for &at in last_steps {
+                Builder::after(module, at, |code| probes.test(code, &Arguments::default()));
+            }
+        }
+        Shape::Recursion { calls, is_direct } => {
+            for &at in calls {
+                let Op::Call { callee, .. } = module.graph.edges[at].op else {
+                    unreachable!("code before an edge leaves its operation in place");
+                };
+                let arguments = arguments_of(module, at);
+                Builder::before(module, at, |code| {
+                    match group {
+                        Some(group) => group.test(code, (func, callee), &arguments),
+                        None => probes.test(code, &arguments),
+                    }
+                    lasso.check_call(code, is_direct.then_some(&arguments));
+                });
+                Builder::after(module, at, |code| lasso.return_from_call(code));
+            }
+        }
+    }
+}

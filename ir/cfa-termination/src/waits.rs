@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The loops that wait for input, such as `while ((c = getchar()) != EOF)`. No proof depends on them: they only
+//! tell the user why a check is open.
+
+use cfa::termination::POLL;
+use cfa::{FuncId, HavocOrigin, Module, Op, Scope, VarId};
+use rustc_hash::FxHashSet;
+
+use crate::cycles::{Cycle, Shape};
+use crate::lassos::{Flows, read_by};
+use crate::{Overview, callees_of};
+
+fn is_input(op: &Op) -> bool {
+    use HavocOrigin::{External, Nondet, Output};
+    matches!(op, Op::Havoc { origin: Nondet { .. } | Output { .. } | External(_), .. })
+}
+
+fn is_poll(op: &Op) -> bool {
+    matches!(op, Op::Havoc { origin, .. } if origin.unmodelled() == Some(POLL))
+}
+
+/// Whether each exit of a loop depends on an input that the loop reads or on an object that it polls.
+/// A loop without exits need only read input.
+pub(crate) fn waits_for_input(module: &Module, overview: &Overview, cycle: &Cycle) -> bool {
+    if !matches!(cycle.shape, Shape::Loop { .. }) {
+        return false;
+    }
+    let (all, own) = (&module.graph.edges, FxHashSet::from_iter(cycle.edges.iter().copied()));
+    let edges_of = |funcs: Vec<FuncId>| {
+        let functions = overview.calls.reachable(funcs);
+        Vec::from_iter(functions.iter().flat_map(|func| &overview.edges[func.index()]).copied())
+    };
+    let mut edges = edges_of(callees_of(module, &cycle.edges).collect());
+    edges.extend(&cycle.edges);
+    let polls = edges.iter().any(|&at| is_poll(&all[at].op));
+    let brings_input = |&at: &usize| match all[at].op {
+        Op::Load { .. } => polls,
+        Op::Call { callee, .. } if !overview.is_users(module, callee) => {
+            edges_of(vec![callee]).iter().any(|&at| is_input(&all[at].op))
+        }
+        ref op => is_input(op),
+    };
+    let inputs = edges.iter().filter(|at| brings_input(at)).filter_map(|&at| all[at].op.written());
+    let (inputs, flows) = (FxHashSet::<VarId>::from_iter(inputs), Flows::new(module, &edges));
+    let nodes = FxHashSet::from_iter(cycle.edges.iter().map(|&at| all[at].src));
+    let function = &overview.edges[module.graph.func(cycle.head).index()];
+    let exits = function.iter().filter(|at| nodes.contains(&all[**at].src) && !own.contains(at));
+    let mut exits = exits.map(|&at| flows.sources(read_by(module, &all[at].op)));
+    let is_polled = |var: &VarId| polls && module.vars[var.index()].scope == Scope::Global;
+    (polls || !inputs.is_empty())
+        && exits.all(|tested| tested.iter().any(|var| inputs.contains(var) || is_polled(var)))
+}

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The bits that enable the interrupts of an AVR, from the macros of `<avr/io.h>`.
+//!
+//! The header gives the number of each vector and the position of each bit, but only the data sheets connect them.
+
+use std::ops::RangeInclusive;
+
+use cfa::firmware::{Bit, Handler, Origin};
+
+/// The name of a vector without `_vect`, that of its bit, and those of the registers that may have it. `#` stands for
+/// the number of a device, or for nothing. The hardware clears none of these bits.
+const SOURCES: [(&str, &str, &str); 20] = [
+    ("INT#", "INT#", "EIMSK GICR GIMSK"),
+    ("PCINT#", "PCIE#", "PCICR"),
+    ("TIMER#_OVF", "TOIE#", "TIMSK#"),
+    ("TIMER#_COMP", "OCIE#", "TIMSK#"),
+    ("TIMER#_COMPA", "OCIE#A", "TIMSK#"),
+    ("TIMER#_COMPB", "OCIE#B", "TIMSK#"),
+    ("TIMER#_COMPC", "OCIE#C", "TIMSK#"),
+    ("TIMER#_CAPT", "ICIE#", "TIMSK#"),
+    ("USART#_RX", "RXCIE#", "UCSR#B"),
+    ("USART#_RXC", "RXCIE#", "UCSR#B"),
+    ("USART#_UDRE", "UDRIE#", "UCSR#B"),
+    ("USART#_TX", "TXCIE#", "UCSR#B"),
+    ("USART#_TXC", "TXCIE#", "UCSR#B"),
+    ("SPI_STC", "SPIE", "SPCR"),
+    ("TWI", "TWIE", "TWCR"),
+    ("ADC", "ADIE", "ADCSRA ADCSR"),
+    ("ANALOG_COMP", "ACIE", "ACSR"),
+    ("ANA_COMP", "ACIE", "ACSR"),
+    ("EE_READY", "EERIE", "EECR"),
+    ("EE_RDY", "EERIE", "EECR"),
+];
+/// Older devices have one register for the first three timers.
+const SHARED_TIMER_MASK: (&str, [&str; 3]) = ("TIMSK", ["0", "1", "2"]);
+/// The number of vectors that a device can have.
+const MAX_VECTORS: u32 = 128;
+/// What starts each line of the answer.
+const MARK: &str = "cpa_source";
+/// What starts its line about the addresses of the registers.
+const PORTS: &str = "cpa_ports";
+
+/// A text whose expansion by the preprocessor [`vectors`] reads.
+pub fn probe() -> String {
+    let mut text = String::from(
+        "#if __has_include(<avr/io.h>)\n#define _SFR_ASM_COMPAT 1\n#include <avr/io.h>\n",
+    );
+    text +=
+        &format!("#if defined RAMSTART && __SFR_OFFSET\n{PORTS} __SFR_OFFSET; RAMSTART;\n#endif\n");
+    for (vector, bit, registers) in SOURCES {
+        // The only USART of a device has a number in the names of its bits, but not in those of its vectors.
+        let numbers = ["", "0", "1", "2", "3", "4", "5", "6", "7"]
+            .map(|it| (it, it))
+            .into_iter()
+            .chain([("", "0")]);
+        for (outer, inner) in numbers.take(if vector.contains('#') { usize::MAX } else { 1 }) {
+            let (vector, bit) = (vector.replace('#', outer), bit.replace('#', inner));
+            let shared = (registers == "TIMSK#" && SHARED_TIMER_MASK.1.contains(&inner))
+                .then_some(SHARED_TIMER_MASK.0);
+            for register in registers.replace('#', inner).split(' ').chain(shared) {
+                text += &format!(
+                    "#if defined {vector}_vect && defined {bit} && defined {register}\n{MARK} {vector}_vect; {bit}; {register}\n#endif\n"
+                );
+            }
+        }
+    }
+    text + "#endif\n"
+}
+
+/// The handlers that a device may have, given the expansion of the [`probe`]. None if it has no header.
+pub fn vectors(expansion: &str) -> Vec<Handler> {
+    let code = Vec::from_iter(expansion.lines().filter(|line| !line.starts_with('#'))).join(" ");
+    let known = Vec::from_iter(code.split(MARK).skip(1).filter_map(source));
+    let handler = |number| {
+        let name = format!("__vector_{number}");
+        let enable = known.iter().find(|(own, _)| *own == name).map(|&(_, bit)| bit);
+        Handler { name, enable, origin: Origin::Found, ..Handler::default() }
+    };
+    if known.is_empty() { Vec::new() } else { (1..MAX_VECTORS).map(handler).collect() }
+}
+
+/// The addresses of its I/O registers, given the same expansion.
+pub fn ports(expansion: &str) -> Option<RangeInclusive<u64>> {
+    let code = String::from_iter(expansion.lines().filter(|line| !line.starts_with('#')))
+        .replace([' ', '(', ')'], "");
+    let mut bounds = code.split_once(PORTS)?.1.split(';').map(crate::options::number);
+    Some(bounds.next()??..=bounds.next()??.checked_sub(1)?)
+}
+
+/// Reads `__vector_16; 0; ((0x39) + 0x20)`.
+fn source(text: &str) -> Option<(String, Bit)> {
+    let text = text.replace([' ', '(', ')'], "");
+    let [vector, bit, register] = Vec::from_iter(text.split(';'))[..] else { return None };
+    let address = register.split('+').map(crate::options::number).sum::<Option<u64>>()?;
+    Some((vector.into(), Bit { address, number: bit.parse().ok().filter(|it| *it < 8)? }))
+}

@@ -1,0 +1,255 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What the files and options of a user say about the hardware around a program.
+//!
+//! ```
+//! let interrupts = vec![board::options::interrupt("SysTick_Handler,priority=3")?];
+//! let machine = cfa::MachineModel::named("arm-none-eabi").unwrap();
+//! let firmware = board::Description { interrupts, ..Default::default() }.resolve(machine)?;
+//! assert_eq!(firmware.handlers[0].irq, Some(cfa::firmware::Irq::SYSTICK));
+//! # Ok::<(), String>(())
+//! ```
+//!
+//! | Module | Source |
+//! |---|---|
+//! | [`options`] | the command line |
+//! | [`svd`] | a description of the devices in CMSIS-SVD |
+//! | [`image`] | the linked ELF file |
+//! | [`avr`] | the header of an AVR |
+
+pub mod avr;
+pub mod image;
+pub mod options;
+pub mod svd;
+
+use std::ops::RangeInclusive;
+
+use cfa::firmware::{Bit, Firmware, Handler, Irq, MaskFunctions, Origin, Register};
+use cfa::{Architecture, MachineModel};
+use itertools::Itertools;
+
+use crate::options::{Interrupt, RegisterName, Statement};
+
+/// The handlers of the processor's own interrupts, as CMSIS and libopencm3 name them.
+pub const CORE_HANDLERS: [(&str, Irq); 16] = [
+    ("NMI_Handler", Irq(-14)),
+    ("HardFault_Handler", Irq::HARD_FAULT),
+    ("MemManage_Handler", Irq(-12)),
+    ("BusFault_Handler", Irq(-11)),
+    ("UsageFault_Handler", Irq(-10)),
+    ("DebugMon_Handler", Irq(-4)),
+    ("PendSV_Handler", Irq(-2)),
+    ("SysTick_Handler", Irq::SYSTICK),
+    ("nmi_handler", Irq(-14)),
+    ("hard_fault_handler", Irq::HARD_FAULT),
+    ("mem_manage_handler", Irq(-12)),
+    ("bus_fault_handler", Irq(-11)),
+    ("usage_fault_handler", Irq(-10)),
+    ("debug_monitor_handler", Irq(-4)),
+    ("pend_sv_handler", Irq(-2)),
+    ("sys_tick_handler", Irq::SYSTICK),
+];
+
+/// The registers of a Cortex-M itself, which an SVD file usually leaves out.
+const PRIVATE_PERIPHERALS: RangeInclusive<u64> = 0xe000_0000..=0xe00f_ffff;
+
+/// The words that stand for single bits of the peripherals on a Cortex-M3 or M4. SVD files leave them out too.
+const BIT_BAND_ALIAS: RangeInclusive<u64> = 0x4200_0000..=0x43ff_ffff;
+
+/// All that is known about the hardware.
+#[derive(Default)]
+pub struct Description {
+    /// The ranges of `--device-memory`.
+    pub device_memory: Vec<RangeInclusive<u64>>,
+    /// The values of `--register`.
+    pub statements: Vec<Statement>,
+    /// The values of `--interrupt`.
+    pub interrupts: Vec<Interrupt>,
+    /// The values of `--critical-section`.
+    pub critical_sections: Vec<MaskFunctions>,
+    /// The values of `--interrupt-mask`.
+    pub mask_functions: Vec<MaskFunctions>,
+    /// The value of `--priority-bits`.
+    pub priority_bits: Option<u8>,
+    /// The contents of the SVD file.
+    pub device: Option<svd::Device>,
+    /// The contents of the ELF file.
+    pub image: Option<image::Image>,
+    /// The handlers that the header of an AVR provides for.
+    pub avr_vectors: Vec<Handler>,
+}
+
+impl Description {
+    /// The hardware as the front end takes it.
+    ///
+    /// # Errors
+    ///
+    /// What does not fit the target or contradicts something else, with what to do.
+    pub fn resolve(self, machine: MachineModel) -> Result<Firmware, String> {
+        let is_arm = machine.architecture == Architecture::Arm;
+        let core = CORE_HANDLERS.into_iter().filter(|_| is_arm);
+        let core = Vec::from_iter(
+            core.filter_map(|(name, irq)| Handler::of_vector(name.into(), irq, Origin::Found)),
+        );
+        let mut firmware = Firmware {
+            device_memory: self.device_memory,
+            vectors: self.avr_vectors,
+            priority_bits: self.priority_bits,
+            critical_sections: self.critical_sections,
+            mask_functions: self.mask_functions,
+            ..Firmware::default()
+        };
+        if let Some(device) = self.device {
+            firmware
+                .device_memory
+                .extend(device.ranges.into_iter().chain(is_arm.then_some(PRIVATE_PERIPHERALS)));
+            if is_arm && machine.has_unaligned_arm_access && device.may_have_bit_band {
+                firmware.device_memory.push(BIT_BAND_ALIAS);
+            }
+            // The positions of bits are those in a little-endian register.
+            firmware.registers = if machine.big_endian { Vec::new() } else { device.registers };
+            firmware.priority_bits = firmware.priority_bits.or(device.priority_bits);
+            if is_arm {
+                firmware.vectors.extend(device.handlers.into_iter().chain(core.clone()));
+            }
+        }
+        if let Some(image) = self.image {
+            if image.architecture != Some(machine.architecture) {
+                return Err(format!(
+                    "--image: the file is not for {}; name its compiler with --cc",
+                    machine.processor()
+                ));
+            }
+            if image.reset.is_some() {
+                firmware.vectors = image.handlers;
+            }
+            (firmware.symbols, firmware.reset) = (Some(image.symbols), image.reset);
+        }
+        for statement in self.statements {
+            state(&mut firmware, statement, machine)?;
+        }
+        for Interrupt { mut handler, enable } in self.interrupts {
+            if let Some((name, number)) = enable {
+                let Register { address, bytes, .. } = register(&firmware, &name, machine)?;
+                if number >= 8 * bytes {
+                    return Err(format!(
+                        "--interrupt {}: the register has only {} bits",
+                        handler.name,
+                        8 * bytes
+                    ));
+                }
+                handler.enable = Some(Bit::of(address, number));
+            }
+            let is_its = |it: &&Handler| it.name == handler.name;
+            // A function that serves several interrupts has no number of its own.
+            let known = firmware.vectors.iter().filter(is_its).unique_by(|it| it.irq).at_most_one();
+            let known = known.ok().and_then(|known| known.or(core.iter().find(is_its)));
+            if let Some(known) = known.filter(|_| !handler.is_unmaskable) {
+                (handler.irq, handler.enable) =
+                    (handler.irq.or(known.irq), handler.enable.or(known.enable));
+                handler.is_unmaskable = known.is_unmaskable && handler.irq.is_none();
+            }
+            validate(&handler, machine)?;
+            firmware.handlers.push(handler);
+        }
+        if let Some(name) =
+            firmware.handlers.iter().map(|handler| &handler.name).duplicates().next()
+        {
+            return Err(format!("--interrupt {name} is given twice; keep one"));
+        }
+        if let Some(Irq(irq)) = firmware.handlers.iter().filter_map(|it| it.irq).duplicates().next()
+        {
+            return Err(format!("--interrupt: two handlers have irq={irq}; correct one"));
+        }
+        let mut ranges = firmware.device_memory.iter();
+        if let Some(range) = ranges.find(|it| i128::from(*it.end()) > machine.size_type().max()) {
+            return Err(format!(
+                "--device-memory: {:#x} is no address of {} bits; check the range and the target",
+                range.end(),
+                machine.pointer_bits
+            ));
+        }
+        firmware.device_memory = options::merged(&firmware.device_memory);
+        Ok(firmware)
+    }
+}
+
+/// The register that an option means. One that is not described has the width of an `int`, or a byte on AVR.
+fn register(
+    firmware: &Firmware,
+    name: &RegisterName,
+    machine: MachineModel,
+) -> Result<Register, String> {
+    if machine.big_endian {
+        return Err("the bits of registers cannot be described for a big-endian target".into());
+    }
+    let mut known = firmware.registers.iter();
+    match *name {
+        RegisterName::Named(ref name) => {
+            known.find(|it| it.name.as_deref() == Some(name)).cloned().ok_or(format!(
+                "no register is named '{name}'; give its address, or PERIPHERAL.REGISTER and --svd"
+            ))
+        }
+        RegisterName::At(address, bytes) => {
+            let known = known
+                .find(|it| it.address == address && bytes.is_none_or(|bytes| bytes == it.bytes));
+            let bytes =
+                bytes.unwrap_or(if machine.architecture == Architecture::Avr { 1 } else { 4 });
+            Ok(known.cloned().unwrap_or(Register { address, bytes, ..Register::default() }))
+        }
+    }
+}
+
+/// Adds what the user states about a register.
+fn state(
+    firmware: &mut Firmware,
+    statement: Statement,
+    machine: MachineModel,
+) -> Result<(), String> {
+    let known = register(firmware, &statement.register, machine)?;
+    let (address, all) = (known.address, u64::MAX >> (64 - 8 * known.bytes));
+    if statement
+        .reset
+        .into_iter()
+        .chain(statement.values.iter().map(|it| *it.end()))
+        .any(|it| it > all)
+    {
+        return Err(format!(
+            "--register: a value does not fit the {} bytes at {address:#x}",
+            known.bytes
+        ));
+    }
+    let kept = statement.kept & all;
+    firmware.registers.retain(|it| it.address != address);
+    firmware.device_memory.push(address..=address.saturating_add(u64::from(known.bytes) - 1));
+    let reset = statement.reset.or(known.reset);
+    firmware.registers.push(Register {
+        reset,
+        writable: kept,
+        kept,
+        expected: 0,
+        values: statement.values,
+        ..known
+    });
+    Ok(())
+}
+
+fn validate(handler: &Handler, machine: MachineModel) -> Result<(), String> {
+    let (Handler { name, priority, irq, is_unmaskable, .. }, processor) =
+        (handler, machine.processor());
+    if irq.is_some() && machine.architecture != Architecture::Arm {
+        return Err(format!("--interrupt {name}: {processor} has no NVIC; omit irq"));
+    }
+    if *is_unmaskable && irq.is_some() {
+        return Err(format!("--interrupt {name}: the NVIC cannot disable an NMI; omit irq"));
+    }
+    let masks_all = matches!(machine.architecture, Architecture::Avr | Architecture::RiscV);
+    if *is_unmaskable && masks_all {
+        return Err(format!("--interrupt {name}: nmi is not supported on {processor}"));
+    }
+    if priority.is_some_and(|it| it != 0) && masks_all {
+        return Err(format!(
+            "--interrupt {name}: on {processor}, handlers nest only where they unmask interrupts; omit priority"
+        ));
+    }
+    Ok(())
+}
