@@ -7,6 +7,7 @@ use cfa::firmware::{External, ProcessorState};
 use cfa::{Architecture, BinOp, CmpOp, ExprId, Exprs, HavocOrigin, IntTy, Op};
 
 use crate::instructions::{Space, Update};
+use crate::template::Statement;
 use crate::{Host, STATE_TYPE};
 
 /// The number of RISC-V's `mstatus`, and its bit MIE.
@@ -157,6 +158,16 @@ impl Special {
             let raises = exprs.and(value, raises);
             value = exprs.ite(raises, value, old);
         }
+        out.emit(Op::Assign { var, value });
+    }
+}
+
+/// Emits a step for an instruction of an AVR, so that a `sei` before it and a `cli` after it are not adjacent.
+pub(crate) fn take_time(out: &mut impl Host, statement: &Statement) {
+    let is_mask = matches!(&*statement.mnemonic, "sei" | "cli");
+    if out.machine().architecture == Architecture::Avr && out.is_preemptible() && !is_mask {
+        let var = out.integer_temporary(STATE_TYPE);
+        let value = out.exprs().constant(STATE_TYPE, 0);
         out.emit(Op::Assign { var, value });
     }
 }

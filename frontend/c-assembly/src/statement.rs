@@ -8,6 +8,7 @@ use c_syntax::ast::Assembly;
 use cfa::objects::Query;
 use cfa::{Construct, ExprId, HavocOrigin, ObjectOp, UndefinedFunctions};
 
+use crate::processor::take_time;
 use crate::template::{Template, is_memory};
 use crate::translation::{Translation, translate};
 use crate::{Host, Lvalue};
@@ -53,6 +54,7 @@ pub fn lower<H: Host>(out: &mut H, assembly: &Assembly<'_>) {
         return out.end_process();
     }
     let translation = if template.is_barrier() {
+        template.statements.iter().for_each(|statement| take_time(out, statement));
         Translation { is_complete: true, ..Translation::default() }
     } else {
         let arguments = out.naked_arguments();

@@ -142,10 +142,12 @@ pub(crate) fn translate(
     let is_complete = decoded.iter().all(|(_, instructions)| instructions.is_some());
     if has_branch {
         machine.registers.clear();
+        processor::take_time(machine.out, decoded[0].0);
         decoded.iter().for_each(|(statement, own)| machine.skip(statement, own.as_deref()));
     } else {
         machine.load_inputs();
         for (statement, instructions) in &decoded {
+            processor::take_time(machine.out, statement);
             // The lowering stands for all accesses of a template that is not complete.
             match instructions.as_deref().filter(|own| is_complete || !own.iter().any(is_access)) {
                 Some(own) => own.iter().for_each(|it| machine.execute(statement, it)),

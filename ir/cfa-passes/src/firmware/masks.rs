@@ -8,6 +8,7 @@ use cfa::{Architecture, BinOp, ExprId, FuncId, IntTy, Module, NodeId, Op, Scope,
 use cfa_builder::Builder;
 use cfa_devices::register_stores;
 use cfa_devices::registers::{MaskBit, OnWrite, Registers};
+use itertools::Itertools;
 
 use super::contexts::{Context, call_graph};
 use super::priorities::Priorities;
@@ -150,6 +151,10 @@ impl Masks {
                 source.doubts.push((is_off, "whether a handler runs before SysTick is started"));
             }
             masks.sources.push(source);
+        }
+        if let Some(var) = processor.and_then(|mask| empty_windows(module, mask, &mut updates)) {
+            let what = "whether a handler runs between 'sei' and a 'cli' right after it";
+            masks.sources.iter_mut().for_each(|source| source.doubts.push((var, what)));
         }
         for pair in &firmware.critical_sections {
             let name = format!("(sections of {})", pair.mask);
@@ -380,6 +385,40 @@ impl Masks {
         (self.processor.is_some() || self.sources.iter().any(|source| !source.bits.is_empty()))
             .then(|| format!("{state}, and functions without a body do not unmask them"))
     }
+}
+
+/// A variable that is 1 from a `sei` to a `cli` with no step between them, if there is such a pair. An AVR executes
+/// one more instruction after `sei`, and only the compiler knows whether that is the `cli`.
+fn empty_windows(
+    module: &mut Module,
+    mask: VarId,
+    updates: &mut BTreeMap<NodeId, Vec<Op>>,
+) -> Option<VarId> {
+    if module.machine.architecture != Architecture::Avr {
+        return None;
+    }
+    let (edges, leaving) = (&module.graph.edges, module.graph.leaving());
+    let entering = edges.iter().counts_by(|edge| edge.dst);
+    let assigns = |op: &Op, number| matches!(*op, Op::Assign { var, value } if var == mask && module.exprs.as_const(value) == Some(number));
+    let next = |edge: &&cfa::Edge| match *leaving.of(edge.dst.index()) {
+        [only] if entering[&edge.dst] == 1 => Some(&edges[only as usize]),
+        _ => None,
+    };
+    let windows = edges.iter().filter(|edge| assigns(&edge.op, 0)).filter_map(|first| {
+        let mut later = std::iter::successors(next(&first), next);
+        let last = later.find(|edge| edge.op != Op::Skip).filter(|edge| assigns(&edge.op, 1))?;
+        Some([(first.src, 1), (last.dst, 0)])
+    });
+    let bounds = Vec::from_iter(windows.flatten());
+    if bounds.is_empty() {
+        return None;
+    }
+    let var = module.ghost("(right after sei)", FLAG, Scope::Global);
+    for (node, value) in bounds.into_iter().sorted_by_key(|&(_, value)| value) {
+        let value = module.exprs.constant(FLAG, value);
+        updates.entry(node).or_default().push(Op::Assign { var, value });
+    }
+    Some(var)
 }
 
 /// A variable that is 1 until SysTick's interrupt is enabled or made pending.
