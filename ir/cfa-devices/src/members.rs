@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The flow of values through variables, and through memory at fixed offsets of known objects.
+//! The flow of values through variables, and through the members and elements of known objects.
 //!
 //! A flow through whole regions would take each number for any address that may be stored beside it.
 
@@ -7,8 +7,8 @@ use cfa::{ExprId, Module, Op, VarId};
 use cfa_analysis::memory::{Carrier, Offset, Provenance, Tainted, taint};
 use rustc_hash::FxHashSet;
 
-/// An offset in bytes within an abstract object, and a width in bits.
-type Member = (usize, i128, u32);
+/// An abstract object, the offset in bytes if that is constant, and a width in bits.
+type Member = (usize, Option<i128>, u32);
 
 /// The accesses of a module to such members.
 pub(crate) struct Members<'m> {
@@ -23,8 +23,8 @@ impl<'m> Members<'m> {
     pub(crate) fn new(module: &'m Module, provenance: &Provenance, edges: &[usize]) -> Self {
         let members = |address, bits| {
             let pointer = provenance.value(module, address);
-            let Offset::Constant(offset) = pointer.offset else { return Vec::new() };
-            pointer.objects().map(|object| (object, offset, bits)).collect()
+            let offset = if let Offset::Constant(it) = pointer.offset { Some(it) } else { None };
+            Vec::from_iter(pointer.objects().map(|object| (object, offset, bits)))
         };
         let mut this = Self { module, others: Vec::new(), stores: Vec::new(), loads: Vec::new() };
         for &at in edges {
@@ -54,7 +54,11 @@ impl<'m> Members<'m> {
             let stores =
                 self.stores.iter().filter(|(value, _)| tainted.contains(&Carrier::Expr(*value)));
             let members = FxHashSet::from_iter(stores.map(|(_, member)| member));
-            let loads = self.loads.iter().filter(|(_, member)| members.contains(member));
+            let holders = FxHashSet::from_iter(members.iter().map(|it| (it.0, it.2)));
+            let loads = self.loads.iter().filter(|&&(_, (object, offset, bits))| match offset {
+                Some(_) => [offset, None].iter().any(|&it| members.contains(&(object, it, bits))),
+                None => holders.contains(&(object, bits)),
+            });
             let known = seeds.len();
             seeds.extend(
                 loads.map(|&(var, _)| Carrier::Var(var)).filter(|it| !tainted.contains(it)),
