@@ -2,11 +2,11 @@
 //! What a program shares its memory with: devices, interrupt handlers and signal handlers.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
-use crate::{BinOp, CmpOp, ExprId, FuncId, FunctionRole, Module, Program};
+use crate::{BinOp, CmpOp, ExprId, FuncId, FunctionRole, Module, Program, VarId};
 
 /// The hardware around a program.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -31,6 +31,19 @@ pub struct Firmware {
     pub mask_functions: Vec<MaskFunctions>,
     /// The symbols that the linker defines, if the image is known.
     pub symbols: Option<BTreeMap<String, LinkerSymbol>>,
+    /// The real-time kernel that the program starts. The last source is then its model.
+    pub kernel: Option<Kernel>,
+}
+
+/// A real-time kernel that a model replaces.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Kernel {
+    /// The name of its interface.
+    pub name: &'static str,
+    /// The indices of the sources that have its own code.
+    pub units: BTreeSet<u32>,
+    /// The names of its functions that the program declares and no source defines.
+    pub undefined: BTreeSet<String>,
 }
 
 /// A register of a device. Each mask has a 1 for the bits that it selects.
@@ -81,12 +94,19 @@ impl Irq {
     pub const HARD_FAULT: Self = Self(-13);
     /// That of the instruction `svc`.
     pub const SUPERVISOR_CALL: Self = Self(-5);
+    /// That by which a kernel switches tasks.
+    pub const PEND_SV: Self = Self(-2);
     /// That of the system timer.
     pub const SYSTICK: Self = Self(-1);
 
     /// That of the entry with an index in a vector table, which begins with the stack pointer.
     pub fn of_vector(index: i16) -> Self {
         Self(index - 16)
+    }
+
+    /// The inverse of [`Self::of_vector`].
+    pub fn vector(self) -> i16 {
+        self.0 + 16
     }
 }
 
@@ -156,6 +176,8 @@ pub enum ProcessorState {
     BasePriority,
     /// 1 from an exclusive load to the next exclusive store or interrupt.
     Monitor,
+    /// IPSR: the index of the vector whose handler is running, or 0. It is followed only in a program with tasks.
+    Exception,
 }
 
 /// What a symbol of the linker stands for.
@@ -225,7 +247,9 @@ pub enum External {
     SignalArrives,
     /// The number of that signal.
     SignalNumber,
-    /// Whether an access that takes several instructions begins at the most significant end.
+    /// Whether a handler may run within an access that takes several instructions.
+    IsDivided,
+    /// Whether such an access begins at the most significant end.
     HighPartFirst,
 }
 
@@ -242,6 +266,7 @@ impl External {
             Self::Interrupt(name) => format!("the timing of '{name}'"),
             Self::SignalArrives => "the timing of a signal".into(),
             Self::SignalNumber => "the number of a signal".into(),
+            Self::IsDivided => "the timing of a handler within an access".into(),
             Self::HighPartFirst => "the order of the parts of an access".into(),
         }
     }
@@ -255,6 +280,22 @@ impl Program {
 }
 
 impl Module {
+    /// Whether a function belongs to the model of a [`Kernel`].
+    pub fn is_kernel(&self, func: FuncId) -> bool {
+        self.has_kernel && self.funcs[func.index()].span.file as usize == self.library
+    }
+
+    /// Whether all of some variables are 0.
+    pub fn are_zero(&mut self, vars: &[VarId]) -> ExprId {
+        let mut result = self.exprs.truth_const(true);
+        for &var in vars {
+            let value = self.read(var);
+            let is_zero = self.exprs.not(value);
+            result = self.exprs.and(result, is_zero);
+        }
+        result
+    }
+
     /// Whether so many bytes from a numeric address on lie in one range of device memory.
     pub fn is_device_range(&mut self, address: ExprId, bytes: ExprId) -> ExprId {
         let mut result = self.exprs.truth_const(false);

@@ -311,6 +311,8 @@ pub struct Module {
     pub names: UniqueNames,
     /// The first source file that holds library models.
     pub library: usize,
+    /// Whether that one is the model of a real-time kernel.
+    pub has_kernel: bool,
     /// The expressions that occur with pointer type.
     pub pointers: FxHashSet<ExprId>,
     /// The alignment in bytes that an allocation guarantees, by edge, unless it is `malloc`'s.

@@ -19,6 +19,8 @@ pub enum Role {
     Library,
     /// The processor's interrupt mask.
     InterruptMask,
+    /// Generated state of which each thread has its own.
+    PerThread,
     /// A pointer that is kept only so that its object does not count as leaked.
     LeakRoot,
     /// A static variable of the code that is generated for contracts.

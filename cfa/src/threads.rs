@@ -41,6 +41,9 @@ pub enum Primitive {
     Await,
     /// `__thread_await_lock(lock, mask)` waits likewise for a lock that other threads may hold.
     AwaitLock,
+    /// `__thread_await_turn(lock, mask)` waits likewise for a lock that stands for a mask of interrupts. That is no
+    /// deadlock, and does not let a thread of less priority run.
+    AwaitTurn,
     /// `__thread_lock(lock, is_shared)` notes that the thread has taken a lock. It synchronises with the earlier
     /// calls of `__thread_unlock`, unless both are shared.
     Lock,
@@ -52,6 +55,12 @@ pub enum Primitive {
     Release,
     /// `__thread_sleep(queue, is_timed)` waits for `__thread_wake`. A timed wait may end without that.
     Sleep,
+    /// `__thread_block(queue, ticks)` does the same in a task, which may sleep for ever without a deadlock. It is timed
+    /// unless `ticks` is 0. A counterexample keeps the order of the deadlines, where that number is positive.
+    Block,
+    /// `__thread_prioritise(number, priority)` names the `int` that holds the [`Priority`] of a thread, which may be the next
+    /// new one.
+    Prioritise,
     /// `__thread_wake(queue, which)` wakes one sleeping thread, counted from 0, or all if `which` is negative. A
     /// number that is too great stands for the last one.
     Wake,
@@ -70,7 +79,7 @@ pub enum Primitive {
 
 impl Primitive {
     /// All primitives, with the names of their functions.
-    pub const ALL: [(Self, &str); 21] = [
+    pub const ALL: [(Self, &str); 24] = [
         (Self::NextThread, "__thread_next_number"),
         (Self::Spawn, "__thread_spawn"),
         (Self::ThreadBody, "__thread_body"),
@@ -81,11 +90,14 @@ impl Primitive {
         (Self::Yield, "__thread_yield"),
         (Self::Await, "__thread_await"),
         (Self::AwaitLock, "__thread_await_lock"),
+        (Self::AwaitTurn, "__thread_await_turn"),
         (Self::Lock, "__thread_lock"),
         (Self::Unlock, "__thread_unlock"),
         (Self::Acquire, "__thread_acquire"),
         (Self::Release, "__thread_release"),
         (Self::Sleep, "__thread_sleep"),
+        (Self::Block, "__thread_block"),
+        (Self::Prioritise, "__thread_prioritise"),
         (Self::Wake, "__thread_wake"),
         (Self::BeginAtomic, "__thread_begin_atomic"),
         (Self::EndAtomic, "__thread_end_atomic"),
@@ -103,6 +115,18 @@ impl Primitive {
     pub fn of(function: &str) -> Option<Self> {
         Self::ALL.iter().find(|(_, name)| *name == function).map(|&(primitive, _)| primitive)
     }
+}
+
+/// The priority of a task or a handler. In a counterexample, no thread runs while one with a greater priority can.
+/// Proofs do not rely on that.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Debug)]
+pub struct Priority(pub i32);
+
+impl Priority {
+    /// That of a handler between its runs. It may start whatever else runs.
+    pub const DORMANT: Self = Self(-1);
+    /// The least that a handler has while it runs.
+    pub const HANDLER: Self = Self(0x10000);
 }
 
 /// A `memory_order` (C17 7.17.3), as the number that gcc and clang give it.
@@ -198,11 +222,13 @@ impl Module {
         (0..self.funcs.len()).map(FuncId::new).find(|&func| self.primitive(func) == Some(primitive))
     }
 
-    /// For each function, whether it is a primitive or a model that calls one. Its accesses to memory are
+    /// For each function, whether it is a primitive, a model that calls one, or a part of a kernel. Its accesses to memory are
     /// the workings of a lock or the like, and are no accesses of the program.
     pub fn synchronising_functions(&self) -> Vec<bool> {
         let funcs = (0..self.funcs.len()).map(FuncId::new);
-        let mut found = Vec::from_iter(funcs.map(|func| self.primitive(func).is_some()));
+        let mut found = Vec::from_iter(
+            funcs.map(|func| self.primitive(func).is_some() || self.is_kernel(func)),
+        );
         for edge in &self.graph.edges {
             let caller = self.graph.func(edge.src);
             if let Op::Call { callee, .. } = edge.op
@@ -250,11 +276,11 @@ impl Module {
         self.thread_locals.iter().copied().chain(errno.map(ObjectId::new)).collect()
     }
 
-    /// Whether each thread has a copy of a global variable: `errno`, and the temporaries
+    /// Whether each thread has a copy of a global variable: `errno`, the state of the processor, and the temporaries
     /// that pass results and jumps. Other global variables hold state of the library; those of the program
     /// are objects if it has threads.
     pub fn is_per_thread(&self, var: VarId) -> bool {
         let var = &self.vars[var.index()];
-        var.role == Role::Errno || var.temporary && !var.ghost
+        matches!(var.role, Role::Errno | Role::PerThread) || var.temporary && !var.ghost
     }
 }

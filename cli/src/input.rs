@@ -7,6 +7,7 @@ pub(crate) mod firmware;
 pub(crate) mod flags;
 mod float_pragmas;
 mod ignored;
+mod kernel;
 mod line_directives;
 mod optimize;
 mod precompiled;
@@ -244,7 +245,7 @@ impl Input {
             }));
         }
         let is_measured = target.dialect.is_some();
-        Ok(Self {
+        let mut input = Self {
             units,
             named_files: args.compile_commands.is_none().then_some(named_files),
             contracts,
@@ -261,7 +262,11 @@ impl Input {
             property,
             spec,
             categories,
-        })
+        };
+        if purpose == Purpose::Verification {
+            input.replace_kernel();
+        }
+        Ok(input)
     }
 
     /// The called functions that `--undefined-functions skip` leaves out. There are none with

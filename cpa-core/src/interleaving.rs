@@ -30,11 +30,22 @@ impl fmt::Display for ThreadId {
     }
 }
 
+/// What a thread is to the user.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum ThreadKind {
+    /// A thread of the C library.
+    Thread,
+    /// A task of a real-time kernel.
+    Task,
+    /// An interrupt handler beside such tasks.
+    Handler,
+}
+
 /// What a thread does in an [`Event`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Action {
-    /// It enters its start function.
-    Starts(FuncId),
+    /// It enters its start function, which a handler does again and again.
+    Starts(FuncId, ThreadKind),
     /// It creates another thread.
     Creates(ThreadId),
     /// It performs an operation on a lock, a condition, an atomic object or the like.

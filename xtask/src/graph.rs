@@ -25,6 +25,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("cfa-counters", &["numeric", "cfa"]),
     ("cfa-termination", &["cfa", "cfa-analysis", "cfa-builder", "cfa-counters", "cfa-shadow"]),
     ("cfa-devices", &["cfa", "cfa-analysis", "cfa-builder"]),
+    ("cfa-tasks", &["cfa", "cfa-builder"]),
     (
         "cfa-passes",
         &[
@@ -34,6 +35,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "cfa-devices",
             "cfa-orders",
             "cfa-shadow",
+            "cfa-tasks",
             "cfa-termination",
         ],
     ),
@@ -50,6 +52,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("c-libc", &["cfa", "c-syntax", "c-sema", "c-spec", "c-formats", "c-expand", "c-arith"]),
     ("c-cprover", &["cfa", "c-syntax", "c-sema", "c-expand", "c-arith", "c-libc"]),
     ("c-link", &["cfa", "c-syntax", "c-sema", "c-libc"]),
+    ("c-rtos", &["cfa", "c-link"]),
     (
         "cfa-c",
         &[
@@ -233,6 +236,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "project",
             "c-libc",
             "c-link",
+            "c-rtos",
             "cfa-c",
             "loopabs",
             "verifier",

@@ -57,9 +57,9 @@ fn image(path: &str) -> Result<Image, String> {
 }
 
 fn device(path: &str) -> Result<Device, String> {
-    board::svd::parse(&String::from_utf8_lossy(
-        &std::fs::read(path).map_err(|error| error.to_string())?,
-    ))
+    let bytes = std::fs::read(path).map_err(|error| error.to_string())?;
+    board::svd::parse(&String::from_utf8_lossy(&bytes))
+        .map_err(|error| format!("{error}; name a file in CMSIS-SVD, or use --device-memory"))
 }
 
 impl FirmwareArgs {

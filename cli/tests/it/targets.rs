@@ -215,7 +215,7 @@ fn the_header_of_an_avr_gives_its_registers_and_enable_bits() {
         int main(void) { sei(); FIRST; SECOND; for (;;) PORTB = 1; }";
     let verify = |first: &str, second: &str| {
         let [first, second] = [format!("-DFIRST={first}"), format!("-DSECOND={second}")];
-        verify(text, &["--cc", &cc, "-mmcu=atmega328p", &first, &second])
+        verify(text, &["--cc", &cc, "-mmcu=atmega328p", "--stop-on-fail", &first, &second])
     };
     assert_has(&verify("callback=idle", "EIMSK=1"), "result: TRUE");
     assert_has(&verify("EIMSK=1", "callback=idle"), "result: FALSE");

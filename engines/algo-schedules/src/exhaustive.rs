@@ -142,7 +142,9 @@ impl<'p> Search<'p> {
         match decision {
             Decision::Thread(mut enabled) => {
                 // The first schedules have few switches, and are easy to read.
-                enabled.sort_by_key(|&id| (id == world.current(), std::cmp::Reverse(id)));
+                enabled.sort_by_key(|&id| {
+                    (world.has_precedence(id), id == world.current(), std::cmp::Reverse(id))
+                });
                 enabled.into_iter().map(Choice::Thread).collect()
             }
             Decision::Input(question) => self.answers(question),

@@ -42,6 +42,8 @@ use self::sampling::Sampler;
 /// The decisions in one turn of the search that is favoured, and in one of the other.
 const LONG_TURN: u64 = 3000;
 const SHORT_TURN: u64 = 1000;
+/// So many steps count as one more decision of a turn.
+const STEPS_OF_DECISION: u64 = 250;
 
 /// Why [`Explorer::run`] has returned.
 #[derive(Debug)]
@@ -100,7 +102,9 @@ impl<'p> Executor<'p> {
     fn next_decision(&mut self, world: &mut World<'p>, schedule: &[ThreadId]) -> Option<Decision> {
         self.decisions += 1;
         loop {
-            match self.runner.advance(world) {
+            let (before, pause) = (self.runner.steps(), self.runner.advance(world));
+            self.decisions += (self.runner.steps() - before) / STEPS_OF_DECISION;
+            match pause {
                 Pause::Question(question) => return Some(Decision::Input(question)),
                 Pause::Reached(targets) => self.note_reached(world, schedule, targets),
                 Pause::Obstacle(obstacle) => _ = self.obstacle.get_or_insert(obstacle),

@@ -116,6 +116,9 @@ impl<'p> Sampler<'p> {
 impl<'p> Execution<'p> {
     fn choose_thread(&mut self, random: &mut Pcg64Mcg, mut enabled: Vec<ThreadId>) -> ThreadId {
         let current = self.world.current();
+        if enabled.iter().any(|&id| self.world.has_precedence(id)) {
+            enabled.retain(|&id| self.world.has_precedence(id));
+        }
         let is_creating = enabled[0] == ThreadId::MAIN && self.world.is_independent(ThreadId::MAIN);
         if is_creating && enabled.len() > self.wanted_threads {
             enabled.remove(0);

@@ -174,6 +174,13 @@ impl Transfer<'_, '_> {
         {
             return Some(op == CmpOp::Ne);
         }
+        if matches!(op, CmpOp::Eq | CmpOp::Ne)
+            && let Some([first, second]) = self.offsets_in_one_object(left, right)
+            && first.as_constant().is_some()
+            && first == second
+        {
+            return Some(op == CmpOp::Eq);
+        }
         let by_ranges = one.range(ty).compare(op, other.range(ty));
         by_ranges.or_else(|| self.distance(&one, &other).compare(op, Interval::constant(0)))
     }

@@ -238,12 +238,15 @@ impl Passes for ThreadDomain {
         let module = &ir.module;
         let reachable = module.reachable_edges().into_iter();
         let operations = reachable.map(|at| (module.func_of(at), &module.graph.edges[at].op));
+        // The state of a kernel is data like any other. Only the library writes the words of its locks.
+        let funcs = (0..).map(FuncId::new).zip(module.synchronising_functions());
+        let is_synchronising = funcs.map(|(func, it)| it && !module.is_kernel(func)).collect();
         Some(Self {
             cfg: cfg.clone(),
             ir: Arc::clone(ir),
             calls: CallGraph::from_operations(module.funcs.len(), operations).into(),
             checks_races: program.options.faults.contains(&Fault::DataRace),
-            is_synchronising: module.synchronising_functions(),
+            is_synchronising,
             startup: module.startup_edges().into_iter().collect(),
             thread_locals: module.thread_local_objects(),
             initial_thread_locals: FxHashMap::default(),

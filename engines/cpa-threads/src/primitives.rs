@@ -135,7 +135,9 @@ impl Transfer<'_, '_> {
                 self.state.identified =
                     if is_first { Some(ThreadName::MAIN) } else { values[0].thread };
             }
-            Primitive::NextThread | Primitive::Yield => {}
+            Primitive::NextThread | Primitive::Yield | Primitive::Prioritise => {}
+            // These waits are no deadlocks.
+            Primitive::AwaitTurn | Primitive::Block => {}
         }
         Some(())
     }

@@ -221,11 +221,10 @@ impl Transfer<'_, '_> {
                 };
                 self.fill(to, size, &byte)?;
             }
-            ObjectOp::Query { var, query, .. } => {
+            ObjectOp::Query { var, query, pointer } => {
                 let answer = match query {
-                    Query::IsUnknown | Query::IsDevice { .. } | Query::Accessible { .. } => {
-                        Value::of_truth(None)
-                    }
+                    Query::IsDevice { bytes } => Value::of_truth(self.is_device(pointer, bytes)),
+                    Query::IsUnknown | Query::Accessible { .. } => Value::of_truth(None),
                     _ => Value::any(self.module.vars[var.index()].ty, true),
                 };
                 self.assign(var, answer)?;
@@ -257,6 +256,15 @@ impl Transfer<'_, '_> {
             }
         }
         Some(())
+    }
+
+    /// Whether so many bytes from a pointer on lie in device memory, if that is known.
+    fn is_device(&mut self, pointer: ExprId, bytes: ExprId) -> Option<bool> {
+        let (pointer, bytes) = (self.eval(pointer), self.range(bytes));
+        let Some(numbers) = pointer.numbers else { return Some(false) };
+        let is_inside =
+            self.module.is_device_memory(numbers.low, numbers.high + bytes.high.max(1) - 1);
+        (is_inside && pointer.targets.is_empty() && !pointer.is_opaque).then_some(true)
     }
 
     fn check_freeable(&mut self, pointer: &Value) -> Option<()> {

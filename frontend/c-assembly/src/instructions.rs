@@ -106,7 +106,7 @@ const ARM: Table = &[
 ];
 
 const RISC_V: Table = &[
-    ("nop fence fence.i wfi pause", Meaning::Hint),
+    ("nop fence fence.i wfi pause ebreak", Meaning::Hint),
     ("mv li", Meaning::Move),
     ("and andi", Meaning::Arithmetic(BinOp::BitAnd)),
     ("or ori", Meaning::Arithmetic(BinOp::BitOr)),

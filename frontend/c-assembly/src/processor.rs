@@ -27,6 +27,8 @@ pub(crate) enum Special {
     BasePriority,
     /// The same, but a write only raises it.
     BasePriorityMax,
+    /// IPSR, which cannot be written.
+    Exception,
     /// The byte at an address in device memory.
     Device(i128),
     /// One that changes no execution that is modelled. What it holds is not known.
@@ -48,6 +50,9 @@ impl Special {
             (Architecture::Arm, "faultmask") => Self::Flag(ProcessorState::FaultMask),
             (Architecture::Arm, "basepri") => Self::BasePriority,
             (Architecture::Arm, "basepri_max") => Self::BasePriorityMax,
+            (Architecture::Arm, "ipsr") if out.options().firmware.kernel.is_some() => {
+                Self::Exception
+            }
             (Architecture::Arm, _) if text.starts_with("cpsr") => return None,
             (Architecture::Arm, _) => Self::Other,
             (Architecture::RiscV, _) if text == "mstatus" || number == Some(MSTATUS) => {
@@ -79,7 +84,7 @@ impl Special {
     pub(crate) fn may_unmask(self, out: &impl Host) -> bool {
         match self {
             Self::Device(address) => has_enable_bit(out, address),
-            _ => self != Self::Other,
+            _ => !matches!(self, Self::Exception | Self::Other),
         }
     }
 
@@ -88,6 +93,7 @@ impl Special {
         let current = |out: &mut _, state| current(out, state).map(|it| cast(out, it, word));
         let value = match self {
             Self::Flag(state) => current(out, state)?,
+            Self::Exception => current(out, ProcessorState::Exception)?,
             Self::BasePriority | Self::BasePriorityMax => {
                 let value = current(out, ProcessorState::BasePriority)?;
                 let known = out.options().firmware.priority_bits;
@@ -128,6 +134,7 @@ impl Special {
                 let place = Place::Memory(out.size(address));
                 return places::store_at(out, &place, value);
             }
+            Self::Exception => return,
             Self::Other => return out.rely_on(c_expand::Assumption::Assembly),
         };
         let Some(var) = out.state(state) else { return };

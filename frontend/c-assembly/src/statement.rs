@@ -6,7 +6,7 @@ use c_expand::{Assumption, Val};
 use c_sema::types::Type;
 use c_syntax::ast::Assembly;
 use cfa::objects::Query;
-use cfa::{Construct, ExprId, HavocOrigin, ObjectOp, UndefinedFunctions};
+use cfa::{Construct, ExprId, HavocOrigin, ObjectOp, Op, UndefinedFunctions};
 
 use crate::processor::take_time;
 use crate::template::{Template, is_memory};
@@ -85,6 +85,10 @@ pub fn lower<H: Host>(out: &mut H, assembly: &Assembly<'_>) {
 }
 
 const WITH_THREADS: &str = "inline assembly on memory in a program with threads";
+
+fn unmodelled_result() -> HavocOrigin {
+    HavocOrigin::Unmodelled { what: "result of inline assembly".into() }
+}
 
 fn address_of(lvalue: &impl Lvalue) -> Option<Val> {
     Some(Val::Int(lvalue.address()?, Type::Pointer(lvalue.ty().clone().into())))
@@ -173,6 +177,29 @@ fn over_approximate<H: Host>(
         out.refuse(WITH_THREADS);
     }
     out.rely_on(Assumption::Assembly);
+    // The analysis of DMA takes the results to be computed from what the statement assigns.
+    let has_devices = !out.options().firmware.device_memory.is_empty();
+    for input in &operands.inputs {
+        if has_devices && let &Val::Int(value, _) = input {
+            let ty = out.exprs().ty(value);
+            let var = out.integer_temporary(ty);
+            out.emit(Op::Assign { var, value });
+        }
+    }
+    // The clobber is then only a barrier for the compiler.
+    let mut inputs = operands.all.iter().filter(|it| it.output.is_none());
+    if template.accesses_only_operands()
+        && inputs.all(|it| it.is_immediate() || it.constraint == "r")
+    {
+        let in_memory = operands
+            .outputs
+            .iter()
+            .filter(|it| it.address().is_some() && it.ty().storage(out.machine()).is_none());
+        for output in Vec::from_iter(in_memory) {
+            out.overwrite(output, unmodelled_result());
+        }
+        return;
+    }
     let mut exposed = if assembly.clobbers_memory { operands.inputs.clone() } else { Vec::new() };
     for (output, Operand { constraint, is_in_memory, .. }) in
         operands.outputs.iter().zip(&operands.all)
@@ -222,7 +249,7 @@ fn write_outputs<H: Host>(
     let origin = if !is_barrier && template.reads_inputs() {
         HavocOrigin::Output { function: "asm".into() }
     } else {
-        HavocOrigin::Unmodelled { what: "result of inline assembly".into() }
+        unmodelled_result()
     };
     for (at, (output, operand)) in operands.outputs.iter().zip(&operands.all).enumerate() {
         if is_barrier && operand.constraint.contains('+') || is_complete && operand.is_in_memory {

@@ -128,6 +128,19 @@ impl Template {
         self.words().all(|words| INPUTS.contains(&words[0]))
     }
 
+    /// Whether all that it stores to are memory operands, by the atomic instructions of RISC-V. An address in a register would need brackets.
+    pub fn accesses_only_operands(&self) -> bool {
+        let is_plain = |it: &Statement| {
+            let is_atomic =
+                ["amo", "lr.", "sc."].iter().any(|prefix| it.mnemonic.starts_with(prefix));
+            let is_ordinary =
+                !it.mnemonic.contains('.') && !is_store(&it.mnemonic, self.architecture);
+            (is_atomic || is_ordinary)
+                && !it.operands.iter().any(|text| text.contains('(') || text.contains("%a"))
+        };
+        self.architecture == Architecture::RiscV && self.statements.iter().all(is_plain)
+    }
+
     /// Whether it stores to the address in a register.
     pub fn stores(&self) -> bool {
         self.statements.iter().any(|statement| is_store(&statement.mnemonic, self.architecture))

@@ -12,7 +12,6 @@ use cfa::firmware::External;
 use cfa::{AllocKind, CmpOp, Construct, FuncId, HavocOrigin, ObjectOp};
 
 use crate::callbacks::call_back_if;
-use crate::selection::mentions;
 use crate::streams::may_serve_stream;
 use crate::{Call, Caller, literal_format, names};
 
@@ -124,7 +123,7 @@ fn whole_line(call: &Call<'_>) -> Option<Vec<u8>> {
     // The least buffer of newlib has 64 bytes.
     let is_line =
         text.iter().position(|&it| it == b'\n').is_some_and(|at| at + 1 == text.len() && at < 64);
-    (is_line && !mentions(std::slice::from_ref(call.ast), &["setvbuf", "setbuf"])).then_some(text)
+    (is_line && !call.program.sets_buffers).then_some(text)
 }
 
 /// Passes a line to `_write`. Returns whether that has taken all of it.

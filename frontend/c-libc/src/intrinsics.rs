@@ -19,9 +19,11 @@
 //! | `__new_object(size, align)` | a pointer to a new object that lives until the process ends; its contents are inputs |
 //! | `__arriving_signal()` | the number of a signal from outside, which is an input |
 //! | `__new_storage(size, align)`, `__new_read_only_storage(..)` | the same for an object that lives until `__end_storage(start)` |
+//! | `__new_block(size, align)`, `__end_block(start)` | `malloc` without a failure, and `free` |
 //! | `__clear(start, size)` | sets a new object to 0 |
 //! | `__is_whole_object(start, size)` | whether a range is exactly one object |
 //! | `__is_writable(start, size)` | whether a range lies within a live, writable object |
+//! | `__check_read(start, size)`, `__check_write(..)` | checks a range |
 //! | `__overwrite(start, size, "what")` | checks a range, and gives it unmodelled contents |
 //! | `__touch(buffer, size)` | nothing; a test harness contains the model, and reads the buffer so that a sanitizer checks it |
 //! | `__deadlock()`, `__invalid_argument()` | a check that fails wherever it is reached |
@@ -100,9 +102,13 @@ pub fn intrinsic(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
         "__unsupported" => out.refuse(text()?),
         "__interfering" => out.refuse(Construct::Interfering(Box::new(text()?.into()))),
         "__unspecified" => return Some(out.unmodelled(&text()?, &Type::int(machine))),
-        "__end_storage" => {
-            let [start] = words(out)?;
-            out.emit(ObjectOp::Close(start).into());
+        "__end_storage" | "__end_block" => {
+            let [addr] = words(out)?;
+            out.emit(if call.name == "__end_block" {
+                Op::Free { addr }
+            } else {
+                ObjectOp::Close(addr).into()
+            });
         }
         "__clear" => {
             let [addr, size] = words(out)?;
@@ -122,6 +128,10 @@ pub fn intrinsic(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
             let is_writable = out.exprs().truth(is_writable);
             return Some(out.int_value(is_writable));
         }
+        "__check_read" | "__check_write" => {
+            let [pointer, bytes] = words(out)?;
+            out.check(Check::Access { pointer, bytes, write: call.name == "__check_write" });
+        }
         "__overwrite" => {
             let what = String::from_utf8(literal_format(call.ast, *call.args.get(2)?)?).ok()?;
             let [start, size, _] = <[Val; 3]>::try_from(out.values_except(&[2])).ok()?;
@@ -133,10 +143,11 @@ pub fn intrinsic(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
                 Filling::Unmodelled { what, unit: 1, has_pointers: false, is_partial: false };
             out.emit(ObjectOp::Fill { to, value, size }.into());
         }
-        "__new_object" | "__new_storage" | "__new_read_only_storage" => {
+        "__new_object" | "__new_block" | "__new_storage" | "__new_read_only_storage" => {
             let [size, align] = words(out)?;
             let align = u64::try_from(out.exprs().as_const(align)?).ok();
             let kind = match call.name {
+                "__new_block" => AllocKind::Heap,
                 "__new_storage" => AllocKind::Library,
                 "__new_read_only_storage" => AllocKind::ReadOnly,
                 _ => AllocKind::Static,

@@ -25,6 +25,8 @@ pub struct ProgramFacts {
     pub keeps_static_results: bool,
     /// Whether it calls `setjmp`.
     pub has_jump_target: bool,
+    /// Whether it may change how a stream is buffered.
+    pub sets_buffers: bool,
 }
 
 impl ProgramFacts {
@@ -34,6 +36,7 @@ impl ProgramFacts {
             exposes_environment: asts.iter().any(exposes_environment),
             changes_locale: asts.iter().any(changes_locale),
             keeps_static_results: crate::entries::keeps_static_results(asts, specifications),
+            sets_buffers: crate::selection::mentions(asts, &["setvbuf", "setbuf", "setbuffer"]),
             has_jump_target: (asts.iter().flat_map(|ast| ast.calls_by_name()))
                 .any(|(name, _)| names::SETJMP.contains(&cfa::plain_name(name))),
         }

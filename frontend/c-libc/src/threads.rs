@@ -7,7 +7,7 @@ use c_sema::symbols::Symbols;
 use c_sema::types::Type;
 use c_syntax::ast::Ast;
 use cfa::threads::Primitive;
-use cfa::{Allocation, Choice, Construct, FuncId, MachineModel};
+use cfa::{Allocation, Choice, Construct, FuncId, Options};
 
 use crate::intrinsics::choose;
 use crate::selection::mentions;
@@ -15,6 +15,8 @@ use crate::{Call, Caller, Usage};
 
 /// The functions that start a thread, each with its result if that fails: `EAGAIN` and `thrd_error`.
 const CREATING: [(&str, i128); 2] = [("pthread_create", 11), ("thrd_create", 2)];
+/// The one by which the model of a kernel starts a task.
+const START_TASK: &str = "__thread_start";
 
 /// The functions by which threads may wait for each other, and whose models do not say so.
 pub(crate) const UNMODELLED_SYNCHRONISATION: &str = "accept accept4 eventfd flock flockfile \
@@ -23,10 +25,11 @@ pub(crate) const UNMODELLED_SYNCHRONISATION: &str = "accept accept4 eventfd floc
     pthread_rwlock_timedrdlock pthread_rwlock_timedwrlock pthread_timedjoin_np pthread_tryjoin_np \
     sem_clockwait sem_open semget sigtimedwait sigwait sigwaitinfo socketpair syscall";
 
-/// Whether a program names a function of glibc that starts a thread.
-pub fn starts_threads(asts: &[Ast<'_>], symbols: &Symbols<'_>, machine: MachineModel) -> bool {
+/// Whether a program names a function of glibc that starts a thread, or has tasks.
+pub fn starts_threads(asts: &[Ast<'_>], symbols: &Symbols<'_>, options: &Options) -> bool {
     let is_used = |name: &str| !symbols.defines(name) && mentions(asts, &[name]);
-    machine.has_glibc() && CREATING.iter().any(|(name, _)| is_used(name))
+    options.firmware.kernel.is_some()
+        || options.machine.has_glibc() && CREATING.iter().any(|(name, _)| is_used(name))
 }
 
 /// Whether the model of a call would hide its races. The models of streams are indivisible, also where a function
@@ -57,6 +60,9 @@ pub(crate) fn create(
     func: FuncId,
     values: &[Val],
 ) -> Option<Val> {
+    if call.name == START_TASK {
+        out.refuse(Construct::Spawn);
+    }
     let &(_, error) = CREATING.iter().find(|(name, _)| *name == call.name)?;
     out.refuse(Construct::Spawn);
     if call.usage == Usage::Discarded || out.options().allocation != Allocation::MayFail {

@@ -136,7 +136,14 @@ pub fn link<'a>(
     let removed = match (&symbols, kept) {
         (Ok(symbols), Kept::Reachable) => {
             let roots = Vec::from_iter(c_libc::imports());
-            let may_name_program = |name: &str| c_libc::may_name_program(name, options);
+            // The model of a kernel calls the intrinsics of the library.
+            let model = options.firmware.kernel.as_ref().and(sources.last());
+            let is_intrinsic = |name: &str| {
+                name.starts_with("__")
+                    && model.is_some_and(|it| it.text.contains(&format!("{name}(")))
+            };
+            let may_name_program =
+                |name: &str| c_libc::may_name_program(name, options) && !is_intrinsic(name);
             reachability::prune(&mut asts, symbols, &roots, may_name_program)
         }
         _ => vec![Vec::new(); asts.len()],

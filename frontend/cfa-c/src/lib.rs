@@ -72,7 +72,7 @@ pub fn lower(linked: Linked<'_>) -> Result<Program, LoadError> {
     let Linked { sources, options, asts, symbols, .. } = linked;
     let model = SemanticModel::of_program(sources, &asts, options);
     let mut all = sources.to_vec();
-    let has_threads = c_libc::starts_threads(&asts, &symbols, options.machine);
+    let has_threads = c_libc::starts_threads(&asts, &symbols, options);
     let specifications = c_libc::specifications(options)?;
     all.extend(c_libc::source(&asts, &symbols, &model, &specifications, has_threads));
     let options = &options.for_threads(has_threads);
@@ -83,7 +83,8 @@ pub fn lower(linked: Linked<'_>) -> Result<Program, LoadError> {
         model.add(&ast, &library.text);
         asts.push(ast);
     }
-    let program = lower::lower(&all, &asts, &symbols, &model, sources.len(), options, false)?;
+    let library = sources.len() - usize::from(options.firmware.kernel.is_some());
+    let program = lower::lower(&all, &asts, &symbols, &model, library, options, false)?;
     if cfg!(debug_assertions)
         && let Err(problem) = verify::verify(&program)
     {

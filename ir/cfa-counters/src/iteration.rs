@@ -13,10 +13,13 @@ use crate::{Counter, Loop, Place};
 /// The most bytes between a pointer and an address that stands for it.
 const MAX_DISTANCE: i128 = 4096;
 
+/// The distance of a quotient of the counter's value at the head, which is positive. No sum of constants has this lower bound.
+pub(crate) const QUOTIENT: Interval = Interval::new(-(1 << 100), -1);
+
 /// What all paths have found out about the counter's value at the head, plus a `distance`.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Test {
-    /// It is not the value of an invariant expression, or not 0 if there is none.
+    /// It is not a value that an invariant expression determines, or not 0 if there is none.
     Differs {
         distance: i128,
         from: Option<ExprId>,
@@ -87,7 +90,10 @@ impl Iteration {
     /// What holds after either. With `widens`, a distance that has grown becomes unbounded on that side.
     pub(crate) fn join(&self, other: &Self, widens: bool) -> Self {
         let both = |(&place, &old): (&Place, &Interval)| {
-            let new = *other.distances.get(&place)?;
+            let new = *other
+                .distances
+                .get(&place)
+                .filter(|&&new| (new == QUOTIENT) == (old == QUOTIENT))?;
             Some((
                 place,
                 if widens { old.widen(new, &[-1, 0, 1], Interval::TOP) } else { old.join(new) },
@@ -111,6 +117,16 @@ impl Iteration {
             ExprKind::Cast(operand) => of(operand),
             ExprKind::Binary(BinOp::Add, left, right) => Some(of(left)? + constant(right)?),
             ExprKind::Binary(BinOp::Sub, left, right) => Some(of(left)? - constant(right)?),
+            ExprKind::Binary(op @ (BinOp::Shr | BinOp::Div), left, right) => {
+                let least = if op == BinOp::Shr { 1 } else { 2 };
+                let shrinks = exprs.as_const(right).is_some_and(|it| {
+                    it >= least && (op == BinOp::Div || it < counter.ty.bits.into())
+                });
+                let is_positive = !counter.ty.signed
+                    && self.tests.contains(&Test::Differs { distance: 0, from: None });
+                (shrinks && is_positive && self.tested_distance(exprs, counter, left)? == 0)
+                    .then_some(QUOTIENT)
+            }
             ExprKind::Pointer(PointerExpr::Offset { .. }) if counter.is_pointer => {
                 let (base, distance) = base_of(exprs, id);
                 Some(of(base)? + distance)
@@ -155,7 +171,15 @@ impl Iteration {
             ExprKind::Not(operand) => self.assume(cycle, counter, operand, !truth),
             ExprKind::Cmp(op, left, right) => {
                 let (op, left, right) = op.holding(left, right, truth);
+                if op == CmpOp::Ne && exprs.as_const(right) == Some(0) {
+                    self.assume(cycle, counter, left, true);
+                }
                 self.compare(cycle, counter, op, [left, right]);
+            }
+            ExprKind::Binary(BinOp::BitAnd, left, right) if truth => {
+                [left, right]
+                    .into_iter()
+                    .for_each(|operand| self.assume(cycle, counter, operand, true));
             }
             _ if truth && let Some(distance) = self.tested_distance(exprs, counter, condition) => {
                 self.note(Test::Differs { distance, from: None });
@@ -174,6 +198,16 @@ impl Iteration {
         {
             if op == CmpOp::Lt && self.is_near_pointer(exprs, counter, operands[own]) {
                 self.note(Test::IsBefore(direction));
+            }
+            // A sum that is less than something is not the greatest value of its type.
+            if (op, direction) == (CmpOp::Lt, Direction::Increases)
+                && let ExprKind::Binary(BinOp::Add, term, offset) = exprs.get(operands[own]).kind
+                && exprs.ty(term) == counter.ty
+                && exprs.as_const(offset).is_none()
+                && cycle.is_invariant(offset)
+                && let Some(distance) = self.tested_distance(exprs, counter, term)
+            {
+                self.note(Test::Differs { distance, from: Some(operands[own]) });
             }
             let Some(distance) = self.tested_distance(exprs, counter, operands[own]) else {
                 continue;

@@ -21,12 +21,13 @@
 //! ```
 //!
 //! A data-flow analysis follows the value that a counter has at the head through one iteration, as an induction
-//! variable (Aho, Lam, Sethi and Ullman, *Compilers*, 2007, section 9.8). The loop ends in three cases:
+//! variable (Aho, Lam, Sethi and Ullman, *Compilers*, 2007, section 9.8). The loop ends in four cases:
 //!
 //! | Each iteration | Example | Reason |
 //! |---|---|---|
 //! | adds 1 or -1, and has found the counter to differ from the same value | `while (--left)` | it takes all values of its type, also if it wraps around |
 //! | moves it towards a bound that it has tested, by too little to wrap around | `while (len > 2) len -= 3` | the tested value moves in one direction |
+//! | divides it, and has found it to be positive | `while (mask & bit) bit >>= 1` | it falls, and cannot wrap around |
 //! | moves a pointer in one direction, and accesses what it points to or has found it to lie before an end | `for (; p != end; p++) use(*p)` | either is undefined outside of its object |
 //!
 //! None of that needs to know what a pointer points to, which is where abstract interpretation fails on real code.
@@ -38,7 +39,7 @@ use cfa::{ExprId, FuncId, IntTy, Module, NodeId, VarId};
 use numeric::Interval;
 use rustc_hash::FxHashMap;
 
-use self::iteration::{Iteration, Test};
+use self::iteration::{Iteration, QUOTIENT, Test};
 
 /// Where a number or a pointer is kept.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -88,7 +89,8 @@ impl Loop<'_> {
             Test::IsAccessed => true,
             Test::IsBefore(end) => end == direction,
         };
-        (!step.contains(0) && end.tests.iter().any(ends_it)).then_some(direction)
+        (step == QUOTIENT || !step.contains(0) && end.tests.iter().any(ends_it))
+            .then_some(direction)
     }
 
     /// What holds whenever an iteration has come back to the head.

@@ -8,8 +8,8 @@
 //!
 //! The functions here find the accesses that may go to a device.
 
+mod addresses;
 pub mod direct_access;
-mod members;
 pub mod registers;
 
 use cfa::{BinOp, ExprId, ExprKind, HavocOrigin, Module, Op, PointerExpr};
@@ -49,6 +49,18 @@ pub fn root(module: &Module, mut address: ExprId) -> ExprId {
     }
 }
 
+/// The sum of the constant parts of an address, in bytes.
+pub fn displacement(module: &Module, address: ExprId) -> i128 {
+    let constant = |id| module.exprs.as_const(id).unwrap_or(0);
+    match module.exprs.get(address).kind {
+        ExprKind::Pointer(PointerExpr::Offset { base, index, scale }) => {
+            displacement(module, base) + constant(index) * i128::from(scale)
+        }
+        ExprKind::Pointer(PointerExpr::Address(_, offset)) => offset.into(),
+        _ => constant(address),
+    }
+}
+
 /// Whether an expression is a constant address in device memory.
 pub fn is_device_constant(module: &Module, id: ExprId) -> bool {
     module.exprs.as_const(id).is_some_and(|value| module.is_device_memory(value, value))
@@ -85,9 +97,8 @@ pub fn device_pointers(module: &Module, converted: &FxHashSet<ExprId>) -> Tainte
         edges.iter().copied().filter(|&at| !matches!(module.graph.edges[at].op, Op::Store { .. })),
     );
     let seeds = exprs.ids().filter(is_exposure).map(Carrier::Expr).collect();
-    let exposed = taint(module, &unstored, seeds, |id, operand| {
-        direct_access::keeps_object(module, id, operand)
-    });
+    let exposed =
+        taint(module, &unstored, seeds, |id, operand| addresses::keeps_object(module, id, operand));
     let is_converted =
         |id: ExprId| converted.contains(&id) && !exposed.contains(&Carrier::Expr(id));
     let mut pointers = Tainted::default();

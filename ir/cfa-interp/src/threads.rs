@@ -25,6 +25,7 @@ mod fingerprint;
 mod history;
 mod locksets;
 mod primitives;
+mod priorities;
 mod races;
 mod targets;
 mod world;
@@ -56,6 +57,8 @@ pub use crate::open_inputs::{Question, Values};
 
 /// The steps after which a thread that does not synchronise lets the others run.
 const QUANTUM: u32 = 10_000;
+/// The same for a task, which is more likely to spin for ever.
+const QUANTUM_OF_TASK: u32 = 500;
 
 /// The contents of uninitialised memory are open inputs, so none are listed.
 static NO_CONTENTS: BTreeMap<u64, u8> = BTreeMap::new();
@@ -108,6 +111,7 @@ pub struct Runner<'p> {
     locksets: Locksets,
     /// Whether any execution has performed an atomic operation that is not sequentially consistent.
     has_weak_orders: bool,
+    steps: u64,
 }
 
 impl<'p> Runner<'p> {
@@ -132,6 +136,7 @@ impl<'p> Runner<'p> {
             conflicts: FxHashSet::default(),
             locksets: Locksets::default(),
             has_weak_orders: false,
+            steps: 0,
         }
     }
 
@@ -152,6 +157,11 @@ impl<'p> Runner<'p> {
     /// runner has only those of its behaviours that are interleavings.
     pub fn has_weak_orders(&self) -> bool {
         self.has_weak_orders
+    }
+
+    /// The steps of all executions so far.
+    pub fn steps(&self) -> u64 {
+        self.steps
     }
 
     /// Whether any access has raced, whether or not that is checked.
@@ -225,10 +235,14 @@ impl<'p> Runner<'p> {
             matches!(op, Op::Havoc { origin: HavocOrigin::Nondet { .. }, .. })
                 && !self.module.is_model(self.module.func_of(at))
         });
-        let is_due = thread.steps >= QUANTUM
+        // A kernel's model relies on running from one primitive to the next.
+        let is_task = self.module.has_kernel && !self.module.is_model(self.module.graph.func(node));
+        let quantum = if is_task { QUANTUM_OF_TASK } else { QUANTUM };
+        let is_due = thread.steps >= quantum
             || input.is_some_and(|at| thread.inputs.contains(&at))
             || thread.steps > 0 && self.switch_points.contains(&node);
         if is_due && thread.atomic.is_none() {
+            thread.is_busy |= thread.steps >= quantum;
             thread.steps = 0;
             thread.status = Status::Ready { is_independent: false };
             return None;
@@ -238,6 +252,7 @@ impl<'p> Runner<'p> {
             world.leave_gate();
         }
         self.machine.steps += 1;
+        self.steps += 1;
         let (at, result) = match self.machine.next_edge(&self.leaving, node) {
             Ok(Some(at)) => (Some(at), self.take(world, at)),
             Ok(None) => {
@@ -293,16 +308,25 @@ impl<'p> Runner<'p> {
             ) => Ok((edge.dst, self.access(world, at, access)?)),
             _ => {
                 if let Op::Call { callee, .. } = edge.op
-                    && self.machine.stack.frames.len() == 1
                     && world.current != ThreadId::MAIN
                     && !self.module.is_model(callee)
+                    && self.is_outside_user_code()
                 {
                     let span = self.module.funcs[callee.index()].span;
-                    world.record(span, Action::Starts(callee), None);
+                    world.record(
+                        span,
+                        Action::Starts(callee, world.kind(&self.machine.objects)),
+                        None,
+                    );
                 }
                 Ok((self.machine.execute(at)?, Vec::new()))
             }
         }
+    }
+
+    /// Whether the current thread has only models on its stack, as at its start.
+    fn is_outside_user_code(&self) -> bool {
+        self.machine.stack.frames.iter().all(|frame| self.module.is_model(frame.func))
     }
 
     fn is_entry(&self, node: NodeId) -> bool {
@@ -525,6 +549,14 @@ impl<'p> Runner<'p> {
 
     /// What the execution of a world depends on, although no violation may.
     pub fn doubt(&self, world: &World<'p>) -> Option<Obstacle> {
+        if world.has_ignored_priorities && world.inputs.doubt.is_none() {
+            let construct =
+                "which schedules the priorities of tasks and their delays exclude".into();
+            return Some(Obstacle {
+                construct,
+                span: self.module.funcs[self.module.main.index()].span,
+            });
+        }
         let edge = &self.module.graph.edges[world.inputs.doubt?];
         let what = match &edge.op {
             Op::Havoc { origin, .. } if Source::of(origin) == Source::Environment => {

@@ -136,8 +136,8 @@ pub struct Annotations {
     pub bit_fields: Vec<BitFieldAccess>,
     /// The library models whose accesses are covered by checks at their calls.
     pub prechecked: FxHashSet<FuncId>,
-    /// The loads that a pass has added behind a test of their addresses. They get no checks.
-    valid_loads: Vec<usize>,
+    /// The loads and stores that a pass has added, and whose addresses it knows to be valid. They get no checks.
+    valid_accesses: Vec<usize>,
     /// The vector `argv`, if its elements below `argc` are known to be non-null.
     pub arguments: Option<ArgumentVector>,
     /// The edge that terminates `argv`, if its strings are to be objects.
@@ -251,7 +251,7 @@ fn run(
             measures: &annotations.measures,
         };
         let added = cfa_termination::instrument(&mut module, &annotated, options);
-        annotations.valid_loads.extend(added.loads);
+        annotations.valid_accesses.extend(added.loads);
         assumptions.extend(added.assumptions);
         cycles = added.cycles;
     }
@@ -308,7 +308,7 @@ fn flatten(
     }
     stubs::define(&mut module, &annotations.stubs, annotations.frame_state, &partition);
     let mut valid = FxHashSet::from_iter(first_generated..module.graph.edges.len());
-    valid.extend(&annotations.valid_loads);
+    valid.extend(&annotations.valid_accesses);
     let mut replay_graph = module.graph.clone();
     for (at, edge) in &block_ops {
         replay_graph.edges[*at] = edge.clone();

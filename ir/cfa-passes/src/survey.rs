@@ -47,22 +47,9 @@ impl Survey {
         )
     }
 
-    /// The edges of `original`, after its startup, whose counterparts here satisfy a predicate. A
-    /// copy or fill with such a step is expanded, and those steps stand for it.
+    /// The edges of `original`, after its startup, whose counterparts here satisfy a predicate, each with that
+    /// counterpart. A copy or fill with such a step is expanded, and those steps stand for it.
     pub(crate) fn select(
-        &self,
-        original: &mut Module,
-        annotations: &mut Annotations,
-        is_selected: impl Fn(usize) -> bool,
-    ) -> Vec<usize> {
-        self.select_pairs(original, annotations, is_selected)
-            .into_iter()
-            .map(|(own, _)| own)
-            .collect()
-    }
-
-    /// The same, each with its counterpart.
-    pub(crate) fn select_pairs(
         &self,
         original: &mut Module,
         annotations: &mut Annotations,

@@ -61,20 +61,21 @@ pub(crate) fn mark_sections(module: &mut Module, sites: &Sites) {
 /// Puts a guard of [`Fault::DataRace`] before each access that another thread may see. The locals whose
 /// addresses may get to one must be allocated dynamically by now.
 pub(crate) fn mark_accesses(module: &mut Module, annotations: &Annotations) {
-    let startup = FxHashSet::from_iter(module.startup_edges());
+    let mut unmarked = FxHashSet::from_iter(module.startup_edges());
+    unmarked.extend(&annotations.valid_accesses);
     let (is_synchronising, fresh) =
         (module.synchronising_functions(), module.fresh_library_pointers());
     let mut bit_fields = FxHashMap::default();
     for BitFieldAccess { edges, location } in &annotations.bit_fields {
-        bit_fields.extend(edges.clone().map(|at| (at, (at == edges.start).then_some(*location))));
+        // Another thread may run between the load and the store of a write.
+        let is_marked =
+            |at: usize| at == edges.start || matches!(module.graph.edges[at].op, Op::Store { .. });
+        bit_fields.extend(edges.clone().map(|at| (at, is_marked(at).then_some(*location))));
     }
     let mut flags: FxHashMap<FuncId, _> = FxHashMap::default();
     for at in module.reachable_edges() {
         let func = module.func_of(at);
-        if startup.contains(&at)
-            || is_synchronising[func.index()]
-            || annotations.valid_loads.contains(&at)
-        {
+        if unmarked.contains(&at) || is_synchronising[func.index()] {
             continue;
         }
         let mut accesses = match bit_fields.get(&at) {

@@ -38,7 +38,10 @@ pub(crate) fn describe(
         External::SpuriousFailure => {
             (value != 0).then(|| format!("the exclusive store in {at} fails"))
         }
-        External::SignalArrives | External::HighPartFirst | External::Deviation => None,
+        External::SignalArrives
+        | External::IsDivided
+        | External::HighPartFirst
+        | External::Deviation => None,
     }
 }
 
@@ -90,7 +93,7 @@ pub fn obstacle(program: &Program, run: &Counterexample) -> Option<String> {
         Origin::External(
             external @ (External::Device(_) | External::Volatile | External::DirectAccess),
         ) => Some(external),
-        Origin::External(External::HighPartFirst) => None,
+        Origin::External(External::IsDivided | External::HighPartFirst) => None,
         Origin::External(external) => (input.value != 0).then_some(external),
         _ => None,
     });

@@ -129,7 +129,9 @@ fn list(title: &str, lines: &[String]) -> String {
 fn schedule(steps: &[ScheduledStep]) -> String {
     let steps = &steps[steps.len().saturating_sub(MAX_STEPS)..];
     let threads = schedule::threads(steps);
-    let titles = threads.iter().map(|&thread| format!("<th>{}</th>", schedule::title(thread)));
+    let titles = threads
+        .iter()
+        .map(|&thread| format!("<th>{}</th>", escape(schedule::title(steps, thread))));
     let mut rows = format!("<tr>{}</tr>", String::from_iter(titles));
     for step in steps {
         let text = escape(format!("{}: {}", step.place, step.text));

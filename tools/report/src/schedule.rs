@@ -11,7 +11,7 @@
 
 use cfa::threads::AccessKind;
 use cfa::{Location, Span};
-use cpa_core::interleaving::{Action, Ending, Event, Interleaving, ThreadId};
+use cpa_core::interleaving::{Action, Ending, Event, Interleaving, ThreadId, ThreadKind};
 use itertools::Itertools;
 
 use crate::source::SourceMap;
@@ -27,6 +27,8 @@ const WIDTH: usize = 108;
 pub struct ScheduledStep {
     /// The thread.
     pub thread: ThreadId,
+    /// The title of its column: "thread 1", "task 'blink'".
+    pub title: String,
     /// Where it is.
     pub place: Location,
     /// What the thread does there: "writes count".
@@ -41,7 +43,7 @@ pub(crate) fn steps(sources: &SourceMap<'_>, interleaving: &Interleaving) -> Vec
     let step = |(index, event): (usize, &Event)| {
         let source = sources.excerpt(event.span);
         let text = match event.action {
-            Action::Starts(func) => format!("{}() starts", sources.program.func(func).name),
+            Action::Starts(func, _) => format!("{}() starts", sources.program.func(func).name),
             Action::Creates(thread) => format!("creates {thread}"),
             Action::Synchronises => source.text(),
             Action::Accesses(AccessKind::Deallocation) => source.text(),
@@ -54,10 +56,27 @@ pub(crate) fn steps(sources: &SourceMap<'_>, interleaving: &Interleaving) -> Vec
             Ending::Race { own, other } => index == own || index == other,
             Ending::Deadlock => event.action == Action::IsBlocked,
         };
-        ScheduledStep { thread: event.thread, place: source.location, text, is_cause }
+        let title = name(sources, interleaving, event.thread).trim_start_matches("the ").to_owned();
+        ScheduledStep { thread: event.thread, title, place: source.location, text, is_cause }
     };
     let events = interleaving.events.iter().enumerate();
-    events.filter(|(_, event)| sources.program.is_users(event.span)).map(step).dedup().collect()
+    // Generated code has an empty span.
+    let is_written = |span: Span| sources.program.is_users(span) && span.start < span.end;
+    events.filter(|(_, event)| is_written(event.span)).map(step).dedup().collect()
+}
+
+/// A thread as a noun phrase. A task or a handler has the name of its function.
+fn name(sources: &SourceMap<'_>, interleaving: &Interleaving, thread: ThreadId) -> String {
+    let mut own = interleaving.events.iter().filter(|event| event.thread == thread);
+    let named = own.find_map(|event| match event.action {
+        Action::Starts(func, ThreadKind::Task) => Some(("task", func)),
+        Action::Starts(func, ThreadKind::Handler) => Some(("handler", func)),
+        _ => None,
+    });
+    named.map_or_else(
+        || thread.to_string(),
+        |(kind, func)| format!("the {kind} '{}'", sources.program.func(func).name),
+    )
 }
 
 fn verb(kind: AccessKind) -> &'static str {
@@ -71,13 +90,15 @@ fn verb(kind: AccessKind) -> &'static str {
 /// What goes wrong if that takes several threads, and other places with their roles. `own` is the span of the
 /// check.
 pub(crate) fn explain(
+    sources: &SourceMap<'_>,
     interleaving: &Interleaving,
     own: Span,
 ) -> (Option<String>, Vec<(Span, String)>) {
     let events = &interleaving.events;
+    let name = |event: &Event| name(sources, interleaving, event.thread);
     let mut related = Vec::new();
     let mut locks = |event: &Event| {
-        let taken = format!("{} takes a lock here", event.thread);
+        let taken = format!("{} takes a lock here", name(event));
         related.extend(event.locks.iter().map(|&call| (call, taken.clone())));
         match event.locks.len() {
             0 => "no lock".to_owned(),
@@ -89,8 +110,8 @@ pub(crate) fn explain(
         Ending::Failure { deallocation, .. } => {
             let freed = deallocation.map(|index| &events[index]);
             others
-                .extend(freed.map(|event| (event.span, format!("freed here by {}", event.thread))));
-            freed.and(events.last()).map(|event| format!("{} uses it after that", event.thread))
+                .extend(freed.map(|event| (event.span, format!("freed here by {}", name(event)))));
+            freed.and(events.last()).map(|event| format!("{} uses it after that", name(event)))
         }
         Ending::Race { own, other } => {
             let [own, other] = [&events[own], &events[other]].map(|event| {
@@ -98,7 +119,7 @@ pub(crate) fn explain(
                     Action::Accesses(kind) => verb(kind),
                     _ => "uses",
                 };
-                (event.span, format!("{} {action} it, holding {}", event.thread, locks(event)))
+                (event.span, format!("{} {action} it, holding {}", name(event), locks(event)))
             });
             others.push(other.clone());
             Some(if own.0 == other.0 { format!("{}, and {}", own.1, other.1) } else { own.1 })
@@ -106,7 +127,7 @@ pub(crate) fn explain(
         Ending::Deadlock => {
             let mut detail = None;
             for event in events.iter().filter(|event| event.action == Action::IsBlocked) {
-                let text = format!("{} waits for ever, holding {}", event.thread, locks(event));
+                let text = format!("{} waits for ever, holding {}", name(event), locks(event));
                 if event.span == own && detail.is_none() {
                     detail = Some(text);
                 } else {
@@ -127,9 +148,13 @@ pub(crate) fn threads(steps: &[ScheduledStep]) -> Vec<ThreadId> {
     steps.iter().map(|step| step.thread).sorted().dedup().collect()
 }
 
-/// The title of the column of a thread.
-pub(crate) fn title(thread: ThreadId) -> String {
-    thread.to_string().trim_start_matches("the ").to_owned()
+/// The title of the column of one of those.
+pub(crate) fn title(steps: &[ScheduledStep], thread: ThreadId) -> String {
+    steps
+        .iter()
+        .find(|step| step.thread == thread)
+        .map(|step| step.title.clone())
+        .unwrap_or_default()
 }
 
 /// The steps as a table. Unless `all` is set, a long schedule has only the causes and its last steps.
@@ -141,19 +166,20 @@ pub fn lines(steps: &[ScheduledStep], all: bool) -> Vec<String> {
     let has_files = !shown.iter().map(|step| &step.place.file).all_equal();
     let text = |step: &ScheduledStep| {
         let mark = if step.is_cause { "* " } else { "" };
-        let file = if has_files { format!("{}:", step.place.file) } else { String::new() };
+        let name = step.place.file.rsplit('/').next().unwrap_or_default();
+        let file = if has_files { format!("{name}:") } else { String::new() };
         format!("{mark}{file}{}: {}", step.place.line, step.text)
     };
     let mut lines = Vec::from_iter((steps.len() > shown.len()).then(|| {
         format!("({} earlier steps are left out; --verbose shows them)", steps.len() - shown.len())
     }));
     if threads.len() > MAX_COLUMNS {
-        lines.extend(shown.iter().map(|step| format!("{}: {}", title(step.thread), text(step))));
+        lines.extend(shown.iter().map(|step| format!("{}: {}", step.title, text(step))));
         return lines;
     }
     let width_of = |&thread: &ThreadId| {
         let own = shown.iter().filter(|step| step.thread == thread).map(text);
-        let widest = own.chain([title(thread)]).map(|text| text.chars().count()).max();
+        let widest = own.chain([title(steps, thread)]).map(|text| text.chars().count()).max();
         widest.unwrap_or(0).min(WIDTH / threads.len())
     };
     let widths = Vec::from_iter(threads.iter().map(width_of));
@@ -162,7 +188,7 @@ pub fn lines(steps: &[ScheduledStep], all: bool) -> Vec<String> {
             threads.iter().zip(&widths).map(|(&thread, &width)| fit(&cell(thread), width));
         cells.join(" | ").trim_end().to_owned()
     };
-    lines.push(row(&title));
+    lines.push(row(&|thread| title(steps, thread)));
     for step in &shown {
         lines.push(row(&|thread| if thread == step.thread { text(step) } else { String::new() }));
     }

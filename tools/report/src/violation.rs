@@ -60,7 +60,7 @@ impl Violation {
         let mut of_threads = None;
         if let Some(interleaving) = interleaving {
             explainer.given = Some(operand_values(interleaving, guard));
-            (of_threads, explainer.related) = schedule::explain(interleaving, check.span);
+            (of_threads, explainer.related) = schedule::explain(sources, interleaving, check.span);
         }
         let detail = match &check.kind {
             CheckKind::Call(name) if cfa::assertions::AssertionFunction::named(name).is_some() => {

@@ -1,6 +1,6 @@
 // expect: UNKNOWN
 // run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000
-// output: a part of an address
+// output: as by DMA
 #define REG(address) (*(volatile unsigned *)(address))
 static unsigned char frame[8], other[8], payload[4];
 static int first(const unsigned char *bytes) { return bytes[0]; }

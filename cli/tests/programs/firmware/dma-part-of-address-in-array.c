@@ -1,6 +1,6 @@
 // expect: UNKNOWN
 // run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff --timelimit 2s
-// output: a part of an address
+// output: as by DMA
 void reach_error(void);
 #define REG(address) (*(volatile unsigned *)(address))
 static unsigned char frame[64];

@@ -67,3 +67,15 @@ int __builtin_clrsb(int x) { return __builtin_clrsbll(x) - (64 - 8 * (int)sizeof
 
 // The number of leading or trailing zeros of 0 is undefined, and so is the shift.
 static int __bits(unsigned long long x, int count, int width) { return x ? count : 1 << (width + count); }
+
+// Identifies the thread as the owner of a lock. It changes in the child of `fork`.
+int *__thread_number(void) {
+  static _Thread_local int number = 1;
+  return &number;
+}
+
+// No other thread will release the lock.
+void __wait_forever(void) {
+  __deadlock();
+  for (;;) continue;
+}

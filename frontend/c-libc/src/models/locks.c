@@ -3,18 +3,6 @@
 // A lock has its state in its first words, and is free if they are 0, as with the static initialisers.
 // The errors are EPERM (1), EAGAIN (11), EBUSY (16), EINVAL (22) and EDEADLK (35).
 
-// Identifies the thread as the owner of a lock. It changes in the child of `fork`.
-int *__thread_number(void) {
-  static _Thread_local int number = 1;
-  return &number;
-}
-
-// No other thread will release the lock.
-void __wait_forever(void) {
-  __deadlock();
-  for (;;) continue;
-}
-
 // Where glibc's initialisers put the type of a mutex: normal (0), recursive (1), error-checking (2) or
 // adaptive (3). Other values stand for a destroyed mutex, or for attributes without a model.
 int *__mutex_type(int *mutex) { return mutex + (sizeof(void *) == 8 ? 4 : 3); }

@@ -16,6 +16,7 @@ void __thread_body(void *(*start)(void *), int (*c11_start)(void *), void *argum
   kept = argument;
   *__thread_number() = number;
   IF_USED(UNMODELLED_SYNCHRONISATION) __over_approximate("how threads wait for each other through pipes, sockets, signals or other kinds of lock");
+  IF_USED(__thread_start) __thread_end(start(kept));
   IF_USED(thrd_create) if (c11_start) thrd_exit(c11_start(kept));
   IF_USED(pthread_create) pthread_exit(start(kept));
 }
@@ -47,6 +48,10 @@ void __thread_await_lock(const unsigned *lock, unsigned mask) {
   if (*lock & mask) __wait_forever();
 }
 
+void __thread_await_turn(const unsigned *lock, unsigned mask) {
+  if (*lock & mask) for (;;) continue;
+}
+
 void __thread_lock(const void *lock, int is_shared) { return; }
 
 void __thread_unlock(const void *lock, int is_shared) { return; }
@@ -58,6 +63,11 @@ void __thread_release(const void *object) { return; }
 void __thread_sleep(const void *queue, int is_timed) {
   if (!is_timed && __unmodelled_bool()) __wait_forever();
 }
+
+void __thread_block(const void *queue, long long ticks) { return; }
+
+// The read keeps the stores to the priority from counting as dead.
+int __thread_prioritise(unsigned long number, const int *priority) { return *priority; }
 
 void __thread_wake(const void *queue, int which) { return; }
 
@@ -83,6 +93,32 @@ void __set_thread(unsigned long *thread, unsigned long identifier) { *thread = i
 void __set_pointer(void **target, void *value) { *target = value; }
 
 void __set_integer(int *target, int value) { *target = value; }
+
+void __copy_item(void *to, const void *from, unsigned long size) {
+  __check_read(from, size);
+  __check_write(to, size);
+  __copy(to, from, size);
+}
+
+void __free_block(void *block) { __end_block(block); }
+
+// The word of a kernel's lock is the sum of what its holders have added. No other function writes it.
+void __take_lock(unsigned *lock, unsigned share, int is_shared) {
+  *lock = is_shared ? *lock + share : share;
+  __thread_lock(lock, is_shared);
+}
+
+void __give_lock(unsigned *lock, unsigned share, int is_shared) {
+  __thread_unlock(lock, is_shared);
+  *lock = is_shared ? *lock - share : 0;
+}
+
+// Starts a task or a handler for the model of a real-time kernel.
+void __thread_start(void *(*start)(void *), void *argument, const int *priority) {
+  unsigned long number = __thread_next_number();
+  __thread_prioritise(number, priority);
+  __thread_spawn(start, 0, argument, number);
+}
 
 // As in glibc, the identifier is stored before the thread runs. The lowering adds the failure.
 int pthread_create(unsigned long *thread, const int *attributes, void *(*start)(void *), void *argument) {

@@ -34,6 +34,7 @@ impl Lower<'_> {
             main,
             names: self.names,
             library: self.library,
+            has_kernel: options.firmware.kernel.is_some(),
             pointers: self.memory.pointers,
             alignments: self.memory.alignments,
             standard_streams: self.memory.standard_streams,

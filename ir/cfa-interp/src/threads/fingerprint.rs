@@ -113,7 +113,7 @@ impl Writer<'_, '_> {
             // With its steps, no cycle of states avoids all switches.
             Status::Running => (5u8, thread.steps).hash(text),
             Status::Ready { .. } => text.write_u8(0),
-            Status::Waiting(Wait::Word { object, offset, mask }, _) => {
+            Status::Waiting(Wait::Word { object, offset, mask, .. }, _) => {
                 (1u8, self.identity(object), offset, mask).hash(text);
             }
             Status::Waiting(wait, _) => (2u8, wait).hash(text),
@@ -162,7 +162,8 @@ impl<'p> Runner<'p> {
         world.detector.forget_ordered(&active);
 
         let (mut writer, mut text) = (Writer { world, inputs: Vec::new() }, Text::default());
-        (world.inputs.doubt.is_some(), world.threads.len()).hash(&mut text);
+        (world.inputs.doubt.is_some() || world.has_ignored_priorities, world.threads.len())
+            .hash(&mut text);
         world.threads.iter().for_each(|thread| writer.thread(self, thread, &mut text));
         // A sum does not depend on the order in which the objects have been created.
         let mut sum = 0u128;

@@ -32,7 +32,10 @@ pub(super) struct History {
 impl World<'_> {
     fn record_of(&mut self, thread: ThreadId, span: Span, action: Action, object: Option<usize>) {
         let Some(history) = &mut self.history else { return };
-        let locks = self.threads[thread.index()].held.iter().map(|lock| lock.call).collect();
+        // One mask may take several locks.
+        let mut locks =
+            Vec::from_iter(self.threads[thread.index()].held.iter().filter_map(|lock| lock.call));
+        locks.dedup_by(|one, other| one == other && !self.priorities.is_empty());
         let event = (Event { thread, span, action, locks }, object);
         // One call of the library may make many steps.
         if history.events.last() != Some(&event) {

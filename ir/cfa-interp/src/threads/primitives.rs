@@ -7,6 +7,7 @@ use cfa::threads::{AccessKind, MemoryOrder, Primitive};
 use cfa::{CmpOp, Fault, NodeId, Role, VarId};
 use cpa_core::interleaving::{Action, TextGate, ThreadId};
 
+use super::priorities::Ticks;
 use super::races::{Access, Channel};
 use super::world::{Atomic, Claim, Held, Status, Thread, WORD, Wait};
 use super::{Runner, World};
@@ -20,6 +21,8 @@ pub(super) const FIRST_NUMBER: i128 = 1;
 impl<'p> Runner<'p> {
     /// Makes an enabled thread the current one.
     pub fn resume(&mut self, world: &mut World<'p>, id: ThreadId) {
+        world.has_ignored_priorities |= !world.has_precedence(id);
+        world.now = world.now.max(world.deadline(id).unwrap_or(world.now));
         world.current = id;
         world.thread_mut().inputs.clear();
         let status = std::mem::replace(&mut world.thread_mut().status, Status::Running);
@@ -58,6 +61,8 @@ impl<'p> Runner<'p> {
         let address = || number(0).map(|address| address as u64);
         let order = |index| number(index).map(|order| MemoryOrder(order as u8));
         let (span, dependent) = (self.span_of(site), Status::Ready { is_independent: false });
+        // What a kernel does between the runs of the user's code.
+        let is_hidden = self.module.has_kernel && self.is_outside_user_code();
         let (mut status, mut reached) = (Status::Running, Vec::new());
         match primitive {
             Primitive::NextThread => {
@@ -91,7 +96,7 @@ impl<'p> Runner<'p> {
                 result.into_iter().for_each(|var| self.machine.set(var, identifier));
             }
             Primitive::Yield => status = dependent,
-            Primitive::Await | Primitive::AwaitLock => {
+            Primitive::Await | Primitive::AwaitLock | Primitive::AwaitTurn => {
                 let mask = number(1)? as u32;
                 // The model reads the word again, and has the check of that.
                 if let Ok(range) = self.machine.objects.range(args[0], 4, false) {
@@ -102,7 +107,8 @@ impl<'p> Runner<'p> {
                         ));
                     }
                     let (object, offset) = (range.object, range.offset);
-                    status = Status::Waiting(Wait::Word { object, offset, mask }, site);
+                    let is_turn = primitive == Primitive::AwaitTurn;
+                    status = Status::Waiting(Wait::Word { object, offset, mask, is_turn }, site);
                 }
                 if primitive == Primitive::Await {
                     reached = self.access_lock(world, args[0]);
@@ -111,9 +117,11 @@ impl<'p> Runner<'p> {
             Primitive::Lock | Primitive::Unlock => {
                 let (address, is_shared) = (address()?, number(1)? != 0);
                 if primitive == Primitive::Lock {
-                    world.lock(Held { address, is_shared, call: span });
+                    world.lock(Held { address, is_shared, call: (!is_hidden).then_some(span) });
                 }
-                world.record(span, Action::Synchronises, None);
+                if !is_hidden {
+                    world.record(span, Action::Synchronises, None);
+                }
                 reached = self.access_lock(world, args[0]);
                 if primitive == Primitive::Unlock {
                     if !world.unlock(address, is_shared) {
@@ -132,9 +140,24 @@ impl<'p> Runner<'p> {
             }
             Primitive::Acquire => world.detector.acquire(id, Channel::Object(address()?)),
             Primitive::Release => world.detector.release(id, Channel::Object(address()?)),
+            Primitive::Block => {
+                // A number of ticks that is an input stands for any time.
+                let ticks = (args[1].provenance == Provenance::None).then_some(args[1].number);
+                let wait = Wait::Sleep { queue: address()?, is_timed: ticks != Some(0) };
+                world.thread_mut().is_busy = false;
+                world.thread_mut().deadline =
+                    ticks.filter(|&it| it > 0).map(|it| Ticks(world.now.0 + it));
+                status = Status::Waiting(wait, site);
+            }
             Primitive::Sleep => {
                 let wait = Wait::Sleep { queue: address()?, is_timed: number(1)? != 0 };
                 status = Status::Waiting(wait, site);
+            }
+            Primitive::Prioritise => {
+                let (index, ty) = ((number(0)? - FIRST_NUMBER) as usize, self.module.machine.int());
+                let range = self.machine.objects.range(args[1], (ty.bits / 8).into(), false);
+                world.priorities.resize(world.priorities.len().max(index + 1), None);
+                world.priorities[index] = range.ok().map(|range| (range, ty));
             }
             Primitive::Wake => self.wake(world, address()?, args[1])?,
             Primitive::BeginAtomic => {
@@ -165,9 +188,15 @@ impl<'p> Runner<'p> {
             Primitive::BeginSection => world.thread_mut().sections += 1,
             Primitive::EndSection => world.leave_section(),
         }
-        let is_shown =
-            !matches!(primitive, Primitive::AwaitLock | Primitive::Spawn | Primitive::BeginSection);
+        let is_shown = !matches!(
+            primitive,
+            Primitive::AwaitLock
+                | Primitive::AwaitTurn
+                | Primitive::Spawn
+                | Primitive::BeginSection
+        );
         if is_shown
+            && !is_hidden
             && matches!(status, Status::Ready { .. } | Status::Waiting(Wait::Word { .. }, _))
         {
             world.thread_mut().pending_event = Some(span);
@@ -204,7 +233,9 @@ impl<'p> Runner<'p> {
             world.pass_gate(true);
             world.add_gate(child);
         }
-        world.record(self.span_of(site), Action::Creates(child), None);
+        if !self.module.has_kernel {
+            world.record(self.span_of(site), Action::Creates(child), None);
+        }
         Ok(())
     }
 

@@ -8,6 +8,7 @@ use cfa::{IntTy, NodeId, Span, VarId};
 use cpa_core::interleaving::ThreadId;
 
 use super::history::History;
+use super::priorities::{PriorityWord, Ticks};
 use super::races::{Detector, Site};
 use crate::object_replay::stack::Stack;
 use crate::objects::{Objects, Range, Value};
@@ -19,8 +20,8 @@ pub(super) const WORD: IntTy = IntTy { bits: 32, signed: false };
 /// What a thread waits for.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(super) enum Wait {
-    /// That some bits of a word are 0.
-    Word { object: usize, offset: u64, mask: u32 },
+    /// That some bits of a word are 0. It may be that of a [turn](cfa::threads::Primitive::AwaitTurn).
+    Word { object: usize, offset: u64, mask: u32, is_turn: bool },
     /// The end of a thread, whose result a variable may take.
     Join { thread: ThreadId, result: Option<VarId> },
     /// That it is woken from the queue with this address.
@@ -56,8 +57,8 @@ pub(super) enum Claim {
 pub(super) struct Held {
     pub(super) address: u64,
     pub(super) is_shared: bool,
-    /// The call that has taken it.
-    pub(super) call: Span,
+    /// The call that has taken it, unless the user has written none.
+    pub(super) call: Option<Span>,
 }
 
 /// An atomic operation that has begun.
@@ -93,6 +94,10 @@ pub(super) struct Thread {
     /// in each iteration, where executions with different inputs can be found to have the same state.
     pub(super) inputs: Vec<usize>,
     pub(super) claim: Claim,
+    /// The tick at which its latest timed wait ends, if that is known.
+    pub(super) deadline: Option<Ticks>,
+    /// Whether it has computed for a whole quantum since it has last blocked, so that a timeout may end meanwhile.
+    pub(super) is_busy: bool,
     /// Whether its node has been tested for a target.
     pub(super) has_arrived: bool,
 }
@@ -112,6 +117,8 @@ impl Thread {
             steps: 0,
             inputs: Vec::new(),
             claim: Claim::Joinable,
+            deadline: None,
+            is_busy: false,
             has_arrived: false,
         }
     }
@@ -139,6 +146,12 @@ pub struct World<'p> {
     /// The thread that runs, or has run last.
     pub(super) current: ThreadId,
     pub(super) detector: Detector,
+    /// Where each thread has its priority. It is empty unless the program has tasks.
+    pub(super) priorities: Vec<Option<PriorityWord>>,
+    /// The latest deadline that has passed. Like those, it is no part of a fingerprint.
+    pub(super) now: Ticks,
+    /// Whether a thread has run that did not [have precedence](Self::has_precedence).
+    pub(super) has_ignored_priorities: bool,
     /// What the threads have done, in a replay.
     pub(super) history: Option<Box<History>>,
 }
@@ -152,6 +165,9 @@ impl<'p> World<'p> {
             threads: vec![Rc::new(main)],
             current: ThreadId::MAIN,
             detector: Detector::new(),
+            priorities: Vec::new(),
+            now: Ticks(0),
+            has_ignored_priorities: false,
             history: None,
         }
     }
@@ -212,11 +228,11 @@ impl<'p> World<'p> {
         self.ids().filter(may_run).collect()
     }
 
-    fn can_go_on(&self, id: ThreadId) -> bool {
+    pub(super) fn can_go_on(&self, id: ThreadId) -> bool {
         match self.threads[id.index()].status {
             Status::Running | Status::Ready { .. } => true,
             Status::Ended(_) | Status::Halted => false,
-            Status::Waiting(Wait::Word { object, offset, mask }, _) => {
+            Status::Waiting(Wait::Word { object, offset, mask, .. }, _) => {
                 // With a word that has been freed, it goes on to an invalid access.
                 !self.objects.all[object].is_live
                     || self.objects.load(Range { object, offset }, WORD).number as u32 & mask == 0
@@ -238,7 +254,7 @@ impl<'p> World<'p> {
     }
 
     /// The threads that wait for ever, each with the operation at which it does: all that wait, if no thread can
-    /// go on and none ends the process, and otherwise those that wait for each other's locks or ends.
+    /// go on and none ends the process, and otherwise those that wait for each other's locks or ends. Tasks may all be idle.
     pub(super) fn deadlocked(&self) -> Vec<(ThreadId, Site)> {
         let mut blocked = Vec::new();
         for id in self.ids() {
@@ -249,7 +265,8 @@ impl<'p> World<'p> {
             }
         }
         let has_ended = |it: &&Rc<Thread>| matches!(it.status, Status::Ended(_));
-        if blocked.len() + self.threads.iter().filter(has_ended).count() < self.threads.len() {
+        let stopped = blocked.len() + self.threads.iter().filter(has_ended).count();
+        if stopped < self.threads.len() || !self.priorities.is_empty() {
             loop {
                 let candidates = Vec::from_iter(blocked.iter().map(|&(id, ..)| id));
                 blocked

@@ -20,7 +20,7 @@ use cfa_analysis::CallGraph;
 use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::masks::{FLAG, Masks, are_zero};
+use super::masks::{FLAG, Masks};
 use super::nesting::{INNER, OUTER};
 use crate::long_jumps::Expansion;
 use crate::{Annotations, Local, Operand, Sites, Unsequenced};
@@ -212,7 +212,7 @@ fn dispatcher(
     for root in roots {
         let mut code = Builder::new(module, next, root.span);
         next = code.fresh();
-        let mut is_enabled = are_zero(code.module, &root.masks);
+        let mut is_enabled = code.module.are_zero(&root.masks);
         let maskable = root.handler.filter(|_| !root.is_unmaskable);
         let permission = maskable.map(|it| masks.priorities.permission(code.module, it, running));
         if let Some(permission) = &permission {
@@ -224,24 +224,41 @@ fn dispatcher(
         }
         has_enabled = code.module.exprs.or(has_enabled, is_enabled);
         code.branch(is_enabled, next);
-        let runs = code.choice(root.cause.clone());
-        code.branch(runs, next);
-        if let Some(permission) = permission {
-            let is_doubtful = code.module.exprs.not(permission.certainly);
-            code.doubt_if(
-                is_doubtful,
+        let mut doubts = Vec::from_iter(permission.map(|it| {
+            (
+                code.module.exprs.not(it.certainly),
                 "whether its priority lets a handler run; see --priority-bits",
-            );
-        }
-        for &(var, what) in root.handler.iter().flat_map(|&it| &masks.sources[it].doubts) {
-            let is_doubtful = code.module.read(var);
-            code.doubt_if(is_doubtful, what);
-        }
+            )
+        }));
+        let own = root.handler.iter().flat_map(|&it| &masks.sources[it].doubts);
+        doubts.extend(own.map(|&(var, what)| (code.module.read(var), what)));
+        choose(&mut code, root, &doubts, next);
         run(&mut code, root, masks);
         code.flow_to(head);
     }
     module.graph.edge(next, body.exit, Op::Skip, span);
     Dispatcher { func, is_active: module.exprs.and(unmasked, has_enabled) }
+}
+
+/// Goes on if an input says that a handler runs, and otherwise jumps to `next`. Where there is one of the `doubts`, that is
+/// another input, so that a search can leave those runs out and keep the others.
+fn choose(code: &mut Builder<'_>, root: &Root, doubts: &[(ExprId, &str)], next: NodeId) {
+    let (never, chosen) = (code.module.exprs.truth_const(false), code.fresh());
+    let is_doubtful = doubts.iter().fold(never, |any, &(it, _)| code.module.exprs.or(any, it));
+    let ask = |code: &mut Builder<'_>| {
+        let runs = code.choice(root.cause.clone());
+        code.branch(runs, next);
+    };
+    if code.module.exprs.as_truth(is_doubtful) != Some(false) {
+        let otherwise = code.fresh();
+        code.branch(is_doubtful, otherwise);
+        ask(code);
+        doubts.iter().for_each(|&(holds, what)| code.doubt_if(holds, what));
+        code.flow_to(chosen);
+        code.current = otherwise;
+    }
+    ask(code);
+    code.flow_to(chosen);
 }
 
 fn run(code: &mut Builder<'_>, root: &Root, masks: &Masks) {

@@ -31,6 +31,8 @@ struct Devices<'a> {
     given: Given,
     /// The vector tables.
     tables: Vec<ObjectId>,
+    /// Whether an SVD file gives the device memory. Such files leave registers out.
+    is_described: bool,
 }
 
 /// Redirects the accesses to device memory, and changes the loads from memory that does not hold what the program
@@ -50,17 +52,23 @@ pub(super) fn redirect(
         pointer.is_some_and(|pointer| pointers.contains(&Carrier::Expr(pointer)))
     };
     let is_checked = options.faults.contains(&Fault::InvalidPointer);
-    let addresses = Addresses::new(&survey.module, module, &provenance);
+    let mut passed = Vec::new();
+    for call in &annotations.callbacks.calls {
+        passed.extend(
+            call.arguments.iter().map(|it| (module.graph.edges[call.edge].span, it.pointer)),
+        );
+    }
+    let addresses = Addresses::new(&survey.module, module, &provenance, &passed);
     let mut devices = Devices {
         registers,
         watch,
         addresses,
         given: Given::default(),
         tables: annotations.interrupts.tables.clone(),
+        is_described: options.firmware.registers.iter().any(|it| it.name.is_some()),
     };
     if !module.device_memory.is_empty() {
-        let edges = module.reachable_edges();
-        for (at, surveyed) in survey.select_pairs(module, annotations, may_reach_device) {
+        for (at, surveyed) in survey.select(module, annotations, may_reach_device) {
             annotations.device_tests.insert(at, module.graph.edges[at].src);
             redirect_access(
                 module,
@@ -70,10 +78,9 @@ pub(super) fn redirect(
                 is_checked,
             );
         }
-        devices.given.finish(module, &devices.addresses, &edges);
     }
     let (given, objects) = (devices.given, &annotations.program_memory);
-    let is_given = !given.objects().is_empty();
+    let is_given = given.has_allocated || !given.objects().is_empty();
     if is_given || !objects.objects.is_empty() || !objects.loads.is_empty() {
         overwrite_loads(module, annotations, &given, options)?;
     }
@@ -110,12 +117,17 @@ fn overwrite_loads(
             true => has_others || !objects.is_subset(&flash.objects),
             false => !objects.is_disjoint(&flash.objects),
         };
-        (is_misplaced || !objects.is_disjoint(&written)).then_some((objects, is_misplaced))
+        let is_allocated = has_others && given.has_allocated;
+        (is_misplaced || is_allocated || !objects.is_disjoint(&written)).then_some((
+            objects,
+            is_misplaced,
+            is_allocated,
+        ))
     };
     let is_affected = |at: usize| affected(&survey.module.graph.edges[at].op).is_some();
-    for (at, surveyed) in survey.select_pairs(module, annotations, is_affected) {
+    for (at, surveyed) in survey.select(module, annotations, is_affected) {
         let Op::Load { var, addr, .. } = module.graph.edges[at].op else { continue };
-        let (objects, is_misplaced) =
+        let (objects, is_misplaced, is_allocated) =
             affected(&survey.module.graph.edges[surveyed].op).expect("it is selected");
         // What a function of the library has been checked for at its call need not hold any more.
         annotations.prechecked.remove(&module.func_of(at));
@@ -124,15 +136,21 @@ fn overwrite_loads(
         Builder::before(module, at, |code| {
             let special =
                 objects.iter().filter(|it| written.contains(it) || flash.objects.contains(it));
-            tests.extend(special.map(|&object| (object, code.points_to(addr, object))));
+            tests.extend(
+                special.map(|&object| (object, direct_access::may_point_to(code, addr, object))),
+            );
         });
         Builder::after(module, at, |code| {
             let mut is_in_flash = code.module.exprs.truth_const(false);
             for (object, is_its) in tests {
                 match flash.objects.contains(&object) {
                     true => is_in_flash = code.module.exprs.or(is_in_flash, is_its),
-                    false => given.overwrite(code, var, object, is_its),
+                    false => given.overwrite(code, var, Some(object), is_its),
                 }
+            }
+            if is_allocated {
+                let always = code.module.exprs.truth_const(true);
+                given.overwrite(code, var, None, always);
             }
             if is_misplaced {
                 let is_wrong = if flash.loads.contains(&var) {
@@ -181,12 +199,13 @@ fn redirect_access(
         let is_device = module.is_device_range(address, bytes);
         let is_always = module.exprs.as_truth(is_device);
         if is_always == Some(false) {
-            return;
+            return Builder::before(module, at, |code| doubt_description(code, address, devices));
         }
         if is_checked || is_always.is_some() {
             return Builder::replace(module, at, |code| {
                 if is_always.is_none() {
                     let (cond, base) = (code.module.exprs.not(is_device), code.module.word(0));
+                    code.when(cond, |code| doubt_description(code, address, devices));
                     let operands = Operands::Access { address, base, bytes };
                     let fault = Fault::InvalidPointer;
                     code.emit(
@@ -212,7 +231,23 @@ fn redirect_access(
         access_device(code, &op, surveyed, devices);
         code.flow_to(dst);
         code.current = otherwise;
+        doubt_description(code, address, devices);
     });
+}
+
+/// Keeps counterexamples from relying on the absence of a register. The address is not in device memory.
+fn doubt_description(code: &mut Builder<'_>, address: ExprId, devices: &Devices<'_>) {
+    if devices.is_described {
+        let has_object = code.query(Query::SameObject { other: address }, address);
+        let (margin, exprs) = (code.module.word(MARGIN), &mut code.module.exprs);
+        let (is_number, is_high) =
+            (exprs.not(has_object), exprs.cmp(cfa::CmpOp::Le, margin, address));
+        let is_undescribed = exprs.and(is_number, is_high);
+        code.doubt_if(
+            is_undescribed,
+            "whether a register exists that the SVD file lacks; add it with --device-memory",
+        );
+    }
 }
 
 /// Whether device memory begins so low that offsets from a null pointer reach it.
@@ -234,10 +269,11 @@ fn access_device(code: &mut Builder<'_>, op: &Op, surveyed: &Op, devices: &mut D
         Op::Store { addr, value, .. } => {
             let known = if let Op::Store { value, .. } = *surveyed { value } else { value };
             // The processor only reads its vector table.
-            let is_table = code.module.exprs.as_const(addr) == Some(VTOR.into())
+            let is_for_code = code.module.exprs.as_const(addr) == Some(VTOR.into());
+            let is_table = is_for_code
                 && object_in(code.module, value).is_some_and(|it| devices.tables.contains(&it));
             if !is_table {
-                devices.given.give(code, &devices.addresses, value, known);
+                devices.given.give(code, &devices.addresses, [value, known], is_for_code);
             }
             devices.watch.store(code, addr, value);
             devices.registers.store(code, addr, value);

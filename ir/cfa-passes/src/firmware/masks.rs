@@ -31,7 +31,7 @@ const SREG_I: u32 = 7;
 #[derive(Default, Clone)]
 pub(super) struct Source {
     /// The masks that the hardware has for it. They are set after a reset.
-    bits: Vec<VarId>,
+    pub(super) bits: Vec<VarId>,
     /// The masks of the functions that an option names.
     named: Vec<VarId>,
     /// While one of these is not 0, the handler may be unable to run, for the reason that it is paired with.
@@ -52,9 +52,9 @@ pub(super) struct Masks {
     pub(super) processor: Option<VarId>,
     /// Those that hold back even an NMI: the number of unfinished atomic operations, and whether a
     /// `longjmp` is in progress.
-    operations: Vec<VarId>,
+    pub(super) operations: Vec<VarId>,
     /// Those for all maskable handlers, among them the ones above.
-    global: Vec<VarId>,
+    pub(super) global: Vec<VarId>,
     /// Whether some handler is not maskable.
     has_unmaskable: bool,
     /// Those of single handlers, in the order of [`Interrupts::handlers`].
@@ -312,12 +312,12 @@ impl Masks {
 
     /// Whether no mask for all maskable handlers is set.
     pub(super) fn are_clear(&self, module: &mut Module) -> ExprId {
-        are_zero(module, &self.global)
+        module.are_zero(&self.global)
     }
 
     /// Whether no atomic operation is unfinished.
     pub(super) fn is_between_operations(&self, module: &mut Module) -> ExprId {
-        are_zero(module, &self.operations)
+        module.are_zero(&self.operations)
     }
 
     /// Whether an operation leaves all handlers masked.
@@ -449,16 +449,6 @@ fn switched_by(
         }
     }
     var
-}
-
-pub(super) fn are_zero(module: &mut Module, vars: &[VarId]) -> ExprId {
-    let mut result = module.exprs.truth_const(true);
-    for &var in vars {
-        let value = module.read(var);
-        let is_zero = module.exprs.not(value);
-        result = module.exprs.and(result, is_zero);
-    }
-    result
 }
 
 fn sreg_address(module: &Module) -> u64 {

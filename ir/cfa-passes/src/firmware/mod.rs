@@ -17,6 +17,7 @@
 //! | `processor` | the addresses and meanings of those registers |
 //! | `nesting` | handlers that may interrupt themselves |
 //! | `jumps` | the steps whose effects outlast a `longjmp` out of a signal handler |
+//! | `tasks` | the handlers as threads, if the program has a real-time kernel; it then has no dispatchers |
 //! | `vectors` | vector tables |
 
 mod contexts;
@@ -27,6 +28,7 @@ mod nesting;
 mod preemption;
 mod priorities;
 mod processor;
+mod tasks;
 mod vectors;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -34,6 +36,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use cfa::firmware::{Firmware, Handler, Irq, MaskFunctions, Origin, ProcessorState};
 use cfa::{Construct, FuncId, Module, NodeId, ObjectId, Op, Options, VarId};
 use cfa_devices::registers::{Registers, Tracked};
+use cfa_tasks::Tasks;
 use itertools::Itertools;
 use rustc_hash::FxHashMap;
 
@@ -55,6 +58,8 @@ pub struct Interrupts {
     pub unmasks_at_entry: Vec<FuncId>,
     /// Whether the entry function runs right after a reset.
     is_reset: bool,
+    /// Whether the program calls no function without a body, which might set a priority.
+    has_all_code: bool,
     /// The vector tables.
     pub tables: Vec<ObjectId>,
     /// The functions in those, and in other objects that have a section.
@@ -95,6 +100,8 @@ pub(crate) struct Hardware<'j> {
     watch: Watch,
     assumptions: Vec<String>,
     pub(crate) preemption: Option<Preemption<'j>>,
+    /// It takes the place of that in a program with a kernel.
+    tasks: Option<(Masks, Tasks)>,
 }
 
 /// The part of that which concerns handlers.
@@ -136,10 +143,20 @@ pub(crate) fn add_hardware<'j>(
     jumps: Option<&'j mut Expansion>,
     options: &Options,
 ) -> Hardware<'j> {
+    let (first_variable, kernel) =
+        (VarId::new(module.vars.len()), options.firmware.kernel.as_ref());
+    if let Some(kernel) = kernel {
+        cfa_tasks::refuse_kernel_code(
+            module,
+            kernel,
+            sites.calls.iter().map(|(name, node, _)| (&**name, *node)),
+        );
+    }
     vectors::validate(module, &mut annotations.interrupts.handlers, &options.firmware);
     let reset = vectors::read_tables(module, annotations);
     vectors::forget_movable_numbers(module, annotations);
     let interrupts = &mut annotations.interrupts;
+    interrupts.has_all_code = annotations.callbacks.calls.is_empty();
     let is_table_known = reset.is_some() || options.firmware.reset.is_some();
     let served = Served::of(&interrupts.handlers).filter(|_| !is_table_known);
     interrupts.is_reset = reset == Some(module.main)
@@ -156,8 +173,11 @@ pub(crate) fn add_hardware<'j>(
             callbacks::keep_after(module, at, handler);
         }
     }
+    // The model of a kernel switches tasks itself.
+    interrupts.handlers.retain(|(_, it)| kernel.is_none() || it.irq != Some(Irq::PEND_SV));
     let value = module.exprs.constant(masks::FLAG, 0);
-    for state in [ProcessorState::BasePriority, ProcessorState::Monitor] {
+    for state in [ProcessorState::BasePriority, ProcessorState::Monitor, ProcessorState::Exception]
+    {
         if let Some(&var) = interrupts.state.get(&state) {
             Builder::at_startup(module, vec![Op::Assign { var, value }]);
         }
@@ -169,8 +189,7 @@ pub(crate) fn add_hardware<'j>(
     hardware.watch.served = if has_guessed { Served::only(Irq::SYSTICK) } else { served };
     hardware.registers = registers(module, &uses, &options.firmware, interrupts.is_reset);
     let known = (&uses, &mut hardware.registers);
-    hardware.preemption = add_handlers(module, annotations, known, sites, jumps, options);
-    if let Some(Preemption { masks, .. }) = &hardware.preemption {
+    if let Some(masks) = add_masks(module, annotations, known, sites, jumps.as_deref(), options) {
         let maskable = annotations.interrupts.handlers.iter().filter(|(_, it)| !it.is_unmaskable);
         let stated = Vec::from_iter(maskable.map(|(_, it)| it.priority));
         let is_guessed =
@@ -178,6 +197,12 @@ pub(crate) fn add_hardware<'j>(
         hardware.watch.has_fixed_priorities =
             has_merged || masks.priorities.active.is_none() && is_guessed;
         hardware.watch.none_enabled = masks.none_enabled;
+        if kernel.is_some() {
+            let tasks = tasks::add(module, &annotations.interrupts, &masks, first_variable);
+            hardware.tasks = Some((masks, tasks));
+        } else {
+            hardware.preemption = add_handlers(module, annotations, masks, sites, jumps);
+        }
     }
     hardware.watch.follow_aliases(&hardware.registers);
     hardware
@@ -227,39 +252,72 @@ fn find_systick(interrupts: &mut Interrupts, uses: &Uses) -> Option<String> {
     ))
 }
 
-fn add_handlers<'j>(
+/// The first `longjmp` that some functions may reach.
+fn first_jump(
+    module: &Module,
+    annotations: &Annotations,
+    roots: impl IntoIterator<Item = FuncId>,
+) -> Option<usize> {
+    let functions = contexts::call_graph(module).reachable(roots);
+    let mut edges = annotations.long_jumps.jumps.iter().map(|jump| jump.edge);
+    edges.find(|&at| functions.contains(&module.func_of(at)))
+}
+
+/// Where a refusal that concerns all handlers is reported.
+fn place_of_handlers(module: &Module, interrupts: &Interrupts) -> cfa::Span {
+    let first = interrupts.handlers.first().map_or(module.main, |(func, _)| *func);
+    module.funcs[first.index()].span
+}
+
+/// The masks, unless nothing preempts the program or its handlers are refused.
+fn add_masks(
     module: &mut Module,
-    annotations: &mut Annotations,
+    annotations: &Annotations,
     known: (&Uses, &mut Registers),
-    sites: &mut Sites,
-    mut jumps: Option<&'j mut Expansion>,
+    sites: &Sites,
+    jumps: Option<&Expansion>,
     options: &Options,
-) -> Option<Preemption<'j>> {
-    let Interrupts { handlers, signals, .. } = &annotations.interrupts;
-    if handlers.is_empty() && signals.is_none() {
+) -> Option<Masks> {
+    let interrupts @ Interrupts { handlers, signals, .. } = &annotations.interrupts;
+    if handlers.is_empty() && signals.is_none() && !module.has_kernel {
         return None;
     }
-    let first = handlers.first().map_or(module.main, |(func, _)| *func);
-    let place = module.funcs[first.index()].span;
+    let place = place_of_handlers(module, interrupts);
     if options.loop_sites {
         refuse(module, "loop abstraction in a program with interrupt or signal handlers", place);
         return None;
     }
-    let graph = contexts::call_graph(module);
-    let first_jump = |functions: BTreeSet<FuncId>| {
-        let mut edges = annotations.long_jumps.jumps.iter().map(|jump| jump.edge);
-        edges.find(|&at| functions.contains(&module.func_of(at)))
-    };
-    let leaves_handler = first_jump(graph.reachable(*signals)).is_some();
+    if module.has_kernel && handlers.len() > cfa_tasks::MAX_HANDLERS {
+        refuse(module, "so many interrupt handlers beside tasks", place);
+        return None;
+    }
     // The processor would stay at the priority of the handler.
-    if let Some(at) = first_jump(graph.reachable(handlers.iter().map(|(func, _)| *func))) {
+    if let Some(at) = first_jump(module, annotations, handlers.iter().map(|(func, _)| *func)) {
         let span = module.graph.edges[at].span;
         refuse(module, "'longjmp' in an interrupt handler", span);
         return None;
     }
-    let in_progress = jumps.as_deref().map(Expansion::in_progress);
-    let masks =
-        Masks::new(module, &annotations.interrupts, known, sites, in_progress, &options.firmware);
+    Some(Masks::new(
+        module,
+        interrupts,
+        known,
+        sites,
+        jumps.map(Expansion::in_progress),
+        &options.firmware,
+    ))
+}
+
+fn add_handlers<'j>(
+    module: &mut Module,
+    annotations: &mut Annotations,
+    masks: Masks,
+    sites: &mut Sites,
+    mut jumps: Option<&'j mut Expansion>,
+) -> Option<Preemption<'j>> {
+    let Interrupts { handlers, signals, .. } = &annotations.interrupts;
+    let (place, graph) =
+        (place_of_handlers(module, &annotations.interrupts), contexts::call_graph(module));
+    let leaves_handler = first_jump(module, annotations, *signals).is_some();
     let mut is_reentrant = signals.is_some();
     if let Some(var) = masks.set_in_handlers(module) {
         let value = module.exprs.constant(masks::FLAG, 0);
@@ -292,7 +350,7 @@ fn add_handlers<'j>(
 pub(crate) fn interleave(
     module: &mut Module,
     annotations: &mut Annotations,
-    Hardware { registers, watch, assumptions, preemption }: &Hardware<'_>,
+    Hardware { registers, watch, assumptions, preemption, tasks }: &Hardware<'_>,
     options: &Options,
 ) -> Result<Vec<String>, NeedsExternalsInMemory> {
     let mut assumptions =
@@ -327,7 +385,7 @@ pub(crate) fn interleave(
         assumptions.extend(about_handlers(
             module,
             &annotations.interrupts,
-            preemption,
+            masks,
             &options.firmware,
         ));
         assumptions.extend(initially);
@@ -338,6 +396,22 @@ pub(crate) fn interleave(
                     .into(),
             );
         }
+    }
+    if let Some((masks, tasks)) = tasks {
+        let functions = contexts::call_graph(module).reachable([module.main]);
+        let initially = masks.initialise(
+            module,
+            &annotations.interrupts,
+            &[Context { functions, ..Context::default() }],
+        );
+        assumptions.extend(about_handlers(
+            module,
+            &annotations.interrupts,
+            masks,
+            &options.firmware,
+        ));
+        assumptions.extend(initially);
+        annotations.valid_accesses.extend(tasks.finish(module));
     }
     Ok(assumptions)
 }
@@ -365,7 +439,7 @@ fn about_devices(firmware: &Firmware) -> Option<String> {
 fn about_handlers(
     module: &Module,
     interrupts: &Interrupts,
-    preemption: &Preemption<'_>,
+    masks: &Masks,
     firmware: &Firmware,
 ) -> Vec<String> {
     let mut assumptions = vec![format!(
@@ -385,9 +459,9 @@ fn about_handlers(
         return assumptions;
     }
     let names = handlers.iter().map(|handler| format!("'{}'", handler.name)).unique().join(", ");
-    let nesting = if preemption.masks.priorities.active.is_some() {
+    let nesting = if masks.priorities.active.is_some() {
         "they interrupt each other as the priorities in the registers permit"
-    } else if preemption.masks.set_in_handlers(module).is_some() {
+    } else if masks.set_in_handlers(module).is_some() {
         "no handler is interrupted unless it unmasks interrupts"
     } else if handlers.iter().map(|handler| handler.urgency()).all_equal() {
         "no handler is interrupted"

@@ -59,14 +59,14 @@ pub(super) fn insert(
             annotations.prechecked.remove(&func);
         }
     }
-    for at in survey.select(module, annotations, is_point) {
+    for (at, surveyed) in survey.select(module, annotations, is_point) {
         let func = module.func_of(at);
         let dispatcher = contexts[conflicts.context_of[&func]].dispatcher;
         let dispatcher = dispatcher.expect("only code that can be interrupted has conflicts");
         Builder::after(module, at, |code| dispatcher.emit(code));
         if !module.is_model(func) {
             let width = access_bits(module, at, &annotations.interrupts);
-            split(module, at, dispatcher, width);
+            split(module, at, dispatcher, width, conflicts.is_sole_writer(surveyed));
         }
     }
     if let Some(mask) = masks.set_in_handlers(module).filter(|_| nesting.is_none()) {
@@ -193,6 +193,12 @@ impl<'s> Conflicts<'s> {
             && survivors.include(at, &self.step(at))
     }
 
+    /// Whether no handler that may interrupt an edge writes what that writes.
+    fn is_sole_writer(&self, at: usize) -> bool {
+        let handlers = &self.handlers[self.context_of[&self.survey.module.func_of(at)]];
+        !handlers.unsupported && self.step(at).stores.is_disjoint(&handlers.stores)
+    }
+
     fn has_conflict(&self, at: usize) -> bool {
         let module = &self.survey.module;
         let Some(&context) = self.context_of.get(&module.func_of(at)) else { return false };
@@ -242,7 +248,7 @@ fn access_bits(module: &Module, at: usize, interrupts: &Interrupts) -> u32 {
     // The compiler knows the alignment of a declared object.
     let alignment = match module.exprs.as_address(addr) {
         Some((object, offset)) => module.objects[object.index()].align | offset as u64,
-        None => packed.unwrap_or(0) | known_offset(module, addr) as u64,
+        None => packed.unwrap_or(0) | cfa_devices::displacement(module, addr) as u64,
     };
     8 << (alignment | u64::from(widest / 8)).trailing_zeros()
 }
@@ -250,8 +256,8 @@ fn access_bits(module: &Module, at: usize, interrupts: &Interrupts) -> u32 {
 /// Lets handlers run between the words of a wide access. While they are masked, it stays one step.
 ///
 /// Each step accesses the whole object and takes or changes one word of it, so the regions are those
-/// of the program.
-fn split(module: &mut Module, at: usize, dispatcher: Dispatcher, width: u32) {
+/// of the program. The last step of a store that `is_sole_writer` leaves its whole value, so that a pointer keeps its object.
+fn split(module: &mut Module, at: usize, dispatcher: Dispatcher, width: u32, is_sole_writer: bool) {
     let cfa::Edge { op, dst, .. } = module.graph.edges[at].clone();
     let (addr, ty) = match op {
         Op::Load { var, addr, .. } => (addr, module.vars[var.index()].ty),
@@ -264,6 +270,9 @@ fn split(module: &mut Module, at: usize, dispatcher: Dispatcher, width: u32) {
     Builder::before(module, at, |code| {
         let atomic = code.fresh();
         code.branch(dispatcher.is_active, atomic);
+        // An execution without an interrupt here need not take a pointer apart.
+        let is_divided = code.choice(External::IsDivided);
+        code.branch(is_divided, atomic);
         let (region, words) = (RegionId::SHARED, words(code, ty, width));
         match op {
             Op::Load { var, .. } => {
@@ -274,7 +283,7 @@ fn split(module: &mut Module, at: usize, dispatcher: Dispatcher, width: u32) {
                     dispatcher.emit(code);
                     rest = code.module.exprs.binary(BinOp::BitXor, rest, word);
                     let current = code.load(addr, ty, region);
-                    value = merge(code, value, current, rest);
+                    value = merge(code, [value, current], rest, false);
                 }
                 code.emit(Op::Assign { var, value });
             }
@@ -283,8 +292,11 @@ fn split(module: &mut Module, at: usize, dispatcher: Dispatcher, width: u32) {
                     if index > 0 {
                         dispatcher.emit(code);
                     }
-                    let current = code.load(addr, ty, region);
-                    let value = merge(code, current, value, word);
+                    let mut value = value;
+                    if !is_sole_writer || index + 1 < words.len() {
+                        let current = code.load(addr, ty, region);
+                        value = merge(code, [current, value], word, is_sole_writer);
+                    }
                     code.emit(Op::Store { addr, value, region });
                 }
             }
@@ -293,18 +305,6 @@ fn split(module: &mut Module, at: usize, dispatcher: Dispatcher, width: u32) {
         code.flow_to(dst);
         code.current = atomic;
     });
-}
-
-/// The sum of the constant parts of an address, in bytes.
-fn known_offset(module: &Module, address: ExprId) -> i128 {
-    let constant = |id| module.exprs.as_const(id).unwrap_or(0);
-    match module.exprs.get(address).kind {
-        cfa::ExprKind::Pointer(cfa::PointerExpr::Offset { base, index, scale }) => {
-            known_offset(module, base) + constant(index) * i128::from(scale)
-        }
-        cfa::ExprKind::Pointer(cfa::PointerExpr::Address(_, offset)) => offset.into(),
-        _ => constant(address),
-    }
 }
 
 /// The masks of the words of a type in the order of their accesses, which begins at either end.
@@ -317,19 +317,23 @@ fn words(code: &mut Builder<'_>, ty: IntTy, width: u32) -> Vec<ExprId> {
 }
 
 /// `old` with the bits of `mask` taken from `new`. If that equals one of them, it is that one, so
-/// that a pointer keeps its object.
-fn merge(code: &mut Builder<'_>, old: ExprId, new: ExprId, mask: ExprId) -> ExprId {
+/// that a pointer keeps its object. That test would make an execution depend on addresses, so a value that `is_transient` does without it.
+fn merge(
+    code: &mut Builder<'_>,
+    [old, new]: [ExprId; 2],
+    mask: ExprId,
+    is_transient: bool,
+) -> ExprId {
     let var = code.temporary(code.module.exprs.ty(old));
     let exprs = &mut code.module.exprs;
     let others = exprs.unary(UnOp::BitNot, mask);
     let [kept, taken] =
         [(old, others), (new, mask)].map(|(a, b)| exprs.binary(BinOp::BitAnd, a, b));
     let mixture = exprs.binary(BinOp::BitOr, kept, taken);
-    let cases = [
-        (exprs.cmp(CmpOp::Eq, old, new), new),
-        (exprs.cmp(CmpOp::Eq, mixture, new), new),
-        (exprs.cmp(CmpOp::Eq, mixture, old), old),
-    ];
+    let mut cases = vec![(exprs.cmp(CmpOp::Eq, old, new), new)];
+    if !is_transient {
+        cases.extend([new, old].map(|it| (exprs.cmp(CmpOp::Eq, mixture, it), it)));
+    }
     let end = code.fresh();
     for (cond, value) in cases {
         let (cond, otherwise) = (code.hidden(cond), code.fresh());

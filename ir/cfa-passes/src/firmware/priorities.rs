@@ -6,9 +6,10 @@
 //! bits that count on every processor, and only then may a counterexample rely on it.
 
 use cfa::firmware::{Firmware, ProcessorState, Register};
-use cfa::{BinOp, CmpOp, ExprId, IntTy, Module, Op, Scope, VarId};
+use cfa::{BinOp, CmpOp, IntTy, Module, Op, Scope, VarId};
 use cfa_builder::Builder;
 use cfa_devices::registers::{Registers, Tracked};
+use cfa_tasks::Condition;
 
 use super::Interrupts;
 use super::masks::FLAG;
@@ -17,20 +18,14 @@ use super::processor::{self, Uses};
 /// The variables. Those of handlers are in the order of [`Interrupts::handlers`].
 pub(super) struct Priorities {
     /// The priority of each handler, if that is known.
-    of_handlers: Vec<Option<VarId>>,
+    pub(super) of_handlers: Vec<Option<VarId>>,
     /// Whether each has been entered and has not returned, if the priorities decide about nesting.
     pub(super) active: Option<Vec<VarId>>,
-    base: Option<VarId>,
+    pub(super) base: Option<VarId>,
     /// The register AIRCR, if the program writes it.
     grouping: Option<VarId>,
     /// The bits that the processor certainly implements.
-    implemented: i128,
-}
-
-/// The conditions under which a handler runs.
-pub(super) struct Permission {
-    pub(super) may: ExprId,
-    pub(super) certainly: ExprId,
+    pub(super) implemented: i128,
 }
 
 impl Priorities {
@@ -57,7 +52,8 @@ impl Priorities {
                 .priority
                 .zip(firmware.priority_bits)
                 .map(|(it, bits)| u64::from(it) << (8 - bits) & 0xff);
-            let is_set = uses.sets_priorities && interrupts.is_reset;
+            let keeps_reset_value = interrupts.has_all_code && handler.priority.is_none();
+            let is_set = interrupts.is_reset && (uses.sets_priorities || keeps_reset_value);
             let is_needed = !handler.is_unmaskable
                 && (decide_nesting || base.is_some())
                 && (is_set || stated.is_some());
@@ -114,7 +110,7 @@ impl Priorities {
         module: &mut Module,
         handler: usize,
         running: Option<usize>,
-    ) -> Permission {
+    ) -> Condition {
         let always = module.exprs.truth_const(true);
         let (mut may, mut certainly) = (always, always);
         if let Some(base) = self.base {
@@ -134,19 +130,19 @@ impl Priorities {
             let nests = exprs.and(is_idle, own.may);
             (may, certainly) = (exprs.and(may, nests), exprs.and(certainly, own.certainly));
         }
-        Permission { may, certainly }
+        Condition { may, certainly }
     }
 
     /// Whether one priority is more urgent than another.
-    fn precedes(
+    pub(super) fn precedes(
         &self,
         module: &mut Module,
         one: Option<VarId>,
         other: Option<VarId>,
-    ) -> Permission {
+    ) -> Condition {
         let Some(both) = one.zip(other) else {
             let [may, certainly] = [true, false].map(|it| module.exprs.truth_const(it));
-            return Permission { may, certainly };
+            return Condition { may, certainly };
         };
         let [one, other] = <[_; 2]>::from(both).map(|var| module.read(var));
         let grouping = self.grouping.map(|var| module.read(var));
@@ -161,7 +157,7 @@ impl Priorities {
         let counted = exprs.binary(BinOp::BitAnd, counted, implemented);
         let counted = exprs.cast(counted, FLAG);
         let [first, second] = [one, other].map(|it| exprs.binary(BinOp::BitAnd, it, counted));
-        Permission {
+        Condition {
             may: exprs.cmp(CmpOp::Lt, one, other),
             certainly: exprs.cmp(CmpOp::Lt, first, second),
         }

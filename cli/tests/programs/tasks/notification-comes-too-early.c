@@ -1,0 +1,20 @@
+// expect: FALSE
+// run: --cc arm-none-eabi-gcc -mcpu=cortex-m3 -mthumb --stop-on-fail
+// output: Schedule
+#include "tasks.h"
+static TaskHandle_t waiter;
+static int data;
+static void low(void *unused) {
+  xTaskNotifyGive(waiter);
+  data = 7;
+  vTaskDelete(NULL);
+}
+static void high(void *unused) {
+  check(ulTaskNotifyTake(pdTRUE, portMAX_DELAY) == 1 && data == 7);
+  vTaskDelete(NULL);
+}
+int main(void) {
+  START(low, 1);
+  xTaskCreate(high, "high", 64, NULL, 2, &waiter);
+  vTaskStartScheduler();
+}

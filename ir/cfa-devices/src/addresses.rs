@@ -1,0 +1,339 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The objects whose addresses each value is made of, by a flow-insensitive analysis of variables and members.
+//!
+//! ```c
+//! uint32_t whole = (uint32_t)frame + 4;   // it still has the object `frame`
+//! uint32_t part = whole / 4 * 3;          // it has none, but a device may find `frame` from it
+//! ```
+//!
+//! The points-to analysis works on whole regions, and so takes each number for any address that may be stored beside it.
+
+use std::collections::BTreeMap;
+
+use cfa::{
+    BinOp, Edge, ExprId, ExprKind, HavocOrigin, MARGIN, Module, ObjectOp, Op, PointerExpr, Span,
+    VarId,
+};
+use cfa_analysis::memory::{Offset, Provenance};
+use fixedbitset::FixedBitSet;
+use rustc_hash::FxHashMap;
+
+/// Indices into [`Provenance::objects`].
+pub(crate) type Objects = FixedBitSet;
+
+/// The objects whose addresses a value may be made of.
+#[derive(Clone, Default)]
+pub(crate) struct Origins {
+    /// Those to which it may be a pointer.
+    pointers: Objects,
+    /// Those that it may have as an integer.
+    integers: Objects,
+    /// Those of whose addresses it may be computed in any other way.
+    pub(crate) parts: Objects,
+}
+
+impl Origins {
+    /// The objects that the value may have.
+    pub(crate) fn whole(&self) -> Objects {
+        &self.pointers | &self.integers
+    }
+
+    pub(crate) fn all(&self) -> Objects {
+        &self.whole() | &self.parts
+    }
+
+    pub(crate) fn of_parts(parts: Objects) -> Self {
+        Self { parts, ..Self::default() }
+    }
+
+    fn as_integer(&self) -> Self {
+        Self { pointers: Objects::new(), integers: self.whole(), parts: self.parts.clone() }
+    }
+
+    fn is_empty(&self) -> bool {
+        self.pointers.is_clear() && self.integers.is_clear() && self.parts.is_clear()
+    }
+
+    /// Returns whether it has grown.
+    fn join(&mut self, other: &Self) -> bool {
+        let mut has_grown = false;
+        for (own, new) in [
+            (&mut self.pointers, &other.pointers),
+            (&mut self.integers, &other.integers),
+            (&mut self.parts, &other.parts),
+        ] {
+            if !new.is_subset(own) {
+                own.union_with(new);
+                has_grown = true;
+            }
+        }
+        has_grown
+    }
+}
+
+/// The bytes of an object that a load or a store accesses.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Member {
+    /// Their offset, if that is constant.
+    offset: Option<i128>,
+    bytes: i128,
+    /// Whether the access is a step of a copy, which converts nothing.
+    is_copy: bool,
+}
+
+impl Member {
+    /// What a load of this member gets from a store to another one.
+    fn read(self, stored: Self, value: &Origins) -> Origins {
+        if let (Some(own), Some(other)) = (self.offset, stored.offset)
+            && (own >= other + stored.bytes || other >= own + self.bytes)
+        {
+            return Origins::default();
+        }
+        if self.is_copy {
+            return value.clone();
+        }
+        if self.bytes < stored.bytes { Origins::of_parts(value.all()) } else { value.as_integer() }
+    }
+}
+
+/// The objects that a device finds.
+#[derive(Clone, Default)]
+pub(crate) struct Found {
+    pub(crate) possible: Objects,
+    /// A subset of those.
+    pub(crate) certain: Objects,
+}
+
+/// The [`Origins`] of the values of a module.
+pub struct Addresses<'m> {
+    module: &'m Module,
+    pub(crate) provenance: &'m Provenance,
+    /// The objects that are functions.
+    pub(crate) functions: Objects,
+    variables: FxHashMap<VarId, Origins>,
+    /// What each construct of the source has assigned or passed on. The result of assembly or of a function without a body is computed from that.
+    operands: FxHashMap<Span, Origins>,
+    members: FxHashMap<usize, BTreeMap<Member, Origins>>,
+    /// For each abstract object, those of whose addresses it holds something.
+    contents: Vec<Found>,
+}
+
+impl<'m> Addresses<'m> {
+    /// `module` has regions and expanded copies. `original` has the stores that the program never reads as well. `passed` has the
+    /// arguments of the functions without a body, each with its call.
+    pub fn new(
+        module: &'m Module,
+        original: &Module,
+        provenance: &'m Provenance,
+        passed: &[(Span, ExprId)],
+    ) -> Self {
+        let (variables, operands, members) = Default::default();
+        let contents = vec![Found::default(); provenance.objects.len()];
+        let is_function = |&it: &usize| {
+            provenance.objects[it].declared.is_some_and(|id| module.objects[id.index()].size == 0)
+        };
+        let functions = (0..provenance.objects.len()).filter(is_function).collect();
+        let mut this =
+            Self { module, provenance, functions, variables, operands, members, contents };
+        let (edges, first_generated) = (module.reachable_edges(), original.graph.edges.len());
+        let mut has_grown = true;
+        while std::mem::take(&mut has_grown) {
+            for &(span, argument) in passed {
+                has_grown |= this.note_operand(span, &this.of(argument));
+            }
+            for &at in &edges {
+                has_grown |= this.flow(&module.graph.edges[at], at >= first_generated);
+            }
+        }
+        this.find_contents(original);
+        this
+    }
+
+    /// Follows one operation. Returns whether anything has grown.
+    fn flow(&mut self, edge: &Edge, is_copy: bool) -> bool {
+        let module = self.module;
+        match edge.op {
+            Op::Assign { var, value } => {
+                let origins = self.of(value);
+                self.assign(var, &origins) | self.note_operand(edge.span, &origins)
+            }
+            Op::Havoc {
+                origin: HavocOrigin::Uninitialised | HavocOrigin::Padding | HavocOrigin::External(_),
+                ..
+            } => false,
+            Op::Havoc { var, .. } => {
+                let parts = self.operands.get(&edge.span).map(Origins::all).unwrap_or_default();
+                self.assign(var, &Origins::of_parts(parts))
+            }
+            Op::Call { callee, ref args, result } => {
+                let (callee, mut has_grown) = (&module.funcs[callee.index()], false);
+                for (&arg, &param) in args.iter().zip(&callee.params) {
+                    has_grown |= self.assign(param, &self.of(arg));
+                }
+                let returned = callee.ret.and_then(|ret| self.variables.get(&ret)).cloned();
+                has_grown
+                    | result.zip(returned).is_some_and(|(var, value)| self.assign(var, &value))
+            }
+            Op::Load { var, addr, .. } => {
+                let mut value = Origins::default();
+                for (object, member) in
+                    self.members_at(addr, module.vars[var.index()].ty.bits, is_copy)
+                {
+                    for (&stored, held) in self.members.get(&object).into_iter().flatten() {
+                        value.join(&member.read(stored, held));
+                    }
+                }
+                self.assign(var, &value)
+            }
+            Op::Store { addr, value, .. } => {
+                let (origins, mut has_grown) = (self.of(value), false);
+                if !origins.is_empty() {
+                    for (object, member) in
+                        self.members_at(addr, module.exprs.ty(value).bits, is_copy)
+                    {
+                        has_grown |= self
+                            .members
+                            .entry(object)
+                            .or_default()
+                            .entry(member)
+                            .or_default()
+                            .join(&origins);
+                    }
+                }
+                has_grown
+            }
+            _ => false,
+        }
+    }
+
+    fn note_operand(&mut self, span: Span, value: &Origins) -> bool {
+        !value.is_empty() && self.operands.entry(span).or_default().join(value)
+    }
+
+    fn assign(&mut self, var: VarId, value: &Origins) -> bool {
+        !value.is_empty() && self.variables.entry(var).or_default().join(value)
+    }
+
+    fn members_at(&self, address: ExprId, bits: u32, is_copy: bool) -> Vec<(usize, Member)> {
+        let pointer = self.provenance.value(self.module, address);
+        let offset = if let Offset::Constant(it) = pointer.offset { Some(it) } else { None };
+        let member = Member { offset, bytes: (bits / 8).into(), is_copy };
+        pointer.objects().map(|object| (object, member)).collect()
+    }
+
+    /// The origins of an expression.
+    pub(crate) fn of(&self, id: ExprId) -> Origins {
+        let exprs = &self.module.exprs;
+        let origins = match exprs.get(id).kind {
+            _ if exprs.is_truth(id) => Origins::default(),
+            ExprKind::Var(var) => self.variables.get(&var).cloned().unwrap_or_default(),
+            ExprKind::Pointer(PointerExpr::Distance(..)) => Origins::default(),
+            ExprKind::Pointer(PointerExpr::Offset { base, .. }) => self.of(base),
+            ExprKind::Pointer(PointerExpr::Expose(pointer)) => {
+                self.as_pointer(pointer, self.of(pointer)).as_integer()
+            }
+            ExprKind::Ite(_, yes, no) => {
+                let mut either = self.of(yes);
+                either.join(&self.of(no));
+                either
+            }
+            // The difference of two addresses of one object is a length.
+            ExprKind::Binary(BinOp::Sub, left, right) => {
+                let (mut difference, subtracted) =
+                    (self.of(left).as_integer(), self.of(right).all());
+                difference.parts.extend(subtracted.difference(&difference.integers));
+                if exprs.vars(right).is_empty() {
+                    difference.integers.difference_with(&subtracted);
+                }
+                difference
+            }
+            _ => {
+                let mut result = Origins::default();
+                for operand in exprs.operands(id) {
+                    let (own, keeps) = (self.of(operand), keeps_object(self.module, id, operand));
+                    result.join(&if keeps {
+                        own.as_integer()
+                    } else {
+                        Origins::of_parts(own.all())
+                    });
+                }
+                result
+            }
+        };
+        let is_pointer = self.module.pointers.contains(&id) || exprs.as_address(id).is_some();
+        if is_pointer { self.as_pointer(id, origins) } else { origins }
+    }
+
+    /// The origins of a pointer, given those that have flowed into it. The points-to analysis finds its data.
+    fn as_pointer(&self, id: ExprId, flowed: Origins) -> Origins {
+        let mut pointers = self.objects_of(id);
+        if self.module.exprs.as_address(id).is_none() {
+            pointers.difference_with(&self.functions);
+            pointers.extend(flowed.whole().intersection(&self.functions));
+        }
+        Origins { pointers, ..Origins::of_parts(flowed.parts) }
+    }
+
+    /// The abstract objects that an address may have.
+    fn objects_of(&self, address: ExprId) -> Objects {
+        self.provenance.value(self.module, address).objects().collect()
+    }
+
+    fn find_contents(&mut self, original: &Module) {
+        let mut copies = Vec::new();
+        for at in original.reachable_edges() {
+            let op = &original.graph.edges[at].op;
+            if let Some(&ObjectOp::Copy { to, from, .. }) = op.as_object() {
+                copies.push((self.objects_of(to), self.objects_of(from)));
+            }
+            let Op::Store { addr, value, .. } = *op else { continue };
+            let (holders, origins) = (self.objects_of(addr), self.of(value));
+            let held = origins.all();
+            let is_certain =
+                holders.count_ones(..) == 1 && held.count_ones(..) == 1 && origins.parts.is_clear();
+            for holder in holders.ones() {
+                let contents = &mut self.contents[holder];
+                contents.possible.union_with(&held);
+                contents.certain.extend(held.ones().filter(|_| is_certain));
+            }
+        }
+        let mut has_grown = true;
+        while std::mem::take(&mut has_grown) {
+            for (targets, sources) in &copies {
+                let held = sources
+                    .ones()
+                    .fold(Objects::new(), |all, it| &all | &self.contents[it].possible);
+                for target in targets.ones() {
+                    has_grown |= !held.is_subset(&self.contents[target].possible);
+                    self.contents[target].possible.union_with(&held);
+                }
+            }
+        }
+    }
+
+    /// The objects that a device can find from some.
+    pub(crate) fn closure(&self, first: impl Iterator<Item = usize> + Clone) -> Found {
+        let follow = |select: fn(&Found) -> &Objects| {
+            cfa::reachable(first.clone(), |holder| select(&self.contents[holder]).ones())
+                .into_iter()
+                .collect()
+        };
+        Found { possible: follow(|it| &it.possible), certain: follow(|it| &it.certain) }
+    }
+}
+
+/// Whether an expression has the object of an operand.
+pub(crate) fn keeps_object(module: &Module, id: ExprId, operand: ExprId) -> bool {
+    let exprs = &module.exprs;
+    match exprs.get(id).kind {
+        _ if exprs.ty(id).bits < module.machine.pointer_bits => false,
+        ExprKind::Cast(_) | ExprKind::Binary(BinOp::Add | BinOp::BitOr | BinOp::BitXor, ..) => true,
+        ExprKind::Binary(BinOp::Sub, left, _) => operand == left,
+        ExprKind::Binary(BinOp::BitAnd, _, mask) => {
+            !matches!(exprs.as_const(mask), Some(0..MARGIN))
+        }
+        ExprKind::Pointer(PointerExpr::Offset { base, .. }) => operand == base,
+        ExprKind::Ite(_, yes, no) => operand == yes || operand == no,
+        _ => false,
+    }
+}
