@@ -13,6 +13,7 @@
 //!
 //! `NAME.part.c` is a second translation unit of `NAME.c`. `UNKNOWN` and `ERROR` require an
 //! `output` directive with the reason, so that a timeout cannot pass a test.
+//! A program whose `--cc` is not installed is skipped, except on a build server.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -25,9 +26,19 @@ fn main() -> ExitCode {
     let folders = entries(&root).into_iter().filter(|path| path.is_dir());
     let trials = folders.flat_map(|folder| entries(&folder)).filter_map(|path| {
         let name = path.strip_prefix(&root).ok()?.to_str()?.strip_suffix(".c")?.to_owned();
-        (!name.ends_with(".part")).then(|| Trial::test(name, move || check(&path)))
+        let is_skipped = std::env::var_os("CI").is_none() && lacks_compiler(&path);
+        (!name.ends_with(".part"))
+            .then(|| Trial::test(name, move || check(&path)).with_ignored_flag(is_skipped))
     });
     libtest_mimic::run(&Arguments::from_args(), trials.collect()).exit_code()
+}
+
+/// Whether a program is verified with `--cc NAME`, and that compiler is not installed.
+fn lacks_compiler(path: &Path) -> bool {
+    let text = fs::read_to_string(path).unwrap_or_default();
+    let runs = text.lines().filter(|line| line.starts_with("// run:"));
+    let mut names = runs.filter_map(|run| run.split_once("--cc ")?.1.split(' ').next());
+    names.any(|name| Command::new(name).arg("--version").output().is_err())
 }
 
 fn entries(folder: &Path) -> Vec<PathBuf> {

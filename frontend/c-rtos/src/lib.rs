@@ -128,6 +128,16 @@ fn is_of_freertos(name: &str) -> bool {
     verbs.any(|verb| verb.starts_with(char::is_uppercase))
 }
 
+/// Whether the body of a hook's macro does something. The kernel's defaults are empty, discard a parameter, or call another hook.
+fn has_effect(body: &str) -> bool {
+    let body = body.replace(' ', "");
+    let discards_name = body.strip_prefix("(void)").is_some_and(|operand| {
+        let name = operand.strip_prefix('(').and_then(|it| it.strip_suffix(')')).unwrap_or(operand);
+        name.chars().all(|it| it.is_ascii_alphanumeric())
+    });
+    !(body.is_empty() || discards_name || body.starts_with("trace"))
+}
+
 const ASSUMPTION: &str = "is not analysed, and does what its interface says; each task has enough stack; a computation \
     may take any time, and tasks of one priority may run in any order";
 
@@ -155,7 +165,7 @@ impl Model {
             let is_tracing =
                 name.strip_prefix("trace").is_some_and(|it| it.starts_with(char::is_uppercase));
             let is_hook = is_tracing && !name.contains(' ') || name.ends_with("_SLEEP_PROCESSING");
-            (is_hook && !body.is_empty() && !body.starts_with("trace")).then(|| name.to_owned())
+            (is_hook && has_effect(body)).then(|| name.to_owned())
         };
         if let Some(name) = macros.lines().filter_map(as_hook).min() {
             self.text.insert_str(0, &format!("#define RTOS_UNSUPPORTED \"the macro '{name}', by which the kernel runs code of the program\"\n"));

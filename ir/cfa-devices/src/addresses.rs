@@ -110,6 +110,8 @@ pub struct Addresses<'m> {
     pub(crate) provenance: &'m Provenance,
     /// The objects that are functions.
     pub(crate) functions: Objects,
+    /// Those whose addresses the program turns into numbers, by a cast or by reading a part of a known pointer.
+    pub(crate) converted: Objects,
     variables: FxHashMap<VarId, Origins>,
     /// What each construct of the source has assigned or passed on. The result of assembly or of a function without a body is computed from that.
     operands: FxHashMap<Span, Origins>,
@@ -127,14 +129,22 @@ impl<'m> Addresses<'m> {
         provenance: &'m Provenance,
         passed: &[(Span, ExprId)],
     ) -> Self {
-        let (variables, operands, members) = Default::default();
+        let (converted, variables, operands, members) = Default::default();
         let contents = vec![Found::default(); provenance.objects.len()];
         let is_function = |&it: &usize| {
             provenance.objects[it].declared.is_some_and(|id| module.objects[id.index()].size == 0)
         };
         let functions = (0..provenance.objects.len()).filter(is_function).collect();
-        let mut this =
-            Self { module, provenance, functions, variables, operands, members, contents };
+        let mut this = Self {
+            module,
+            provenance,
+            functions,
+            converted,
+            variables,
+            operands,
+            members,
+            contents,
+        };
         let (edges, first_generated) = (module.reachable_edges(), original.graph.edges.len());
         let mut has_grown = true;
         while std::mem::take(&mut has_grown) {
@@ -146,6 +156,7 @@ impl<'m> Addresses<'m> {
             }
         }
         this.find_contents(original);
+        this.converted = &this.find_conversions(&edges, first_generated) & &this.functions;
         this
     }
 
@@ -279,6 +290,29 @@ impl<'m> Addresses<'m> {
         self.provenance.value(self.module, address).objects().collect()
     }
 
+    /// The objects whose addresses some of the `edges` convert. Those from `first_generated` on are steps of copies.
+    fn find_conversions(&self, edges: &[usize], first_generated: usize) -> Objects {
+        let (module, mut converted) = (self.module, Objects::new());
+        let operands = edges.iter().flat_map(|&at| module.graph.edges[at].op.operands());
+        for id in cfa::reachable(operands, |id| module.exprs.operands(id)) {
+            if let ExprKind::Pointer(PointerExpr::Expose(pointer)) = module.exprs.get(id).kind {
+                converted.union_with(&(&self.of(id).whole() & &self.objects_of(pointer)));
+            }
+        }
+        for &at in edges.iter().filter(|&&at| at < first_generated) {
+            let Op::Load { var, addr, .. } = module.graph.edges[at].op else { continue };
+            let members = self.members_at(addr, module.vars[var.index()].ty.bits, false);
+            let [(object, member)] = members[..] else { continue };
+            for (&stored, held) in self.members.get(&object).into_iter().flatten() {
+                if member.offset.is_some() && stored.offset.is_some() && member.bytes < stored.bytes
+                {
+                    converted.union_with(&member.read(stored, held).parts);
+                }
+            }
+        }
+        converted
+    }
+
     fn find_contents(&mut self, original: &Module) {
         let mut copies = Vec::new();
         for at in original.reachable_edges() {
@@ -326,7 +360,7 @@ impl<'m> Addresses<'m> {
 pub(crate) fn keeps_object(module: &Module, id: ExprId, operand: ExprId) -> bool {
     let exprs = &module.exprs;
     match exprs.get(id).kind {
-        _ if exprs.ty(id).bits < module.machine.pointer_bits => false,
+        _ if exprs.ty(id).bits.min(exprs.ty(operand).bits) < module.machine.pointer_bits => false,
         ExprKind::Cast(_) | ExprKind::Binary(BinOp::Add | BinOp::BitOr | BinOp::BitXor, ..) => true,
         ExprKind::Binary(BinOp::Sub, left, _) => operand == left,
         ExprKind::Binary(BinOp::BitAnd, _, mask) => {

@@ -74,6 +74,9 @@ impl Given {
         if code.module.exprs.ty(value).bits < code.module.machine.pointer_bits {
             origins = Origins::of_parts(origins.all());
         }
+        if !origins.parts.is_disjoint(&addresses.converted) {
+            code.refuse("a part of the address of code that is given to a device");
+        }
         let mut vague = origins.parts.clone();
         let mut candidates = Vec::new();
         for object in origins.whole().ones() {
