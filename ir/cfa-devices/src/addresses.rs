@@ -110,7 +110,7 @@ pub struct Addresses<'m> {
     pub(crate) provenance: &'m Provenance,
     /// The objects that are functions.
     pub(crate) functions: Objects,
-    /// Those whose addresses the program turns into numbers, by a cast or by reading a part of a known pointer.
+    /// Those whose addresses the program turns into numbers, by a cast of a pointer to nothing else or by reading a part of a known one.
     pub(crate) converted: Objects,
     variables: FxHashMap<VarId, Origins>,
     /// What each construct of the source has assigned or passed on. The result of assembly or of a function without a body is computed from that.
@@ -295,8 +295,18 @@ impl<'m> Addresses<'m> {
         let (module, mut converted) = (self.module, Objects::new());
         let operands = edges.iter().flat_map(|&at| module.graph.edges[at].op.operands());
         for id in cfa::reachable(operands, |id| module.exprs.operands(id)) {
-            if let ExprKind::Pointer(PointerExpr::Expose(pointer)) = module.exprs.get(id).kind {
-                converted.union_with(&(&self.of(id).whole() & &self.objects_of(pointer)));
+            let ExprKind::Pointer(PointerExpr::Expose(pointer)) = module.exprs.get(id).kind else {
+                continue;
+            };
+            // The flow tells the members of a structure apart, but mixes all that a pool of bytes holds.
+            let exposed = match module.exprs.get(pointer).kind {
+                ExprKind::Var(var) => {
+                    self.variables.get(&var).map(Origins::whole).unwrap_or_default()
+                }
+                _ => self.of(pointer).whole(),
+            };
+            if exposed.is_subset(&self.functions) {
+                converted.union_with(&exposed);
             }
         }
         for &at in edges.iter().filter(|&&at| at < first_generated) {

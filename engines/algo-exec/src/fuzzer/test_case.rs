@@ -14,6 +14,8 @@ pub(super) enum Source {
     Fault,
     /// An unmodelled truth value without which the run does not go on.
     Assumed,
+    /// Whether a handler runs at some point.
+    Interrupt,
     /// 0 or 1.
     Truth,
     /// The parameter `argc`.
@@ -38,6 +40,9 @@ impl Source {
                 Self::Fault
             }
             Op::Havoc { origin: HavocOrigin::External(External::SignalArrives), .. } => Self::Fault,
+            Op::Havoc { origin: HavocOrigin::External(External::Interrupt(_)), .. } => {
+                Self::Interrupt
+            }
             Op::Havoc { var, origin: HavocOrigin::Unmodelled { .. } }
                 if program.var(*var).truth && is_assumed_next(program, edge) =>
             {
