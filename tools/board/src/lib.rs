@@ -149,6 +149,15 @@ impl Description {
                 handler.is_unmaskable = known.is_unmaskable && handler.irq.is_none();
             }
             validate(&handler, machine)?;
+            if let Some((priority, bits)) = handler.priority.zip(firmware.priority_bits)
+                && u32::from(priority) >> bits != 0
+            {
+                return Err(format!(
+                    "--interrupt {}: priority={priority} does not fit in the device's {bits} bits; give the number \
+                     that NVIC_SetPriority takes, or correct --priority-bits",
+                    handler.name
+                ));
+            }
             firmware.handlers.push(handler);
         }
         if let Some(name) =
