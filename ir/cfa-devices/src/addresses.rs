@@ -110,8 +110,6 @@ pub struct Addresses<'m> {
     pub(crate) provenance: &'m Provenance,
     /// The objects that are functions.
     pub(crate) functions: Objects,
-    /// Those whose addresses the program turns into numbers, by a cast of a pointer to nothing else or by reading a part of a known one.
-    pub(crate) converted: Objects,
     variables: FxHashMap<VarId, Origins>,
     /// What each construct of the source has assigned or passed on. The result of assembly or of a function without a body is computed from that.
     operands: FxHashMap<Span, Origins>,
@@ -129,22 +127,14 @@ impl<'m> Addresses<'m> {
         provenance: &'m Provenance,
         passed: &[(Span, ExprId)],
     ) -> Self {
-        let (converted, variables, operands, members) = Default::default();
+        let (variables, operands, members) = Default::default();
         let contents = vec![Found::default(); provenance.objects.len()];
         let is_function = |&it: &usize| {
             provenance.objects[it].declared.is_some_and(|id| module.objects[id.index()].size == 0)
         };
         let functions = (0..provenance.objects.len()).filter(is_function).collect();
-        let mut this = Self {
-            module,
-            provenance,
-            functions,
-            converted,
-            variables,
-            operands,
-            members,
-            contents,
-        };
+        let mut this =
+            Self { module, provenance, functions, variables, operands, members, contents };
         let (edges, first_generated) = (module.reachable_edges(), original.graph.edges.len());
         let mut has_grown = true;
         while std::mem::take(&mut has_grown) {
@@ -156,7 +146,6 @@ impl<'m> Addresses<'m> {
             }
         }
         this.find_contents(original);
-        this.converted = &this.find_conversions(&edges, first_generated) & &this.functions;
         this
     }
 
@@ -288,39 +277,6 @@ impl<'m> Addresses<'m> {
     /// The abstract objects that an address may have.
     fn objects_of(&self, address: ExprId) -> Objects {
         self.provenance.value(self.module, address).objects().collect()
-    }
-
-    /// The objects whose addresses some of the `edges` convert. Those from `first_generated` on are steps of copies.
-    fn find_conversions(&self, edges: &[usize], first_generated: usize) -> Objects {
-        let (module, mut converted) = (self.module, Objects::new());
-        let operands = edges.iter().flat_map(|&at| module.graph.edges[at].op.operands());
-        for id in cfa::reachable(operands, |id| module.exprs.operands(id)) {
-            let ExprKind::Pointer(PointerExpr::Expose(pointer)) = module.exprs.get(id).kind else {
-                continue;
-            };
-            // The flow tells the members of a structure apart, but mixes all that a pool of bytes holds.
-            let exposed = match module.exprs.get(pointer).kind {
-                ExprKind::Var(var) => {
-                    self.variables.get(&var).map(Origins::whole).unwrap_or_default()
-                }
-                _ => self.of(pointer).whole(),
-            };
-            if exposed.is_subset(&self.functions) {
-                converted.union_with(&exposed);
-            }
-        }
-        for &at in edges.iter().filter(|&&at| at < first_generated) {
-            let Op::Load { var, addr, .. } = module.graph.edges[at].op else { continue };
-            let members = self.members_at(addr, module.vars[var.index()].ty.bits, false);
-            let [(object, member)] = members[..] else { continue };
-            for (&stored, held) in self.members.get(&object).into_iter().flatten() {
-                if member.offset.is_some() && stored.offset.is_some() && member.bytes < stored.bytes
-                {
-                    converted.union_with(&member.read(stored, held).parts);
-                }
-            }
-        }
-        converted
     }
 
     fn find_contents(&mut self, original: &Module) {

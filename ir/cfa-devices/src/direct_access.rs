@@ -74,7 +74,7 @@ impl Given {
         if code.module.exprs.ty(value).bits < code.module.machine.pointer_bits {
             origins = Origins::of_parts(origins.all());
         }
-        if !origins.parts.is_disjoint(&addresses.converted) {
+        if !origins.parts.is_disjoint(&addresses.functions) {
             code.refuse("a part of the address of code that is given to a device");
         }
         let mut vague = origins.parts.clone();
