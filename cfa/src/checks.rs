@@ -161,6 +161,7 @@ faults! {
     InvalidPointer: Memory, "invalid-pointer", 824, "access through an invalid pointer";
     UnknownPointer: Memory, "unknown-pointer", 822, "use of a pointer whose object is unknown";
     UncheckedCall: Memory, "unchecked-call", 628, "library call whose arguments cannot be checked";
+    UncheckedOutput: Memory, "unchecked-output", 200, "data for a device, here or elsewhere, that may include bytes of an address";
     UseAfterFree: Memory, "use-after-free", 416, "use after free";
     UseAfterScope: Memory, "use-after-scope", 825, "access to an object that is out of scope";
     OutOfBoundsRead: Memory, "out-of-bounds-read", 125, "out-of-bounds read";
@@ -213,13 +214,18 @@ impl Fault {
     /// Whether an execution ends at the fault, unless its guard says otherwise.
     pub fn is_fatal(self) -> bool {
         Category::DEFAULT.contains(&self.category())
-            && !matches!(self, Self::UnknownPointer | Self::UncheckedCall | Self::DataRace)
+            && !self.is_unchecked()
+            && self != Self::DataRace
     }
 
     /// Whether reaching the target is an error. Otherwise it only shows that an operation cannot be
     /// checked.
     pub fn is_conclusive(self) -> bool {
-        !matches!(self, Self::UnknownPointer | Self::UncheckedCall | Self::UnwindingBound)
+        !self.is_unchecked() && self != Self::UnwindingBound
+    }
+
+    fn is_unchecked(self) -> bool {
+        matches!(self, Self::UnknownPointer | Self::UncheckedCall | Self::UncheckedOutput)
     }
 }
 

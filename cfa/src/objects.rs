@@ -325,6 +325,9 @@ pub struct Module {
     pub thread_locals: Vec<ObjectId>,
     /// The addresses of device memory.
     pub device_memory: Vec<std::ops::RangeInclusive<u64>>,
+    /// For an expression that has been rewritten to cover each placement of objects, in case an operand is an address, the
+    /// original. That is much smaller, and serves an analysis which relies on no placement.
+    pub unplaced: FxHashMap<ExprId, ExprId>,
 }
 
 impl Module {

@@ -404,8 +404,8 @@ pub(crate) struct InputArgs {
     pub(crate) optimisation: Vec<String>,
     #[arg(short = 'W', hide = true)]
     pub(crate) warnings: Vec<String>,
-    #[arg(short = 'g', hide = true)]
-    debugging: bool,
+    #[arg(long, hide = true)]
+    pub(crate) specs: Vec<String>,
     /// A compiler option for the target, such as -mcpu=cortex-m4 or -mmcu=atmega328p.
     #[arg(short = 'm', value_name = "FLAG", help_heading = "Compiling")]
     pub(crate) machine_flags: Vec<String>,

@@ -110,7 +110,7 @@ pub(crate) fn cause(
         (_, Reason::Blocked(_)) => &BLOCKED,
         (CheckKind::Unsupported(construct), _) => of_construct(construct),
         (CheckKind::Fault(Fault::UnknownPointer), Reason::Unsupported { .. }) => &UNKNOWN_OBJECT,
-        (CheckKind::Fault(Fault::UncheckedCall), _) => &UNSUPPORTED,
+        (CheckKind::Fault(Fault::UncheckedCall | Fault::UncheckedOutput), _) => &UNSUPPORTED,
         (CheckKind::Fault(Fault::UnwindingBound), _) => &UNWINDING,
         (_, Reason::Bounded(_) | Reason::BoundExceeded(_) | Reason::Skipped) => of_reason(reason),
         (CheckKind::Fault(Fault::NonTermination), _) if waits() => &WAITS_FOR_INPUT,

@@ -63,7 +63,7 @@ pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
     let arguments = arguments.into_iter();
     limits::bound_reservations();
     crate::crash::report_fatal_signals();
-    let args = match Args::try_parse_from(arguments.map(expand_preset).map(input::flags::respell)) {
+    let args = match Args::try_parse_from(input::flags::respell(arguments.map(expand_preset))) {
         Ok(args) => args,
         Err(error) if error.kind() == ErrorKind::DisplayVersion => {
             let printed = print(&format!("cpa-verify {VERSION} ({})", smt_z3::version()));

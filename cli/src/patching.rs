@@ -135,7 +135,7 @@ impl Clock {
 pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
     limits::bound_reservations();
     crate::crash::report_fatal_signals();
-    let mut args = match LoopArgs::try_parse_from(arguments.map(input::flags::respell)) {
+    let mut args = match LoopArgs::try_parse_from(input::flags::respell(arguments)) {
         Ok(args) => args,
         Err(error) => {
             let code = u8::from(error.use_stderr());

@@ -8,9 +8,24 @@ use clap::{Arg, ArgAction, ArgMatches, Command};
 use super::database::resolve;
 use crate::compiler::Compiler;
 
-/// Respells gcc's long options, which have a single dash, for clap.
-pub(crate) fn respell(argument: String) -> String {
-    for name in ["-include", "-isystem", "-std"] {
+/// Options of a compiler that our command line accepts and ignores, so that a build's flags can be passed.
+const IGNORED: &str = "-g* -c -pipe -nostdlib -nostartfiles -nodefaultlibs -static -pedantic* -w -MD -MMD -MP -xc --param=*";
+
+/// Our command line in the spelling of clap.
+pub(crate) fn respell(arguments: impl Iterator<Item = String>) -> Vec<String> {
+    let (mut arguments, mut kept) = (arguments.peekable(), Vec::new());
+    while let Some(argument) = arguments.next() {
+        let has_value = |next: &String| argument == "--param" || argument == "-x" && next == "c";
+        if arguments.next_if(has_value).is_none() && !matches_any(IGNORED, &argument) {
+            kept.push(with_two_dashes(argument));
+        }
+    }
+    kept
+}
+
+/// Respells gcc's long options, which have a single dash.
+fn with_two_dashes(argument: String) -> String {
+    for name in ["-include", "-isystem", "-std", "-specs"] {
         match argument.strip_prefix(name) {
             Some("") => return format!("-{name}"),
             Some(value) => return format!("-{name}={}", value.trim_start_matches('=')),

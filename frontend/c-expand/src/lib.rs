@@ -18,6 +18,7 @@
 
 mod assumptions;
 pub mod copies;
+mod fixed_code;
 pub mod places;
 mod sites;
 mod unsequenced;
@@ -35,6 +36,7 @@ use cfa::{
 use rustc_hash::FxHashMap;
 
 pub use assumptions::{Assumption, Assumptions};
+pub use fixed_code::FixedCode;
 pub use sites::{Header, Sites};
 pub use unsequenced::{Code, InlinedEffects};
 pub use value::{Place, Slot, Val};

@@ -26,8 +26,8 @@ const INT: i128 = 1;
 const LONG: i128 = 2;
 const POINTER: i128 = 3;
 const DOUBLE: i128 = 4;
-/// An opaque argument.
-const OTHER: i128 = 5;
+/// An opaque argument. No range of the other tags includes it.
+const OTHER: i128 = i64::MAX as i128;
 /// A structure, union or multiword value, passed as the address of a copy. The tag includes its
 /// class and size.
 const RECORD: i128 = 6;
@@ -158,11 +158,16 @@ pub fn next_argument(out: &mut impl Emitter, list: &Place, ty: &Type) -> Val {
     let found = load(out, &Place::Memory(at), CELL, None);
     let expected = out.exprs().constant(CELL, kind);
     let other = out.exprs().cmp(CmpOp::Ne, found, expected);
-    let opaque = out.exprs().constant(CELL, OTHER);
-    let is_modelled = out.exprs().cmp(CmpOp::Ne, found, opaque);
-    let is_wrong = out.exprs().and(other, is_modelled);
-    out.guard(Fault::Precondition, is_wrong, Operands::None);
-    out.refuse_if(other, "variable argument of a mismatched type, or past the last one");
+    // Each test has one comparison, so that a domain of ranges knows the tag after the guard.
+    let (is_opaque, mismatch, end) = (out.exprs().equals(found, OTHER), out.fresh(), out.fresh());
+    let modelled = out.fresh();
+    out.branch(is_opaque, mismatch, modelled);
+    out.resume(modelled);
+    out.guard(Fault::Precondition, other, Operands::None);
+    out.branch(other, mismatch, end);
+    out.resume(mismatch);
+    out.refuse("variable argument of a mismatched type, or past the last one");
+    out.flow_to(end);
     let cell = out.exprs().displace(at, STEP / 2);
     let stored = match ty.storage(machine) {
         Some(_) if ty.is_float() => CELL,

@@ -83,6 +83,13 @@ impl<'a> Analyser<'_, 'a> {
                 if attribute.aligned.is_some() && self.spec_qualification(spec).top().atomic {
                     return Type::Unknown("value of an atomic type with an attribute");
                 }
+                // A record without a tag has no other name, so the attribute is as good as its own.
+                if let (TypeSpec::Record { tag: None, .. }, &Type::Record(index)) = (&**spec, &ty)
+                    && let Some(align) = attribute.alignment(self.machine())
+                    && let Some(layout) = &mut self.records[index].layout
+                {
+                    layout.align_without_padding(align);
+                }
                 attributed(self, ty, *attribute)
             }
             TypeSpec::Qualified(spec, qualifiers) => {

@@ -374,6 +374,23 @@ impl UnitModel<'_> {
         self.ast.implications.contains(&(left, right))
     }
 
+    /// Whether a condition is a disjunction or an implication, or a conjunction with such a part.
+    pub fn has_alternatives(self, mut cond: ExprRef) -> bool {
+        while let Expr::Binary(Binary::And, left, right) = *self.ast.expr(cond) {
+            if self.has_alternatives(right) {
+                return true;
+            }
+            cond = left;
+        }
+        match *self.ast.expr(cond) {
+            Expr::Cond(premise, None, conclusion) => {
+                self.is_implication(premise, conclusion)
+                    && !matches!(self.ast.expr(conclusion), Expr::Cond(_, Some(_), _))
+            }
+            ref other => matches!(other, Expr::Binary(Binary::Or, ..)),
+        }
+    }
+
     /// Whether `name` occurs textually in an expression, even as a member or within a string.
     pub fn mentions(self, at: ExprRef, name: &str) -> bool {
         let (start, end) = self.ast.expr_range(at);

@@ -70,6 +70,15 @@ pub struct Layout {
     is_atomic: bool,
 }
 
+impl Layout {
+    /// Raises the alignment to so many bytes, if the size is a multiple of that.
+    pub(crate) fn align_without_padding(&mut self, bytes: u64) {
+        if bytes > self.preferred && self.size.is_multiple_of(bytes) {
+            (self.align, self.preferred, self.user_aligned) = (bytes, bytes, true);
+        }
+    }
+}
+
 /// The alignments of a type in bytes. They differ on i386, which aligns 8-byte scalars to 4 bytes
 /// within structures.
 #[derive(Clone, Copy)]

@@ -30,7 +30,8 @@ pub struct Preanalysis<'a> {
     named: FxHashSet<SymbolKey<'a>>,
     /// The names that occur other than as the callee of a direct call.
     valued: FxHashSet<&'a str>,
-    /// Those of them that also occur outside of the vector tables which only the hardware reads.
+    /// Those of them that also occur outside of the vector tables which only the hardware reads, and of the functions
+    /// that have a variable of that name.
     callable: FxHashSet<&'a str>,
     handlers: Vec<SymbolKey<'a>>,
     functions: FxHashMap<SymbolKey<'a>, FunctionFacts>,
@@ -174,7 +175,11 @@ impl<'a> Preanalysis<'a> {
                 Expr::Ident(name) if !called[at] => {
                     let key = symbols.key(file, name);
                     self.valued.extend([*name, key.name]);
-                    if !tables.iter().any(|&(start, end)| (start..end).contains(&range.0)) {
+                    let is_local = function_at(functions, range.0)
+                        .is_some_and(|(function, _)| locals.contains(&(function.0, *name)));
+                    let is_in_table =
+                        tables.iter().any(|&(start, end)| (start..end).contains(&range.0));
+                    if !is_local && !is_in_table {
                         self.callable.extend([*name, key.name]);
                     }
                     if !addressed[at] {
@@ -280,6 +285,24 @@ impl<'a> Preanalysis<'a> {
         self.callable.contains(name)
     }
 
+    /// Whether a handler or a thread may interrupt a program with some units of its `own`, and the models of a `library`, of which
+    /// `deliver_signal` would run its signal handlers. Its static variables must then be objects, so that each access is a load or a store.
+    pub fn is_preemptible(
+        &self,
+        own: &[Ast<'_>],
+        library: &[Source],
+        deliver_signal: &str,
+    ) -> bool {
+        let is_taken = |item: &Item<'_>| {
+            matches!(item, Item::Function { declarator, .. }
+                if declarator.name().is_some_and(|(name, _)| self.is_function_taken(name)))
+        };
+        let has_model = |name: &str| library.iter().any(|source| source.text.contains(name));
+        own.iter().any(|ast| !ast.handlers.is_empty() || has_vector_table(ast))
+            || has_model(cfa::threads::Primitive::ThreadBody.function())
+            || has_model(deliver_signal) && own.iter().flat_map(|ast| &ast.items).any(is_taken)
+    }
+
     /// Whether a function may be active more than once at a time.
     pub fn is_recursive(&self, function: &str, file: usize) -> bool {
         self.functions.get(&self.symbols.key(file, function)).is_none_or(|facts| facts.recursive)
@@ -343,7 +366,7 @@ pub fn accesses_hardware(asts: &[Ast<'_>], options: &Options) -> bool {
 }
 
 /// Whether a unit puts an object into the section of a vector table.
-pub fn has_vector_table(ast: &Ast<'_>) -> bool {
+fn has_vector_table(ast: &Ast<'_>) -> bool {
     let is_table =
         |it: &Annotation| matches!(it, Annotation::Section(name) if is_vector_section(name));
     !ast.in_sections.is_empty() && ast.annotations.values().flatten().any(is_table)

@@ -16,6 +16,8 @@
 mod arenas;
 mod scans;
 
+use std::collections::BTreeSet;
+
 use cfa::objects::Check;
 use cfa::{
     AllocKind, CmpOp, Construct, EdgeId, ExprId, ExprKind, Fault, FuncId, FunctionRole,
@@ -60,7 +62,9 @@ pub struct Tables {
     pub is_stored: FixedBitSet,
     /// Whether the user's code assigns to each variable after the start of the program.
     pub is_users: Vec<bool>,
-    /// The number of nodes of each expression, with shared parts counted each time.
+    /// Each expression, or its original in [`Module::unplaced`].
+    pub unplaced: Vec<ExprId>,
+    /// The number of nodes of each of those, with shared parts counted each time.
     pub tree_sizes: Vec<u32>,
     /// The edges that execute before the entry function.
     pub startup: FixedBitSet,
@@ -74,6 +78,8 @@ pub struct Tables {
     pub calls_user: FixedBitSet,
     /// For each function that calls a dispatcher itself, one such call.
     pub interrupts: FxHashMap<FuncId, Interrupt>,
+    /// For each dispatcher of several handlers, the global variables that it tests.
+    pub masks: FxHashMap<FuncId, BTreeSet<VarId>>,
     /// The functions that may allocate or release an object on the heap, directly or not.
     pub manages_objects: FixedBitSet,
     /// The declared local objects of each function.
@@ -221,6 +227,8 @@ impl Tables {
                 is_users[var.index()] = !module.vars[var.index()].temporary;
             }
         }
+        let unplaced =
+            Vec::from_iter(module.exprs.ids().map(|id| *module.unplaced.get(&id).unwrap_or(&id)));
         let is_pointer = module.pointer_variables();
         list_heads.retain(|var| is_pointer[var.index()]);
         let bump_allocators = BumpAllocators::new(module, &edges, &is_pointer);
@@ -228,10 +236,12 @@ impl Tables {
             is_users,
             is_pointer,
             is_stored,
-            tree_sizes: module.exprs.tree_sizes(),
+            tree_sizes: tree_sizes(module, &unplaced),
+            unplaced,
             startup,
             initial,
             redundant,
+            masks: masks(module, &edges, &calls),
             restored: restored_globals(module, &edges, &calls),
             calls_user: callers(
                 module,
@@ -269,6 +279,38 @@ impl Tables {
             interference: Interference::new(program),
         }
     }
+}
+
+fn masks(
+    module: &Module,
+    edges: &[usize],
+    calls: &CallGraph,
+) -> FxHashMap<FuncId, BTreeSet<VarId>> {
+    let mut found = FxHashMap::<_, BTreeSet<_>>::default();
+    for &at in edges {
+        let func = module.func_of(at);
+        if let Op::Assume { cond, .. } = module.graph.edges[at].op
+            && module.funcs[func.index()].role == FunctionRole::Dispatcher
+            && calls.callees(func).len() > 1
+        {
+            let tested = module.exprs.vars(cond).into_iter();
+            found
+                .entry(func)
+                .or_default()
+                .extend(tested.filter(|var| module.vars[var.index()].scope == Scope::Global));
+        }
+    }
+    found
+}
+
+fn tree_sizes(module: &Module, unplaced: &[ExprId]) -> Vec<u32> {
+    let mut sizes = Vec::<u32>::new();
+    // Operands and originals precede their expressions.
+    for &id in unplaced {
+        let operands = module.exprs.operands(id).map(|operand| sizes[operand.index()]);
+        sizes.push(operands.fold(1, u32::saturating_add));
+    }
+    sizes
 }
 
 /// Some functions, and all that may call one of them, directly or not.

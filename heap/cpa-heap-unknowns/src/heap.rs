@@ -211,12 +211,16 @@ impl Heap {
         VarId::new((offset / VARIABLE_STRIDE) as usize)
     }
 
+    /// The field of a global variable, if it has one already.
+    pub fn field_of_variable(&self, var: VarId) -> Option<FieldId> {
+        let bytes = (self.module().vars[var.index()].ty.bits / 8).into();
+        self.known_field(Place::scalar(Class::GLOBALS, Self::offset_of_variable(var), bytes))
+    }
+
     /// A bit for each of the [`Tables::statuses`] that some flags give a value other than zero.
     pub fn statuses_among(&self, flags: &FlagVector) -> u64 {
         let is_set = |&var: &VarId| {
-            let bytes = (self.module().vars[var.index()].ty.bits / 8).into();
-            let place = Place::scalar(Class::GLOBALS, Self::offset_of_variable(var), bytes);
-            self.known_field(place).is_some_and(|field| flags.get(field).contains(Flags::VALUE))
+            self.field_of_variable(var).is_some_and(|field| flags.get(field).contains(Flags::VALUE))
         };
         self.tables
             .statuses

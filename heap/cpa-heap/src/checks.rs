@@ -406,6 +406,13 @@ impl State {
         is_fatal: bool,
         alarms: &mut dyn Alarms,
     ) -> Result<(), Infeasible> {
+        // Bytes of an address become a number only by exposing its object.
+        if let (Fault::UncheckedOutput, Operands::Value(value)) = (fault, operands) {
+            self.exact_value(heap, value)?;
+            if heap.reachable_by(Flags::NUMBER).is_empty() && !heap.has_exposed_function() {
+                return Ok(());
+            }
+        }
         // The mathematical result is a better test of overflow than the condition on machine words.
         if let (Fault::SignedOverflow, Operands::Binary(op @ ("+" | "-"), left, right)) =
             (fault, operands)

@@ -149,6 +149,7 @@ impl State {
     }
 
     pub(crate) fn evaluate(&mut self, heap: &mut Heap, id: ExprId) -> Result<Value, Infeasible> {
+        let id = heap.tables.unplaced[id.index()];
         let cfa::Expr { kind, ty } = heap.module().exprs.get(id).clone();
         let form = match kind {
             ExprKind::Const(value) => return Ok(Value::constant(value, ty)),

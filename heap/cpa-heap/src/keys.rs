@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Which calls of a function share a unit.
 
+use std::sync::Arc;
+
 use cfa::{EdgeId, FuncId, Scope, VarId};
 use cpa_core::domain::Unit;
 use cpa_heap_values::flags::Flags;
@@ -18,6 +20,8 @@ const MAX_CLONED_EDGES: usize = 600;
 const MAX_VARIADIC_EDGES: usize = 40_000;
 /// The most edges of a function whose calls are told apart by null pointers.
 const MAX_NULL_CONTEXT_EDGES: usize = 100;
+/// The most combinations of masks for which a dispatcher has a unit.
+const MAX_MASK_CONTEXTS: usize = 16;
 
 /// What tells the calls of a function apart about one argument.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -27,6 +31,9 @@ pub(crate) enum Passed {
     Object(Class, Option<i128>),
     /// A pointer that may be null, for this parameter.
     Null(VarId),
+    /// For a dispatcher, a bit for each of its [masks](cpa_heap_tables::Tables::masks) that is certainly set. So
+    /// a handler does not see the state from before it is enabled.
+    Masks(u64),
 }
 
 pub(crate) type Context = smallvec::SmallVec<[Passed; 4]>;
@@ -56,6 +63,21 @@ impl HeapDomain {
     /// The unit for an entry state. The calls of a function get one for each combination of
     /// objects that they pass, so `grow(&line, &line_size)` and `grow(&name, &name_size)` stay apart.
     pub(crate) fn unit_of(&mut self, func: FuncId, entry: &State) -> Unit {
+        if let Some(masks) = Arc::clone(&self.heap.tables).masks.get(&func) {
+            let mut bits = 0_u64;
+            for &var in masks {
+                let field = self.heap.field_of_variable(var);
+                let is_set = field
+                    .is_some_and(|it| !entry.flags_of(&mut self.heap, it).contains(Flags::ZERO));
+                bits = bits.rotate_left(1) | u64::from(is_set);
+            }
+            let key = Key::Function { func, context: smallvec::smallvec![Passed::Masks(bits)] };
+            if self.by_key.contains_key(&key)
+                || self.contexts.get(&func).is_none_or(|&it| it < MAX_MASK_CONTEXTS)
+            {
+                return self.unit_with(key);
+            }
+        }
         let (heap, size) = (&self.heap, self.heap.tables.sizes[func.index()]);
         let passed = |&(param, value): &(VarId, Value)| {
             if !heap.tables.manages_objects.contains(func.index()) {

@@ -133,6 +133,7 @@ impl Key {
             },
             Self::Function { func, context } => {
                 let restored = |&passed| match passed {
+                    Passed::Masks(_) => Some(passed),
                     Passed::Null(param) => edit.variable(param).map(Passed::Null),
                     Passed::Object(class, offset) => {
                         Some(Passed::Object(restoration.add_class(heap, class)?, offset))

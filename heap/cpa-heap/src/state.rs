@@ -416,9 +416,10 @@ impl State {
         // The address of a device stays a number, even in a pointer.
         let is_device = |range: Range| {
             let Interval { low, high } = range.wrapped(heap.word).interval;
-            flags.is_empty() && heap.module().is_device_memory(low, high)
+            heap.module().is_device_memory(low, high)
         };
-        let is_number = !is_pointer || hull.numbers.is_some_and(is_device);
+        let is_device = hull.numbers.is_some_and(is_device);
+        let is_number = !is_pointer || is_device && flags.is_empty();
         if !is_word || hull.targets.is_empty() && is_number && !flags.contains(Flags::FOREIGN) {
             if flags.contains(Flags::FOREIGN) {
                 heap.expose_all();
@@ -436,7 +437,10 @@ impl State {
                 }
             });
         }
-        if let Some(range) = &hull.numbers {
+        if is_device {
+            // No object lies there.
+            flags |= Flags::UNDEFINED;
+        } else if let Some(range) = &hull.numbers {
             flags |= flags_of_numbers(&range.wrapped(heap.signed_word()));
         }
         if hull.targets.is_empty() && flags == Flags::ZERO {

@@ -32,7 +32,7 @@ pub(crate) struct Transfer<'a, 'e> {
 impl State {
     /// Appends the value of an expression, by cases if it is a truth value or a conditional.
     pub(crate) fn cases(mut self, heap: &mut Heap, id: ExprId, cases: &mut Vec<(Self, Value)>) {
-        let exprs = &heap.module().exprs;
+        let (exprs, id) = (&heap.module().exprs, heap.tables.unplaced[id.index()]);
         let ty = exprs.ty(id);
         let is_choice = |id| exprs.is_truth(id) || matches!(exprs.get(id).kind, ExprKind::Ite(..));
         let (cond, sides) = match exprs.get(id).kind {
@@ -74,6 +74,7 @@ impl State {
 fn has_cases(heap: &Heap, mut id: ExprId) -> bool {
     let exprs = &heap.module().exprs;
     loop {
+        id = heap.tables.unplaced[id.index()];
         match exprs.get(id).kind {
             ExprKind::Cast(operand) => id = operand,
             ExprKind::Ite(..) => return true,
@@ -225,9 +226,25 @@ impl Transfer<'_, '_> {
             let pointer = state.evaluate(heap, pointer)?;
             let has_targets = pointer.object.is_some_and(|it| !state.object(it).targets.is_empty());
             let may_be_code = has_targets && heap.tables.may_execute_data;
-            if !may_be_code && !state.pointer_flags(&pointer).intersects(Flags::WILD) {
+            let flags = state.pointer_flags(&pointer);
+            let mut wild = flags & Flags::WILD;
+            if flags.contains(Flags::UNDEFINED) && !heap.module().device_memory.is_empty() {
+                // That includes the addresses of a ROM among the devices.
+                wild |= Flags::NUMBER;
+            }
+            if !may_be_code && wild.is_empty() {
                 // It is no function, so the call is undefined.
                 return Err(Infeasible);
+            }
+            // Code at a number, as in a ROM, knows only the exposed objects. Those include its arguments.
+            if !heap.tables.may_execute_data && wild == Flags::NUMBER {
+                heap.note_wild_read(wild);
+                if !heap.has_exposed_function() {
+                    state.indices().for_each(|index| state.publish(heap, index));
+                    state.evict_cells(heap, |_, _, _| true);
+                    state.clobber_exposed(heap, wild);
+                    return Ok(());
+                }
             }
         }
         if construct.may_interfere() {

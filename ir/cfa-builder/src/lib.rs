@@ -28,7 +28,8 @@ pub struct Builder<'m> {
     pub module: &'m mut Module,
     /// Where the next operation starts.
     pub current: NodeId,
-    span: Span,
+    /// The source of the new edges.
+    pub span: Span,
 }
 
 impl<'m> Builder<'m> {

@@ -7,16 +7,18 @@
 //! ```
 //!
 //! The points-to analysis works on whole regions, and so takes each number for any address that may be stored beside it.
+//! So does this one where an offset is not constant, as in `uart->buffer[i]` beside `uart->callback`. In a program with a
+//! shared `memcpy` that soon includes all data. Those origins are therefore kept apart, as *suspects*.
 
 use std::collections::BTreeMap;
 
 use cfa::{
-    BinOp, Edge, ExprId, ExprKind, HavocOrigin, MARGIN, Module, ObjectOp, Op, PointerExpr, Span,
-    VarId,
+    BinOp, Construct, Edge, ExprId, ExprKind, HavocOrigin, MARGIN, Module, ObjectOp, Op,
+    PointerExpr, Span, VarId,
 };
 use cfa_analysis::memory::{Offset, Provenance};
 use fixedbitset::FixedBitSet;
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 /// Indices into [`Provenance::objects`].
 pub(crate) type Objects = FixedBitSet;
@@ -30,6 +32,8 @@ pub(crate) struct Origins {
     integers: Objects,
     /// Those of whose addresses it may be computed in any other way.
     pub(crate) parts: Objects,
+    /// Those of whose addresses it may have bytes that were read as data at an unknown offset.
+    pub(crate) suspects: Objects,
 }
 
 impl Origins {
@@ -42,16 +46,17 @@ impl Origins {
         &self.whole() | &self.parts
     }
 
-    pub(crate) fn of_parts(parts: Objects) -> Self {
-        Self { parts, ..Self::default() }
+    /// Those of a value that is computed from this one and has no object.
+    pub(crate) fn as_parts(&self) -> Self {
+        Self { parts: self.all(), suspects: self.suspects.clone(), ..Self::default() }
     }
 
     fn as_integer(&self) -> Self {
-        Self { pointers: Objects::new(), integers: self.whole(), parts: self.parts.clone() }
+        Self { pointers: Objects::new(), integers: self.whole(), ..self.clone() }
     }
 
     fn is_empty(&self) -> bool {
-        self.pointers.is_clear() && self.integers.is_clear() && self.parts.is_clear()
+        [&self.pointers, &self.integers, &self.parts, &self.suspects].iter().all(|it| it.is_clear())
     }
 
     /// Returns whether it has grown.
@@ -61,6 +66,7 @@ impl Origins {
             (&mut self.pointers, &other.pointers),
             (&mut self.integers, &other.integers),
             (&mut self.parts, &other.parts),
+            (&mut self.suspects, &other.suspects),
         ] {
             if !new.is_subset(own) {
                 own.union_with(new);
@@ -83,7 +89,7 @@ struct Member {
 
 impl Member {
     /// What a load of this member gets from a store to another one.
-    fn read(self, stored: Self, value: &Origins) -> Origins {
+    fn read(self, stored: Self, value: &Origins, is_pointer: bool) -> Origins {
         if let (Some(own), Some(other)) = (self.offset, stored.offset)
             && (own >= other + stored.bytes || other >= own + self.bytes)
         {
@@ -92,7 +98,13 @@ impl Member {
         if self.is_copy {
             return value.clone();
         }
-        if self.bytes < stored.bytes { Origins::of_parts(value.all()) } else { value.as_integer() }
+        if is_pointer || self.offset.is_some() && stored.offset.is_some() {
+            return if self.bytes < stored.bytes { value.as_parts() } else { value.as_integer() };
+        }
+        // An address that the program has made an integer may be in a queue of such integers.
+        let integers =
+            if self.bytes == stored.bytes { value.integers.clone() } else { Objects::new() };
+        Origins { integers, suspects: &value.all() | &value.suspects, ..Origins::default() }
     }
 }
 
@@ -110,9 +122,13 @@ pub struct Addresses<'m> {
     pub(crate) provenance: &'m Provenance,
     /// The objects that are functions.
     pub(crate) functions: Objects,
+    /// By the indices of the variables.
+    is_pointer: Vec<bool>,
     variables: FxHashMap<VarId, Origins>,
     /// What each construct of the source has assigned or passed on. The result of assembly or of a function without a body is computed from that.
     operands: FxHashMap<Span, Origins>,
+    /// The calls through pointers.
+    indirect_calls: FxHashSet<Span>,
     members: FxHashMap<usize, BTreeMap<Member, Origins>>,
     /// For each abstract object, those of whose addresses it holds something.
     contents: Vec<Found>,
@@ -133,8 +149,24 @@ impl<'m> Addresses<'m> {
             provenance.objects[it].declared.is_some_and(|id| module.objects[id.index()].size == 0)
         };
         let functions = (0..provenance.objects.len()).filter(is_function).collect();
-        let mut this =
-            Self { module, provenance, functions, variables, operands, members, contents };
+        let is_pointer = module.pointer_variables();
+        let last_cases = module
+            .graph
+            .edges
+            .iter()
+            .filter(|edge| edge.op == Op::Unsupported { construct: Construct::InvalidCallee });
+        let indirect_calls = last_cases.map(|edge| edge.span).collect();
+        let mut this = Self {
+            module,
+            provenance,
+            functions,
+            is_pointer,
+            variables,
+            operands,
+            indirect_calls,
+            members,
+            contents,
+        };
         let (edges, first_generated) = (module.reachable_edges(), original.graph.edges.len());
         let mut has_grown = true;
         while std::mem::take(&mut has_grown) {
@@ -162,8 +194,13 @@ impl<'m> Addresses<'m> {
                 ..
             } => false,
             Op::Havoc { var, .. } => {
-                let parts = self.operands.get(&edge.span).map(Origins::all).unwrap_or_default();
-                self.assign(var, &Origins::of_parts(parts))
+                let operands = self.operands.get(&edge.span).map(Origins::as_parts);
+                let mut origins = operands.unwrap_or_default();
+                // Every call through a pointer has a case for unknown code, which few can reach.
+                if self.indirect_calls.contains(&edge.span) {
+                    origins.suspects.union_with(&std::mem::take(&mut origins.parts));
+                }
+                self.assign(var, &origins)
             }
             Op::Call { callee, ref args, result } => {
                 let (callee, mut has_grown) = (&module.funcs[callee.index()], false);
@@ -180,7 +217,7 @@ impl<'m> Addresses<'m> {
                     self.members_at(addr, module.vars[var.index()].ty.bits, is_copy)
                 {
                     for (&stored, held) in self.members.get(&object).into_iter().flatten() {
-                        value.join(&member.read(stored, held));
+                        value.join(&member.read(stored, held, self.is_pointer[var.index()]));
                     }
                 }
                 self.assign(var, &value)
@@ -239,8 +276,9 @@ impl<'m> Addresses<'m> {
             }
             // The difference of two addresses of one object is a length.
             ExprKind::Binary(BinOp::Sub, left, right) => {
-                let (mut difference, subtracted) =
-                    (self.of(left).as_integer(), self.of(right).all());
+                let (mut difference, Origins { parts: subtracted, suspects, .. }) =
+                    (self.of(left).as_integer(), self.of(right).as_parts());
+                difference.suspects.union_with(&suspects);
                 difference.parts.extend(subtracted.difference(&difference.integers));
                 if exprs.vars(right).is_empty() {
                     difference.integers.difference_with(&subtracted);
@@ -251,11 +289,7 @@ impl<'m> Addresses<'m> {
                 let mut result = Origins::default();
                 for operand in exprs.operands(id) {
                     let (own, keeps) = (self.of(operand), keeps_object(self.module, id, operand));
-                    result.join(&if keeps {
-                        own.as_integer()
-                    } else {
-                        Origins::of_parts(own.all())
-                    });
+                    result.join(&if keeps { own.as_integer() } else { own.as_parts() });
                 }
                 result
             }
@@ -271,7 +305,7 @@ impl<'m> Addresses<'m> {
             pointers.difference_with(&self.functions);
             pointers.extend(flowed.whole().intersection(&self.functions));
         }
-        Origins { pointers, ..Origins::of_parts(flowed.parts) }
+        Origins { pointers, integers: Objects::new(), ..flowed }
     }
 
     /// The abstract objects that an address may have.

@@ -7,17 +7,20 @@
 //!
 //! So are the reads of the objects whose addresses are stored in `frame`, as in a descriptor. Where it is not certain that
 //! an object is given, as after a part of its address, its reads are not modelled. A function that is given is not supported.
+//!
+//! Data that is only suspected to have bytes of an address gives nothing. Its store gets a check, which only an
+//! analysis of the exposed objects can prove.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::once;
 
 use cfa::firmware::External;
-use cfa::objects::Query;
-use cfa::{ExprId, HavocOrigin, IntTy, Module, ObjectId, Op, Scope, VarId};
+use cfa::objects::{Check, Query};
+use cfa::{ExprId, Fault, HavocOrigin, IntTy, Module, ObjectId, Op, Operands, Scope, VarId};
 use cfa_builder::Builder;
 
 pub use crate::addresses::Addresses;
-use crate::addresses::{Found, Objects, Origins};
+use crate::addresses::{Found, Objects};
 
 /// The most objects that one store is compared with.
 const MAX_CANDIDATES: usize = 16;
@@ -53,9 +56,18 @@ pub struct Given {
     doubtful: BTreeSet<ObjectId>,
     /// Whether allocated objects are among those.
     pub has_allocated: bool,
+    /// Whether [`Fault::UncheckedOutput`] is selected. Otherwise each suspect counts as given in part.
+    reports_suspects: bool,
+    /// The first store with such a guard. All are one check at its place, since the same fact proves them.
+    first_suspect: Option<cfa::Span>,
 }
 
 impl Given {
+    /// Those of a program that has given nothing yet, and is checked for some `faults`.
+    pub fn new(faults: &cfa::Faults) -> Self {
+        Self { reports_suspects: faults.contains(&Fault::UncheckedOutput), ..Self::default() }
+    }
+
     /// The declared objects that may be given.
     pub fn objects(&self) -> BTreeSet<ObjectId> {
         self.certain.keys().chain(&self.doubtful).copied().collect()
@@ -72,7 +84,15 @@ impl Given {
     ) {
         let mut origins = addresses.of(known);
         if code.module.exprs.ty(value).bits < code.module.machine.pointer_bits {
-            origins = Origins::of_parts(origins.all());
+            origins = origins.as_parts();
+        }
+        if !self.reports_suspects {
+            origins.parts.union_with(&origins.suspects);
+        } else if !origins.suspects.is_clear() {
+            let (fault, cond) = (Fault::UncheckedOutput, code.module.exprs.truth_const(true));
+            let (span, operands) =
+                (*self.first_suspect.get_or_insert(code.span), Operands::Value(value));
+            code.emit(Check::Guard { fault, span, cond, operands, is_fatal: false }.into());
         }
         if !origins.parts.is_disjoint(&addresses.functions) {
             code.refuse("a part of the address of code that is given to a device");
@@ -140,38 +160,46 @@ impl Given {
         flags.into_iter().for_each(|var| code.emit(Op::Assign { var, value }));
     }
 
-    /// Emits the code that follows a load into `var`, which has read a declared object, or an allocated one for `None`, if `is_its`
-    /// holds. That is the result of [`may_point_to`].
+    /// Emits the code that follows a load into `var`. `sources` has the declared objects that it may have read, and `None` for the
+    /// allocated ones, each with the result of [`may_point_to`].
     pub fn overwrite(
         &self,
         code: &mut Builder<'_>,
         var: VarId,
-        object: Option<ObjectId>,
-        is_its: ExprId,
+        sources: &[(Option<ObjectId>, ExprId)],
     ) {
-        let what = "what a device may write to memory, as by DMA";
-        let unmodelled = HavocOrigin::Unmodelled { what: what.into() };
         // A device that writes a pointer follows a protocol.
         let loaded = code.module.read(var);
-        let input = if code.module.pointers.contains(&loaded)
-            || !object.is_some_and(|it| can_name(code, it))
-        {
-            unmodelled.clone()
-        } else {
-            HavocOrigin::External(External::DirectAccess)
-        };
-        let doubt = self.doubt.filter(|_| object.is_none_or(|it| self.doubtful.contains(&it)));
-        let certain = object.and_then(|it| self.certain.get(&it)).copied();
-        let end = code.fresh();
-        for (flag, origin) in [(certain, input), (doubt, unmodelled)] {
-            let Some(flag) = flag.map(|it| code.module.read(it)) else { continue };
-            let (is_given, otherwise) = (code.module.exprs.and(is_its, flag), code.fresh());
-            code.branch(is_given, otherwise);
-            code.emit(Op::Havoc { var, origin });
-            code.flow_to(end);
-            code.current = otherwise;
+        let is_pointer = code.module.pointers.contains(&loaded);
+        let never = code.module.exprs.truth_const(false);
+        let (mut is_input, mut is_unmodelled, mut is_doubtful) = (never, never, never);
+        for &(object, is_its) in sources {
+            if object.is_none_or(|it| self.doubtful.contains(&it)) {
+                is_doubtful = code.module.exprs.or(is_doubtful, is_its);
+            }
+            let Some((object, &flag)) = object.and_then(|it| self.certain.get_key_value(&it))
+            else {
+                continue;
+            };
+            let case = if is_pointer || !can_name(code, *object) {
+                &mut is_unmodelled
+            } else {
+                &mut is_input
+            };
+            let flag = code.module.read(flag);
+            let is_given = code.module.exprs.and(is_its, flag);
+            *case = code.module.exprs.or(*case, is_given);
         }
-        code.flow_to(end);
+        if let Some(flag) = self.doubt.map(|it| code.module.read(it)) {
+            let is_given = code.module.exprs.and(is_doubtful, flag);
+            is_unmodelled = code.module.exprs.or(is_unmodelled, is_given);
+        }
+        let what = "what a device may write to memory, as by DMA".into();
+        let input = HavocOrigin::External(External::DirectAccess);
+        for (cond, origin) in [(is_unmodelled, HavocOrigin::Unmodelled { what }), (is_input, input)]
+        {
+            code.when(cond, |code| code.emit(Op::Havoc { var, origin }));
+        }
     }
 }
 

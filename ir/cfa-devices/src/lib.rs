@@ -3,18 +3,27 @@
 //!
 //! | Module | Contents |
 //! |---|---|
+//! | [`constants`] | the few values that an address or a stored value may have |
+//! | [`processor`] | the addresses and meanings of the registers of a Cortex-M |
 //! | [`registers`] | the state of registers, and the code for an access to them |
 //! | [`direct_access`] | the objects whose addresses a device is given |
 //!
 //! The functions here find the accesses that may go to a device.
 
 mod addresses;
+pub mod constants;
 pub mod direct_access;
+pub mod processor;
 pub mod registers;
 
+use std::ops::RangeInclusive;
+
 use cfa::{BinOp, ExprId, ExprKind, HavocOrigin, Module, Op, PointerExpr};
-use cfa_analysis::memory::{Carrier, Tainted, taint};
+use cfa_analysis::memory::{Carrier, Tainted, taint, taint_by_name};
 use rustc_hash::FxHashSet;
+
+/// A smaller constant is rather a member of the structure at a null pointer. The RAM of an AVR begins here.
+const LEAST_ABSOLUTE: i128 = 0x60;
 
 /// A store whose address is a constant number, to which an index may be added, as in `NVIC->IP[irq] = 0x40`.
 pub struct RegisterStore {
@@ -69,10 +78,17 @@ pub fn is_device_constant(module: &Module, id: ExprId) -> bool {
 /// What may be a pointer to a device. Such a pointer is an input, or is `converted` from an integer that an input or
 /// a constant in device memory flows into. One that a program makes by reinterpreting the bytes of an integer is missed, and an
 /// access through it is not modelled.
-pub fn device_pointers(module: &Module, converted: &FxHashSet<ExprId>) -> Tainted {
+///
+/// One region often has nearly all objects, so each pointer that is loaded from it may be such a pointer. If the addresses of the `volatile`
+/// lvalues are given, a pointer that is loaded through another counts only for those. Any other access through it must then fail a check.
+pub fn device_pointers(
+    module: &Module,
+    converted: &FxHashSet<ExprId>,
+    volatile: Option<&FxHashSet<ExprId>>,
+) -> Tainted {
     let (exprs, edges) = (&module.exprs, module.reachable_edges());
-    let flows =
-        |seeds| taint(module, &edges, seeds, |id, operand| carries_address(exprs, id, operand));
+    let carries = |id, operand| carries_address(exprs, id, operand);
+    let flows = |seeds| taint(module, &edges, seeds, carries);
     let is_address = |&id: &ExprId| {
         exprs.as_const(id).is_some_and(|value| {
             let value = module.machine.size_type().wrap(value);
@@ -120,10 +136,14 @@ pub fn device_pointers(module: &Module, converted: &FxHashSet<ExprId>) -> Tainte
             .chain(roots)
             .map(Carrier::Expr)
             .filter(|it| numbers.contains(it));
-        let next = flows(
-            made.chain(all.into_iter().filter(|var| is_pointer[var.index()]).map(Carrier::Var))
-                .collect(),
-        );
+        let given = all.into_iter().filter(|var| is_pointer[var.index()]).map(Carrier::Var);
+        let mut seeds = Vec::from_iter(made.chain(given));
+        let mut next = flows(seeds.clone());
+        if let Some(volatile) = volatile {
+            let addresses = volatile.iter().copied().map(Carrier::Expr);
+            seeds.extend(addresses.filter(|it| next.contains(it)));
+            next = taint_by_name(module, &edges, seeds, carries);
+        }
         let count = |found: &Tainted| {
             accessed.iter().filter(|it| found.contains(&Carrier::Expr(it.0))).count()
         };
@@ -132,6 +152,38 @@ pub fn device_pointers(module: &Module, converted: &FxHashSet<ExprId>) -> Tainte
         }
         pointers = next;
     }
+}
+
+/// The pointers that come from a constant which is `converted` to a pointer, and is neither null nor in device memory. Those that
+/// are loaded through other pointers are missed.
+pub fn absolute_pointers(module: &Module, converted: &FxHashSet<ExprId>) -> Tainted {
+    let exprs = &module.exprs;
+    let is_absolute = |&id: &ExprId| {
+        let is_made = converted.contains(&id)
+            || exprs.as_const(id).is_some() && module.pointers.contains(&id);
+        let base = match exprs.get(id).kind {
+            ExprKind::Binary(BinOp::Add, left, right) => {
+                exprs.as_const(left).or(exprs.as_const(right))
+            }
+            _ => exprs.as_const(id),
+        };
+        is_made && base.is_some_and(|it| it >= LEAST_ABSOLUTE && !module.is_device_memory(it, it))
+    };
+    let seeds = exprs.ids().filter(is_absolute).map(Carrier::Expr).collect();
+    taint_by_name(module, &module.reachable_edges(), seeds, |id, operand| {
+        carries_address(exprs, id, operand)
+    })
+}
+
+/// What may be computed from a constant in a `range` of addresses.
+pub fn made_from_constants(module: &Module, range: &RangeInclusive<i128>) -> Tainted {
+    let (exprs, word) = (&module.exprs, module.machine.size_type());
+    let is_within =
+        |&id: &ExprId| exprs.as_const(id).is_some_and(|it| range.contains(&word.wrap(it)));
+    let seeds = exprs.ids().filter(is_within).map(Carrier::Expr).collect();
+    taint(module, &module.reachable_edges(), seeds, |id, operand| {
+        carries_address(exprs, id, operand)
+    })
 }
 
 /// Whether an expression may be an address if its operand is one, and no index or condition.

@@ -3,6 +3,7 @@
 //!
 //! A read is an input, into which the bits with a state are inserted. A write changes only those.
 
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use cfa::firmware::{Bit, External, Register};
@@ -23,6 +24,7 @@ pub enum OnWrite {
 }
 
 /// A bit that is 1 exactly if a variable is 0.
+#[derive(Clone, Copy)]
 pub struct MaskBit {
     /// Where it is.
     pub bit: Bit,
@@ -35,6 +37,7 @@ pub struct MaskBit {
 }
 
 /// A register, with the variable for what has been written to it.
+#[derive(Clone)]
 pub struct Tracked {
     /// What is known about it.
     pub register: Register,
@@ -157,6 +160,21 @@ fn insert(code: &mut Builder<'_>, var: VarId, new: ExprId, mask: u64) {
 }
 
 impl Registers {
+    /// Those of them that do not lie in a range of addresses.
+    pub fn outside(&self, range: &RangeInclusive<i128>) -> Self {
+        let is_outside = |address: u64| !range.contains(&address.into());
+        Self {
+            bits: self.bits.iter().filter(|it| is_outside(it.bit.address)).copied().collect(),
+            tracked: self
+                .tracked
+                .iter()
+                .filter(|it| is_outside(it.register.address))
+                .cloned()
+                .collect(),
+            described: self.described.iter().filter(|it| is_outside(it.address)).cloned().collect(),
+        }
+    }
+
     /// The registers with a state that matter for an access. What is only expected of one is left out for an
     /// address that is not constant.
     fn tracked_at(&self, is_constant: bool) -> impl Iterator<Item = &Tracked> {

@@ -21,6 +21,9 @@ use crate::{End, InputRequest, Inputs, Interpreter, RunInputs};
 /// The most instructions for all repetitions of a run together, and the most repetitions.
 const MAX_INSTRUCTIONS: u64 = 1 << 24;
 const MAX_PATHS: usize = 1 << 8;
+/// A repetition may be so many times as long as the run, and so much longer. Firmware that misses the target never ends.
+const LENGTH_FACTOR: u64 = 4;
+const EXTRA_LENGTH: u64 = 1 << 16;
 
 /// An unmodelled value on which a run depends.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -66,7 +69,7 @@ impl Interpreter {
         target: Option<NodeId>,
     ) -> (Dependence, u64) {
         let mut explorer = Explorer { machine: self, program, inputs, target, instructions: 0 };
-        let dependence = match explorer.follow(&[]) {
+        let dependence = match explorer.follow(&[], MAX_INSTRUCTIONS) {
             None => Dependence::Unknown,
             Some(path) if explorer.all_paths_arrive(&path) => Dependence::Independent,
             Some(path) if path.needs.is_empty() => Dependence::Unknown,
@@ -109,9 +112,10 @@ impl Explorer<'_> {
             return first.branches == 0;
         }
         let mut open = VecDeque::from(inverting_one_more(&[], first));
-        let mut paths = 1 + open.len();
+        let (mut paths, longest) =
+            (1 + open.len(), LENGTH_FACTOR * self.instructions + EXTRA_LENGTH);
         while let Some(inverted) = open.pop_front() {
-            let Some(path) = self.follow(&inverted) else { return false };
+            let Some(path) = self.follow(&inverted, longest) else { return false };
             paths += path.branches.saturating_sub(inverted[inverted.len() - 1] + 1);
             if path.has_tainted_operand || paths > MAX_PATHS {
                 return false;
@@ -122,8 +126,9 @@ impl Explorer<'_> {
     }
 
     /// The run in which the tainted branches with these numbers go the other way. `None` if it misses
-    /// the target, or if the instructions are used up.
-    fn follow(&mut self, inverted: &[usize]) -> Option<Path> {
+    /// the target, or if it takes more than `longest` instructions or all that are left.
+    fn follow(&mut self, inverted: &[usize], longest: u64) -> Option<Path> {
+        let last = MAX_INSTRUCTIONS.min(self.instructions + longest);
         self.machine.reset();
         let mut tracker = Tracker {
             registers: vec![None; self.machine.code.registers.initial.len()],
@@ -138,7 +143,7 @@ impl Explorer<'_> {
             branches: 0,
             has_tainted_operand: false,
         };
-        while self.instructions < MAX_INSTRUCTIONS {
+        while self.instructions < last {
             self.instructions += 1;
             tracker.step();
             match (tracker.machine.end(), self.target) {

@@ -108,6 +108,8 @@ pub struct Annotations {
     pub interrupts: Interrupts,
     /// The integers that are converted to pointers.
     pub converted: FxHashSet<ExprId>,
+    /// The addresses of the volatile lvalues and the operands of assembly, if there is device memory.
+    pub volatile: FxHashSet<ExprId>,
     /// The symbols and sections of the linker.
     pub linker: Linker,
     /// What lies in the program memory of an AVR.

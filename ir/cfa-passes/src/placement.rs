@@ -99,6 +99,15 @@ impl Rewrite<'_> {
                 Some(at) => self.with_address(dependence, id, expr, new, at),
                 None => self.approximation(dependence, expr, expr),
             };
+            if dependence.mixed
+                && id < expr
+                && matches!(
+                    self.module.exprs.get(id).kind,
+                    ExprKind::Binary(..) | ExprKind::Cast(_)
+                )
+            {
+                self.module.unplaced.insert(expr, id);
+            }
         }
         self.rewritten.insert((id, true), expr);
         expr

@@ -52,6 +52,7 @@ fn phrases(fault: Fault) -> &'static [&'static str] {
         Fault::InvalidPointer => &["SEGV"],
         Fault::UnknownPointer
         | Fault::UncheckedCall
+        | Fault::UncheckedOutput
         | Fault::UnwindingBound
         | Fault::OutsideFrame => &[],
         Fault::IncompatibleCall | Fault::IncompatibleObject | Fault::InvalidPrimitive => &[],

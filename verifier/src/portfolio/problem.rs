@@ -87,9 +87,12 @@ impl Problem {
         let searched = self.checks.iter().flat_map(|check| &check.targets).copied();
         let mut targets = self.proved.clone();
         targets.extend(searched.filter(|&target| self.facts.is_unreachable(target)));
-        // Of several uses of a pointer whose object is unknown, only the first need stay open.
+        // Of several uses of a pointer whose object is unknown, only the first need stay open. The guard
+        // of an output fails whenever it is reached.
         for guard in &self.complete.guards {
-            if let (cfa::Fault::UnknownPointer, Some(target)) = (guard.fault, guard.target) {
+            if let (cfa::Fault::UnknownPointer | cfa::Fault::UncheckedOutput, Some(target)) =
+                (guard.fault, guard.target)
+            {
                 targets.remove(&target);
             }
         }

@@ -116,12 +116,14 @@ impl Campaign {
         let (dictionary, sources) =
             (Dictionary::of(&program, &machine), Source::of_edges(&program));
         let reads_text = reads_text(&program, &sources);
+        let mut lengths = RestartSchedule::new(options.max_length, InputGenerator::SEEDS);
+        lengths.is_endless = !program.options.firmware.device_memory.is_empty();
         Ok(Self {
             triage: Triage::new(&machine),
             machine,
             vocabulary: Rc::new(Vocabulary { program, dictionary, sources, reads_text }),
             random: Pcg64Mcg::seed_from_u64(options.seed),
-            lengths: RestartSchedule::new(options.max_length, InputGenerator::SEEDS),
+            lengths,
             max_length: options.max_length,
             corpus: Corpus::default(),
             buffers: IndexMap::default(),

@@ -32,9 +32,9 @@ const FEW_ARGUMENTS: i128 = 8;
 const SWEEP: u64 = 8;
 /// Inverse fault probabilities of successive runs. Most inject none, as a fault ends a run early.
 const FAULTS: [usize; 9] = [0, 2, 0, 0, 16, 0, 0, 256, 0];
-/// The inverse probabilities of an interrupt, of which each run has one; with 0 it is an input like the others. Frequent
-/// interrupts keep every buffer full, and so hide most states.
-const INTERRUPTS: [usize; 5] = [0, 8, 32, 64, 128];
+/// The probabilities of an interrupt, in 128ths, of which each run has one; with `None` it is an input like the others. Frequent
+/// interrupts keep every buffer full, and so hide most states. But only long bursts of them let a timeout expire.
+const INTERRUPTS: [Option<u32>; 7] = [None, Some(16), Some(4), Some(2), Some(1), None, Some(127)];
 const EXTREME_FLOATS: [f64; 8] =
     [0.0, -0.0, f64::MAX, f64::MIN_POSITIVE, f64::INFINITY, f64::NEG_INFINITY, f64::NAN, 5e-324];
 
@@ -132,7 +132,7 @@ pub(super) struct InputGenerator {
     /// The inverse probability that a library call fails; 0 for never.
     fault_one_in: usize,
     /// One of [`INTERRUPTS`].
-    interrupt_one_in: usize,
+    interrupt_rate: Option<u32>,
     by_edge: FxHashMap<EdgeId, Distribution>,
     text: Text,
     /// The number of strings that each edge has allocated.
@@ -173,9 +173,9 @@ impl InputGenerator {
             },
         };
         let faults = if number < Self::SEEDS { 0 } else { FAULTS[number as usize % FAULTS.len()] };
-        let interrupt_one_in = INTERRUPTS[number as usize % INTERRUPTS.len()];
+        let interrupt_rate = INTERRUPTS[number as usize % INTERRUPTS.len()];
         let empty = Self::replaying(vocabulary, TestCase::default(), random);
-        Self { strategy, fault_one_in: faults, interrupt_one_in, ..empty }
+        Self { strategy, fault_one_in: faults, interrupt_rate, ..empty }
     }
 
     /// The generator that follows a test case as far as that goes.
@@ -185,7 +185,7 @@ impl InputGenerator {
             random,
             strategy: Strategy::Mixed,
             fault_one_in: 0,
-            interrupt_one_in: 0,
+            interrupt_rate: None,
             by_edge: FxHashMap::default(),
             text: Text::default(),
             strings: FxHashMap::default(),
@@ -253,8 +253,8 @@ impl InputGenerator {
             let one_in = self.fault_one_in;
             return i128::from(one_in != 0 && self.random.random_range(0..one_in) == 0);
         }
-        if source == Source::Interrupt && self.interrupt_one_in != 0 {
-            return i128::from(self.random.random_range(0..self.interrupt_one_in) == 0);
+        if let (Source::Interrupt, Some(rate)) = (source, self.interrupt_rate) {
+            return i128::from(self.random.random_ratio(rate, 128));
         }
         if source == Source::Assumed {
             return 1;

@@ -32,6 +32,8 @@ pub(crate) struct RestartSchedule {
     ended: bool,
     /// Whether the latest run of the rising schedule was cut off.
     is_short: bool,
+    /// Whether no run is expected to complete, as in firmware. A long one must then wait until short ones have had its time.
+    pub(crate) is_endless: bool,
     /// Back edges and calls spent by each schedule.
     spent: [u64; 2],
     current: Schedule,
@@ -50,7 +52,8 @@ impl RestartSchedule {
     /// The length limit of the next run.
     pub(crate) fn next(&mut self) -> u64 {
         let [mixed, rising] = self.spent;
-        if rising < mixed {
+        let advance = if self.is_endless { self.rising } else { 0 };
+        if rising + advance < mixed {
             self.current = Schedule::Rising;
             return self.rising;
         }

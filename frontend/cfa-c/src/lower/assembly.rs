@@ -52,7 +52,11 @@ impl Host for Construct<'_, '_> {
     }
 
     fn value(&mut self, at: ExprRef) -> Val {
-        self.lower.value(at)
+        let value = self.lower.value(at);
+        if let Val::Int(operand, _) = value {
+            self.lower.annotations.volatile.insert(operand);
+        }
+        value
     }
 
     fn rvalue(&mut self, lvalue: &Lvalue) -> Val {

@@ -18,6 +18,9 @@ impl<'a> Lower<'a> {
             "choose_expr" | "constant_p" | "types_compatible_p" | "classify_type" => {
                 self.known_constant(at, || format!("call of '{name}'"))
             }
+            _ if self.before_start && unit.constant_value(at).is_some() => {
+                self.known_constant(at, String::new)
+            }
             // The result depends on the optimisation level.
             "object_size" | "dynamic_object_size"
                 if self.symbols.definition(self.file, name).is_none() =>

@@ -114,6 +114,8 @@ impl<'a> Lower<'a> {
             true => pointer,
             false => self.saved_as(pointer, &Type::Pointer(Type::Void.into()), range),
         };
+        // As a ghost variable, it selects the same function wherever objects are placed.
+        self.exprs.vars(pointer).into_iter().for_each(|var| self.vars[var.index()].ghost = true);
         let callee = Val::Int(pointer, Type::Pointer(Type::Void.into()));
         let (middle, node) = (self.graph.edges.len(), self.cur);
         let values = self.arguments(args, &ty.params, range);
@@ -129,7 +131,7 @@ impl<'a> Lower<'a> {
         };
         let after = self.fresh();
         let is_checked = self.checks.has(Fault::IncompatibleCall);
-        let mut mismatches = Vec::new();
+        let (mut mismatches, mut candidates) = (Vec::new(), Vec::new());
         for at in 0..self.funcs.len() {
             let func = FuncId::new(at);
             let cfa::Function { name, body, .. } = &self.funcs[at];
@@ -149,22 +151,19 @@ impl<'a> Lower<'a> {
                 mismatches.push(cond);
                 continue;
             }
-            if self.exprs.as_const(cond) == Some(0) {
-                continue;
-            }
+            candidates.push((cond, self.funcs[at].name.clone(), Some(func)));
+        }
+        for address in self.fixed_code.callees(ty, self.options) {
+            let name = format!("(code at {address:#x})").into();
+            candidates.push((self.exprs.equals(pointer, address), name, None));
+        }
+        candidates.retain(|&(cond, ..)| self.exprs.as_const(cond) != Some(0));
+        for (cond, name, func) in candidates {
             let (yes, no) = (self.fresh(), self.fresh());
             self.assume(cond, yes, no, range);
             self.cur = yes;
-            let name = self.funcs[at].name.clone();
-            let call = Call {
-                name: &name,
-                func: Some(func),
-                args,
-                evaluated: Some(&values),
-                usage,
-                range,
-            };
-            let value = self.call_candidate(func, &call);
+            let call = Call { name: &name, func, args, evaluated: Some(&values), usage, range };
+            let value = self.call_candidate(&call);
             self.after_library_call(&call);
             match (value, &result) {
                 (Val::Aggregate(from, _), Some(place)) => self.copy(place, &from, &ty.ret, range),
@@ -177,6 +176,7 @@ impl<'a> Lower<'a> {
             self.edge(self.cur, after, Op::Skip, range);
             self.cur = no;
         }
+        self.expose_arguments(&values, range);
         let is_null = self.exprs.not(pointer);
         self.guard(Fault::NullDereference, is_null, Operands::None, range);
         if let Some(cond) = mismatches.into_iter().tree_reduce(|a, b| self.exprs.or(a, b)) {
@@ -199,9 +199,9 @@ impl<'a> Lower<'a> {
     }
 
     /// One branch of a call through a pointer.
-    fn call_candidate(&mut self, func: FuncId, call: &Call<'_, 'a>) -> Val {
-        let Call { name, range, .. } = *call;
-        if self.funcs[func.index()].body.is_some() {
+    fn call_candidate(&mut self, call: &Call<'_, 'a>) -> Val {
+        let Call { name, range, func, .. } = *call;
+        if let Some(func) = func.filter(|func| self.funcs[func.index()].body.is_some()) {
             return self.call_body(func, call);
         }
         let asserts = AssertionFunction::called(name, call.args.len()).is_some();

@@ -73,7 +73,9 @@ impl<'a> Lower<'a> {
                 let to = self.written_type(at);
                 let value = self.value(*arg);
                 c_arith::check_cast(&mut self.emitter(range), &value, &to);
-                self.cast(value, &to, range)
+                let result = self.cast(value, &to, range);
+                self.fixed_code.note(&result, &self.exprs, self.options);
+                result
             }
             Expr::SizeofValue(arg) => {
                 let ty = self.unit().sized_type(*arg);
@@ -354,9 +356,13 @@ impl<'a> Lower<'a> {
     /// Conversion as if by assignment or cast.
     pub(super) fn convert(&mut self, value: Val, to: &Type, range: Range) -> Val {
         let is_number = !matches!(value.ty(), Type::Pointer(_));
-        let result = c_arith::conversion(&mut self.emitter(range), value, to);
-        if is_number && let Val::Int(pointer, Type::Pointer(_)) = result {
-            self.annotations.converted.insert(pointer);
+        let mut result = c_arith::conversion(&mut self.emitter(range), value, to);
+        if is_number && let Val::Int(pointer, Type::Pointer(_)) = &mut result {
+            // `(void *)(uintptr_t)p` only drops qualifiers, and lets nothing know the number.
+            match self.exprs.get(*pointer).kind {
+                cfa::ExprKind::Pointer(cfa::PointerExpr::Expose(original)) => *pointer = original,
+                _ => _ = self.annotations.converted.insert(*pointer),
+            }
         }
         result
     }

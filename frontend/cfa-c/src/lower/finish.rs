@@ -40,6 +40,7 @@ impl Lower<'_> {
             standard_streams: self.memory.standard_streams,
             stream_allocator: self.memory.stream_allocator,
             thread_locals: self.memory.thread_locals,
+            unplaced: Default::default(),
             device_memory: options.firmware.device_memory.clone(),
         };
         cfa_passes::write_undefined_variables(&mut module, &mut annotations);

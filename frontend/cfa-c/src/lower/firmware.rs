@@ -2,37 +2,21 @@
 //! What the lowering records about interrupt and signal handlers; a pass lets them run.
 
 use c_libc::names::DELIVER_SIGNAL;
-use c_sema::preanalysis::{accesses_hardware, has_vector_table, names_in_sections, section_sizes};
+use c_sema::preanalysis::{accesses_hardware, names_in_sections, section_sizes};
 use c_syntax::annotations::{Annotation, is_vector_section};
 use cfa::firmware::Handler;
 use cfa::{Architecture, Construct, FuncId, NodeId, Op};
 use cfa_passes::handlers_named;
 
-use crate::ast::{ExprRef, Item, Range};
+use crate::ast::{ExprRef, Range};
 use crate::error::LoadError;
 use crate::types::Type;
-
-use cfa::threads::Primitive;
 
 use super::lvalue::{Lvalue, Place};
 use super::{Binding, Init, Lower, Rank};
 use crate::layout::size_align;
 
 impl Lower<'_> {
-    /// Whether a handler or a thread may interrupt the program. Its static variables are then objects, so that
-    /// each access is a load or a store.
-    pub(super) fn is_preemptible(&self) -> bool {
-        let is_taken = |item: &Item<'_>| {
-            matches!(item, Item::Function { declarator, .. }
-                if declarator.name().is_some_and(|(name, _)| self.preanalysis.is_function_taken(name)))
-        };
-        let (own, library) = (&self.asts[..self.library], &self.sources[self.library..]);
-        own.iter().any(|ast| !ast.handlers.is_empty() || has_vector_table(ast))
-            || library.iter().any(|source| source.text.contains(Primitive::ThreadBody.function()))
-            || library.iter().any(|source| source.text.contains(DELIVER_SIGNAL))
-                && own.iter().flat_map(|ast| &ast.items).any(is_taken)
-    }
-
     /// Resolves the handlers, and the functions that the options name.
     pub(super) fn find_handlers(&mut self) -> Result<(), LoadError> {
         let (firmware, mut found) = (&self.options.firmware, Vec::new());

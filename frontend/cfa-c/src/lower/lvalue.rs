@@ -57,6 +57,12 @@ impl<'a> Lower<'a> {
         lvalue.is_input = self.is_volatile_input(at)
             && !matches!(lvalue.place, Place::Memory(address) if self.exprs.as_const(address).is_some());
         lvalue.is_atomic = self.preemptible && self.unit().qualification(at).top().atomic;
+        if let Place::Memory(address) = lvalue.place
+            && !self.options.firmware.device_memory.is_empty()
+            && self.unit().qualification(at).top().volatile
+        {
+            self.annotations.volatile.insert(address);
+        }
         self.note_lvalue(at, &lvalue);
         lvalue
     }

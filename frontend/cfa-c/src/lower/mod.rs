@@ -62,6 +62,7 @@ use std::sync::Arc;
 
 use c_expand::Val;
 use c_libc::Links;
+use c_libc::names::DELIVER_SIGNAL;
 use c_sema::declared::Declared;
 use c_sema::extents::Extent;
 use c_sema::preanalysis::Preanalysis;
@@ -237,6 +238,7 @@ struct Lower<'a> {
     sites: loop_sites::Sites,
     /// The bodyless functions whose behaviour is assumed.
     undefined: BTreeSet<String>,
+    fixed_code: c_expand::FixedCode,
     /// See [`Program::drafts`].
     drafts: std::collections::BTreeMap<Arc<str>, String>,
     /// What such functions can reach; it is made for the first of them.
@@ -332,6 +334,7 @@ pub(crate) fn lower<'a>(
         plain_char: options.machine.plain_char(),
         sites: loop_sites::Sites::new(options.loop_sites),
         undefined: BTreeSet::new(),
+        fixed_code: Default::default(),
         drafts: Default::default(),
         pointees: None,
         declarations: Vec::new(),
@@ -347,7 +350,8 @@ impl<'a> Lower<'a> {
     /// Lowers all declarations at file scope and then all function bodies, and runs the passes.
     fn program(mut self) -> Result<Result<Program, NeedsExternalsInMemory>, LoadError> {
         let (options, mut pending) = (self.options, Vec::new());
-        self.preemptible = self.is_preemptible();
+        let (own, library) = (&self.asts[..self.library], &self.sources[self.library..]);
+        self.preemptible = self.preanalysis.is_preemptible(own, library, DELIVER_SIGNAL);
         for file in 0..self.asts.len() {
             self.file = file;
             pending.extend(self.file_scope().map_err(|error| self.locate(error))?);

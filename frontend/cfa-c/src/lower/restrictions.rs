@@ -29,7 +29,7 @@ impl<'a> Lower<'a> {
                 && self.file < self.library
                 && !(is_literal && mark == Mark::Assumption)
         });
-        if mark == Some(Mark::Assumption) && self.has_alternatives(cond) {
+        if mark == Some(Mark::Assumption) && self.unit().has_alternatives(cond) {
             self.call_site("__VERIFIER_assume", range);
             self.assume_parts(cond, Mark::Assumption);
             return Some(Val::Void);
@@ -53,32 +53,16 @@ impl<'a> Lower<'a> {
         self.condition(value, call.range)
     }
 
-    fn has_alternatives(&self, mut cond: ExprRef) -> bool {
-        while let Expr::Binary(Binary::And, left, right) = *self.ast().expr(cond) {
-            if self.has_alternatives(right) {
-                return true;
-            }
-            cond = left;
-        }
-        match *self.ast().expr(cond) {
-            Expr::Cond(premise, None, conclusion) => {
-                self.unit().is_implication(premise, conclusion)
-                    && !matches!(self.ast().expr(conclusion), Expr::Cond(_, Some(_), _))
-            }
-            ref other => matches!(other, Expr::Binary(Binary::Or, ..)),
-        }
-    }
-
     /// Assumes `a || b` as `if (!a) assume(b)`, so that `b` gets marks of its own.
     fn assume_parts(&mut self, cond: ExprRef, mark: Mark) {
         let range = self.expr_range(cond);
         match *self.ast().expr(cond) {
-            Expr::Binary(Binary::And, left, right) if self.has_alternatives(cond) => {
+            Expr::Binary(Binary::And, left, right) if self.unit().has_alternatives(cond) => {
                 self.assume_parts(left, mark);
                 self.assume_parts(right, mark);
             }
             Expr::Binary(Binary::Or, first, last) | Expr::Cond(first, None, last)
-                if self.has_alternatives(cond) =>
+                if self.unit().has_alternatives(cond) =>
             {
                 let (needed, after) = (self.fresh(), self.fresh());
                 if matches!(self.ast().expr(cond), Expr::Cond(..)) {

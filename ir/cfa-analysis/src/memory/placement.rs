@@ -635,7 +635,7 @@ impl DependenceFinder<'_, '_, '_> {
                 self.below_alignment(id, address, !mask, true)
             }
             (BinOp::BitAnd, _) if self.checks_alignment => self.observe_bits(address),
-            (BinOp::BitAnd, Some(mask @ -4096..0)) => self.observe(
+            (BinOp::BitAnd, Some(mask @ -4096..=-1)) => self.observe(
                 address,
                 id,
                 Observation::RoundedDown { mask: !mask, unknown: !mask & !aligned },
@@ -645,6 +645,9 @@ impl DependenceFinder<'_, '_, '_> {
             {
                 self.below_alignment(id, address, by - 1, false)
             }
+            // The address may have been rounded up before, as in a pool.
+            (BinOp::BitAnd, Some(1 | 3 | 7 | 15)) => self.observe_bits(address),
+            (BinOp::Rem, Some(2 | 4 | 8 | 16)) if address == left => self.observe_bits(address),
             (BinOp::Sub | BinOp::BitXor, _) => self.observe_bits(address),
             _ => self.observe(address, address, BITS),
         }

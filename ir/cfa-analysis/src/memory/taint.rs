@@ -2,7 +2,7 @@
 //! Flow-insensitive reachability in the value-flow graph of a module with regions.
 
 use cfa::builder::Adjacency;
-use cfa::{ExprId, ExprKind, Module, Op, RegionId, VarId};
+use cfa::{ExprId, ExprKind, Module, ObjectId, Op, PointerExpr, RegionId, VarId};
 use fixedbitset::FixedBitSet;
 
 /// A node of a value-flow graph.
@@ -14,15 +14,18 @@ pub enum Carrier {
     Var(VarId),
     /// The contents of a region.
     Region(RegionId),
+    /// The contents of a declared object.
+    Object(ObjectId),
 }
 
 impl Carrier {
     /// A small number that no other carrier has.
     fn index(self) -> usize {
         match self {
-            Self::Expr(id) => 3 * id.index(),
-            Self::Var(var) => 3 * var.index() + 1,
-            Self::Region(region) => 3 * region.index() + 2,
+            Self::Expr(id) => 4 * id.index(),
+            Self::Var(var) => 4 * var.index() + 1,
+            Self::Region(region) => 4 * region.index() + 2,
+            Self::Object(object) => 4 * object.index() + 3,
         }
     }
 }
@@ -46,7 +49,36 @@ pub fn taint(
     seeds: Vec<Carrier>,
     propagates: impl Fn(ExprId, ExprId) -> bool,
 ) -> Tainted {
-    use Carrier::{Expr, Region, Var};
+    taint_through(module, edges, seeds, propagates, |_, region| Some(Carrier::Region(region)))
+}
+
+/// The same, but memory carries a value only between accesses that name the same object, as `table[i]` and `port.base` do.
+/// So it misses the flows through pointers.
+pub fn taint_by_name(
+    module: &Module,
+    edges: &[usize],
+    seeds: Vec<Carrier>,
+    propagates: impl Fn(ExprId, ExprId) -> bool,
+) -> Tainted {
+    taint_through(module, edges, seeds, propagates, |mut address, _| {
+        while let ExprKind::Pointer(PointerExpr::Offset { base, .. }) =
+            module.exprs.get(address).kind
+        {
+            address = base;
+        }
+        module.exprs.as_address(address).map(|(object, _)| Carrier::Object(object))
+    })
+}
+
+/// `memory` gives the carrier of an access by its address and region.
+fn taint_through(
+    module: &Module,
+    edges: &[usize],
+    seeds: Vec<Carrier>,
+    propagates: impl Fn(ExprId, ExprId) -> bool,
+    memory: impl Fn(ExprId, RegionId) -> Option<Carrier>,
+) -> Tainted {
+    use Carrier::{Expr, Var};
     let mut flows = Vec::new();
     let mut flow = |from: Carrier, to: Carrier| flows.push((from.index(), to.index()));
     for id in module.exprs.ids() {
@@ -59,8 +91,12 @@ pub fn taint(
     for &at in edges {
         match module.graph.edges[at].op {
             Op::Assign { var, value } => flow(Expr(value), Var(var)),
-            Op::Load { var, region, .. } => flow(Region(region), Var(var)),
-            Op::Store { value, region, .. } => flow(Expr(value), Region(region)),
+            Op::Load { var, addr, region } => {
+                memory(addr, region).into_iter().for_each(|it| flow(it, Var(var)))
+            }
+            Op::Store { addr, value, region } => {
+                memory(addr, region).into_iter().for_each(|it| flow(Expr(value), it))
+            }
             Op::Call { callee, ref args, result } => {
                 let callee = &module.funcs[callee.index()];
                 args.iter()

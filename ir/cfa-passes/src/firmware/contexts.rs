@@ -39,21 +39,47 @@ pub(super) struct Context {
 }
 
 /// A function that runs handlers.
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 pub(super) struct Dispatcher {
     pub(super) func: FuncId,
     /// Whether one of its handlers is not masked.
     pub(super) is_active: ExprId,
+    /// Whether no mask for all of them is set.
+    is_unmasked: ExprId,
+    /// Its handlers, each with the rest of the condition under which it may run.
+    pub(super) handlers: Vec<(FuncId, ExprId)>,
 }
 
 impl Dispatcher {
-    pub(super) fn call(self) -> Op {
+    /// The same function, for a point at which it need only be called if one of some handlers may run.
+    pub(super) fn for_handlers(
+        &self,
+        module: &mut Module,
+        matters: impl Fn(FuncId) -> bool,
+    ) -> Self {
+        let handlers =
+            Vec::from_iter(self.handlers.iter().copied().filter(|&(func, _)| matters(func)));
+        Self::new(module, self.func, self.is_unmasked, handlers)
+    }
+
+    fn new(
+        module: &mut Module,
+        func: FuncId,
+        is_unmasked: ExprId,
+        handlers: Vec<(FuncId, ExprId)>,
+    ) -> Self {
+        let never = module.exprs.truth_const(false);
+        let has_enabled = handlers.iter().fold(never, |any, &(_, own)| module.exprs.or(any, own));
+        Self { func, is_active: module.exprs.and(is_unmasked, has_enabled), is_unmasked, handlers }
+    }
+
+    pub(super) fn call(&self) -> Op {
         Op::Call { callee: self.func, args: Vec::new(), result: None }
     }
 
     /// Calls it if it is active. With that test in the caller, no summary of the function has to
     /// tell masked states from others.
-    pub(super) fn emit(self, code: &mut Builder<'_>) {
+    pub(super) fn emit(&self, code: &mut Builder<'_>) {
         code.when(self.is_active, |code| code.emit(self.call()));
     }
 }
@@ -114,7 +140,7 @@ pub(super) fn separate(
         let interrupters =
             Vec::from_iter((first..contexts.len()).filter(|&it| it != at || running.is_none()));
         if is_reentrant && at == INNER {
-            contexts[at].dispatcher = contexts[OUTER].dispatcher;
+            contexts[at].dispatcher = contexts[OUTER].dispatcher.clone();
         } else if !interrupters.is_empty() {
             // Of the two copies of the handlers, a dispatcher runs only the first that follows.
             let run = interrupters.iter().filter(|&&it| !(is_reentrant && at == 0 && it == INNER));
@@ -126,7 +152,7 @@ pub(super) fn separate(
         contexts[at].interrupters = interrupters;
     }
     let entry = module.funcs[module.main.index()].body.expect("it is the entry function").entry;
-    let call = contexts[0].dispatcher.expect("there is a handler").call();
+    let call = contexts[0].dispatcher.as_ref().expect("there is a handler").call();
     let first = module.graph.edges.len();
     Builder::at_nodes(module, [(entry, vec![call])].into());
     // No step of the source precedes this call.
@@ -208,7 +234,7 @@ fn dispatcher(
         masks.is_between_operations(code.module)
     };
     code.branch(unmasked, body.exit);
-    let (mut next, mut has_enabled) = (code.current, module.exprs.truth_const(false));
+    let (mut next, mut handlers) = (code.current, Vec::new());
     for root in roots {
         let mut code = Builder::new(module, next, root.span);
         next = code.fresh();
@@ -222,7 +248,7 @@ fn dispatcher(
             let is_unmasked = masks.are_clear(code.module);
             is_enabled = code.module.exprs.and(is_enabled, is_unmasked);
         }
-        has_enabled = code.module.exprs.or(has_enabled, is_enabled);
+        handlers.push((root.func, is_enabled));
         code.branch(is_enabled, next);
         let mut doubts = Vec::from_iter(permission.map(|it| {
             (
@@ -237,7 +263,7 @@ fn dispatcher(
         code.flow_to(head);
     }
     module.graph.edge(next, body.exit, Op::Skip, span);
-    Dispatcher { func, is_active: module.exprs.and(unmasked, has_enabled) }
+    Dispatcher::new(module, func, unmasked, handlers)
 }
 
 /// Goes on if an input says that a handler runs, and otherwise jumps to `next`. Where there is one of the `doubts`, that is
@@ -440,6 +466,7 @@ impl Renaming {
             interrupts,
             program_memory,
             converted,
+            volatile,
             ..
         } = annotations;
         for (address, local) in scopes.locals.clone() {
@@ -457,6 +484,7 @@ impl Renaming {
         for (original, image) in self.exprs.iter().filter(|(original, image)| original != image) {
             interrupts.packed.extend(interrupts.packed.get(original).map(|&bytes| (*image, bytes)));
             converted.extend(converted.contains(original).then_some(*image));
+            volatile.extend(volatile.contains(original).then_some(*image));
             lvalues.extend(lvalues.get(original).cloned().map(|spans| (*image, spans)));
         }
         for (original, &copy) in &self.vars {

@@ -9,30 +9,47 @@ use std::collections::BTreeSet;
 
 use cfa::objects::{Check, Query};
 use cfa::{
-    BinOp, ExprId, ExprKind, Fault, HavocOrigin, MARGIN, Module, ObjectId, ObjectOp, Op, Operands,
-    Options,
+    Architecture, BinOp, ExprId, ExprKind, Fault, HavocOrigin, MARGIN, Module, ObjectId, ObjectOp,
+    Op, Operands, Options,
 };
 use cfa_analysis::memory::{Carrier, Provenance};
 use cfa_builder::Builder;
+use cfa_devices::constants::Constants;
 use cfa_devices::direct_access::{self, Addresses, Given};
 use cfa_devices::registers::Registers;
-use cfa_devices::{device_pointers, is_device_constant, root};
+use cfa_devices::{
+    absolute_pointers, device_pointers, is_device_constant, made_from_constants, root,
+};
 
-use super::processor::{VTOR, Watch};
 use super::vectors::object_in;
 use crate::survey::Survey;
 use crate::{Annotations, NeedsExternalsInMemory};
+use cfa_devices::processor::{SYSTEM_CONTROL_SPACE, VTOR, Watch};
 
 /// What an access to a device does.
 struct Devices<'a> {
+    /// The devices that the current access may get to.
     registers: &'a Registers,
     watch: &'a Watch,
+    /// Whether those leave out the registers of the processor. An access to one of them is then invalid.
+    lacks_processor: bool,
     addresses: Addresses<'a>,
+    constants: Constants,
     given: Given,
     /// The vector tables.
     tables: Vec<ObjectId>,
     /// Whether an SVD file gives the device memory. Such files leave registers out.
     is_described: bool,
+}
+
+impl Devices<'_> {
+    /// Whether the current access has a meaning, given that its address is in device memory.
+    fn is_modelled(&self, module: &mut Module, address: ExprId) -> ExprId {
+        if !self.lacks_processor {
+            return module.exprs.truth_const(true);
+        }
+        module.exprs.outside(address, *SYSTEM_CONTROL_SPACE.start(), *SYSTEM_CONTROL_SPACE.end())
+    }
 }
 
 /// Redirects the accesses to device memory, and changes the loads from memory that does not hold what the program
@@ -45,13 +62,14 @@ pub(super) fn redirect(
     options: &Options,
 ) -> Result<Option<String>, NeedsExternalsInMemory> {
     let survey = Survey::new(module, annotations, options)?;
+    let is_checked = options.faults.contains(&Fault::InvalidPointer);
+    let volatile = is_checked.then_some(&annotations.volatile);
     let (pointers, provenance) =
-        (device_pointers(&survey.module, &annotations.converted), survey.provenance());
+        (device_pointers(&survey.module, &annotations.converted, volatile), survey.provenance());
     let may_reach_device = |at: usize| {
         let pointer = pointer_of(&survey.module.graph.edges[at].op);
         pointer.is_some_and(|pointer| pointers.contains(&Carrier::Expr(pointer)))
     };
-    let is_checked = options.faults.contains(&Fault::InvalidPointer);
     let mut passed = Vec::new();
     for call in &annotations.callbacks.calls {
         passed.extend(
@@ -59,16 +77,32 @@ pub(super) fn redirect(
         );
     }
     let addresses = Addresses::new(&survey.module, module, &provenance, &passed);
+    let peripherals = (registers.outside(&SYSTEM_CONTROL_SPACE), watch.of_peripherals());
     let mut devices = Devices {
         registers,
         watch,
+        lacks_processor: false,
         addresses,
-        given: Given::default(),
+        constants: Constants::new(module),
+        given: Given::new(&options.faults),
         tables: annotations.interrupts.tables.clone(),
         is_described: options.firmware.registers.iter().any(|it| it.name.is_some()),
     };
     if !module.device_memory.is_empty() {
-        for (at, surveyed) in survey.select(module, annotations, may_reach_device) {
+        // A store that may change a mask or a priority affects all other code. So it must have an address
+        // that comes from one of those registers.
+        let of_processor = made_from_constants(&survey.module, &SYSTEM_CONTROL_SPACE);
+        let is_arm = module.machine.architecture == Architecture::Arm;
+        for (at, surveyed) in survey.select(module, annotations, may_reach_device, has_device) {
+            let pointer = pointer_of(&survey.module.graph.edges[surveyed].op);
+            devices.lacks_processor = is_checked
+                && is_arm
+                && !annotations.prechecked.contains(&module.func_of(at))
+                && pointer.is_some_and(|it| !of_processor.contains(&Carrier::Expr(it)));
+            (devices.registers, devices.watch) = match devices.lacks_processor {
+                true => (&peripherals.0, &peripherals.1),
+                false => (registers, watch),
+            };
             annotations.device_tests.insert(at, module.graph.edges[at].src);
             redirect_access(
                 module,
@@ -79,12 +113,39 @@ pub(super) fn redirect(
             );
         }
     }
+    if !module.device_memory.is_empty() {
+        doubt_absolute_addresses(module, annotations, &survey);
+    }
     let (given, objects) = (devices.given, &annotations.program_memory);
     let is_given = given.has_allocated || !given.objects().is_empty();
     if is_given || !objects.objects.is_empty() || !objects.loads.is_empty() {
         overwrite_loads(module, annotations, &given, options)?;
     }
     Ok((!module.device_memory.is_empty()).then(|| direct_access::ASSUMPTION.into()))
+}
+
+/// Keeps counterexamples from relying on the absence of memory at an address that the source names, as that of a flag which outlasts a
+/// reset. Only the user can tell what is there.
+fn doubt_absolute_addresses(module: &mut Module, annotations: &mut Annotations, survey: &Survey) {
+    let named = absolute_pointers(&survey.module, &annotations.converted);
+    for at in survey.edges() {
+        let Some(pointer) = pointer_of(&module.graph.edges[at].op) else { continue };
+        let is_named = pointer_of(&survey.module.graph.edges[at].op)
+            .is_some_and(|it| named.contains(&Carrier::Expr(it)));
+        if is_named && !module.is_model(module.func_of(at)) {
+            annotations.device_tests.entry(at).or_insert(module.graph.edges[at].src);
+            Builder::before(module, at, |code| {
+                let has_object = code.query(Query::SameObject { other: pointer }, pointer);
+                let (is_number, base) =
+                    (code.module.exprs.not(has_object), root(code.module, pointer));
+                let is_absolute = code.module.exprs.and(is_number, base);
+                code.doubt_if(
+                    is_absolute,
+                    "whether there is memory at an address; add it with --device-memory",
+                );
+            });
+        }
+    }
 }
 
 /// The declared objects that a load may read, and whether it may read others.
@@ -114,7 +175,7 @@ fn overwrite_loads(
         let &Op::Load { var, addr, .. } = op else { return None };
         let (objects, has_others) = sources(&survey.module, &provenance, addr);
         let is_misplaced = match flash.loads.contains(&var) {
-            true => has_others || !objects.is_subset(&flash.objects),
+            true => has_others || objects.is_empty() || !objects.is_subset(&flash.objects),
             false => !objects.is_disjoint(&flash.objects),
         };
         let is_allocated = has_others && given.has_allocated;
@@ -125,10 +186,27 @@ fn overwrite_loads(
         ))
     };
     let is_affected = |at: usize| affected(&survey.module.graph.edges[at].op).is_some();
-    for (at, surveyed) in survey.select(module, annotations, is_affected) {
+    let reads_special = |code: &mut Builder<'_>, pointers: &[ExprId]| {
+        let has_any = given.has_allocated;
+        let mut is_special = code.module.exprs.truth_const(has_any);
+        for &object in written.iter().chain(&flash.objects).filter(|_| !has_any) {
+            let is_its = direct_access::may_point_to(code, pointers[1], object);
+            is_special = code.module.exprs.or(is_special, is_its);
+        }
+        is_special
+    };
+    for (at, surveyed) in survey.select(module, annotations, is_affected, reads_special) {
         let Op::Load { var, addr, .. } = module.graph.edges[at].op else { continue };
         let (objects, is_misplaced, is_allocated) =
             affected(&survey.module.graph.edges[surveyed].op).expect("it is selected");
+        if flash.loads.contains(&var)
+            && provenance.value(&survey.module, addr).objects().next().is_none()
+        {
+            // All of the program memory can be read by number, and so can the signature and the fuses.
+            let what = "the contents of program memory at a number".into();
+            module.graph.edges[at].op = Op::Havoc { var, origin: HavocOrigin::Unmodelled { what } };
+            continue;
+        }
         // What a function of the library has been checked for at its call need not hold any more.
         annotations.prechecked.remove(&module.func_of(at));
         // The address may depend on the variable that is loaded.
@@ -142,16 +220,17 @@ fn overwrite_loads(
         });
         Builder::after(module, at, |code| {
             let mut is_in_flash = code.module.exprs.truth_const(false);
+            let mut sources = Vec::new();
             for (object, is_its) in tests {
                 match flash.objects.contains(&object) {
                     true => is_in_flash = code.module.exprs.or(is_in_flash, is_its),
-                    false => given.overwrite(code, var, Some(object), is_its),
+                    false => sources.push((Some(object), is_its)),
                 }
             }
             if is_allocated {
-                let always = code.module.exprs.truth_const(true);
-                given.overwrite(code, var, None, always);
+                sources.push((None, code.module.exprs.truth_const(true)));
             }
+            given.overwrite(code, var, &sources);
             if is_misplaced {
                 let is_wrong = if flash.loads.contains(&var) {
                     code.module.exprs.not(is_in_flash)
@@ -166,6 +245,16 @@ fn overwrite_loads(
         });
     }
     Ok(())
+}
+
+/// A condition that holds if one of some pointers points to a device.
+fn has_device(code: &mut Builder<'_>, pointers: &[ExprId]) -> ExprId {
+    let (bytes, mut any) = (code.module.word(1), code.module.exprs.truth_const(false));
+    for &pointer in pointers {
+        let is_device = code.query(Query::IsDevice { bytes }, pointer);
+        any = code.module.exprs.or(any, is_device);
+    }
+    any
 }
 
 fn pointer_of(op: &Op) -> Option<ExprId> {
@@ -197,6 +286,8 @@ fn redirect_access(
         || is_device_constant(module, root) && !may_be_offset(module, address, root);
     if is_number {
         let is_device = module.is_device_range(address, bytes);
+        let is_modelled = devices.is_modelled(module, address);
+        let is_device = module.exprs.and(is_device, is_modelled);
         let is_always = module.exprs.as_truth(is_device);
         if is_always == Some(false) {
             return Builder::before(module, at, |code| doubt_description(code, address, devices));
@@ -224,6 +315,8 @@ fn redirect_access(
         code.emit(ObjectOp::Query { var, pointer: address, query }.into());
         let (is_device, otherwise) = (code.module.read(var), code.fresh());
         code.branch(is_device, otherwise);
+        let is_modelled = devices.is_modelled(code.module, address);
+        code.branch(is_modelled, otherwise);
         // A member of the structure at a null pointer may have the address of a register.
         if root != address && has_low_devices(code.module) {
             code.branch(root, otherwise);
@@ -275,7 +368,7 @@ fn access_device(code: &mut Builder<'_>, op: &Op, surveyed: &Op, devices: &mut D
             if !is_table {
                 devices.given.give(code, &devices.addresses, [value, known], is_for_code);
             }
-            devices.watch.store(code, addr, value);
+            devices.watch.store(code, &devices.constants, addr, value);
             devices.registers.store(code, addr, value);
         }
         _ => {}

@@ -12,10 +12,10 @@ use itertools::Itertools;
 
 use super::contexts::{Context, call_graph};
 use super::priorities::Priorities;
-use super::processor::{self, Uses};
 use super::{Interrupts, refuse};
 use crate::Sites;
 use crate::threads::COMPETITION_SECTION;
+use cfa_devices::processor::{self, Uses};
 
 pub(super) const FLAG: IntTy = IntTy { bits: 8, signed: false };
 
@@ -140,7 +140,7 @@ impl Masks {
         };
         let mut systick_is_off = None;
         for (_, handler) in &interrupts.handlers {
-            let mut source = masks.source(module, handler, registers);
+            let mut source = masks.source(module, handler, uses, registers);
             if uses.starts_systick
                 && handler.irq.is_none()
                 && handler.origin == Origin::Declared
@@ -179,6 +179,7 @@ impl Masks {
         &mut self,
         module: &mut Module,
         handler: &Handler,
+        uses: &Uses,
         registers: &mut Registers,
     ) -> Source {
         let mut source = Source::default();
@@ -209,6 +210,15 @@ impl Masks {
             source.bits.push(mask);
         }
         if handler.origin == Origin::Declared {
+            return source;
+        }
+        let is_of_processor = handler.is_unmaskable || handler.irq.is_some_and(|Irq(it)| it < 0);
+        if uses.configures_devices && handler.enable.is_none() && !is_of_processor {
+            let var =
+                module.ghost(&format!("({} unconfigured)", handler.name), FLAG, Scope::Global);
+            self.initial_doubts.push(var);
+            let what = "whether a device has been told to interrupt; see --interrupt NAME,enable=REGISTER:BIT";
+            source.doubts.push((var, what));
             return source;
         }
         let what = "whether a handler runs that the program is not seen to enable";
@@ -298,16 +308,16 @@ impl Masks {
 
     /// The variables whose change may let a handler run.
     pub(super) fn all(&self) -> impl Iterator<Item = VarId> {
+        self.global.iter().copied().chain(self.of_sources()).chain(self.of_signals)
+    }
+
+    /// Those of them that concern only some interrupts.
+    pub(super) fn of_sources(&self) -> impl Iterator<Item = VarId> {
         let own = self
             .sources
             .iter()
             .flat_map(|it| it.masks().chain(it.doubts.iter().map(|(var, _)| *var)));
-        self.global
-            .iter()
-            .copied()
-            .chain(own)
-            .chain(self.of_signals)
-            .chain(self.priorities.variables())
+        own.chain(self.priorities.variables())
     }
 
     /// Whether no mask for all maskable handlers is set.

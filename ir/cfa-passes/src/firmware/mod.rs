@@ -14,7 +14,6 @@
 //! | `devices` | accesses to device memory |
 //! | `preemption` | the calls of the dispatchers; accesses that are not atomic |
 //! | `priorities` | the priorities in the registers of a Cortex-M, and BASEPRI |
-//! | `processor` | the addresses and meanings of those registers |
 //! | `nesting` | handlers that may interrupt themselves |
 //! | `jumps` | the steps whose effects outlast a `longjmp` out of a signal handler |
 //! | `tasks` | the handlers as threads, if the program has a real-time kernel; it then has no dispatchers |
@@ -27,7 +26,6 @@ mod masks;
 mod nesting;
 mod preemption;
 mod priorities;
-mod processor;
 mod tasks;
 mod vectors;
 
@@ -35,6 +33,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::firmware::{Firmware, Handler, Irq, MaskFunctions, Origin, ProcessorState};
 use cfa::{Construct, FuncId, Module, NodeId, ObjectId, Op, Options, VarId};
+use cfa_devices::processor::{self, Served, Uses, Watch};
 use cfa_devices::registers::{Registers, Tracked};
 use cfa_tasks::Tasks;
 use itertools::Itertools;
@@ -43,7 +42,6 @@ use rustc_hash::FxHashMap;
 use self::contexts::Context;
 use self::masks::Masks;
 use self::nesting::Nesting;
-use self::processor::{Served, Uses, Watch};
 use crate::long_jumps::Expansion;
 use crate::{Annotations, NeedsExternalsInMemory, Sites, addresses, callbacks};
 use cfa_builder::Builder;
@@ -121,7 +119,7 @@ impl Preemption<'_> {
     pub(crate) fn unwind(&self, module: &mut Module) -> Vec<usize> {
         let Some(jumps) = self.jumps else { return Vec::new() };
         let contexts = &self.contexts[..nesting::INNER];
-        let dispatchers = contexts.iter().filter_map(|context| context.dispatcher);
+        let dispatchers = contexts.iter().filter_map(|context| context.dispatcher.as_ref());
         jumps.leave_handlers(module, dispatchers.map(|dispatcher| dispatcher.func))
     }
 
@@ -153,6 +151,7 @@ pub(crate) fn add_hardware<'j>(
         );
     }
     vectors::validate(module, &mut annotations.interrupts.handlers, &options.firmware);
+    vectors::leave_stack_pointer_open(module, annotations);
     let reset = vectors::read_tables(module, annotations);
     vectors::forget_movable_numbers(module, annotations);
     let interrupts = &mut annotations.interrupts;
@@ -182,7 +181,8 @@ pub(crate) fn add_hardware<'j>(
             Builder::at_startup(module, vec![Op::Assign { var, value }]);
         }
     }
-    let uses = Uses::of(module, interrupts.handlers.iter().map(|(func, _)| *func));
+    let roots = interrupts.handlers.iter().map(|(func, _)| *func).chain([module.main]);
+    let uses = Uses::of(module, &contexts::call_graph(module).reachable(roots));
     let mut hardware = Hardware::default();
     hardware.assumptions.extend(find_systick(interrupts, &uses));
     let has_guessed = !hardware.assumptions.is_empty();
@@ -419,7 +419,7 @@ pub(crate) fn interleave(
 /// Makes every execution begin with an unsupported construct, on which all checks depend. It is
 /// reported at `span`.
 fn refuse(module: &mut Module, what: &str, span: cfa::Span) {
-    let construct = Construct::Interfering(Box::new(what.into()));
+    let construct = Construct::from(what).interfering();
     let at = module.graph.edges.len();
     Builder::at_startup(module, vec![Op::Unsupported { construct }]);
     module.graph.edges[at].span = span;

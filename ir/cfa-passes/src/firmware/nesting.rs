@@ -25,7 +25,7 @@ pub(super) struct Nesting {
 
 impl Nesting {
     pub(super) fn new(module: &mut Module, contexts: &[Context]) -> Self {
-        let dispatcher = contexts[INNER].dispatcher.expect("it is reentrant");
+        let dispatcher = contexts[INNER].dispatcher.as_ref().expect("it is reentrant");
         preserve(module, dispatcher.func, &contexts[INNER].returned_parts);
         let entry = module.funcs[module.main.index()].body.expect("it is the entry function").entry;
         let anchor = module.graph.edges.len();

@@ -12,7 +12,7 @@ use cfa::{
 use cfa_analysis::Effects;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::contexts::{Context, Dispatcher};
+use super::contexts::{Context, Dispatcher, call_graph};
 use super::jumps::Survivors;
 use super::masks::Masks;
 use super::nesting::{self, INNER};
@@ -59,10 +59,20 @@ pub(super) fn insert(
             annotations.prechecked.remove(&func);
         }
     }
-    for (at, surveyed) in survey.select(module, annotations, is_point) {
+    let dispatcher_in = |func: FuncId| {
+        let dispatcher = contexts[conflicts.context_of[&func]].dispatcher.as_ref();
+        dispatcher.expect("only code that can be interrupted has conflicts")
+    };
+    let is_unmasked = |code: &mut Builder<'_>, _: &[ExprId]| {
+        dispatcher_in(code.module.graph.func(code.current)).is_active
+    };
+    for (at, surveyed) in survey.select(module, annotations, is_point, is_unmasked) {
         let func = module.func_of(at);
-        let dispatcher = contexts[conflicts.context_of[&func]].dispatcher;
-        let dispatcher = dispatcher.expect("only code that can be interrupted has conflicts");
+        let own = conflicts.step(surveyed);
+        let is_for_all =
+            jumps.is_some() || nesting.is_some() || conflicts.concerns_all(surveyed, &own);
+        let dispatcher = &dispatcher_in(func)
+            .for_handlers(module, |it| is_for_all || conflicts.concerns(it, &own));
         Builder::after(module, at, |code| dispatcher.emit(code));
         if !module.is_model(func) {
             let width = access_bits(module, at, &annotations.interrupts);
@@ -83,6 +93,8 @@ struct Conflicts<'s> {
     context_of: FxHashMap<FuncId, usize>,
     /// For each context, what the ones that may interrupt it access.
     handlers: Vec<Effects>,
+    /// What each handler accesses, with the functions that it calls.
+    of_handler: FxHashMap<FuncId, Effects>,
     /// For each context, whether those may access an object that is not static and not their own.
     see_lifetimes: Vec<bool>,
     /// For each context, whether those may end the process and all memory must be freed by then.
@@ -91,6 +103,8 @@ struct Conflicts<'s> {
     stubs: FxHashMap<FuncId, Effects>,
     /// The functions whose return ends the lifetime of an object.
     has_objects: FxHashSet<FuncId>,
+    /// The loads and stores of local objects whose addresses no handler can get.
+    private: FxHashSet<usize>,
 }
 
 impl<'s> Conflicts<'s> {
@@ -110,13 +124,17 @@ impl<'s> Conflicts<'s> {
             masks,
             context_of,
             handlers: vec![Effects::default(); contexts.len()],
+            of_handler: FxHashMap::default(),
             see_lifetimes: Vec::new(),
             see_allocations: vec![false; contexts.len()],
             stubs: annotations.stubs.iter().map(|stub| (stub.func, Effects::default())).collect(),
             has_objects: annotations.scopes.locals.values().map(|local| local.func).collect(),
+            private: survey.private_accesses(),
         };
+        let mut of_function = vec![Effects::default(); module.funcs.len()];
         for at in module.reachable_edges() {
             let (func, effects) = (module.func_of(at), this.effects(at));
+            of_function[func.index()].add(&effects);
             let context = this.context_of.get(&func).copied().unwrap_or(0);
             let interrupted =
                 (0..contexts.len()).filter(|&it| contexts[it].interrupters.contains(&context));
@@ -131,6 +149,19 @@ impl<'s> Conflicts<'s> {
             {
                 interrupted.for_each(|it| this.see_allocations[it] = true);
             }
+        }
+        let calls = call_graph(module);
+        for &(handler, _) in
+            contexts.iter().flat_map(|it| &it.dispatcher).flat_map(|it| &it.handlers)
+        {
+            this.of_handler.entry(handler).or_insert_with(|| {
+                let mut all = Effects::default();
+                calls
+                    .reachable([handler])
+                    .iter()
+                    .for_each(|func| all.add(&of_function[func.index()]));
+                all
+            });
         }
         for (handlers, context) in this.handlers.iter_mut().zip(contexts) {
             if context.dispatcher.is_some() {
@@ -193,28 +224,50 @@ impl<'s> Conflicts<'s> {
             && survivors.include(at, &self.step(at))
     }
 
-    /// Whether no handler that may interrupt an edge writes what that writes.
+    /// Whether no handler that may interrupt an edge writes what that writes. An unsupported construct
+    /// does not count: whatever it writes during the edge, it may also write right after that.
     fn is_sole_writer(&self, at: usize) -> bool {
         let handlers = &self.handlers[self.context_of[&self.survey.module.func_of(at)]];
-        !handlers.unsupported && self.step(at).stores.is_disjoint(&handlers.stores)
+        self.step(at).stores.is_disjoint(&handlers.stores)
     }
 
     fn has_conflict(&self, at: usize) -> bool {
         let module = &self.survey.module;
         let Some(&context) = self.context_of.get(&module.func_of(at)) else { return false };
         let (op, handlers) = (&module.graph.edges[at].op, &self.handlers[context]);
-        if self.masks.is_set_by(module, op) {
+        if self.masks.is_set_by(module, op) || self.private.contains(&at) {
             return false;
         }
         let own = self.step(at);
+        overwrites(&own, handlers) || overwrites(handlers, &own) || self.concerns_all(at, &own)
+    }
+
+    /// Whether a step with the effects `own` may not commute with one handler, or with another that this unmasks.
+    fn concerns(&self, handler: FuncId, own: &Effects) -> bool {
+        let effects = &self.of_handler[&handler];
+        overwrites(own, effects)
+            || overwrites(effects, own)
+            || self.masks.of_sources().any(|it| effects.writes.contains(&it))
+    }
+
+    /// Whether an edge with the effects `own` has a conflict that is not traced to single handlers.
+    fn concerns_all(&self, at: usize, own: &Effects) -> bool {
+        let module = &self.survey.module;
+        let context = self.context_of[&module.func_of(at)];
+        let (op, handlers) = (&module.graph.edges[at].op, &self.handlers[context]);
+        let is_mask =
+            |var: &VarId| handlers.reads.contains(var) && self.masks.all().any(|it| it == *var);
+        let is_monitor =
+            |var: &VarId| handlers.writes.contains(var) && self.masks.monitor == Some(*var);
         let ends_lifetime = match (op, op.as_object()) {
             (Op::Call { callee, .. }, _) => self.has_objects.contains(callee),
             (_, Some(ObjectOp::StorageDead(_))) => true,
             _ => own.frees,
         };
         let is_dynamic = |region: &RegionId| self.survey.partition.regions[region.index()].others;
-        overwrites(&own, handlers)
-            || overwrites(handlers, &own)
+        own.writes.iter().any(is_mask)
+            || own.vars().any(|var| is_monitor(&var))
+            || own.unsupported && !handlers.reads.is_empty()
             || ends_lifetime && self.see_lifetimes[context]
             || matches!(op, Op::Alloc { kind: AllocKind::Heap, .. })
                 && self.see_allocations[context]
@@ -257,7 +310,13 @@ fn access_bits(module: &Module, at: usize, interrupts: &Interrupts) -> u32 {
 ///
 /// Each step accesses the whole object and takes or changes one word of it, so the regions are those
 /// of the program. The last step of a store that `is_sole_writer` leaves its whole value, so that a pointer keeps its object.
-fn split(module: &mut Module, at: usize, dispatcher: Dispatcher, width: u32, is_sole_writer: bool) {
+fn split(
+    module: &mut Module,
+    at: usize,
+    dispatcher: &Dispatcher,
+    width: u32,
+    is_sole_writer: bool,
+) {
     let cfa::Edge { op, dst, .. } = module.graph.edges[at].clone();
     let (addr, ty) = match op {
         Op::Load { var, addr, .. } => (addr, module.vars[var.index()].ty),

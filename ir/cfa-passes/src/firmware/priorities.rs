@@ -13,7 +13,7 @@ use cfa_tasks::Condition;
 
 use super::Interrupts;
 use super::masks::FLAG;
-use super::processor::{self, Uses};
+use cfa_devices::processor::{self, Uses};
 
 /// The variables. Those of handlers are in the order of [`Interrupts::handlers`].
 pub(super) struct Priorities {

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::firmware::{Firmware, Handler, Irq, Origin};
-use cfa::{Architecture, Edge, FuncId, Module, NodeId, Op, Role, Scope, Span};
+use cfa::{Architecture, Edge, FuncId, HavocOrigin, Module, NodeId, Op, Role, Scope, Span};
 use cfa_analysis::CallGraph;
 use itertools::Itertools;
 
@@ -36,6 +36,28 @@ pub(super) fn validate(
             handlers.push((func, handler));
         } else {
             refuse(module, &format!("the interrupt handler '{name}', which has parameters"), span);
+        }
+    }
+}
+
+/// A vector table begins with a symbol of the linker, as in `{&_estack, reset}`. If the address of that is not known, the
+/// first word gets an unmodelled value, and the initialiser is no longer an unsupported construct that may change everything.
+pub(super) fn leave_stack_pointer_open(module: &mut Module, annotations: &Annotations) {
+    let placed = annotations.linker.members.iter().map(|(_, object)| object);
+    let tables = BTreeSet::from_iter(placed.chain(&annotations.interrupts.tables));
+    for at in module.startup_edges() {
+        let Edge { op: Op::Unsupported { construct }, dst, .. } = &module.graph.edges[at] else {
+            continue;
+        };
+        let next = module.graph.edges.get(at + 1).filter(|next| next.src == *dst);
+        if let Some(&Op::Store { addr, value, .. }) = next.map(|next| &next.op)
+            && let Some((table, 0)) = module.exprs.as_address(addr)
+            && let Some(var) = module.exprs.converted_var(value)
+            && tables.contains(&table)
+            && !construct.may_interfere()
+        {
+            let what = format!("address of {construct}").into();
+            module.graph.edges[at].op = Op::Havoc { var, origin: HavocOrigin::Unmodelled { what } };
         }
     }
 }

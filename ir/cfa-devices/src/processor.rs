@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The registers of a Cortex-M itself (*Armv7-M Architecture Reference Manual*, 2021, chapter B3).
 
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
+use crate::constants::Constants;
+use crate::register_stores;
+use crate::registers::Registers;
 use cfa::firmware::{Bit, Handler, Irq, Origin, Register};
 use cfa::{Architecture, BinOp, CmpOp, ExprId, FuncId, Module, Op, VarId};
 use cfa_builder::Builder;
-use cfa_devices::register_stores;
-use cfa_devices::registers::Registers;
 use itertools::Itertools;
 
 /// The first set-enable, clear-enable and priority registers of the NVIC.
@@ -25,53 +27,59 @@ const PRIORITIES: [RangeInclusive<i128>; 2] =
 const SYST_CSR: u64 = 0xe000_e010;
 const SYST_RVR: u64 = 0xe000_e014;
 /// The register whose bits 8 to 10 say how many bits of a priority do not matter for nesting.
-pub(super) const AIRCR: u64 = 0xe000_ed0c;
+pub const AIRCR: u64 = 0xe000_ed0c;
 /// The register with the address of the vector table.
-pub(super) const VTOR: u64 = 0xe000_ed08;
-/// The bit that enables SysTick's interrupt, and the one that makes it pending.
-pub(super) const TICKINT: Bit = Bit::of(SYST_CSR, 1);
-pub(super) const PENDSTSET: Bit = Bit::of(0xe000_ed04, 26);
+pub const VTOR: u64 = 0xe000_ed08;
+/// The bit that enables SysTick's interrupt.
+pub const TICKINT: Bit = Bit::of(SYST_CSR, 1);
+/// The bit that makes it pending.
+pub const PENDSTSET: Bit = Bit::of(0xe000_ed04, 26);
 /// The peripherals each of whose bits may also have a word of its own, and the first such word.
 const BIT_BAND: RangeInclusive<u64> = 0x4000_0000..=0x400f_ffff;
 const BIT_BAND_ALIAS: i128 = 0x4200_0000;
 /// All registers of the processor.
-const SYSTEM_CONTROL_SPACE: RangeInclusive<i128> = 0xe000_e000..=0xe000_efff;
+pub const SYSTEM_CONTROL_SPACE: RangeInclusive<i128> = 0xe000_e000..=0xe000_efff;
 
 /// The bits by which the NVIC enables and disables an interrupt of a device.
-pub(super) fn enable_bits(Irq(number): Irq) -> Option<[Bit; 2]> {
+pub fn enable_bits(Irq(number): Irq) -> Option<[Bit; 2]> {
     let number = u32::try_from(number).ok()?;
     Some([NVIC_ISER, NVIC_ICER].map(|first| Bit::of(first, number)))
 }
 
 /// The address of the byte with the priority of an interrupt.
-pub(super) fn priority_address(Irq(number): Irq) -> u64 {
+pub fn priority_address(Irq(number): Irq) -> u64 {
     let (first, index) = if number < 0 { (SHPR, number + 12) } else { (NVIC_IPR, number) };
     first + index as u64
 }
 
 /// What the text of a program shows about its use of those registers.
 #[derive(Default)]
-pub(super) struct Uses {
-    pub(super) sets_priorities: bool,
-    pub(super) enables_devices: bool,
+pub struct Uses {
+    /// Whether it stores to a priority register.
+    pub sets_priorities: bool,
+    /// Whether it stores to a set-enable register.
+    pub enables_devices: bool,
+    /// Whether it stores to a device other than the processor.
+    pub configures_devices: bool,
     /// Whether it may enable SysTick's interrupt.
-    pub(super) starts_systick: bool,
+    pub starts_systick: bool,
     /// The registers that it writes at constant addresses.
-    pub(super) written: Vec<Register>,
+    pub written: Vec<Register>,
 }
 
 impl Uses {
-    /// Those of the reachable functions and the `handlers`.
-    pub(super) fn of(module: &Module, handlers: impl Iterator<Item = FuncId>) -> Self {
+    /// Those of the functions that may be `running`.
+    pub fn of(module: &Module, running: &BTreeSet<FuncId>) -> Self {
         let mut uses = Self::default();
         if module.machine.architecture != Architecture::Arm {
             return uses;
         }
-        let running = super::contexts::call_graph(module).reachable(handlers.chain([module.main]));
         for store in register_stores(module) {
-            if !running.contains(&module.func_of(store.edge))
-                || !SYSTEM_CONTROL_SPACE.contains(&store.address)
-            {
+            if !running.contains(&module.func_of(store.edge)) {
+                continue;
+            }
+            if !SYSTEM_CONTROL_SPACE.contains(&store.address) {
+                uses.configures_devices |= module.is_device_memory(store.address, store.address);
                 continue;
             }
             let is_priority = PRIORITIES.iter().any(|range| range.contains(&store.address));
@@ -107,17 +115,18 @@ fn described(address: u64) -> Register {
 }
 
 /// The interrupts that have handlers, in a program whose vector table is not known.
-pub(super) struct Served(Vec<Irq>);
+pub struct Served(Vec<Irq>);
 
 impl Served {
     /// `None` if the user has declared the handlers, or the number of one is not known.
-    pub(super) fn of(handlers: &[(FuncId, Handler)]) -> Option<Self> {
+    pub fn of(handlers: &[(FuncId, Handler)]) -> Option<Self> {
         let maskable = handlers.iter().filter(|(_, it)| !it.is_unmaskable);
         let numbers = maskable.map(|(_, it)| it.irq.filter(|_| it.origin != Origin::Declared));
         numbers.collect::<Option<_>>().map(Self)
     }
 
-    pub(super) fn only(irq: Irq) -> Option<Self> {
+    /// One interrupt.
+    pub fn only(irq: Irq) -> Option<Self> {
         Some(Self(vec![irq]))
     }
 
@@ -141,20 +150,20 @@ impl Served {
 
 /// What a store to a device does that the model of the hardware lacks.
 #[derive(Default)]
-pub(super) struct Watch {
+pub struct Watch {
     /// Whether the model has priorities that are neither stated nor read from the registers.
-    pub(super) has_fixed_priorities: bool,
+    pub has_fixed_priorities: bool,
     /// The only interrupts that may be enabled.
-    pub(super) served: Option<Served>,
+    pub served: Option<Served>,
     /// The variable that is 1 until the program enables some interrupt.
-    pub(super) none_enabled: Option<VarId>,
+    pub none_enabled: Option<VarId>,
     /// The addresses in the bit-band alias of the bits that have a state.
     aliases: Vec<RangeInclusive<i128>>,
 }
 
 impl Watch {
     /// Watches the aliases of the bits that the model relies on. Whether a processor has those is not known.
-    pub(super) fn follow_aliases(&mut self, registers: &Registers) {
+    pub fn follow_aliases(&mut self, registers: &Registers) {
         let bits = registers.bits.iter().map(|it| (it.bit.address, it.bit.number, 1));
         let kept = registers.tracked.iter().map(|it| &it.register).filter(|it| it.kept != 0);
         for (address, first, count) in bits.chain(kept.map(|it| (it.address, 0, 8 * it.bytes))) {
@@ -167,32 +176,47 @@ impl Watch {
         }
     }
 
+    /// The part of it that concerns other devices than the processor.
+    pub fn of_peripherals(&self) -> Self {
+        Self { aliases: self.aliases.clone(), ..Self::default() }
+    }
+
     /// Emits the code for a store to a device.
-    pub(super) fn store(&self, code: &mut Builder<'_>, address: ExprId, value: ExprId) {
+    pub fn store(
+        &self,
+        code: &mut Builder<'_>,
+        constants: &Constants,
+        address: ExprId,
+        value: ExprId,
+    ) {
         if code.module.machine.architecture != Architecture::Arm {
             return;
         }
+        let known = constants.values(code.module, address);
         for registers in PRIORITIES.into_iter().filter(|_| self.has_fixed_priorities) {
             let what =
                 "a change of interrupt priorities; state them by --interrupt NAME,priority=N";
-            where_within(code, address, registers, |code| code.refuse(what));
+            where_within(code, (address, &known), registers, |code| code.refuse(what));
         }
         if let Some(var) = self.none_enabled {
             let zero = code.module.exprs.constant(code.module.vars[var.index()].ty, 0);
-            where_within(code, address, SET_ENABLE, |code| {
+            where_within(code, (address, &known), SET_ENABLE, |code| {
                 code.when(value, |code| code.emit(Op::Assign { var, value: zero }));
             });
         }
         for alias in &self.aliases {
             let what = "a store to the bit-band alias of an enable bit or a described register";
-            where_within(code, address, alias.clone(), |code| code.refuse(what));
+            where_within(code, (address, &known), alias.clone(), |code| code.refuse(what));
         }
         let Some(served) = &self.served else { return };
         let what = "an interrupt that is enabled without a handler; name it with --interrupt";
-        where_within(code, address, SET_ENABLE, |code| {
+        where_within(code, (address, &known), SET_ENABLE, |code| {
             let others = served.others(code, address, value);
-            let others = code.hidden(others);
-            code.when(others, |code| code.refuse(what));
+            if constants.values(code.module, others).is_none_or(|all| all.iter().any(|&it| it != 0))
+            {
+                let others = code.hidden(others);
+                code.when(others, |code| code.refuse(what));
+            }
         });
         let exprs = &mut code.module.exprs;
         if exprs.as_const(address) == Some(SYST_CSR.into()) && !served.0.contains(&Irq::SYSTICK) {
@@ -206,12 +230,16 @@ impl Watch {
     }
 }
 
+/// Builds `then` for the case that an address, whose values may be `known`, is that of one of some registers.
 fn where_within(
     code: &mut Builder<'_>,
-    address: ExprId,
+    (address, known): (ExprId, &Option<BTreeSet<i128>>),
     registers: RangeInclusive<i128>,
     then: impl FnOnce(&mut Builder<'_>),
 ) {
+    if known.as_ref().is_some_and(|all| all.range(registers.clone()).next().is_none()) {
+        return;
+    }
     let is_outside = code.module.exprs.outside(address, *registers.start(), *registers.end());
     let is_inside = code.module.exprs.not(is_outside);
     let is_inside = code.hidden(is_inside);

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Code at a constant address, as in `((void (*)(int))0x1fff1ff1)(command)`.
+
+use c_sema::types::{FunctionType, Type};
+use cfa::{Exprs, MARGIN, Options};
+
+use crate::Val;
+
+/// The numbers that firmware has so far converted to pointers to functions, each with the type of that function.
+#[derive(Default)]
+pub struct FixedCode(Vec<(i128, Type)>);
+
+impl FixedCode {
+    /// Records the result of a cast, if it is such a pointer.
+    pub fn note(&mut self, value: &Val, exprs: &Exprs, options: &Options) {
+        if let (&Val::Int(pointer, _), Some(ty @ Type::Function(_))) = (value, value.pointee())
+            && let Some(address @ MARGIN..) = exprs.as_const(pointer)
+            && !options.firmware.device_memory.is_empty()
+            && !self.0.contains(&(address, ty.clone()))
+        {
+            self.0.push((address, ty.clone()));
+        }
+    }
+
+    /// The addresses that a call with a type may go to. Each counts as a function without a declaration, so the
+    /// result must fit in an `int`.
+    pub fn callees(&self, ty: &FunctionType, options: &Options) -> Vec<i128> {
+        let fits = match ty.ret {
+            Type::Int(result) => result.bits <= options.machine.int_bits,
+            ref other => *other == Type::Void,
+        };
+        let has_type = |own: &Type| fits && matches!(own, Type::Function(own) if **own == *ty);
+        self.0.iter().filter(|(_, own)| has_type(own)).map(|&(address, _)| address).collect()
+    }
+}
