@@ -54,7 +54,7 @@ pub struct Precision {
     pub detail: Detail,
     /// The iterations of each loop that are analysed one by one.
     pub peeled: u32,
-    /// The most such iterations of a loop that does not exit in them.
+    /// The most such iterations of a loop that does not exit in them, or that is over the digits of a number.
     pub unrolled: u32,
     /// The steps after which a loop is not unrolled further.
     pub unrolling_steps: u64,

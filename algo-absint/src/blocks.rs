@@ -6,7 +6,7 @@ use std::ops::Range;
 use std::sync::OnceLock;
 
 use arrayvec::ArrayVec;
-use cfa::{EdgeId, FuncId, HavocOrigin, NodeId, ObjectOp, Op, Scope, Span, VarId};
+use cfa::{BinOp, EdgeId, ExprKind, FuncId, HavocOrigin, NodeId, ObjectOp, Op, Scope, Span, VarId};
 use cfa_analysis::CallGraph;
 use cpa_core::domain::{Cfg, operands};
 use itertools::Itertools;
@@ -76,6 +76,22 @@ impl Functions {
         let calls = CallGraph::from_operations(cfg.funcs().len(), operations);
         let bodies = cfg.funcs().iter().map(|_| OnceLock::new()).collect();
         Self { cfg, leaving, entering, bodies, calls }
+    }
+
+    /// Whether a small loop divides a variable or shifts it to the right, as one over the digits of a number does. The
+    /// width of that variable then bounds the iterations, though the loop may exit in each.
+    pub(crate) fn is_over_digits(&self, body: &Body, head: Position) -> bool {
+        let Some(blocks) = body.small_loop(head) else { return false };
+        let exprs = self.cfg.exprs();
+        let shrinks = |&edge: &EdgeId| {
+            let Op::Assign { var, mut value } = self.cfg.edge(edge).op else { return false };
+            while let ExprKind::Cast(inner) = exprs.get(value).kind {
+                value = inner;
+            }
+            matches!(exprs.get(value).kind, ExprKind::Binary(BinOp::Div | BinOp::Shr, left, _)
+                if exprs.converted_var(left) == Some(var))
+        };
+        body.blocks[blocks].iter().flat_map(|block| &block.edges).any(shrinks)
     }
 
     /// Whether several edges that can be reached enter a node.

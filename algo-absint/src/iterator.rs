@@ -365,6 +365,8 @@ impl<'p, D: Interpretable> Pass<'p, D> {
         let states = self.summarise_loop(body, &blocks, states, frontier);
         let mut states = self.merge(states);
         let last_step = self.steps() + self.precision.unrolling_steps;
+        let is_over_digits =
+            self.precision.unrolled > 0 && self.functions.is_over_digits(body, blocks.start);
         for count in 0..self.precision.unrolled {
             if states.is_empty() || self.steps() > last_step {
                 break;
@@ -373,7 +375,7 @@ impl<'p, D: Interpretable> Pass<'p, D> {
             states = self.merge(exits.remove(&blocks.start).unwrap_or_default());
             let is_counted = exits.is_empty();
             add_all(frontier, exits);
-            if !is_counted && count + 1 >= self.precision.peeled {
+            if !is_counted && !is_over_digits && count + 1 >= self.precision.peeled {
                 break;
             }
         }

@@ -8,6 +8,9 @@ use std::sync::Arc;
 
 use crate::{BinOp, CmpOp, ExprId, FuncId, FunctionRole, Module, Program, VarId};
 
+/// The function that the start-up code of CMSIS calls before `main`.
+pub const SYSTEM_INIT: &str = "SystemInit";
+
 /// The hardware around a program.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Firmware {
@@ -15,6 +18,8 @@ pub struct Firmware {
     pub device_memory: Vec<RangeInclusive<u64>>,
     /// The registers in it of which more is known.
     pub registers: Vec<Register>,
+    /// The two-wire interface of an AVR, if it has one.
+    pub two_wire: Option<TwoWirePorts>,
     /// Whether each read of a volatile scalar is an input.
     pub volatile_inputs: bool,
     /// The interrupt handlers, besides those that have the attribute `interrupt` or `signal`.
@@ -23,6 +28,8 @@ pub struct Firmware {
     pub vectors: Vec<Handler>,
     /// The name of the function that runs after a reset, if the image shows it.
     pub reset: Option<String>,
+    /// The functions that start-up code in assembly may call before `main`, as far as the program defines them.
+    pub startup_calls: Vec<String>,
     /// The number of high bits that a priority has in the NVIC, if it is known.
     pub priority_bits: Option<u8>,
     /// The functions that begin and end critical sections, which nest.
@@ -65,6 +72,17 @@ pub struct Register {
     pub expected: u64,
     /// The values that a read may yield, unless that is any.
     pub values: Option<RangeInclusive<u64>>,
+}
+
+/// The addresses of the registers of the two-wire interface (I2C) of an AVR.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct TwoWirePorts {
+    /// That of TWSR.
+    pub status: u64,
+    /// That of TWCR.
+    pub control: u64,
+    /// That of TWDR.
+    pub data: u64,
 }
 
 /// A bit in device memory.

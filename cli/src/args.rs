@@ -404,6 +404,8 @@ pub(crate) struct InputArgs {
     pub(crate) optimisation: Vec<String>,
     #[arg(short = 'W', hide = true)]
     pub(crate) warnings: Vec<String>,
+    #[arg(short = 'B', hide = true)]
+    pub(crate) prefixes: Vec<String>,
     #[arg(long, hide = true)]
     pub(crate) specs: Vec<String>,
     /// A compiler option for the target, such as -mcpu=cortex-m4 or -mmcu=atmega328p.

@@ -405,7 +405,7 @@ impl Run<'_> {
 
     /// Searches the open checks on the program without the guards that are proved.
     fn search_rest(&mut self, cx: &Cx) -> Result<(), Error> {
-        let (program, open) = (self.decisions.program, self.pending());
+        let (program, open) = (self.decisions.program, self.searchable());
         self.verifier.observer.begins(Activity::Slicing);
         let residual = match self.feasible() {
             Some(feasible) => {

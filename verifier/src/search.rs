@@ -115,6 +115,15 @@ impl<'a> Run<'a> {
         self.decisions.open().filter(|check| !self.set_aside.contains(&check.id)).collect()
     }
 
+    /// Those of them that a search is given. The guard of an output fails whenever it is reached, so a search would
+    /// settle it before the passes can prove it.
+    pub(crate) fn searchable(&self) -> Vec<&'a Check> {
+        let is_for_passes = |check: &Check| {
+            self.passes.awaited > 0 && check.kind == CheckKind::Fault(cfa::Fault::UncheckedOutput)
+        };
+        self.pending().into_iter().filter(|check| !is_for_passes(check)).collect()
+    }
+
     /// What abstract interpretation has left of the program.
     pub(crate) fn feasible(&self) -> Option<&Feasible> {
         self.passes.latest.as_ref().map(|result| &result.feasible)
@@ -278,7 +287,7 @@ impl<'a> Run<'a> {
     /// Searches the open checks with one stage, on the program as it is. Returns whether the stage was
     /// cut short while it could still find something.
     pub(crate) fn search_with(&mut self, cx: &Cx, stage: Stage) -> Result<bool, Error> {
-        let (program, mut open) = (self.decisions.program, self.pending());
+        let (program, mut open) = (self.decisions.program, self.searchable());
         let problem =
             Problem::new(cx, &self.decisions, program, program, &open, self.verifier.until);
         self.verifier.observer.begins(Activity::Search);

@@ -70,13 +70,15 @@ impl FirmwareArgs {
         handlers.chain(masks.flat_map(|pair| [&*pair.mask, &*pair.unmask]))
     }
 
-    /// The functions that are handlers if the program defines them.
+    /// The functions that the hardware or the start-up code calls if the program defines them.
     pub(crate) fn vectors(&self) -> impl Iterator<Item = &str> {
         let linked = self.image.iter().flat_map(|image| &image.handlers);
         let described = self.svd.iter().flat_map(|device| &device.handlers);
         let core =
             board::CORE_HANDLERS.iter().filter(|_| self.svd.is_some()).map(|(name, _)| *name);
-        linked.chain(described).map(|handler| &*handler.name).chain(core)
+        let startup = self.image.iter().flat_map(|image| &image.startup_calls).map(String::as_str);
+        let startup = startup.chain([cfa::firmware::SYSTEM_INIT]);
+        linked.chain(described).map(|handler| &*handler.name).chain(core).chain(startup)
     }
 
     /// The hardware, or why it does not fit the target.
@@ -106,6 +108,7 @@ impl FirmwareArgs {
             device: self.svd.clone(),
             image: self.image.clone(),
             avr_vectors: board::avr::vectors(&expansion),
+            two_wire: board::avr::two_wire(&expansion),
         };
         Ok(Firmware { volatile_inputs: self.volatile_inputs, ..description.resolve(machine)? })
     }

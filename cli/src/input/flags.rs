@@ -9,7 +9,7 @@ use super::database::resolve;
 use crate::compiler::Compiler;
 
 /// Options of a compiler that our command line accepts and ignores, so that a build's flags can be passed.
-const IGNORED: &str = "-g* -c -pipe -nostdlib -nostartfiles -nodefaultlibs -static -pedantic* -w -MD -MMD -MP -xc --param=*";
+const IGNORED: &str = "-W -g* -c -pipe -nostdlib -nostartfiles -nodefaultlibs -static -pedantic* -w -MD -MMD -MP -xc --param=*";
 
 /// Our command line in the spelling of clap.
 pub(crate) fn respell(arguments: impl Iterator<Item = String>) -> Vec<String> {
@@ -130,7 +130,7 @@ const NEUTRAL: &str = "-- -c -S -o* -g* -M* -W* -w -L* -l* -O* -pedantic* -pipe 
     -fgraphite* -fweb -fforce-addr -fstrength-reduce -fcaller-saves -fpartial-inlining \
     -fthread-jumps -fshrink-wrap* -fexcess-precision=standard -fexcess-precision=fast \
     -finput-charset=UTF-8 -finput-charset=utf-8 -fexec-charset=UTF-8 -fexec-charset=utf-8 \
-    -funit-at-a-time \
+    -funit-at-a-time -fwhole-program \
     -fno-openmp -fno-rounding-math -fno-signaling-nans -fno-gnu89-inline -fno-ms-extensions";
 
 /// What is assumed because `-O` is not passed on. With it, glibc's headers replace modelled functions
@@ -201,6 +201,16 @@ pub(super) fn interpret(
             "-fwrapv" | "-fno-strict-overflow" => compiler.wrapv = true,
             "-fno-wrapv" | "-fstrict-overflow" => compiler.wrapv = false,
             "-target" => compiler.target.push(format!("--target={}", words.next().ok_or(flag)?)),
+            "-fgnu89-inline" => {
+                // The attribute gives a single function that meaning of `inline`.
+                let define = |word| format!("-D{word}={word} __attribute__((__gnu_inline__))");
+                compiler.preprocessor.extend(["inline", "__inline", "__inline__"].map(define));
+                compiler.preprocessor.push(flag.into());
+            }
+            _ if let Some(attached) = flag.strip_prefix("-B") => {
+                let folder = if attached.is_empty() { words.next().ok_or(flag)? } else { attached };
+                compiler.target.push(format!("-B{}/", resolve(&directory.join(folder)).display()));
+            }
             "-ansi" => compiler.standard = Some("c90".into()),
             "-x" if words.next() == Some("c") => {}
             "--std" => compiler.standard = Some(words.next().ok_or(flag)?.into()),

@@ -126,6 +126,7 @@ impl Unit {
             ("f", &args.flags),
             ("O", &args.optimisation),
             ("W", &args.warnings),
+            ("B", &args.prefixes),
             ("-specs=", &args.specs),
         ];
         let mut given = Vec::new();

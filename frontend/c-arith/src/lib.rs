@@ -25,6 +25,7 @@
 //! | `pointers` | pointer arithmetic and subscripts, with their checks |
 //! | `scalar`, `guards`, `float_guards` | operators on single words, and their checks |
 //! | `bit_precise`, `bits` | `_BitInt`; counts and permutations of bits |
+//! | `wrapping` | arithmetic that reports its overflow |
 //! | `operators` | multiword operators: dispatch on types |
 //! | `integer`, `real`, `elementwise` | 128-bit integers; floating point; complex numbers and vectors |
 //! | `circuit`, `pair`, `softfloat` | straight-line code on words, double words and unpacked floats |
@@ -43,6 +44,7 @@ mod pointers;
 mod real;
 mod scalar;
 mod softfloat;
+mod wrapping;
 
 pub use bit_precise::{bit_precise_arithmetic, convert_to_bit_precise, without_padding};
 pub use bits::{BitFunction, Digit, End, bit_function};
@@ -59,3 +61,4 @@ pub use pointers::{check_alignment, check_array_length, check_index, check_scali
 pub use real::{if_nearest, narrow_for_predicate, rint};
 pub use scalar::{common_format, float_arithmetic, float_as_integer, float_truth};
 pub use scalar::{in_format, integer_operator, negated};
+pub use wrapping::overflowing;

@@ -4,7 +4,7 @@
 use c_expand::Val;
 use c_sema::types::{Type, int};
 use c_syntax::ast::ExprRef;
-use cfa::{BinOp, ExprId, Fault, MachineModel, NodeId, Op, VarId, plain_name};
+use cfa::{BinOp, ExprId, Fault, HavocOrigin, MachineModel, NodeId, Op, VarId, plain_name};
 
 use crate::caller::{clobber_errno, fail};
 use crate::format::{Size, literal_format};
@@ -12,6 +12,8 @@ use crate::members::check_room;
 use crate::{Call, Caller, check_preconditions};
 
 const SKIP_BLANKS: &str = "__skip_blanks_char";
+/// avr-libc counts the characters of a conversion in a byte.
+const MAX_PORTABLE_WIDTH: i128 = 254;
 
 /// A directive of a format (C17 7.21.6.2).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -168,6 +170,8 @@ struct Parser {
     at: ExprId,
     /// The number of conversions that have been stored.
     stored: i128,
+    /// Whether a conversion has been completed, stored or not.
+    has_converted: bool,
     result: VarId,
     /// Where the call ends.
     end: NodeId,
@@ -180,8 +184,16 @@ pub(crate) fn parsing(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     }
     let format = literal_format(call.ast, *call.args.get(1)?)?;
     let directives = directives(&format)?;
-    // Other libraries differ in their conversions and in how those fail.
-    if !out.machine().has_glibc() {
+    // Other libraries differ in their other conversions and in how those fail.
+    let is_portable = |it: &Directive| match it {
+        Directive::Conversion(Conversion { kind, width, .. }) => {
+            *kind == Kind::Word && i128::from(width.unwrap_or(0)) <= MAX_PORTABLE_WIDTH
+        }
+        // In newlib, `%%` skips no white space.
+        Directive::Literal(character) => *character != b'%',
+        Directive::Blanks => true,
+    };
+    if !out.machine().has_glibc() && !directives.iter().all(is_portable) {
         return None;
     }
     if !helpers(&format, out.machine()).iter().all(|helper| out.is_linked(helper)) {
@@ -216,7 +228,8 @@ pub(crate) fn parsing(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
         );
     }
     let result = out.temporary(&Type::int(out.machine()));
-    let mut parser = Parser { text, at: text, stored: 0, result, end: out.fresh() };
+    let mut parser =
+        Parser { text, at: text, stored: 0, has_converted: false, result, end: out.fresh() };
     let mut arguments = arguments.into_iter().flatten();
     out.unsequenced_writes(|out| {
         for directive in directives {
@@ -274,6 +287,12 @@ impl Parser {
         out.resume(ends);
         // glibc may reset `errno` there.
         clobber_errno(out);
+        if self.stored == 0 && self.has_converted && !out.machine().has_glibc() {
+            let what = "whether 'sscanf' counts a conversion with '*'".into();
+            let is_eof = out.havoc(HavocOrigin::Unmodelled { what }, &Type::Bool);
+            let is_eof = out.scalar(is_eof, &Type::Bool);
+            self.require(out, is_eof, 0);
+        }
         self.finish(out, if self.stored == 0 { -1 } else { self.stored });
         out.resume(continues);
         character
@@ -339,6 +358,16 @@ impl Parser {
         self.apply(out, &helper, values);
         self.require(out, self.at, self.stored);
         self.stored += i128::from(is_stored);
+        self.has_converted = true;
+        if !machine.has_glibc() {
+            let (length, long, short) = (self.distance(out, start), out.fresh(), out.fresh());
+            let is_long = out.exprs().outside(length, 0, MAX_PORTABLE_WIDTH);
+            out.branch(is_long, long, short);
+            out.resume(long);
+            out.unsupported("a word of 255 or more characters in 'sscanf'".into());
+            out.flow_to(short);
+            out.resume(short);
+        }
         if matches!(kind, Kind::Characters | Kind::Word | Kind::Set(_))
             && let Some(room) = to.and_then(|to| out.room_in_member(to.arg, to.address))
         {

@@ -17,7 +17,7 @@
 //! Between [`parse`] and [`link`], a caller may change the trees, as for stubs and harnesses.
 
 use c_sema::{reachability, symbols};
-use c_syntax::annotations::Annotation;
+use c_syntax::annotations::{Annotation, Hook};
 use c_syntax::ast;
 use c_syntax::error::LoadError;
 use c_syntax::lazy_parsing::{self, Skipped};
@@ -39,6 +39,7 @@ pub fn with_unused_bodies(
     let mut all: Vec<&str> = c_libc::imports().collect();
     all.push(&options.entry);
     all.extend(roots);
+    all.extend(options.firmware.startup_calls.iter().map(String::as_str));
     all.extend(
         options
             .firmware
@@ -94,7 +95,28 @@ pub fn parse<'a>(
         }
         Ok(ast)
     };
-    c_syntax::parallel::map(options.cores, sources.len(), parse_unit).into_iter().collect()
+    let parsed = c_syntax::parallel::map(options.cores, sources.len(), parse_unit);
+    let mut asts = parsed.into_iter().collect::<Result<Vec<_>, _>>()?;
+    add_startup_calls(&mut asts, options);
+    Ok(asts)
+}
+
+/// Makes constructors of the functions that start-up code in assembly calls.
+fn add_startup_calls<'a>(asts: &mut [ast::Ast<'a>], options: &'a Options) {
+    let calls_main = |ast: &ast::Ast<'_>| {
+        ast.exprs.iter().any(|(expr, _)| matches!(expr, ast::Expr::Ident("main")))
+    };
+    // A reset handler in a vector table in C is analysed as it is.
+    let has_table = || asts.iter().any(|ast| !ast.in_sections.is_empty());
+    if options.entry != "main" || has_table() && asts.iter().any(calls_main) {
+        return;
+    }
+    let names = options.firmware.startup_calls.iter();
+    for (priority, name) in (0..).zip(names.filter(|name| !c_libc::names::is_function(name))) {
+        for ast in asts.iter_mut().filter(|ast| ast.declares_function(name)) {
+            ast.hooks.push((name, Hook { at_exit: false, priority, is_in_section: false }));
+        }
+    }
 }
 
 /// The definitions that are linked.

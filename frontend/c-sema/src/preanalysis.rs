@@ -30,8 +30,7 @@ pub struct Preanalysis<'a> {
     named: FxHashSet<SymbolKey<'a>>,
     /// The names that occur other than as the callee of a direct call.
     valued: FxHashSet<&'a str>,
-    /// Those of them that also occur outside of the vector tables which only the hardware reads, and of the functions
-    /// that have a variable of that name.
+    /// Those of them that also occur outside of the vector tables which only the hardware reads.
     callable: FxHashSet<&'a str>,
     handlers: Vec<SymbolKey<'a>>,
     functions: FxHashMap<SymbolKey<'a>, FunctionFacts>,
@@ -175,11 +174,7 @@ impl<'a> Preanalysis<'a> {
                 Expr::Ident(name) if !called[at] => {
                     let key = symbols.key(file, name);
                     self.valued.extend([*name, key.name]);
-                    let is_local = function_at(functions, range.0)
-                        .is_some_and(|(function, _)| locals.contains(&(function.0, *name)));
-                    let is_in_table =
-                        tables.iter().any(|&(start, end)| (start..end).contains(&range.0));
-                    if !is_local && !is_in_table {
+                    if !tables.iter().any(|&(start, end)| (start..end).contains(&range.0)) {
                         self.callable.extend([*name, key.name]);
                     }
                     if !addressed[at] {
@@ -436,8 +431,14 @@ pub fn names_in_sections<'a>(ast: &Ast<'a>) -> Vec<&'a str> {
     let mut found = Vec::new();
     for value in values_in_sections(ast) {
         let (start, end) = ast.expr_range(value);
-        found.extend(ast.exprs.iter().filter_map(|(expr, range)| match *expr {
-            Expr::Ident(name) if (start..end).contains(&range.0) => Some(name),
+        let parts = || ast.exprs.iter().filter(|(_, range)| (start..end).contains(&range.0));
+        // Only the result of a function that is called gets there.
+        let callees = Vec::from_iter(parts().filter_map(|(expr, _)| match *expr {
+            Expr::Call(callee, _) => Some(ast.expr_range(callee)),
+            _ => None,
+        }));
+        found.extend(parts().filter_map(|(expr, range)| match *expr {
+            Expr::Ident(name) if !callees.contains(range) => Some(name),
             _ => None,
         }));
     }

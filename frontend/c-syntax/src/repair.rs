@@ -371,13 +371,13 @@ impl<'s, 't> Checker<'_, 's, 't> {
                 if let Some(assembly) = assembly {
                     let text =
                         &self.source[self.start(assembly) as usize..self.end(assembly) as usize];
-                    if file_scope_assembly::is_only_data(text) {
+                    if file_scope_assembly::is_inert(text) {
                         return Ok(());
                     }
                     return self.reject(
                         node,
                         "assembly at file scope".into(),
-                        "it may only put numbers into a section; exclude it with #if",
+                        "it may only hold numbers in a section, or a routine without directives; exclude it with #if",
                     );
                 }
                 if !ignorable {

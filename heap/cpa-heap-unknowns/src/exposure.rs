@@ -50,15 +50,10 @@ impl Heap {
         self.exposure.is_total || self.class(class).is_exposed
     }
 
-    /// Whether a number may be the address of a function.
-    pub fn has_exposed_function(&mut self) -> bool {
+    /// Whether a number may be the address of any object.
+    pub fn has_exposed(&mut self) -> bool {
         self.schedule.read(&mut self.exposure.readers);
-        let is_function = |&class: &Class| {
-            self.class(class)
-                .declared()
-                .is_some_and(|it| self.module().objects[it.index()].size == 0)
-        };
-        self.exposure.is_total || self.exposure.classes.iter().any(is_function)
+        self.exposure.is_total || !self.exposure.classes.is_empty()
     }
 
     /// Whether a pointer with some flags may have any object, also after a copy of its bytes. Its targets then

@@ -409,7 +409,7 @@ impl State {
         // Bytes of an address become a number only by exposing its object.
         if let (Fault::UncheckedOutput, Operands::Value(value)) = (fault, operands) {
             self.exact_value(heap, value)?;
-            if heap.reachable_by(Flags::NUMBER).is_empty() && !heap.has_exposed_function() {
+            if !heap.has_exposed() {
                 return Ok(());
             }
         }

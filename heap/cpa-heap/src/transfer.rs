@@ -227,24 +227,12 @@ impl Transfer<'_, '_> {
             let has_targets = pointer.object.is_some_and(|it| !state.object(it).targets.is_empty());
             let may_be_code = has_targets && heap.tables.may_execute_data;
             let flags = state.pointer_flags(&pointer);
-            let mut wild = flags & Flags::WILD;
-            if flags.contains(Flags::UNDEFINED) && !heap.module().device_memory.is_empty() {
-                // That includes the addresses of a ROM among the devices.
-                wild |= Flags::NUMBER;
-            }
-            if !may_be_code && wild.is_empty() {
+            // The addresses of a ROM among the devices count as having no object.
+            let may_be_rom =
+                flags.contains(Flags::UNDEFINED) && !heap.module().device_memory.is_empty();
+            if !may_be_code && !may_be_rom && !flags.intersects(Flags::WILD) {
                 // It is no function, so the call is undefined.
                 return Err(Infeasible);
-            }
-            // Code at a number, as in a ROM, knows only the exposed objects. Those include its arguments.
-            if !heap.tables.may_execute_data && wild == Flags::NUMBER {
-                heap.note_wild_read(wild);
-                if !heap.has_exposed_function() {
-                    state.indices().for_each(|index| state.publish(heap, index));
-                    state.evict_cells(heap, |_, _, _| true);
-                    state.clobber_exposed(heap, wild);
-                    return Ok(());
-                }
             }
         }
         if construct.may_interfere() {

@@ -8,7 +8,7 @@
 //!
 //! The points-to analysis works on whole regions, and so takes each number for any address that may be stored beside it.
 //! So does this one where an offset is not constant, as in `uart->buffer[i]` beside `uart->callback`. In a program with a
-//! shared `memcpy` that soon includes all data. Those origins are therefore kept apart, as *suspects*.
+//! shared `memcpy` that soon includes all data. Such origins are therefore kept apart, as *suspects*.
 
 use std::collections::BTreeMap;
 
@@ -32,7 +32,7 @@ pub(crate) struct Origins {
     integers: Objects,
     /// Those of whose addresses it may be computed in any other way.
     pub(crate) parts: Objects,
-    /// Those of whose addresses it may have bytes that were read as data at an unknown offset.
+    /// Those of whose addresses it may have bytes only as far as a load at an unknown offset suggests.
     pub(crate) suspects: Objects,
 }
 
@@ -89,7 +89,7 @@ struct Member {
 
 impl Member {
     /// What a load of this member gets from a store to another one.
-    fn read(self, stored: Self, value: &Origins, is_pointer: bool) -> Origins {
+    fn read(self, stored: Self, value: &Origins) -> Origins {
         if let (Some(own), Some(other)) = (self.offset, stored.offset)
             && (own >= other + stored.bytes || other >= own + self.bytes)
         {
@@ -98,13 +98,7 @@ impl Member {
         if self.is_copy {
             return value.clone();
         }
-        if is_pointer || self.offset.is_some() && stored.offset.is_some() {
-            return if self.bytes < stored.bytes { value.as_parts() } else { value.as_integer() };
-        }
-        // An address that the program has made an integer may be in a queue of such integers.
-        let integers =
-            if self.bytes == stored.bytes { value.integers.clone() } else { Objects::new() };
-        Origins { integers, suspects: &value.all() | &value.suspects, ..Origins::default() }
+        if self.bytes < stored.bytes { value.as_parts() } else { value.as_integer() }
     }
 }
 
@@ -213,11 +207,15 @@ impl<'m> Addresses<'m> {
             }
             Op::Load { var, addr, .. } => {
                 let mut value = Origins::default();
-                for (object, member) in
-                    self.members_at(addr, module.vars[var.index()].ty.bits, is_copy)
-                {
+                let members = self.members_at(addr, module.vars[var.index()].ty.bits, is_copy);
+                let is_data = !is_copy && !self.is_pointer[var.index()];
+                for &(object, member) in &members {
                     for (&stored, held) in self.members.get(&object).into_iter().flatten() {
-                        value.join(&member.read(stored, held, self.is_pointer[var.index()]));
+                        let mut read = member.read(stored, held);
+                        if is_data && (member.offset.is_none() || stored.offset.is_none()) {
+                            self.demote(&mut read, held, members.len() > 1);
+                        }
+                        value.join(&read);
                     }
                 }
                 self.assign(var, &value)
@@ -241,6 +239,18 @@ impl<'m> Addresses<'m> {
             }
             _ => false,
         }
+    }
+
+    /// Makes suspects of some origins of data that is `read` at an unknown offset, from where a value is `held`: of the functions that the program has
+    /// not converted, and of all parts if the load `has_several_objects`. For a whole address of data, a test at the device tells the truth.
+    fn demote(&self, read: &mut Origins, held: &Origins, has_several_objects: bool) {
+        let mut unconverted = &read.integers & &self.functions;
+        unconverted.difference_with(&held.integers);
+        let parts =
+            if has_several_objects { read.parts.clone() } else { &read.parts & &self.functions };
+        read.integers.difference_with(&unconverted);
+        read.parts.difference_with(&parts);
+        read.suspects.union_with(&(&unconverted | &parts));
     }
 
     fn note_operand(&mut self, span: Span, value: &Origins) -> bool {

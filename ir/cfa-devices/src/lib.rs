@@ -6,6 +6,8 @@
 //! | [`constants`] | the few values that an address or a stored value may have |
 //! | [`processor`] | the addresses and meanings of the registers of a Cortex-M |
 //! | [`registers`] | the state of registers, and the code for an access to them |
+//! | [`startup`] | the functions that start-up code in assembly calls |
+//! | [`two_wire`] | the status codes of the I2C device of an AVR |
 //! | [`direct_access`] | the objects whose addresses a device is given |
 //!
 //! The functions here find the accesses that may go to a device.
@@ -15,6 +17,8 @@ pub mod constants;
 pub mod direct_access;
 pub mod processor;
 pub mod registers;
+pub mod startup;
+pub mod two_wire;
 
 use std::ops::RangeInclusive;
 

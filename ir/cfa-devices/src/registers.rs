@@ -12,6 +12,8 @@ use cfa::{
 };
 use cfa_builder::Builder;
 
+use crate::two_wire::TwoWire;
+
 /// What writing a [`MaskBit`] does.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum OnWrite {
@@ -84,6 +86,8 @@ pub struct Registers {
     pub tracked: Vec<Tracked>,
     /// All registers that have a description, with or without a state.
     pub described: Vec<Register>,
+    /// The I2C device of an AVR, if the program reads its status.
+    pub two_wire: Option<TwoWire>,
 }
 
 /// A load or a store that lies in device memory.
@@ -172,6 +176,7 @@ impl Registers {
                 .cloned()
                 .collect(),
             described: self.described.iter().filter(|it| is_outside(it.address)).cloned().collect(),
+            two_wire: self.two_wire,
         }
     }
 
@@ -192,6 +197,9 @@ impl Registers {
         let first = code.module.graph.edges.len();
         code.emit(Op::Havoc { var: result, origin: origin.clone() });
         let after_input = code.module.graph.edges.len();
+        if let Some(device) = self.two_wire {
+            device.load(code, result, address);
+        }
         for register in self.described.iter().filter(|it| it.values.is_some()) {
             access.where_covering(code, (register.address, register.bytes), |code, shift| {
                 restrict(code, result, register, shift)
@@ -237,6 +245,9 @@ impl Registers {
                     register.writable & shifted_mask(all_ones(access.ty), -shift, ty),
                 );
             });
+        }
+        if let Some(device) = self.two_wire {
+            device.store(code, address, value);
         }
         for bit in &self.bits {
             access.where_covering(code, (bit.bit.address, 1), |code, shift| {

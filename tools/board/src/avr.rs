@@ -5,13 +5,14 @@
 
 use std::ops::RangeInclusive;
 
-use cfa::firmware::{Bit, Handler, Origin};
+use cfa::firmware::{Bit, Handler, Origin, TwoWirePorts};
 
 /// The name of a vector without `_vect`, that of its bit, and those of the registers that may have it. `#` stands for
 /// the number of a device, or for nothing. The hardware clears none of these bits.
-const SOURCES: [(&str, &str, &str); 20] = [
+const SOURCES: [(&str, &str, &str); 21] = [
     ("INT#", "INT#", "EIMSK GICR GIMSK"),
-    ("PCINT#", "PCIE#", "PCICR"),
+    ("PCINT#", "PCIE#", "PCICR GIMSK"),
+    ("PCINT0", "PCIE", "GIMSK"),
     ("TIMER#_OVF", "TOIE#", "TIMSK#"),
     ("TIMER#_COMP", "OCIE#", "TIMSK#"),
     ("TIMER#_COMPA", "OCIE#A", "TIMSK#"),
@@ -39,6 +40,8 @@ const MAX_VECTORS: u32 = 128;
 const MARK: &str = "cpa_source";
 /// What starts its line about the addresses of the registers.
 const PORTS: &str = "cpa_ports";
+/// What starts that about the two-wire interface.
+const TWO_WIRE: &str = "cpa_two_wire";
 
 /// A text whose expansion by the preprocessor [`vectors`] reads.
 pub fn probe() -> String {
@@ -47,6 +50,9 @@ pub fn probe() -> String {
     );
     text +=
         &format!("#if defined RAMSTART && __SFR_OFFSET\n{PORTS} __SFR_OFFSET; RAMSTART;\n#endif\n");
+    text += &format!(
+        "#if defined TWSR && defined TWCR && defined TWDR\n{TWO_WIRE} TWSR; TWCR; TWDR;\n#endif\n"
+    );
     for (vector, bit, registers) in SOURCES {
         // The only USART of a device has a number in the names of its bits, but not in those of its vectors.
         let numbers = ["", "0", "1", "2", "3", "4", "5", "6", "7"]
@@ -81,16 +87,33 @@ pub fn vectors(expansion: &str) -> Vec<Handler> {
 
 /// The addresses of its I/O registers, given the same expansion.
 pub fn ports(expansion: &str) -> Option<RangeInclusive<u64>> {
+    let [first, end] = addresses(expansion, PORTS)?;
+    Some(first..=end.checked_sub(1)?)
+}
+
+/// The registers of its two-wire interface, given the same expansion.
+pub fn two_wire(expansion: &str) -> Option<TwoWirePorts> {
+    let [status, control, data] = addresses(expansion, TWO_WIRE)?;
+    Some(TwoWirePorts { status, control, data })
+}
+
+/// The addresses that follow a mark, each with a semicolon.
+fn addresses<const N: usize>(expansion: &str, mark: &str) -> Option<[u64; N]> {
     let code = String::from_iter(expansion.lines().filter(|line| !line.starts_with('#')))
         .replace([' ', '(', ')'], "");
-    let mut bounds = code.split_once(PORTS)?.1.split(';').map(crate::options::number);
-    Some(bounds.next()??..=bounds.next()??.checked_sub(1)?)
+    let fields = code.split_once(mark)?.1.split(';').take(N);
+    fields.map(sum).collect::<Option<Vec<u64>>>()?.try_into().ok()
+}
+
+/// Reads `0x39+0x20`.
+fn sum(text: &str) -> Option<u64> {
+    text.split('+').map(crate::options::number).sum()
 }
 
 /// Reads `__vector_16; 0; ((0x39) + 0x20)`.
 fn source(text: &str) -> Option<(String, Bit)> {
     let text = text.replace([' ', '(', ')'], "");
     let [vector, bit, register] = Vec::from_iter(text.split(';'))[..] else { return None };
-    let address = register.split('+').map(crate::options::number).sum::<Option<u64>>()?;
+    let address = sum(register)?;
     Some((vector.into(), Bit { address, number: bit.parse().ok().filter(|it| *it < 8)? }))
 }

@@ -3,11 +3,12 @@
 //!
 //! Linkers disagree about the meaning of a script, so only their result counts.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use cfa::Architecture;
-use cfa::firmware::{Contents, Handler, Irq, LinkerSymbol, Origin, Position, Section};
+use cfa::firmware::{Contents, Handler, Irq, LinkerSymbol, Origin, Position, SYSTEM_INIT, Section};
+use itertools::Itertools;
 use object::elf::{PT_LOAD, SHF_ALLOC, SHF_WRITE};
 use object::read::elf::{ElfFile, FileHeader, ProgramHeader, SectionHeader};
 use object::{Endianness, Object, ObjectKind, ObjectSection, ObjectSymbol, SymbolKind};
@@ -28,6 +29,8 @@ pub struct Image {
     pub symbols: BTreeMap<String, LinkerSymbol>,
     /// The name of the reset handler, if it begins with the vector table of a Cortex-M.
     pub reset: Option<String>,
+    /// The functions that it calls or whose addresses it loads, except `main`.
+    pub startup_calls: Vec<String>,
     /// The other functions in that table, except those that only spin.
     pub handlers: Vec<Handler>,
 }
@@ -89,7 +92,13 @@ fn read<Header: FileHeader<Endian = Endianness>>(
         let meaning = meaning.unwrap_or(LinkerSymbol::Number(number(symbol.address())));
         symbols.extend(symbol.name().ok().map(|name| (name.to_owned(), meaning)));
     }
-    let mut image = Image { architecture, symbols, reset: None, handlers: Vec::new() };
+    let mut image = Image {
+        architecture,
+        symbols,
+        reset: None,
+        startup_calls: Vec::new(),
+        handlers: Vec::new(),
+    };
     if architecture == Some(Architecture::Arm) && file.is_little_endian() {
         read_vectors(file, &sections, &mut image);
     }
@@ -183,9 +192,24 @@ fn read_vectors<Header: FileHeader<Endian = Endianness>>(
     image: &mut Image,
 ) {
     let mut functions = BTreeMap::<u64, Vec<_>>::new();
-    for symbol in file.symbols().filter(|it| it.kind() == SymbolKind::Text) {
+    // Assembly need not give a label the type of a function. The names with `$` only tell code from data.
+    let is_label = |it: &object::read::elf::ElfSymbol<'_, '_, Header>| {
+        it.kind() == SymbolKind::Unknown
+            && it.name().is_ok_and(|name| !name.is_empty() && !name.starts_with('$'))
+            && sections.iter().any(|own| Some(own.index) == it.section_index() && !own.is_writable)
+    };
+    let mut starts = BTreeSet::new();
+    for symbol in file.symbols().filter(|it| it.kind() == SymbolKind::Text || is_label(it)) {
+        starts.extend((symbol.kind() == SymbolKind::Text).then_some(symbol.address() & !1));
         functions.entry(symbol.address() | 1).or_default().push(symbol);
     }
+    let next_function =
+        |address: u64| starts.range(address + 1..).next().map_or(u64::MAX, |&it| it);
+    // A weak name may be an alias that assembly gives to a default handler.
+    let name_at = |address| {
+        let symbols = functions.get(&address)?.iter();
+        symbols.min_by_key(|it| (it.kind() != SymbolKind::Text, it.is_weak()))?.name().ok()
+    };
     let bytes_at =
         |address: u64, count| file.sections().find_map(|it| it.data_range(address, count).ok()?);
     let word_at =
@@ -195,20 +219,23 @@ fn read_vectors<Header: FileHeader<Endian = Endianness>>(
             && word_at(start + 4).is_some_and(|it| functions.contains_key(&it))
     };
     let Some(start) = sections.iter().map(|it| it.addresses.start).find(is_table) else { return };
-    let code =
-        functions.keys().map(|address| address - 1).find(|&it| it > start).unwrap_or(u64::MAX);
-    let addresses = (start..code).step_by(4).take(MAX_VECTORS);
-    for (index, entry) in (0..).zip(addresses.map_while(word_at)).skip(1) {
+    let mut end = next_function(start);
+    for (index, at) in (0..).zip((start..).step_by(4).take(MAX_VECTORS)).skip(1) {
+        let Some(entry) = word_at(at).filter(|_| at < end) else { break };
         // Reserved entries hold 0 or a checksum.
-        let Some(names) = functions.get(&entry) else { continue };
-        // A weak name may be an alias that assembly gives to a default handler.
-        let name = names
-            .iter()
-            .min_by_key(|symbol| symbol.is_weak())
-            .and_then(|it| it.name().ok())
-            .unwrap_or_default();
+        let Some(name) = name_at(entry) else { continue };
+        if entry > at {
+            end = end.min(entry - 1);
+        }
         if Irq::of_vector(index) == Irq::RESET {
             image.reset = Some(name.into());
+            let targets = thumb_targets(entry - 1..next_function(entry), bytes_at);
+            let callees = targets.into_iter().filter_map(name_at);
+            // A part of the start-up code that is not decoded may call that function, if it is linked.
+            let usual =
+                file.symbols().filter_map(|it| it.name().ok()).filter(|&it| it == SYSTEM_INIT);
+            let all = callees.chain(usual).filter(|&callee| callee != "main" && callee != name);
+            image.startup_calls = all.unique().map(String::from).collect();
         } else if bytes_at(entry - 1, 2) != Some(&SPIN) {
             image.handlers.extend(Handler::of_vector(
                 name.into(),
@@ -216,5 +243,62 @@ fn read_vectors<Header: FileHeader<Endian = Endianness>>(
                 Origin::Linked,
             ));
         }
+    }
+}
+
+/// The words that the Thumb code in a range of addresses loads from its literal pool or with `movw` and `movt`, and the
+/// targets of its `bl` and `b.w` with their lowest bit set (Arm, *ARMv7-M Architecture Reference Manual*, 2021, A7.7).
+fn thumb_targets<'a>(
+    code: Range<u64>,
+    bytes_at: impl Fn(u64, u64) -> Option<&'a [u8]>,
+) -> Vec<u64> {
+    let half_at = |at| Some(u64::from(u16::from_le_bytes(bytes_at(at, 2)?.try_into().ok()?)));
+    let word_at = |at| Some(half_at(at)? | half_at(at + 2)? << 16);
+    let (mut at, mut targets, mut low_half) = (code.start, Vec::new(), 0);
+    while let Some(first) = half_at(at).filter(|_| at < code.end) {
+        let (second, pool) = (half_at(at + 2).unwrap_or(0), (at + 4) & !3);
+        if first >> 11 == 0b01001 {
+            targets.extend(word_at(pool + 4 * (first & 0xff)));
+        } else if first == 0xf8df {
+            targets.extend(word_at(pool + (second & 0xfff)));
+        } else if first & 0xfb70 == 0xf240 && second & 0x8000 == 0 {
+            let half =
+                (first & 0xf) << 12 | (first & 0x400) << 1 | (second & 0x7000) >> 4 | second & 0xff;
+            let is_movt = first & 0x80 != 0;
+            if is_movt {
+                targets.push(half << 16 | low_half);
+            } else {
+                low_half = half;
+            }
+        } else if first >> 11 == 0b11110 && second & 0x9000 == 0x9000 {
+            let sign = first >> 10 & 1;
+            let [high, low] = [13, 11].map(|bit| !(second >> bit ^ sign) & 1);
+            let offset = high << 23 | low << 22 | (first & 0x3ff) << 12 | (second & 0x7ff) << 1;
+            targets.push((at + 4 + offset).wrapping_sub(sign << 24) | 1);
+        }
+        let is_wide = first >> 11 >= 0b11101;
+        at += if is_wide { 4 } else { 2 };
+    }
+    targets
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn thumb_code_names_its_targets() {
+        let halves: [u16; 16] = [
+            0x4770, // bx lr
+            0xf7ff, 0xfffd, // bl 0
+            0xf241, 0x0001, // movw r0, #0x1001
+            0xf6c0, 0x0000, // movt r0, #0x800
+            0xf8df, 0x8008, // ldr.w r8, 0x18
+            0x4902, // ldr r1, 0x1c
+            0xf000, 0xb804, // b.w 0x20
+            0x2345, 0x2001, 0x0101, 0x0800,
+        ];
+        let code = Vec::from_iter(halves.into_iter().flat_map(u16::to_le_bytes));
+        let bytes_at = |at: u64, count: u64| code.get(at as usize..(at + count) as usize);
+        let targets = super::thumb_targets(2..0x18, bytes_at);
+        assert_eq!(targets, [1, 0x0800_1001, 0x2001_2345, 0x0800_0101, 0x21]);
     }
 }

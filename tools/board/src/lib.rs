@@ -76,6 +76,8 @@ pub struct Description {
     pub image: Option<image::Image>,
     /// The handlers that the header of an AVR provides for.
     pub avr_vectors: Vec<Handler>,
+    /// The two-wire interface that it names.
+    pub two_wire: Option<cfa::firmware::TwoWirePorts>,
 }
 
 impl Description {
@@ -93,11 +95,15 @@ impl Description {
         let mut firmware = Firmware {
             device_memory: self.device_memory,
             vectors: self.avr_vectors,
+            two_wire: self.two_wire,
             priority_bits: self.priority_bits,
             critical_sections: self.critical_sections,
             mask_functions: self.mask_functions,
             ..Firmware::default()
         };
+        if !machine.has_glibc() && (is_arm || machine.architecture == Architecture::RiscV) {
+            firmware.startup_calls.push(cfa::firmware::SYSTEM_INIT.into());
+        }
         if let Some(device) = self.device {
             firmware
                 .device_memory
@@ -120,7 +126,7 @@ impl Description {
                 ));
             }
             if image.reset.is_some() {
-                firmware.vectors = image.handlers;
+                (firmware.vectors, firmware.startup_calls) = (image.handlers, image.startup_calls);
             }
             (firmware.symbols, firmware.reset) = (Some(image.symbols), image.reset);
         }

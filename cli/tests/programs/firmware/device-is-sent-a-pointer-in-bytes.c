@@ -1,6 +1,6 @@
 // expect: UNKNOWN
 // run: --target arm-none-eabi --device-memory 0x40000000+0x1000,0xe000e000+0x1000
-// output: unknown [unchecked-output]
+// output: what a device may write to memory
 // The device may assemble the address, and then write the answer.
 #include <stdint.h>
 void reach_error(void);

@@ -10,7 +10,8 @@ use rustc_hash::FxBuildHasher;
 /// What the values of a stream mean.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Source {
-    /// Whether a library call fails, or a signal arrives. Either tends to end a run early.
+    /// Whether a library call fails, a signal arrives, or a device differs from its description. Each tends to end a run early, or to
+    /// make it inconclusive.
     Fault,
     /// An unmodelled truth value without which the run does not go on.
     Assumed,
@@ -39,7 +40,10 @@ impl Source {
             {
                 Self::Fault
             }
-            Op::Havoc { origin: HavocOrigin::External(External::SignalArrives), .. } => Self::Fault,
+            Op::Havoc {
+                origin: HavocOrigin::External(External::SignalArrives | External::Deviation),
+                ..
+            } => Self::Fault,
             Op::Havoc { origin: HavocOrigin::External(External::Interrupt(_)), .. } => {
                 Self::Interrupt
             }

@@ -217,7 +217,13 @@ const char *__match_set(const char *at, size_t width, _Bool is_stored, char *to,
 // and its relatives call, use it.
 char *__write_digits(uint32_t magnitude, _Bool negative, char *text, unsigned char radix) {
   unsigned char length = 1;
-  for (uint32_t rest = magnitude; rest >= radix && length < 32; rest /= radix) length++;
+  if (radix == 10) {
+    // Without a loop, a range of the number gives one of the length.
+    length += (magnitude >= 10) + (magnitude >= 100) + (magnitude >= 1000) + (magnitude >= 10000) + (magnitude >= 100000) +
+              (magnitude >= 1000000) + (magnitude >= 10000000) + (magnitude >= 100000000) + (magnitude >= 1000000000);
+  } else {
+    for (uint32_t rest = magnitude; rest >= radix && length < 32; rest /= radix) length++;
+  }
   char *first = text;
   if (negative) *first++ = '-';
   first[length] = 0;

@@ -176,7 +176,6 @@ impl<'a> Lower<'a> {
             self.edge(self.cur, after, Op::Skip, range);
             self.cur = no;
         }
-        self.expose_arguments(&values, range);
         let is_null = self.exprs.not(pointer);
         self.guard(Fault::NullDereference, is_null, Operands::None, range);
         if let Some(cond) = mismatches.into_iter().tree_reduce(|a, b| self.exprs.or(a, b)) {

@@ -69,16 +69,6 @@ impl<'a> Lower<'a> {
         self.may_end_process("the call", range);
     }
 
-    /// Lets code that is called by its number, and so can name nothing, know the addresses among its arguments.
-    pub(super) fn expose_arguments(&mut self, values: &[Val], range: Range) {
-        for value in values {
-            for address in self.possible_addresses(value, range).unwrap_or_default() {
-                let number = self.exprs.expose(address.escape.pointer);
-                self.saved(number, range);
-            }
-        }
-    }
-
     /// Emits the case of a call through a pointer in which that points to no function of the program.
     pub(super) fn refuse_callee(&mut self, values: &[Val], range: Range) {
         self.unsupported(Construct::InvalidCallee, range);

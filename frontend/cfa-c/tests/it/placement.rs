@@ -75,7 +75,9 @@ fn distances_of_different_objects() {
 fn bits_of_addresses() {
     // Under LP64 the assignment to `int` also truncates.
     check_models(&["x = (U)r >> 4", "x = (U)p * 31"], &[BITS], &[BITS, PLACEMENT]);
-    check(&["x = ((U)(c + n) & 3) != 0", "d = (U)p"], &[BITS]);
+    check(&["x = ((U)(c + n) & 5) != 0", "d = (U)p"], &[BITS]);
+    // A test of alignment has its value in one placement, and either in the others.
+    check(&["x = ((U)(c + n) & 3) != 0"], &[PLACEMENT]);
 }
 
 #[test]

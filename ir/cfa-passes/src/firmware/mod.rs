@@ -35,6 +35,7 @@ use cfa::firmware::{Firmware, Handler, Irq, MaskFunctions, Origin, ProcessorStat
 use cfa::{Construct, FuncId, Module, NodeId, ObjectId, Op, Options, VarId};
 use cfa_devices::processor::{self, Served, Uses, Watch};
 use cfa_devices::registers::{Registers, Tracked};
+use cfa_devices::two_wire::TwoWire;
 use cfa_tasks::Tasks;
 use itertools::Itertools;
 use rustc_hash::FxHashMap;
@@ -181,11 +182,13 @@ pub(crate) fn add_hardware<'j>(
             Builder::at_startup(module, vec![Op::Assign { var, value }]);
         }
     }
+    let assumptions = cfa_devices::startup::loosen_calls(module, &options.firmware);
     let roots = interrupts.handlers.iter().map(|(func, _)| *func).chain([module.main]);
     let uses = Uses::of(module, &contexts::call_graph(module).reachable(roots));
     let mut hardware = Hardware::default();
     hardware.assumptions.extend(find_systick(interrupts, &uses));
     let has_guessed = !hardware.assumptions.is_empty();
+    hardware.assumptions.extend(assumptions);
     hardware.watch.served = if has_guessed { Served::only(Irq::SYSTICK) } else { served };
     hardware.registers = registers(module, &uses, &options.firmware, interrupts.is_reset);
     let known = (&uses, &mut hardware.registers);
@@ -233,7 +236,13 @@ fn registers(module: &mut Module, uses: &Uses, firmware: &Firmware, is_reset: bo
         .filter(has_state)
         .map(|it| Tracked::new(module, it.clone(), is_reset))
         .collect();
-    Registers { bits: Vec::new(), tracked, described }
+    // What the user says about the status takes the place of the data sheet.
+    let two_wire = firmware.two_wire.filter(|ports| {
+        loaded.contains(&ports.status.into())
+            && described.iter().all(|it| it.address != ports.status)
+    });
+    let two_wire = two_wire.map(|ports| TwoWire::new(module, ports));
+    Registers { bits: Vec::new(), tracked, described, two_wire }
 }
 
 /// A program that enables no interrupt but SysTick's has a handler for that. Gives its number to the only

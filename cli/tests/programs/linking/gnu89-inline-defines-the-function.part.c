@@ -1,0 +1,1 @@
+inline int share(int parts) { return 100 / parts; }
