@@ -114,6 +114,24 @@ impl RawGraph {
         })
     }
 
+    /// Removes the edges from an index on. Returns those of them that can be reached from a node, in their order.
+    pub fn take_reachable(&mut self, first_edge: usize, start: NodeId) -> Vec<Edge> {
+        let mut edges = self.edges.split_off(first_edge);
+        let first = edges.iter().map(|edge| edge.src.min(edge.dst)).fold(start, NodeId::min);
+        let index = |node: NodeId| node.index() - first.index();
+        let count = self.len() - first.index();
+        let pairs = edges.iter().map(|edge| (index(edge.src), index(edge.dst)));
+        let successors = Adjacency::with_items(count, pairs);
+        let (mut is_reached, mut worklist) = (vec![false; count], vec![index(start)]);
+        while let Some(node) = worklist.pop() {
+            if !std::mem::replace(&mut is_reached[node], true) {
+                worklist.extend(successors.of(node).iter().map(|&next| next as usize));
+            }
+        }
+        edges.retain(|edge| is_reached[index(edge.src)]);
+        edges
+    }
+
     /// Whether there is a call among some edges.
     pub fn has_call(&self, edges: std::ops::Range<usize>) -> bool {
         self.calls

@@ -162,6 +162,7 @@ faults! {
     UnknownPointer: Memory, "unknown-pointer", 822, "use of a pointer whose object is unknown";
     UncheckedCall: Memory, "unchecked-call", 628, "library call whose arguments cannot be checked";
     UncheckedOutput: Memory, "unchecked-output", 200, "data for a device, here or elsewhere, that may include bytes of an address";
+    UndeclaredMemory: Memory, "undeclared-memory", 119, "an access, here or elsewhere, to a part of the memory map that neither --device-memory nor --svd declares";
     UseAfterFree: Memory, "use-after-free", 416, "use after free";
     UseAfterScope: Memory, "use-after-scope", 825, "access to an object that is out of scope";
     OutOfBoundsRead: Memory, "out-of-bounds-read", 125, "out-of-bounds read";
@@ -224,8 +225,14 @@ impl Fault {
         !self.is_unchecked() && self != Self::UnwindingBound
     }
 
+    /// Whether it only marks operations that other proofs take to be harmless. Its guards fail whenever they are reached, and
+    /// many are one check.
+    pub fn is_reservation(self) -> bool {
+        matches!(self, Self::UncheckedOutput | Self::UndeclaredMemory)
+    }
+
     fn is_unchecked(self) -> bool {
-        matches!(self, Self::UnknownPointer | Self::UncheckedCall | Self::UncheckedOutput)
+        matches!(self, Self::UnknownPointer | Self::UncheckedCall) || self.is_reservation()
     }
 }
 

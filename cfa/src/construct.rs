@@ -27,6 +27,10 @@ pub enum Construct {
     /// The start of a thread by the models of the library. The analyses of [threads](crate::threads) pass
     /// over it; for all others it is an interfering call.
     Spawn,
+    /// An operation after which code that is not analysed may run at any time, as an unknown interrupt handler does. That
+    /// code may call every function and change all static storage, but the code that follows in the graph keeps its meaning. So a
+    /// model of a library, which would go on as if nothing had happened, does not use it.
+    Asynchronous(Arc<str>),
     /// Any other construct that may start a thread or let a handler run.
     Interfering(Box<Construct>),
     /// A call with the reason why it has no model, as a noun phrase: "a switch of contexts".
@@ -36,9 +40,17 @@ pub enum Construct {
 }
 
 impl Construct {
+    /// An [asynchronous](Self::Asynchronous) one, given a noun phrase.
+    pub fn asynchronous(what: impl Into<Arc<str>>) -> Self {
+        Self::Asynchronous(what.into())
+    }
+
     /// Whether functions of the program may run because of it, then or at any later time.
     pub fn may_interfere(&self) -> bool {
-        matches!(self, Self::Callback { .. } | Self::Spawn | Self::Interfering(_))
+        matches!(
+            self,
+            Self::Callback { .. } | Self::Spawn | Self::Asynchronous(_) | Self::Interfering(_)
+        )
     }
 
     /// The same construct, after which functions of the program may run at any time.
@@ -65,7 +77,7 @@ impl Construct {
             | Self::Callback { function: name, .. } => !returns_twice(name),
             Self::InvalidCallee | Self::Spawn => true,
             Self::Interfering(construct) | Self::Explained(construct, _) => construct.is_call(),
-            Self::Other(_) => false,
+            Self::Asynchronous(_) | Self::Other(_) => false,
         }
     }
 
@@ -78,7 +90,11 @@ impl Construct {
             Self::UnmodelledCall(name) => is_dynamic_linking(name),
             // Apart from its callback, that function is assumed to keep to its arguments.
             Self::Callback { .. } => false,
-            Self::Spawn | Self::Interfering(_) | Self::Explained(..) | Self::Other(_) => false,
+            Self::Spawn
+            | Self::Interfering(_)
+            | Self::Explained(..)
+            | Self::Asynchronous(_)
+            | Self::Other(_) => false,
         }
     }
 
@@ -115,7 +131,7 @@ impl fmt::Display for Construct {
             Self::Spawn => f.write_str("the start of a thread whose code no analysis has covered"),
             Self::Interfering(construct) => construct.fmt(f),
             Self::Explained(construct, reason) => write!(f, "{construct} ({reason})"),
-            Self::Other(text) => f.write_str(text),
+            Self::Asynchronous(text) | Self::Other(text) => f.write_str(text),
         }
     }
 }

@@ -11,25 +11,39 @@ use crate::{BinOp, CmpOp, ExprId, FuncId, FunctionRole, Module, Program, VarId};
 /// The function that the start-up code of CMSIS calls before `main`.
 pub const SYSTEM_INIT: &str = "SystemInit";
 
+/// Whether linker scripts usually give a section of this name to a vector table, as `.isr_vector` and `.intvec`.
+pub fn is_vector_section(name: &str) -> bool {
+    let name = name.to_ascii_lowercase();
+    ["vector", "intvec"].iter().any(|word| name.contains(word))
+}
+
 /// The hardware around a program.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Firmware {
     /// The addresses of device memory: accesses are valid, reads are inputs, and writes are lost.
     pub device_memory: Vec<RangeInclusive<u64>>,
+    /// The ranges of it that the user has not declared, but where the architecture has devices or flash. Proofs take
+    /// accesses to them to be valid, which remains an open check, and no counterexample relies on what is read.
+    pub presumed_memory: Vec<RangeInclusive<u64>>,
     /// The registers in it of which more is known.
     pub registers: Vec<Register>,
     /// The two-wire interface of an AVR, if it has one.
     pub two_wire: Option<TwoWirePorts>,
+    /// The addresses of the results of analog-to-digital converters whose range is not stated. The resolution and the
+    /// circuit limit their values, so no counterexample relies on one.
+    pub analog_results: Vec<RangeInclusive<u64>>,
     /// Whether each read of a volatile scalar is an input.
     pub volatile_inputs: bool,
     /// The interrupt handlers, besides those that have the attribute `interrupt` or `signal`.
     pub handlers: Vec<Handler>,
     /// Further handlers, as far as the program defines functions of their names.
     pub vectors: Vec<Handler>,
-    /// The name of the function that runs after a reset, if the image shows it.
+    /// The name of the function that runs after a reset, if the image or the start-up file shows it.
     pub reset: Option<String>,
     /// The functions that start-up code in assembly may call before `main`, as far as the program defines them.
     pub startup_calls: Vec<String>,
+    /// Those of them that it may also call if `main` returns.
+    pub final_calls: Vec<String>,
     /// The number of high bits that a priority has in the NVIC, if it is known.
     pub priority_bits: Option<u8>,
     /// The functions that begin and end critical sections, which nest.
@@ -153,7 +167,7 @@ pub enum Origin {
     Declared,
     /// It is in a vector table in the source, or has the name that its device gives a handler.
     Found,
-    /// It is in the vector table of the image, so the program must define it.
+    /// It is in the vector table of the image or the start-up file and has an effect, so the program must define it.
     Linked,
 }
 

@@ -95,6 +95,8 @@ pub struct Options {
     pub faults: Faults,
     /// The bounds of loops.
     pub unwinding: Unwinding,
+    /// Whether floating-point operations need not follow IEEE 754, as with `-ffast-math`.
+    pub has_fast_math: bool,
     /// Device memory and interrupt handlers.
     pub firmware: Firmware,
     /// Whether the objects with static storage that are not `const` start with any values.
@@ -135,6 +137,7 @@ impl Default for Options {
             ghost_variables: Vec::new(),
             faults: Faults::new(),
             unwinding: Unwinding::default(),
+            has_fast_math: false,
             firmware: Firmware::default(),
             nondet_static: false,
             initialised_statics: Vec::new(),

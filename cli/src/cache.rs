@@ -7,10 +7,10 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::SystemTime;
 
+use c_compiler::Compiler;
 use project::{Cache, Dependencies, Digests};
 use verifier::{Config, Record};
 
-use crate::compiler::Compiler;
 use crate::description::{add_compiler, read_files};
 use crate::input::{Input, Unit};
 

@@ -110,7 +110,12 @@ pub(crate) fn cause(
         (_, Reason::Blocked(_)) => &BLOCKED,
         (CheckKind::Unsupported(construct), _) => of_construct(construct),
         (CheckKind::Fault(Fault::UnknownPointer), Reason::Unsupported { .. }) => &UNKNOWN_OBJECT,
-        (CheckKind::Fault(Fault::UncheckedCall | Fault::UncheckedOutput), _) => &UNSUPPORTED,
+        (
+            CheckKind::Fault(
+                Fault::UncheckedCall | Fault::UncheckedOutput | Fault::UndeclaredMemory,
+            ),
+            _,
+        ) => &UNSUPPORTED,
         (CheckKind::Fault(Fault::UnwindingBound), _) => &UNWINDING,
         (_, Reason::Bounded(_) | Reason::BoundExceeded(_) | Reason::Skipped) => of_reason(reason),
         (CheckKind::Fault(Fault::NonTermination), _) if waits() => &WAITS_FOR_INPUT,
@@ -166,7 +171,7 @@ fn of_construct(construct: &Construct) -> &'static Cause {
             of_construct(construct)
         }
         Construct::InvalidCallee => &INVALID_CALLEE,
-        Construct::Spawn | Construct::Other(_) => &UNSUPPORTED,
+        Construct::Spawn | Construct::Asynchronous(_) | Construct::Other(_) => &UNSUPPORTED,
     }
 }
 
@@ -197,7 +202,7 @@ mod tests {
                     let mut options = command.get_arguments();
                     assert!(options.any(|it| it.get_long() == Some(option)), "{word}");
                 } else if word.starts_with("cpa_") {
-                    assert!(crate::compiler::HEADER.contains(&format!("{word}(")), "{word}");
+                    assert!(c_compiler::HEADER.contains(&format!("{word}(")), "{word}");
                 }
             }
         }

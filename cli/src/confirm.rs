@@ -12,6 +12,7 @@ use std::process::{Command, ExitStatus, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use c_compiler::{first_error, is_clang, is_installed};
 use c_sema::substitution::Decisions;
 use cfa::ir::Linkage;
 use cfa::{Architecture, Fault, MachineModel, NodeId, Program, Property};
@@ -21,7 +22,6 @@ use report::harness::{EXHAUSTED, Harness, LABEL_REACHED, Purpose, REACHED, ZERO_
 use report::{baton, sanitizers};
 use verifier::PossibleViolation;
 
-use crate::compiler::{first_error, is_clang, is_installed};
 use crate::input::{Input, Unit};
 use crate::results::Results;
 

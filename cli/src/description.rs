@@ -8,6 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
 
+use c_compiler::{Compiler, is_built_in};
 use c_syntax::ast::Range;
 use c_syntax::tokens::{Token, tokenize_without};
 use cfa::assertions::REPLACEABLE_HANDLERS;
@@ -19,7 +20,6 @@ use report::reviewed;
 use verifier::Config;
 
 use crate::args::Args;
-use crate::compiler::{Compiler, is_built_in};
 use crate::entry::Linkable;
 use crate::input::{self, Input};
 use crate::{VERSION, output};

@@ -116,7 +116,7 @@ fn run(args: &Args) -> Result<i32, Failure> {
     let text = if args.print_options {
         Config::documentation().join("\n")
     } else if args.print_header {
-        crate::compiler::HEADER.into()
+        c_compiler::HEADER.into()
     } else if args.print_presets {
         presets(args.verbose)
     } else if let Some(text) = args.description.text::<Args>() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Reads the program and the property.
 
+mod assembly;
 mod build;
 mod database;
 pub(crate) mod firmware;
@@ -10,8 +11,8 @@ mod ignored;
 mod kernel;
 mod line_directives;
 mod optimize;
+mod outline;
 mod precompiled;
-mod probe;
 mod target;
 mod target_options;
 pub(crate) mod task;
@@ -106,7 +107,7 @@ impl Input {
     ) -> Result<Self, String> {
         let mut remarks = Remarks::default();
         let named_files = [paths, &args.stub].concat();
-        let Preprocessed { units, texts, target, entry } = match &args.compile_commands {
+        let Preprocessed { units, texts, target, entry, table } = match &args.compile_commands {
             Some(path) => build::read(path, &named_files, args, config, purpose, &mut remarks)?,
             None => units::read_all(&named_files, args, config, &mut remarks)?,
         };
@@ -121,6 +122,8 @@ impl Input {
                 .assumptions
                 .insert("'inline' and integer constants mean the same in C90 as in C11".into());
         }
+        let firmware =
+            args.firmware.resolve(target.machine, &units[0].compiler, table, &entry, &texts)?;
         let mut options = Options {
             nondet_static: args.nondet_static || !args.nondet_static_exclude.is_empty(),
             initialised_statics: args.nondet_static_exclude.clone(),
@@ -141,8 +144,9 @@ impl Input {
                 (None, false) => Allocation::MayFail,
             },
             line_markers: false,
+            has_fast_math: units.iter().any(|unit| unit.compiler.has_fast_math),
             cores: config.cores,
-            firmware: args.firmware.resolve(target.machine, &units[0].compiler)?,
+            firmware,
             ..Options::default()
         };
         let mut sources = Vec::new();
@@ -163,6 +167,7 @@ impl Input {
             format!("the stubs in {} behave like the functions that they replace", path.display())
         }));
         for function in &substitutions.removed {
+            options.firmware.vectors.retain(|handler| handler.name != function.name);
             remarks
                 .assumptions
                 .insert(format!("the program's own body of '{}' is removed", function.name));
@@ -450,7 +455,9 @@ fn uses_program_memory(tokens: &[Token<'_>]) -> bool {
 /// The functions that options name, and what the models of the C library and harnesses refer to.
 fn roots<'a>(args: &'a InputArgs, options: &'a Options) -> Vec<&'a str> {
     let mut names = vec![&*options.entry, "size_t"];
-    names.extend(functions_in_options(args).chain(args.firmware.vectors()));
+    names.extend(functions_in_options(args));
+    names.extend(options.firmware.vectors.iter().map(|handler| handler.name.as_str()));
+    names.extend(options.firmware.startup_calls.iter().map(String::as_str));
     names.extend(c_libc::imports().chain(c_libc::imported_types()).map(|name| -> &str { name }));
     names
 }

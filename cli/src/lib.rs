@@ -8,7 +8,7 @@
 //! | Module | Contents |
 //! |---|---|
 //! | [`driver`], `args`, `help`, `limits`, `crash` | the process of `cpa-verify` and its watchdog |
-//! | `input`, `compiler` | sources, build flags, task definitions and the property |
+//! | `input` | sources, build flags, task definitions and the property |
 //! | `entry` | generated harnesses and the inputs of fuzz targets |
 //! | `description`, `cache` | what a proof reaches and reads, for the cache of a project; what that keeps of one run |
 //! | `since` | the comparison with a git revision |
@@ -23,7 +23,6 @@
 mod args;
 mod cache;
 mod causes;
-mod compiler;
 mod confirm;
 mod crash;
 mod description;

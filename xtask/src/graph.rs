@@ -25,6 +25,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("cfa-counters", &["numeric", "cfa"]),
     ("cfa-termination", &["cfa", "cfa-analysis", "cfa-builder", "cfa-counters", "cfa-shadow"]),
     ("cfa-devices", &["cfa", "cfa-analysis", "cfa-builder"]),
+    ("cfa-floats", &["cfa", "cfa-builder"]),
     ("cfa-tasks", &["cfa", "cfa-builder"]),
     (
         "cfa-passes",
@@ -33,6 +34,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "cfa-analysis",
             "cfa-builder",
             "cfa-devices",
+            "cfa-floats",
             "cfa-orders",
             "cfa-shadow",
             "cfa-tasks",
@@ -71,6 +73,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "c-link",
         ],
     ),
+    ("c-compiler", &["cfa", "cfa-c"]),
     ("cfa-interp", &["numeric", "cfa", "cfa-analysis", "cpa-core"]),
     ("cfa-smt", &["numeric", "smt", "smt-z3", "cfa", "cpa-core"]),
     (
@@ -237,6 +240,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "c-libc",
             "c-link",
             "c-rtos",
+            "c-compiler",
             "cfa-c",
             "loopabs",
             "verifier",

@@ -193,7 +193,7 @@ impl<D: Interpretable + Concretisation> Comparison<'_, D> {
     fn require_alarm(&self, edge: usize) -> Result<(), Mismatch> {
         let op = &self.check.ir.module.graph.edges[edge].op;
         let is_decisive = match op.as_object() {
-            Some(ObjectOp::Check(Check::Guard { fault: cfa::Fault::UncheckedOutput, .. })) => false,
+            Some(ObjectOp::Check(Check::Guard { fault, .. })) if fault.is_reservation() => false,
             Some(ObjectOp::Check(check)) => {
                 matches!(check, Check::Guard { .. } | Check::Access { .. } | Check::Freeable(_))
             }

@@ -7,7 +7,6 @@
 //! | Module | Role |
 //! |---|---|
 //! | `members` | preprocesses the files and reads their symbols |
-//! | `outline` | guesses at the symbols of a file that cannot be parsed |
 //! | `unlisted` | the flags for a file that is not in the database, such as a fuzz target |
 //! | `linker` | chooses the entry function and the files that it needs |
 //! | `account` | tells the user what was chosen and what was left out |
@@ -15,19 +14,19 @@
 mod account;
 mod linker;
 mod members;
-mod outline;
 mod unlisted;
 
 use std::path::{Path, PathBuf};
 
+use c_compiler::paths::{canonical, resolve};
 use itertools::Itertools;
 use verifier::Config;
 
 use self::linker::{Linker, Request};
 use self::members::{Member, Reader};
-use super::database::{self, Command, REGENERATE, canonical, resolve};
+use super::database::{self, Command, REGENERATE};
 use super::units::{self, Preprocessed};
-use super::{Purpose, Remarks, target};
+use super::{Purpose, Remarks, Unit, assembly, target};
 use crate::args::InputArgs;
 
 /// Reads the program that consists of the `named` files and of what they and the entry function
@@ -43,7 +42,8 @@ pub(super) fn read(
     let path = if path.is_dir() { path.join("compile_commands.json") } else { path.into() };
     let database = path.strip_prefix(".").unwrap_or(&path).display().to_string();
     let mut commands = database::commands(&path, &args.ignore_flag)?;
-    let named = units::with_replacements(named);
+    let (in_assembly, named): (Vec<_>, Vec<_>) =
+        units::with_replacements(named).into_iter().partition(|path| assembly::is_assembly(path));
     let (directories, files): (Vec<_>, Vec<_>) = named.iter().partition(|path| path.is_dir());
     for selected in directories.iter().copied().chain(&args.leave_out) {
         if !commands.iter().any(|command| lies_in(command, selected)) {
@@ -68,11 +68,16 @@ pub(super) fn read(
     for command in &mut commands {
         command.unit.apply_command_line(args, remarks)?;
     }
+    let table = match args.firmware.linked_table() {
+        Some(_) => None,
+        None => assembly::vector_table(&startup_candidates(&in_assembly, &commands), remarks),
+    };
+    let vectors = Vec::from_iter(args.firmware.vectors(table.as_ref()));
     let unlisted = files.iter().filter(|file| !commands.iter().any(|own| lies_in(own, file)));
     let unlisted = Vec::from_iter(unlisted.unique());
 
     let entry = args.entry_function.as_ref().unwrap_or(&config.entry_function);
-    let mut reader = Reader::new(args, entry, config.cores);
+    let mut reader = Reader::new(args, entry, &vectors, config.cores);
     let mut members = reader.read(commands);
     for member in &mut members {
         member.is_named = is_named(&member.command);
@@ -83,7 +88,7 @@ pub(super) fn read(
         members.push(harness);
     }
 
-    let mut linker = Linker::new(&members, args);
+    let mut linker = Linker::new(&members, args, &vectors);
     let entry = linker.link(&Request {
         entry,
         accepts_fuzz_target: args.entry_function.is_none()
@@ -109,7 +114,28 @@ pub(super) fn read(
     }
     units::require_agreement(&units)?;
     let target = target::decide(&mut units, args, true, &mut reader.measurements, remarks)?;
-    Ok(Preprocessed { units, texts, target, entry })
+    Ok(Preprocessed { units, texts, target, entry, table })
+}
+
+/// The files in assembly that may have the vector table: those that are `named`, or else those of a build for a Cortex-M. They are
+/// given to the compiler of its C files, since a build may call the assembler directly.
+fn startup_candidates(named: &[PathBuf], commands: &[Command]) -> Vec<Unit> {
+    let is_model = |command: &&Command| command.is_c && command.unit.compiler.is_for_cortex_m();
+    let Some(model) = commands.iter().find(is_model) else { return Vec::new() };
+    let listed = commands
+        .iter()
+        .map(|command| &command.unit.path)
+        .filter(|path| assembly::is_assembly(path));
+    let paths =
+        if named.is_empty() { Vec::from_iter(listed.unique()) } else { Vec::from_iter(named) };
+    let unit_for = |path: &PathBuf| {
+        let mut unit = Unit { path: path.clone(), ..model.unit.clone() };
+        if let Some(own) = commands.iter().find(|command| lies_in(command, path)) {
+            unit.compiler.preprocessor.clone_from(&own.unit.compiler.preprocessor);
+        }
+        unit
+    };
+    paths.into_iter().map(unit_for).collect()
 }
 
 /// Whether a command compiles this file, or a file in this directory.

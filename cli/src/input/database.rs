@@ -4,11 +4,13 @@
 use std::collections::{BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
 
+use c_compiler::Compiler;
+use c_compiler::flags;
+use c_compiler::paths::{canonical, resolve};
 use serde::Deserialize;
 
 use super::precompiled::{self, Header};
-use super::{Unit, flags, read};
-use crate::compiler::Compiler;
+use super::{Unit, read};
 
 pub(super) const REGENERATE: &str =
     "generate the database anew (CMake: -DCMAKE_EXPORT_COMPILE_COMMANDS=ON)";
@@ -57,24 +59,6 @@ impl Product {
         };
         Some(Self(directory.join(product)))
     }
-}
-
-/// A path relative to the working directory if it lies below it, as code scanning services expect.
-pub(super) fn resolve(path: &Path) -> PathBuf {
-    let path = match (path.parent(), path.file_name()) {
-        // A link to a source file finds the headers beside the link.
-        (Some(parent), Some(name)) if path.is_file() => canonical(parent).join(name),
-        _ => canonical(path),
-    };
-    match path.strip_prefix(canonical(Path::new("."))) {
-        Ok(relative) if relative.as_os_str().is_empty() => ".".into(),
-        Ok(relative) => relative.into(),
-        Err(_) => path,
-    }
-}
-
-pub(super) fn canonical(path: &Path) -> PathBuf {
-    path.canonicalize().unwrap_or_else(|_| path.into())
 }
 
 /// The commands of the database in a file, in their order and without repetitions. The flags that

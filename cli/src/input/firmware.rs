@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The arguments that describe the hardware around a program.
 
+use std::cell::OnceCell;
 use std::ops::RangeInclusive;
 use std::path::Path;
 
+use board::VectorTable;
 use board::image::Image;
 use board::options::{self, Interrupt, Statement};
 use board::svd::Device;
+use c_compiler::{Compiler, Mode};
 use cfa::firmware::{Firmware, MaskFunctions};
 use cfa::{Architecture, MachineModel};
 
-use crate::compiler::{Compiler, Mode};
+use super::outline;
+use super::units::Text;
 
 #[derive(Clone, Debug, clap::Args)]
 pub(crate) struct FirmwareArgs {
@@ -70,36 +74,53 @@ impl FirmwareArgs {
         handlers.chain(masks.flat_map(|pair| [&*pair.mask, &*pair.unmask]))
     }
 
-    /// The functions that the hardware or the start-up code calls if the program defines them.
-    pub(crate) fn vectors(&self) -> impl Iterator<Item = &str> {
-        let linked = self.image.iter().flat_map(|image| &image.handlers);
+    /// The functions that the hardware or the start-up code calls if the program defines them. The `table` is
+    /// that of the start-up file.
+    pub(crate) fn vectors<'a>(
+        &'a self,
+        table: Option<&'a VectorTable>,
+    ) -> impl Iterator<Item = &'a str> {
+        let table = self.linked_table().or(table);
+        let linked = table.into_iter().flat_map(|table| &table.handlers);
         let described = self.svd.iter().flat_map(|device| &device.handlers);
         let core =
             board::CORE_HANDLERS.iter().filter(|_| self.svd.is_some()).map(|(name, _)| *name);
-        let startup = self.image.iter().flat_map(|image| &image.startup_calls).map(String::as_str);
+        let startup = table.into_iter().flat_map(|table| table.callees.values().flatten());
+        let startup = startup.map(String::as_str).filter(|&name| name != "main");
         let startup = startup.chain([cfa::firmware::SYSTEM_INIT]);
         linked.chain(described).map(|handler| &*handler.name).chain(core).chain(startup)
     }
 
+    /// The vector table of the image.
+    pub(crate) fn linked_table(&self) -> Option<&VectorTable> {
+        self.image.as_ref()?.table.as_ref()
+    }
+
     /// The hardware, or why it does not fit the target.
-    pub(crate) fn resolve(
+    pub(super) fn resolve(
         &self,
         machine: MachineModel,
         compiler: &Compiler,
+        table: Option<VectorTable>,
+        entry: &str,
+        texts: &[Text],
     ) -> Result<Firmware, String> {
         let probe = (machine.architecture == Architecture::Avr && compiler.executable.is_some())
             .then(board::avr::probe);
         let expansion = probe.and_then(|text| {
             compiler.run(Mode::Preprocess, Path::new("probe.c"), Some(&text)).ok()
         });
-        let expansion = expansion.unwrap_or_default();
+        let defined = Vec::from_iter(texts.iter().map(|_| OnceCell::new()));
+        let is_known = |name: &str| {
+            let defines = |(Text { text, .. }, names): (&Text, &OnceCell<Vec<String>>)| {
+                let find = || outline::defined_names(text).into_iter().map(String::from).collect();
+                text.contains(name) && names.get_or_init(find).iter().any(|own| own == name)
+            };
+            c_libc::names::is_function(name) || texts.iter().zip(&defined).any(defines)
+        };
+        let names_memory = || texts.iter().any(|it| board::may_name_cortex_m_memory(&it.text));
         let description = board::Description {
-            device_memory: self
-                .device_memory
-                .iter()
-                .cloned()
-                .chain(board::avr::ports(&expansion))
-                .collect(),
+            device_memory: self.device_memory.clone(),
             statements: self.register.clone(),
             interrupts: self.interrupt.clone(),
             critical_sections: self.critical_section.clone(),
@@ -107,9 +128,14 @@ impl FirmwareArgs {
             priority_bits: self.priority_bits,
             device: self.svd.clone(),
             image: self.image.clone(),
-            avr_vectors: board::avr::vectors(&expansion),
-            two_wire: board::avr::two_wire(&expansion),
+            table,
+            is_cortex_m_firmware: compiler.is_for_cortex_m()
+                && (entry == "main" && names_memory() || !self.device_memory.is_empty()),
+            avr: board::avr::Header::parse(&expansion.unwrap_or_default()),
         };
-        Ok(Firmware { volatile_inputs: self.volatile_inputs, ..description.resolve(machine)? })
+        Ok(Firmware {
+            volatile_inputs: self.volatile_inputs,
+            ..description.resolve(machine, is_known)?
+        })
     }
 }

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Puts the model of a real-time kernel in place of the one that a program starts.
 
+use c_compiler::Mode;
 use c_link::Kept;
 use c_syntax::lazy_parsing::Skipped;
 use cfa::{Architecture, Source};
 
 use super::{Input, Parsed, Unit};
-use crate::compiler::Mode;
 
 /// The registers of a Cortex-M itself, which the macros of a kernel write.
 const SYSTEM_CONTROL_SPACE: std::ops::RangeInclusive<u64> = 0xe000_e000..=0xe000_efff;

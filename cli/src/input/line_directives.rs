@@ -9,7 +9,8 @@ use std::collections::HashMap;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-use super::database::resolve;
+use c_compiler::paths::resolve;
+
 use super::read;
 
 /// A line marker, such as `# 12 "a.c" 2`.

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The compiler options in `#pragma GCC optimize` and in the attribute `optimize`.
 
+use c_compiler::flags;
 use c_syntax::annotations::changes_layout;
 use c_syntax::attribute_lists::{self, options_in};
 use c_syntax::error::ParseError;
 use c_syntax::tokens::{Token, tokenize};
-
-use super::flags;
 
 /// The options of one pragma or attribute, separated by commas.
 struct OptionList {

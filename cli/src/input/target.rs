@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Decides the target: the compiler does if it reads the program, and otherwise the command line.
 
+use c_compiler::probe;
+use c_compiler::{Compiler, is_clang, is_installed};
 use cfa::{Dialect, IntTy, MachineModel, Packing};
 
-use super::{Remarks, Unit, probe};
+use super::{Remarks, Unit};
 use crate::args::InputArgs;
-use crate::compiler::{Compiler, is_clang, is_installed};
 
 /// What `--32` and `--64` mean to a compiler for x86.
 const ILP32: [&str; 3] = ["-m32", "-msse2", "-mfpmath=sse"];

@@ -6,12 +6,13 @@
 
 use std::collections::BTreeSet;
 
+use c_compiler::flags;
 use c_syntax::attribute_lists::{self, options_in};
 use c_syntax::error::ParseError;
 use c_syntax::tokens::{Token, tokenize};
 use cfa::{Architecture, Dialect, MachineModel};
 
-use super::{Remarks, flags};
+use super::Remarks;
 
 /// The beginnings of the options that may bring an instruction for fused multiply-add.
 const FUSING: [&str; 9] =

@@ -3,13 +3,14 @@
 
 use std::path::{Path, PathBuf};
 
+use c_compiler::Compiler;
+use c_compiler::flags;
 use verifier::Config;
 
 use super::target::{self, Measurements, Target};
-use super::{Remarks, flags, line_directives, read};
+use super::{Remarks, assembly, line_directives, read};
 use crate::args::{InputArgs, Preprocess};
 use crate::cache::RunCache;
-use crate::compiler::Compiler;
 
 /// The comment after `#include "FILE"` by which a harness takes the place of that file.
 pub(crate) const REPLACES: &str = "/* cpa-verify: replaces this file */";
@@ -39,6 +40,8 @@ pub(super) struct Preprocessed {
     pub(super) target: Target,
     /// The name of the entry function.
     pub(super) entry: String,
+    /// The vector table in its start-up file.
+    pub(super) table: Option<board::VectorTable>,
 }
 
 /// Reads the program that consists of exactly these files.
@@ -53,6 +56,19 @@ pub(super) fn read_all(
         let mut unit = Unit { path, compiler: Compiler::default(), directory: PathBuf::new() };
         unit.apply_command_line(args, remarks)?;
         units.push(unit);
+    }
+    let in_assembly =
+        Vec::from_iter(units.extract_if(.., |unit| assembly::is_assembly(&unit.path)));
+    let mut table = None;
+    for unit in &in_assembly {
+        read(&unit.path)?;
+        remarks.assumptions.insert(format!(
+            "{}, whose assembly is not analysed, adds no constructor and overrides no definition",
+            unit.path.display()
+        ));
+    }
+    if args.firmware.linked_table().is_none() {
+        table = assembly::vector_table(&in_assembly, remarks);
     }
     require_agreement(&units)?;
     let texts = units.iter().map(|unit| unit.read(args.preprocess));
@@ -69,12 +85,12 @@ pub(super) fn read_all(
         }
     }
     let entry = args.entry_function.as_ref().unwrap_or(&config.entry_function).clone();
-    Ok(Preprocessed { units, texts, target, entry })
+    Ok(Preprocessed { units, texts, target, entry, table })
 }
 
 /// Fails unless there is a unit, and all agree on `-fwrapv`.
 pub(super) fn require_agreement(units: &[Unit]) -> Result<(), String> {
-    let first = units.first().ok_or("there is no input file")?;
+    let first = units.first().ok_or("there is no input file in C")?;
     if let Some(other) = units.iter().find(|unit| unit.compiler.wrapv != first.compiler.wrapv) {
         let [ours, theirs] =
             [first, other].map(|it| if it.compiler.wrapv { "-fwrapv" } else { "-fno-wrapv" });

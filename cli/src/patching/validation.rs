@@ -7,9 +7,9 @@
 
 use std::path::Path;
 
+use c_compiler::Mode;
 use loopabs::{Emitter, same_tokens};
 
-use crate::compiler::Mode;
 use crate::input::Input;
 
 /// CBMC would prove the emitted program as if its loops wrote no memory.

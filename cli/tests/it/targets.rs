@@ -141,7 +141,7 @@ fn the_standard_is_the_compilers() {
 fn what_the_model_cannot_match_is_refused() {
     let product = asserting("volatile double x = 3;", "x * x == 9");
     assert_has(&verify(&product, &["-mms-bitfields"]), "by rules that are not modelled");
-    assert_has(&verify(&product, &["-ffast-math"]), "-ffast-math is not supported");
+    assert_has(&verify(&product, &["-ffast-math"]), "a floating-point result under -ffast-math");
     assert_has(&verify(&product, &["-m32"]), "arithmetic with excess precision");
     assert_has(&verify(&product, &["--32"]), "result: TRUE");
     assert_has(&verify(&product, &["--target", "vax"]), "the target 'vax' is unknown");

@@ -101,6 +101,8 @@ pub struct ThreadDomain {
     /// Their contents after the static initialisers.
     initial_thread_locals: FxHashMap<ObjectId, Arc<Block>>,
     thresholds: Arc<[i128]>,
+    /// How often a loop is widened to those, before it is widened to the limits of types.
+    fine_widenings: u32,
     /// The threads, by the calls that create them.
     threads: FxHashMap<Vec<EdgeId>, ThreadName>,
     /// The objects by their names.
@@ -120,11 +122,11 @@ impl ThreadDomain {
         self.obstacle.as_ref()
     }
 
-    /// A domain that tries the invariants of locks, the latches and the spin locks that this one has guessed. It
+    /// A domain that tries the invariants of locks, the latches and the spin locks that this one has guessed, and widens more slowly. It
     /// needs unknowns of its own.
     #[must_use]
     pub fn refined(&self) -> Self {
-        Self { hints: self.guesses.clone(), ..self.clone() }
+        Self { hints: self.guesses.clone(), fine_widenings: LATER_FINE_WIDENINGS, ..self.clone() }
     }
 
     /// Whether that would try anything that this one has not.
@@ -133,8 +135,10 @@ impl ThreadDomain {
     }
 }
 
-/// A loop is widened so often to the constants of the program, and then to the limits of types.
-const FINE_WIDENINGS: u32 = 3;
+/// The fine widenings in the first pass.
+const FIRST_FINE_WIDENINGS: u32 = 3;
+/// Those in the others. A counter that is reset when it equals a constant must get to just that one.
+const LATER_FINE_WIDENINGS: u32 = 24;
 const LIMITS: [i128; 7] =
     [i32::MIN as i128, -1, 0, 1, i32::MAX as i128, u32::MAX as i128, i64::MAX as i128];
 
@@ -204,7 +208,7 @@ impl Domain for ThreadDomain {
     }
 
     fn widen(&mut self, old: State, new: State, earlier: u32) -> State {
-        let thresholds = if earlier < FINE_WIDENINGS { &*self.thresholds } else { &LIMITS };
+        let thresholds = if earlier < self.fine_widenings { &*self.thresholds } else { &LIMITS };
         old.combine(&new, Widening::to(thresholds))
     }
 
@@ -251,6 +255,7 @@ impl Passes for ThreadDomain {
             thread_locals: module.thread_local_objects(),
             initial_thread_locals: FxHashMap::default(),
             thresholds: thresholds(module),
+            fine_widenings: FIRST_FINE_WIDENINGS,
             threads: FxHashMap::default(),
             objects: Vec::new(),
             names: FxHashMap::default(),

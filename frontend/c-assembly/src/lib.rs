@@ -21,13 +21,17 @@
 //! |---|---|
 //! | `statement` | the operands, and the effects that the constraints and clobbers allow |
 //! | `template` | statements, and what their mnemonics say about undeclared effects |
+//! | `function` | the other statements of the same function |
+//! | `tail_call` | the call of a C function that ends a template |
 //! | `instructions` | the table |
 //! | `translation` | the code for the instructions of the table |
 //! | `processor` | the code for special registers |
 
+mod function;
 mod instructions;
 mod processor;
 mod statement;
+mod tail_call;
 mod template;
 mod translation;
 
@@ -37,6 +41,7 @@ use c_syntax::ast::ExprRef;
 use cfa::firmware::ProcessorState;
 use cfa::{ExprId, HavocOrigin, IntTy, NodeId, VarId};
 
+pub use crate::function::Function;
 pub use crate::statement::lower;
 pub use crate::template::Template;
 
@@ -74,11 +79,15 @@ pub trait Host: Emitter + Sized {
     fn clobber_reachable(&mut self, values: &[Val]);
     /// Ends the process.
     fn end_process(&mut self);
-    /// The first scalar arguments of the current function, if that is naked and this is its first such statement.
-    fn naked_arguments(&mut self) -> Option<Vec<Val>>;
-    /// Returns from that function, with the value of the register for its result if that is known.
+    /// The current function.
+    fn function(&self) -> Function;
+    /// Its first arguments, as far as they are scalars.
+    fn scalar_arguments(&mut self) -> Vec<Val>;
+    /// Returns from a naked function, with the value of the register for its result if that is known.
     fn return_from_naked(&mut self, result: Option<Val>);
 
+    /// Calls a function of the program with unmodelled arguments.
+    fn call_with_any_arguments(&mut self, name: &str);
     /// Whether a name is that of an object or a function of the program, or of a function that does not return.
     fn is_symbol(&self, name: &str) -> bool;
     /// Whether it is that of a function.

@@ -6,12 +6,13 @@ use c_expand::{Assumption, Val};
 use c_sema::types::Type;
 use c_syntax::ast::Assembly;
 use cfa::objects::Query;
-use cfa::{Construct, ExprId, HavocOrigin, ObjectOp, Op, UndefinedFunctions};
+use cfa::{Construct, ExprId, HavocOrigin, IntTy, ObjectOp, Op, UndefinedFunctions};
 
 use crate::processor::take_time;
-use crate::template::{Template, is_memory};
+use crate::tail_call::{self, TailCall};
+use crate::template::{Statement, Template, is_memory};
 use crate::translation::{Translation, translate};
-use crate::{Host, Lvalue};
+use crate::{Function, Host, Lvalue};
 
 /// An operand of a statement. The outputs come first.
 pub(crate) struct Operand {
@@ -42,46 +43,142 @@ struct Operands<H: Host> {
     all: Vec<Operand>,
 }
 
+/// How a template ends, unless it just goes on with the next statement.
+enum Exit {
+    /// By an AVR's `reti`, which unmasks interrupts as the return from any handler does.
+    FromHandler,
+    /// By the return from a naked function.
+    Return,
+    Call(TailCall),
+}
+
+/// Removes the instructions of such an end from a template.
+fn split_off_exit(
+    out: &impl Host,
+    assembly: &Assembly<'_>,
+    function: &Function,
+    template: &mut Template,
+) -> Option<Exit> {
+    let is_reti = |last: &mut Statement| last.mnemonic == "reti";
+    if function.is_naked && function.is_handler && template.statements.pop_if(is_reti).is_some() {
+        return Some(Exit::FromHandler);
+    }
+    if function.is_naked && function.is_first && template.split_off_return() {
+        return Some(Exit::Return);
+    }
+    if !assembly.outputs.is_empty() || !assembly.inputs.is_empty() {
+        return None;
+    }
+    tail_call::split_off(template, |name| out.is_function(name)).map(Exit::Call)
+}
+
 /// Lowers a statement.
 pub fn lower<H: Host>(out: &mut H, assembly: &Assembly<'_>) {
-    let template = Template::new(&assembly.template, out.machine().architecture);
+    let (mut template, function) =
+        (Template::new(&assembly.template, out.machine().architecture), out.function());
+    let mut targets = function
+        .others
+        .iter()
+        .filter_map(|other| other.foreign_target(|name| !template.defines(name)));
+    if let Some(label) = targets.next() {
+        // No edge leads here from that jump, so nothing is known about the state.
+        out.refuse(format!("the label '{label}', to which another statement of assembly jumps"));
+    }
+    let exit = split_off_exit(out, assembly, &function, &mut template);
+    let arguments = matches!(exit, Some(Exit::Return)).then(|| out.scalar_arguments());
+    let result = lower_template(out, assembly, &template, &function, arguments);
+    let Some(exit) = exit else { return };
+    // A return that only a loop precedes is still the only way out.
+    let is_only_exit = matches!(exit, Exit::Return) && function.others.is_empty();
+    let may_be_skipped = template.has_branch() || function.others.iter().any(Template::has_branch);
+    let mut is_taken = out.exprs().truth_const(true);
+    if may_be_skipped && !is_only_exit {
+        let any = out.unmodelled("a branch in inline assembly", &Type::Int(IntTy::INT));
+        is_taken = out.scalar(any, &Type::Bool);
+    }
+    out.when(is_taken, |out| match exit {
+        Exit::Return => return_with(out, result),
+        Exit::FromHandler => {
+            // The handler must have saved the registers of the interrupted code itself.
+            out.rely_on(Assumption::Assembly);
+            out.return_from_naked(None);
+        }
+        Exit::Call(TailCall { callee, is_jump }) => {
+            out.rely_on(Assumption::Assembly);
+            out.call_with_any_arguments(&callee);
+            if is_jump {
+                return_with(out, None);
+            }
+        }
+    });
+}
+
+/// Returns from the current function with a result, or else with an unmodelled one.
+fn return_with(out: &mut impl Host, result: Option<Val>) {
+    let word = Type::Int(out.machine().size_type());
+    let result = result.unwrap_or_else(|| out.unmodelled("result of inline assembly", &word));
+    out.return_from_naked(Some(result));
+}
+
+/// Lowers a template that goes on after its end. If it is the body of a naked function, it has `arguments`, and
+/// the result of that is returned if it is known.
+fn lower_template<H: Host>(
+    out: &mut H,
+    assembly: &Assembly<'_>,
+    template: &Template,
+    function: &Function,
+    arguments: Option<Vec<Val>>,
+) -> Option<Val> {
     let operands = evaluate(out, assembly, template.is_barrier());
     if assembly.has_labels {
         // No edge leads to the labels, so it blocks all proofs.
-        return out.refuse(Construct::from("inline assembly that jumps to labels").interfering());
+        out.refuse(Construct::from("inline assembly that jumps to labels").interfering());
+        return None;
     }
     if template.traps() {
-        return out.end_process();
+        out.end_process();
+        return None;
     }
-    let translation = if template.is_barrier() {
+    let is_body = arguments.is_some();
+    let translation = if template.is_barrier() && !is_body {
         template.statements.iter().for_each(|statement| take_time(out, statement));
         Translation { is_complete: true, ..Translation::default() }
     } else {
-        let arguments = out.naked_arguments();
-        translate(out, &template, &operands.all, arguments)
+        translate(out, template, &operands.all, arguments)
     };
     if let Some(word) = translation.unmasking.as_ref().filter(|_| out.is_preemptible()) {
         let what = format!("inline assembly that may unmask interrupts by '{word}'");
-        out.refuse(Construct::from(what).interfering());
-    }
-    if let Some(result) = translation.returned {
-        return out.return_from_naked(result);
+        out.refuse(Construct::asynchronous(what));
     }
     if !translation.is_complete {
         let may_call = out.options().undefined_functions == UndefinedFunctions::Competition;
-        let effect = template.undeclared_effect(
+        // The name of a naked function is also the label of its first instruction.
+        let is_label = |word: &str| is_body && word == function.name;
+        let mut effect = template.undeclared_effect(
             may_call,
-            |word| out.is_symbol(word),
-            |word| out.is_function(word),
+            |word| out.is_symbol(word) && !is_label(word),
+            |word| out.is_function(word) && !is_label(word),
         );
-        match effect {
-            Some(construct) => return out.refuse(construct),
-            None => over_approximate(out, assembly, &template, &operands),
+        if let Some(name) = template.foreign_target(is_label) {
+            let what = format!("inline assembly that jumps to '{name}'");
+            effect.get_or_insert(Construct::asynchronous(what));
         }
+        // No operand declares what it may do with its arguments.
+        if is_body && template.accesses_memory() {
+            effect.get_or_insert(
+                "a naked function that accesses memory among instructions without a meaning".into(),
+            );
+        }
+        if let Some(construct) = effect {
+            out.refuse(construct);
+            return None;
+        }
+        over_approximate(out, assembly, template, &operands);
     } else if template.stores() && out.has_threads() {
         out.refuse(WITH_THREADS);
     }
-    write_outputs(out, assembly, &template, &operands, &translation);
+    write_outputs(out, assembly, template, &operands, &translation);
+    translation.result
 }
 
 const WITH_THREADS: &str = "inline assembly on memory in a program with threads";
@@ -235,7 +332,7 @@ fn refuse_device(out: &mut impl Host, operand: Val) {
     out.emit(ObjectOp::Query { var, pointer, query: Query::IsDevice { bytes } }.into());
     let is_device = out.exprs().var(var, word);
     let what = "inline assembly that may store to a device";
-    out.when(is_device, |out| out.refuse(Construct::from(what).interfering()));
+    out.when(is_device, |out| out.refuse(Construct::asynchronous(what)));
 }
 
 fn write_outputs<H: Host>(

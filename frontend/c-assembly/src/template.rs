@@ -3,6 +3,8 @@
 
 use cfa::{Architecture, Construct};
 
+use crate::instructions::may_branch;
+
 /// Instructions that only wait or order memory accesses.
 const BARRIERS: [&str; 6] = ["nop", "rep", "pause", "mfence", "lfence", "sfence"];
 
@@ -14,6 +16,11 @@ const TRANSFERS: &str = "call calll callq lcall ljmp ret retl retq iret iretq in
                          sysenter hlt ud2 svc swi bkpt brk udf bl blx bx blr br ecall ebreak \
                          jal jalr jr mret sret tail icall eicall rcall ijmp eijmp reti bctr bctrl \
                          blrl sc rfi trap";
+
+/// The instructions that go to a name for good.
+pub(crate) const JUMPS: &str = "b b.w b.n j tail jmp rjmp";
+
+const ARM_CONDITIONS: &str = "eq ne cs hs cc lo mi pl vs vc hi ls ge lt gt le al";
 
 /// The transfers that return, or enter the system or a debugger. The others may call any function.
 const RETURNS_AND_TRAPS: &str = "ret retl retq iret iretq int int3 syscall sysenter hlt ud2 svc swi \
@@ -66,6 +73,8 @@ fn without_comments(mut template: &str, architecture: Architecture) -> String {
 
 /// An instruction or a directive.
 pub(crate) struct Statement {
+    /// The labels before it.
+    pub(crate) labels: Vec<String>,
     /// In lower case.
     pub(crate) mnemonic: String,
     /// In lower case and without blanks.
@@ -75,11 +84,13 @@ pub(crate) struct Statement {
 }
 
 impl Statement {
-    fn parse(mut text: &str) -> Option<Self> {
+    /// Reads a line. Its statement, if it has one, takes the `labels` that no earlier one has.
+    fn parse(mut text: &str, labels: &mut Vec<String>) -> Option<Self> {
         let is_separator = |c: char| !c.is_ascii_alphanumeric() && !"_%.=".contains(c);
         while let Some((label, rest)) = text.split_once(':')
             && !label.trim().contains(is_separator)
         {
+            labels.push(label.trim().into());
             text = rest;
         }
         let words = text.split(|c| is_separator(c) || c == '=').filter(|word| !word.is_empty());
@@ -94,13 +105,20 @@ impl Statement {
             }
         }
         operands.retain(|operand| !operand.is_empty());
-        Some(Self { mnemonic: words[0].to_ascii_lowercase(), operands, words })
+        Some(Self {
+            labels: std::mem::take(labels),
+            mnemonic: words[0].to_ascii_lowercase(),
+            operands,
+            words,
+        })
     }
 }
 
-/// The statements of a template, without labels and comments.
+/// The statements of a template, without comments.
 pub struct Template {
     pub(crate) statements: Vec<Statement>,
+    /// The labels after the last one.
+    last_labels: Vec<String>,
     pub(crate) architecture: Architecture,
 }
 
@@ -108,14 +126,24 @@ impl Template {
     /// Splits a template into statements.
     pub fn new(text: &str, architecture: Architecture) -> Self {
         let code = without_comments(text, architecture);
-        Self {
-            statements: code.split([';', '\n']).filter_map(Statement::parse).collect(),
-            architecture,
-        }
+        let mut labels = Vec::new();
+        let statements = code.split([';', '\n']).filter_map(|it| Statement::parse(it, &mut labels));
+        Self { statements: statements.collect(), last_labels: labels, architecture }
     }
 
     fn words(&self) -> impl Iterator<Item = Vec<&str>> {
         self.statements.iter().map(|statement| statement.words.iter().map(String::as_str).collect())
+    }
+
+    /// Removes the last statement if it is the return from a function. Returns whether it was.
+    pub(crate) fn split_off_return(&mut self) -> bool {
+        let is_return = |last: &mut Statement| {
+            matches!(
+                (self.architecture, &*last.mnemonic, &*last.operands.concat()),
+                (Architecture::Arm, "bx", "lr" | "r14") | (Architecture::RiscV, "ret", "")
+            )
+        };
+        self.statements.pop_if(is_return).is_some()
     }
 
     /// Whether it is empty, or only waits or orders memory accesses on x86.
@@ -151,6 +179,35 @@ impl Template {
         self.words().next().is_some_and(|words| words[0] == "ud2")
     }
 
+    /// Whether it has a label.
+    pub(crate) fn defines(&self, name: &str) -> bool {
+        let labels = self.statements.iter().flat_map(|it| &it.labels);
+        labels.chain(&self.last_labels).any(|label| label == name)
+    }
+
+    /// Whether it may skip or repeat an instruction.
+    pub(crate) fn has_branch(&self) -> bool {
+        self.statements.iter().any(|it| may_branch(it, self.architecture))
+    }
+
+    /// Whether it may load or store at the address in a register, on Arm or RISC-V.
+    pub(crate) fn accesses_memory(&self) -> bool {
+        let loads = |it: &Statement| {
+            it.mnemonic.contains("ldm") || it.operands.iter().any(|text| text.contains(['[', '(']))
+        };
+        self.stores() || self.statements.iter().any(loads)
+    }
+
+    /// The first name that it jumps to and does not define, unless that `is_label` anyway.
+    pub(crate) fn foreign_target(&self, is_label: impl Fn(&str) -> bool) -> Option<&str> {
+        let is_name = |word: &String| {
+            word.starts_with(|c: char| c.is_ascii_alphabetic() || c == '_') && !word.contains('%')
+        };
+        let jumps = self.statements.iter().filter(|it| is_in(JUMPS, &it.mnemonic));
+        let mut targets = jumps.filter_map(|it| it.words.get(1));
+        targets.find(|it| is_name(it) && !self.defines(it) && !is_label(it)).map(String::as_str)
+    }
+
     /// The unsupported construct, if an instruction or a word that `is_symbol` does more than the operands
     /// declare. With `may_call`, the instruction `call` does not count.
     pub fn undeclared_effect(
@@ -169,8 +226,12 @@ impl Template {
             }
             words[1..].iter().copied().find(|word| is_symbol(word))
         })?;
-        let construct = Construct::from(format!("inline assembly that uses '{word}'"));
-        Some(if self.may_run_functions(is_function) { construct.interfering() } else { construct })
+        let what = format!("inline assembly that uses '{word}'");
+        Some(if self.may_run_functions(is_function) {
+            Construct::asynchronous(what)
+        } else {
+            what.into()
+        })
     }
 
     /// Whether it may run a function of the program: it jumps away, or has a word that `is_function`.
@@ -222,7 +283,7 @@ fn is_store(mnemonic: &str, architecture: Architecture) -> bool {
     }
 }
 
-fn is_in(list: &str, word: &str) -> bool {
+pub(crate) fn is_in(list: &str, word: &str) -> bool {
     list.split(' ').any(|one| one.eq_ignore_ascii_case(word))
 }
 
@@ -230,5 +291,17 @@ fn is_in(list: &str, word: &str) -> bool {
 fn is_transfer(words: &[&str]) -> bool {
     let is_indirect_jump =
         words[0].starts_with("jmp") && words.iter().any(|word| word.starts_with('%'));
-    is_indirect_jump || is_in(TRANSFERS, words[0])
+    let writes_counter =
+        words.get(1).is_some_and(|word| is_in("pc r15", word)) && !is_in("push pop", words[0]);
+    // On Arm, a mnemonic may end with a condition and a width.
+    let plain = words[0].split('.').next().unwrap_or_default();
+    let is_conditional =
+        plain.split_at_checked(plain.len().saturating_sub(2)).is_some_and(|(stem, condition)| {
+            is_in("bx blx bl svc", stem) && is_in(ARM_CONDITIONS, condition)
+        });
+    is_indirect_jump
+        || writes_counter
+        || is_conditional
+        || is_in(TRANSFERS, words[0])
+        || is_in("bx blx bl", plain)
 }

@@ -24,8 +24,8 @@ pub(crate) struct Translation {
     pub(crate) is_complete: bool,
     /// The first mnemonic that may unmask interrupts in a way that the code does not have.
     pub(crate) unmasking: Option<String>,
-    /// If the template is the body of a naked function and returns, the result as far as it is known.
-    pub(crate) returned: Option<Option<Val>>,
+    /// The result of a naked function, if it is known.
+    pub(crate) result: Option<Val>,
 }
 
 /// A register.
@@ -84,7 +84,7 @@ enum Address {
 }
 
 /// Emits the code for a template with its operands, as far as it is understood. It has `arguments` if it is the body
-/// of a naked function.
+/// of a naked function, without the return.
 pub(crate) fn translate(
     out: &mut impl Host,
     template: &Template,
@@ -108,16 +108,9 @@ pub(crate) fn translate(
     let mut rest = &template.statements[..];
     // The first arguments and the result are in these registers.
     let prefix = if architecture == Architecture::Arm { "r" } else { "a" };
-    let returns = arguments.is_some()
-        && rest.last().is_some_and(|last| {
-            matches!(
-                (architecture, &*last.mnemonic, &*last.operands.concat()),
-                (Architecture::Arm, "bx", "lr") | (Architecture::RiscV, "ret", "")
-            )
-        });
-    if returns {
-        rest = &rest[..rest.len() - 1];
-        for (number, value) in arguments.into_iter().flatten().enumerate().take(4) {
+    let returns = arguments.is_some();
+    if let Some(arguments) = arguments {
+        for (number, value) in arguments.into_iter().enumerate().take(4) {
             if machine.bits_of(&value).is_none_or(|bits| bits > word.bits) {
                 break;
             }
@@ -157,9 +150,9 @@ pub(crate) fn translate(
     }
     let outputs = (0..operands.len()).filter(|&at| operands[at].output.is_some());
     let outputs = outputs.map(|at| machine.output(at)).collect();
-    let returned =
-        (returns && is_complete).then(|| machine.value(&format!("{prefix}0"), word.bits));
-    Translation { outputs, is_complete, unmasking: machine.unmasking, returned }
+    let is_known = returns && is_complete && !has_branch;
+    let result = if is_known { machine.value(&format!("{prefix}0"), word.bits) } else { None };
+    Translation { outputs, is_complete, unmasking: machine.unmasking, result }
 }
 
 fn is_access(instruction: &Instruction<'_>) -> bool {
@@ -467,7 +460,7 @@ impl<H: Host> Machine<'_, H> {
         if self.overwritten.contains(&index) {
             let what =
                 "inline assembly that writes an output without '&' before it uses an address";
-            self.out.refuse(cfa::Construct::from(what).interfering());
+            self.out.refuse(cfa::Construct::asynchronous(what));
         }
         Place::Memory(match address {
             Address::Of(_, address) => address,
@@ -620,9 +613,14 @@ impl<H: Host> Machine<'_, H> {
             instructions::meaning(mnemonic, architecture),
             Some(Meaning::Write(..) | Meaning::Exchange(_) | Meaning::WriteBit(_))
         );
+        // As in `csrrw sp, mscratch, sp`, whose destination is no plain register.
+        let is_scratch = mnemonic.starts_with("csrr")
+            && statement.operands.get(1).is_some_and(|it| matches!(&**it, "mscratch" | "sscratch"));
         let may_unmask = match instructions {
             Some(instructions) => instructions.iter().any(unmasks),
-            None => writes_special || instructions::may_unmask(mnemonic, architecture),
+            None => {
+                writes_special && !is_scratch || instructions::may_unmask(mnemonic, architecture)
+            }
         };
         if may_unmask {
             self.unmasking.get_or_insert(statement.words[0].clone());

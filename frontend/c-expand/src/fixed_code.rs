@@ -2,18 +2,17 @@
 //! Code at a constant address, as in `((void (*)(int))0x1fff1ff1)(command)`.
 
 use c_sema::types::{FunctionType, Type};
-use cfa::{Exprs, MARGIN, Options};
-
-use crate::Val;
+use cfa::{ExprId, Exprs, MARGIN, Options};
 
 /// The numbers that firmware has so far converted to pointers to functions, each with the type of that function.
 #[derive(Default)]
 pub struct FixedCode(Vec<(i128, Type)>);
 
 impl FixedCode {
-    /// Records the result of a cast, if it is such a pointer.
-    pub fn note(&mut self, value: &Val, exprs: &Exprs, options: &Options) {
-        if let (&Val::Int(pointer, _), Some(ty @ Type::Function(_))) = (value, value.pointee())
+    /// Records the result of a conversion to a type, if it is such a pointer.
+    pub fn note(&mut self, pointer: ExprId, to: &Type, exprs: &Exprs, options: &Options) {
+        if let Type::Pointer(pointee) = to
+            && let ty @ Type::Function(_) = &**pointee
             && let Some(address @ MARGIN..) = exprs.as_const(pointer)
             && !options.firmware.device_memory.is_empty()
             && !self.0.contains(&(address, ty.clone()))

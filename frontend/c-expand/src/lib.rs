@@ -19,6 +19,7 @@
 mod assumptions;
 pub mod copies;
 mod fixed_code;
+mod initialisers;
 pub mod places;
 mod sites;
 mod unsequenced;
@@ -37,6 +38,7 @@ use rustc_hash::FxHashMap;
 
 pub use assumptions::{Assumption, Assumptions};
 pub use fixed_code::FixedCode;
+pub use initialisers::static_initialiser;
 pub use sites::{Header, Sites};
 pub use unsequenced::{Code, InlinedEffects};
 pub use value::{Place, Slot, Val};

@@ -175,6 +175,7 @@ pub(crate) fn math(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
 fn math_errors(out: &mut impl Caller, math: Math, values: &[Val]) {
     match (math, values) {
         _ if !out.is_linked("__errno_set") || out.is_static() => {}
+        (Math::Number("sqrt", _), _) if out.options().has_fast_math => clobber_errno(out),
         (Math::Number("sqrt", format), [value @ Val::Int(..)]) => {
             let (x, zero) =
                 (in_format(out, value.clone(), format), out.exprs().constant(format.bits(), 0));

@@ -114,10 +114,21 @@ fn add_startup_calls<'a>(asts: &mut [ast::Ast<'a>], options: &'a Options) {
     let names = options.firmware.startup_calls.iter();
     for (priority, name) in (0..).zip(names.filter(|name| !c_libc::names::is_function(name))) {
         for ast in asts.iter_mut().filter(|ast| ast.declares_function(name)) {
-            ast.hooks.push((name, Hook { at_exit: false, priority, is_in_section: false }));
+            let hook = Hook { at_exit: false, priority, is_in_section: false };
+            ast.hooks.push((name, hook));
+            if options.firmware.final_calls.contains(name) {
+                // Destructors run in the reverse order of their priorities.
+                ast.hooks.push((
+                    name,
+                    Hook { at_exit: true, priority: MAX_PRIORITY - priority, ..hook },
+                ));
+            }
         }
     }
 }
+
+/// The greatest priority of a constructor or a destructor.
+const MAX_PRIORITY: u64 = 65535;
 
 /// The definitions that are linked.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -14,8 +14,9 @@ use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::symbols::{SymbolKey, Symbols};
-use c_syntax::annotations::{Annotation, is_vector_section};
+use c_syntax::annotations::Annotation;
 use c_syntax::ast::{Ast, Declarator, Expr, ExprRef, Item, LabelName, Range, Stmt, Unary};
+use cfa::firmware::is_vector_section;
 
 /// The arguments `&x` of a call of the named library function that do not let the address escape.
 pub type Destinations = fn(&Ast<'_>, &str, &[ExprRef]) -> Vec<ExprRef>;

@@ -158,6 +158,25 @@ fn is_in_definition(ast: &Ast<'_>, at: u32) -> bool {
     ast.items.iter().any(|item| matches!(item, Item::Function { range, .. } if contains(range)))
 }
 
+/// The identifiers in the expressions of a unit, and the functions that its inline assembly names, each with its place.
+fn named<'a>(file: usize, ast: &Ast<'a>, symbols: &Symbols<'a>) -> Vec<(&'a str, Range)> {
+    let mut found = Vec::new();
+    for &(ref expr, range) in &ast.exprs {
+        match expr {
+            &Expr::Ident(name) => found.push((name, range)),
+            Expr::Assembly(assembly) => {
+                let words =
+                    assembly.template.split(|c: char| !c.is_ascii_alphanumeric() && c != '_');
+                let functions = words.filter(|word| symbols.is_function(file, word));
+                let defined = functions.filter_map(|word| symbols.definition(file, word));
+                found.extend(defined.map(|definition| (definition.identifier, range)));
+            }
+            _ => {}
+        }
+    }
+    found
+}
+
 fn live_symbols<'a>(
     asts: &[Ast<'a>],
     sections: &[Vec<Section<'a>>],
@@ -174,8 +193,7 @@ fn live_symbols<'a>(
         worklist.extend(ast.in_sections.iter().map(|name| symbols.key(file, name)));
         let asserting = ast.static_assertions.iter().filter_map(|at| section_at(sections, *at));
         worklist.extend(asserting.map(|section| section.symbol));
-        for (expr, range) in &ast.exprs {
-            let Expr::Ident(name) = *expr else { continue };
+        for (name, range) in named(file, ast, symbols) {
             let target = symbols.key(file, name);
             let Some(section) = section_at(sections, range.0) else {
                 // Of the rest, only the sizes of the parameters of a definition may call a function.

@@ -270,12 +270,6 @@ fn parts(mut text: &str, text_end: usize) -> (Vec<&str>, Vec<Range>) {
     (words, strings)
 }
 
-/// Whether linker scripts usually give a section of this name to a vector table, as `.isr_vector` and `.intvec`.
-pub fn is_vector_section(name: &str) -> bool {
-    let name = name.to_ascii_lowercase();
-    ["vector", "intvec"].iter().any(|word| name.contains(word))
-}
-
 /// Whether `section` is `name`, optionally with a priority as in `.ctors.100`.
 fn is_part(section: &str, name: &str) -> bool {
     let priority = section.strip_prefix(name).map(|rest| rest.trim_start_matches('.'));

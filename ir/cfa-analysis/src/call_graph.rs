@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use cfa::{FuncId, Op, Program};
+use cfa::{FuncId, Module, Op, Program};
 
 /// Which functions each function calls, whether or not the call site is reachable.
 #[derive(Clone, Debug)]
@@ -17,6 +17,12 @@ impl CallGraph {
     /// The call graph of a program.
     pub fn new(program: &Program) -> Self {
         Self::from_operations(program.funcs.len(), program.operations())
+    }
+
+    /// The call graph of a module.
+    pub fn of_module(module: &Module) -> Self {
+        let operations = module.graph.edges.iter().map(|it| (module.graph.func(it.src), &it.op));
+        Self::from_operations(module.funcs.len(), operations)
     }
 
     /// The call graph of a number of `functions`, from each operation with the function it is in.

@@ -112,8 +112,7 @@ impl Interference {
     pub fn new(program: &Program) -> Self {
         let module = &program.derivation.module;
         let edges = &module.graph.edges;
-        let operations = edges.iter().map(|edge| (module.graph.func(edge.src), &edge.op));
-        let calls = CallGraph::from_operations(module.funcs.len(), operations);
+        let calls = CallGraph::of_module(module);
         let taken = taken_functions(module);
         let reachable = module.reachable_edges();
         let (mut starts, mut foreign_callers) = (Vec::new(), BTreeSet::new());
@@ -134,7 +133,9 @@ impl Interference {
         let callable = calls.reachable(entry_points(module));
         let exported = calls.reachable(external_functions(module));
         // Any call may lead to foreign code, if that lasts or a callable function runs some.
-        let is_lasting = starts.iter().any(|&at| starts_foreign_code(&edges[at].op));
+        let has_asynchronous = starts.iter().any(|&at| is_asynchronous(&edges[at].op));
+        let is_lasting =
+            has_asynchronous || starts.iter().any(|&at| starts_foreign_code(&edges[at].op));
         let by_name = if is_lasting || !callable.is_disjoint(&foreign_callers) {
             Damage::Call
         } else {
@@ -145,6 +146,7 @@ impl Interference {
         startup.extend(module.startup_edges());
         let mut defined = FxHashSet::default();
         let [mut by_callable, mut by_exported, mut by_any]: [Writes; 3] = Default::default();
+        by_callable.has_unknown = has_asynchronous;
         for (at, edge) in edges.iter().enumerate() {
             let func = module.graph.func(edge.src);
             if startup.contains(at) {
@@ -220,6 +222,7 @@ impl Interference {
     /// [`Damage::Call`] then.
     pub fn is_start(construct: &Construct) -> bool {
         construct.may_interfere() && construct.is_call()
+            || matches!(construct, Construct::Asynchronous(_))
     }
 
     /// Whether some damage may change a global variable.
@@ -277,27 +280,38 @@ pub fn starts_foreign_code(op: &Op) -> bool {
         if Interference::is_start(construct) && construct.is_foreign())
 }
 
+fn is_asynchronous(op: &Op) -> bool {
+    matches!(op, Op::Unsupported { construct: Construct::Asynchronous(_) })
+}
+
 /// The functions that a thread, a handler or a library may call at any time: those whose addresses are
-/// taken, and those with external linkage if [foreign code is started](starts_foreign_code).
+/// taken, those with external linkage if [foreign code is started](starts_foreign_code), and all of the user's
+/// after an [asynchronous](Construct::Asynchronous) construct.
 pub fn entry_points(module: &Module) -> Vec<FuncId> {
+    let edges = &module.graph.edges;
+    let reaches = |is_wanted: fn(&Op) -> bool| {
+        edges.iter().any(|edge| is_wanted(&edge.op))
+            && module.reachable_edges().into_iter().any(|at| is_wanted(&edges[at].op))
+    };
     let mut found = taken_functions(module);
-    let starts = |at: usize| starts_foreign_code(&module.graph.edges[at].op);
-    if (0..module.graph.edges.len()).any(starts) && module.reachable_edges().into_iter().any(starts)
-    {
+    if reaches(is_asynchronous) {
+        found.extend(users_functions(module).chain([module.main]));
+    } else if reaches(starts_foreign_code) {
         found.extend(external_functions(module));
     }
     found
 }
 
-/// The user's functions with external linkage, except for the entry function.
-fn external_functions(module: &Module) -> impl Iterator<Item = FuncId> {
+/// The functions that the user defines, except for the entry function.
+fn users_functions(module: &Module) -> impl Iterator<Item = FuncId> {
     (0..module.funcs.len()).map(FuncId::new).filter(|&func| {
-        let function = &module.funcs[func.index()];
-        function.linkage == Linkage::External
-            && function.body.is_some()
-            && !module.is_model(func)
-            && func != module.main
+        module.funcs[func.index()].body.is_some() && !module.is_model(func) && func != module.main
     })
+}
+
+/// Those of them with external linkage.
+fn external_functions(module: &Module) -> impl Iterator<Item = FuncId> {
+    users_functions(module).filter(|func| module.funcs[func.index()].linkage == Linkage::External)
 }
 
 /// The functions whose addresses are taken. They are the objects without a size.

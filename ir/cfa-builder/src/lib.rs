@@ -12,6 +12,10 @@
 //! assert_eq!(module.graph.edges.len(), edges + 1);
 //! # Ok::<(), cfa_c::LoadError>(())
 //! ```
+//!
+//! [`havoc`] rewrites the expressions of existing code.
+
+pub mod havoc;
 
 use std::collections::BTreeMap;
 
@@ -230,11 +234,9 @@ impl<'m> Builder<'m> {
         self.query(Query::SameObject { other }, pointer)
     }
 
-    /// Emits an unsupported construct on which all later checks depend, and those of all handlers.
+    /// Emits an unsupported construct that is [asynchronous](cfa::Construct::Asynchronous).
     pub fn refuse(&mut self, what: &str) {
-        self.emit(Op::Unsupported {
-            construct: cfa::Construct::Interfering(Box::new(what.into())),
-        });
+        self.emit(Op::Unsupported { construct: cfa::Construct::asynchronous(what) });
     }
 
     /// Lets it depend on an unmodelled value whether an execution goes on where `cond` holds. So a proof covers
@@ -242,6 +244,7 @@ impl<'m> Builder<'m> {
     pub fn doubt_if(&mut self, cond: ExprId, what: &str) {
         self.when(cond, |code| {
             let goes_on = code.havoc(HavocOrigin::Unmodelled { what: what.into() }, IntTy::INT);
+            code.module.vars.last_mut().expect("just created").truth = true;
             let stop = code.fresh();
             code.branch(goes_on, stop);
         });

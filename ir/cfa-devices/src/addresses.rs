@@ -32,7 +32,7 @@ pub(crate) struct Origins {
     integers: Objects,
     /// Those of whose addresses it may be computed in any other way.
     pub(crate) parts: Objects,
-    /// Those of whose addresses it may have bytes only as far as a load at an unknown offset suggests.
+    /// Those of whose addresses it may have bytes only as far as a load from an unknown place suggests.
     pub(crate) suspects: Objects,
 }
 
@@ -212,7 +212,9 @@ impl<'m> Addresses<'m> {
                 for &(object, member) in &members {
                     for (&stored, held) in self.members.get(&object).into_iter().flatten() {
                         let mut read = member.read(stored, held);
-                        if is_data && (member.offset.is_none() || stored.offset.is_none()) {
+                        let is_vague =
+                            members.len() > 1 || member.offset.is_none() || stored.offset.is_none();
+                        if is_data && is_vague {
                             self.demote(&mut read, held, members.len() > 1);
                         }
                         value.join(&read);
@@ -241,7 +243,7 @@ impl<'m> Addresses<'m> {
         }
     }
 
-    /// Makes suspects of some origins of data that is `read` at an unknown offset, from where a value is `held`: of the functions that the program has
+    /// Makes suspects of some origins of data that is `read` at an unknown offset or from one of several objects, from where a value is `held`: of the functions that the program has
     /// not converted, and of all parts if the load `has_several_objects`. For a whole address of data, a test at the device tells the truth.
     fn demote(&self, read: &mut Origins, held: &Origins, has_several_objects: bool) {
         let mut unconverted = &read.integers & &self.functions;

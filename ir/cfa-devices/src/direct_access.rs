@@ -56,6 +56,8 @@ pub struct Given {
     doubtful: BTreeSet<ObjectId>,
     /// Whether allocated objects are among those.
     pub has_allocated: bool,
+    /// The edges of each piece of code that sets several flags. A store does that at once.
+    pub steps: Vec<std::ops::RangeInclusive<usize>>,
     /// Whether [`Fault::UncheckedOutput`] is selected. Otherwise each suspect counts as given in part.
     reports_suspects: bool,
     /// The first store with such a guard. All are one check at its place, since the same fact proves them.
@@ -71,6 +73,11 @@ impl Given {
     /// The declared objects that may be given.
     pub fn objects(&self) -> BTreeSet<ObjectId> {
         self.certain.keys().chain(&self.doubtful).copied().collect()
+    }
+
+    /// The variables of the flags.
+    pub fn flags(&self) -> BTreeSet<VarId> {
+        self.certain.values().copied().chain(self.doubt).collect()
     }
 
     /// Emits the code for a value that is stored to a device. It is `known` in the module of `addresses`. A register
@@ -97,9 +104,49 @@ impl Given {
         if !origins.parts.is_disjoint(&addresses.functions) {
             code.refuse("a part of the address of code that is given to a device");
         }
-        let mut vague = origins.parts.clone();
-        let mut candidates = Vec::new();
-        for object in origins.whole().ones() {
+        self.in_one_step(code, |this, code| {
+            let found = addresses.closure(Vec::from_iter(origins.parts.ones()).into_iter());
+            this.set_flags(code, addresses, &Found { certain: Objects::new(), ..found });
+        });
+        let whole = origins.whole();
+        if whole.is_clear() {
+            return;
+        }
+        // Most values are plain numbers, and get past all tests by this one.
+        let other = code.module.exprs.cast(value, code.module.machine.size_type());
+        let has_object = code.query(Query::SameObject { other }, other);
+        code.when(has_object, |code| {
+            self.in_one_step(code, |this, code| {
+                this.give_whole(code, addresses, value, &whole, is_for_code)
+            });
+        });
+    }
+
+    /// Emits code that no handler interrupts.
+    fn in_one_step(
+        &mut self,
+        code: &mut Builder<'_>,
+        build: impl FnOnce(&mut Self, &mut Builder<'_>),
+    ) {
+        let first = code.module.graph.edges.len();
+        build(self, code);
+        if code.module.graph.edges.len() > first + 1 {
+            code.emit(Op::Skip);
+            self.steps.push(first..=code.module.graph.edges.len() - 1);
+        }
+    }
+
+    /// Emits the code for a value that has one of some `objects`.
+    fn give_whole(
+        &mut self,
+        code: &mut Builder<'_>,
+        addresses: &Addresses<'_>,
+        value: ExprId,
+        objects: &Objects,
+        is_for_code: bool,
+    ) {
+        let (mut candidates, mut vague) = (Vec::new(), Vec::new());
+        for object in objects.ones() {
             let is_code = |it| addresses.functions.contains(it);
             let has_code = is_code(object)
                 || is_for_code && addresses.closure(once(object)).possible.ones().any(is_code);
@@ -111,7 +158,7 @@ impl Given {
                     });
                 }
                 Some(id) if can_name(code, id) => candidates.push((object, id)),
-                _ => vague.grow_and_insert(object),
+                _ => vague.push(object),
             }
         }
         if candidates.len() > MAX_CANDIDATES {
@@ -123,17 +170,8 @@ impl Given {
                 self.set_flags(code, addresses, &addresses.closure(once(object)))
             });
         }
-        let found = &Found {
-            certain: Objects::new(),
-            ..addresses.closure(Vec::from_iter(vague.ones()).into_iter())
-        };
-        if origins.parts.is_clear() && !vague.is_clear() {
-            let other = code.module.exprs.cast(value, code.module.machine.size_type());
-            let has_object = code.query(Query::SameObject { other }, other);
-            code.when(has_object, |code| self.set_flags(code, addresses, found));
-        } else {
-            self.set_flags(code, addresses, found);
-        }
+        let found = Found { certain: Objects::new(), ..addresses.closure(vague.into_iter()) };
+        self.set_flags(code, addresses, &found);
     }
 
     /// Emits the code that notes some objects as given, each certainly or perhaps.

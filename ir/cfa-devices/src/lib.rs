@@ -22,7 +22,8 @@ pub mod two_wire;
 
 use std::ops::RangeInclusive;
 
-use cfa::{BinOp, ExprId, ExprKind, HavocOrigin, Module, Op, PointerExpr};
+use cfa::objects::Check;
+use cfa::{BinOp, ExprId, ExprKind, Fault, HavocOrigin, Module, ObjectOp, Op, PointerExpr};
 use cfa_analysis::memory::{Carrier, Tainted, taint, taint_by_name};
 use rustc_hash::FxHashSet;
 
@@ -176,6 +177,28 @@ pub fn absolute_pointers(module: &Module, converted: &FxHashSet<ExprId>) -> Tain
     let seeds = exprs.ids().filter(is_absolute).map(Carrier::Expr).collect();
     taint_by_name(module, &module.reachable_edges(), seeds, |id, operand| {
         carries_address(exprs, id, operand)
+    })
+}
+
+/// Whether a function divides by something that it has computed from the register at an address.
+pub fn is_divider(module: &Module, address: u64) -> bool {
+    let (mut seeds, mut functions) = (Vec::new(), FxHashSet::default());
+    for (at, edge) in module.graph.edges.iter().enumerate() {
+        if let Op::Load { var, addr, .. } = edge.op
+            && module.exprs.as_const(addr) == Some(address.into())
+        {
+            seeds.push(Carrier::Var(var));
+            functions.insert(module.func_of(at));
+        }
+    }
+    let mut edges = Vec::from_iter(0..module.graph.edges.len());
+    edges.retain(|&at| functions.contains(&module.func_of(at)));
+    let derived = taint_by_name(module, &edges, seeds, |_, _| true);
+    edges.iter().any(|&at| match module.graph.edges[at].op.as_object() {
+        Some(&ObjectOp::Check(Check::Guard { fault: Fault::DivisionByZero, cond, .. })) => {
+            module.exprs.vars(cond).into_iter().any(|var| derived.contains(&Carrier::Var(var)))
+        }
+        _ => false,
     })
 }
 

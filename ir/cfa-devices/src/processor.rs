@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The registers of a Cortex-M itself (*Armv7-M Architecture Reference Manual*, 2021, chapter B3).
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
 use crate::constants::Constants;
@@ -59,12 +59,14 @@ pub struct Uses {
     pub sets_priorities: bool,
     /// Whether it stores to a set-enable register.
     pub enables_devices: bool,
-    /// Whether it stores to a device other than the processor.
+    /// Whether it stores to a device other than the processor, or passes a pointer to one on.
     pub configures_devices: bool,
     /// Whether it may enable SysTick's interrupt.
     pub starts_systick: bool,
     /// The registers that it writes at constant addresses.
     pub written: Vec<Register>,
+    /// The same for the other devices: the size in bytes for each address.
+    pub written_peripherals: BTreeMap<u64, u32>,
 }
 
 impl Uses {
@@ -74,12 +76,29 @@ impl Uses {
         if module.machine.architecture != Architecture::Arm {
             return uses;
         }
+        let is_peripheral = |value: &ExprId| {
+            let address =
+                module.exprs.as_const(*value).filter(|it| !SYSTEM_CONTROL_SPACE.contains(it));
+            address.is_some_and(|it| module.is_device_memory(it, it))
+                && module.pointers.contains(value)
+        };
+        uses.configures_devices = module.graph.edges.iter().any(|edge| match &edge.op {
+            Op::Assign { value, .. } | Op::Store { value, .. } => is_peripheral(value),
+            Op::Call { args, .. } => args.iter().any(is_peripheral),
+            _ => false,
+        });
         for store in register_stores(module) {
             if !running.contains(&module.func_of(store.edge)) {
                 continue;
             }
             if !SYSTEM_CONTROL_SPACE.contains(&store.address) {
-                uses.configures_devices |= module.is_device_memory(store.address, store.address);
+                let is_device = module.is_device_memory(store.address, store.address);
+                uses.configures_devices |= is_device;
+                let address = module.graph.edges[store.edge].op.operands()[0];
+                if let Some(address) = module.exprs.as_const(address).filter(|_| is_device) {
+                    uses.written_peripherals
+                        .insert(address as u64, module.exprs.ty(store.value).bits / 8);
+                }
                 continue;
             }
             let is_priority = PRIORITIES.iter().any(|range| range.contains(&store.address));

@@ -47,6 +47,8 @@ pub struct Tracked {
     pub var: VarId,
     /// The bits that the hardware may lack. A read is not modelled while one of them is set.
     pub optional: u64,
+    /// Whether only the ones that were written are expected. Any other bit may be a flag that the device sets.
+    pub expects_only_ones: bool,
 }
 
 impl Tracked {
@@ -69,7 +71,22 @@ impl Tracked {
                 vec![Op::Havoc { var, origin: input_of(&register) }, Op::Assign { var, value }];
         }
         Builder::at_startup(module, initial);
-        Self { register, var, optional: 0 }
+        Self { register, var, optional: 0, expects_only_ones: false }
+    }
+
+    /// A register that has no description, and that the program both writes and reads. So a counterexample does not
+    /// find a device disabled that the program has enabled.
+    pub fn undescribed(module: &mut Module, address: u64, bytes: u32) -> Self {
+        let all = all_ones(IntTy { bits: 8 * bytes, signed: false });
+        let register = Register {
+            address,
+            bytes,
+            reset: Some(0),
+            writable: all,
+            expected: all,
+            ..Register::default()
+        };
+        Self { expects_only_ones: true, ..Self::new(module, register, true) }
     }
 }
 
@@ -88,19 +105,42 @@ pub struct Registers {
     pub described: Vec<Register>,
     /// The I2C device of an AVR, if the program reads its status.
     pub two_wire: Option<TwoWire>,
+    /// The memory on whose contents no counterexample relies.
+    pub unmodelled: Vec<Unmodelled>,
+}
+
+/// Some of that memory.
+#[derive(Clone)]
+pub struct Unmodelled {
+    /// Its addresses.
+    pub ranges: Vec<RangeInclusive<u64>>,
+    /// What is not known about it, and how to state that.
+    pub what: &'static str,
+}
+
+/// A hidden condition that an address lies in one of some ranges.
+pub fn lies_in(code: &mut Builder<'_>, address: ExprId, ranges: &[RangeInclusive<u64>]) -> ExprId {
+    let exprs = &mut code.module.exprs;
+    let mut result = exprs.truth_const(false);
+    for range in ranges {
+        let is_outside = exprs.outside(address, (*range.start()).into(), (*range.end()).into());
+        let is_inside = exprs.not(is_outside);
+        result = exprs.or(result, is_inside);
+    }
+    code.hidden(result)
 }
 
 /// A load or a store that lies in device memory.
 #[derive(Clone, Copy)]
-struct Access {
-    address: ExprId,
-    ty: IntTy,
+pub(crate) struct Access {
+    pub(crate) address: ExprId,
+    pub(crate) ty: IntTy,
 }
 
 impl Access {
     /// Builds `then` for each address from which the access covers one of so many bytes. It is given the number of
     /// bits by which the first of those bytes lies above the lowest one of the value.
-    fn where_covering(
+    pub(crate) fn where_covering(
         self,
         code: &mut Builder<'_>,
         (first, bytes): (u64, u32),
@@ -125,7 +165,7 @@ impl Access {
 }
 
 /// A value, moved up or down by some bits, in another unsigned type.
-fn shifted(exprs: &mut Exprs, value: ExprId, bits: i32, ty: IntTy) -> ExprId {
+pub(crate) fn shifted(exprs: &mut Exprs, value: ExprId, bits: i32, ty: IntTy) -> ExprId {
     let unsigned = IntTy { signed: false, ..exprs.ty(value) };
     let (op, within) =
         if bits < 0 { (BinOp::Shr, unsigned) } else { (BinOp::Shl, IntTy { signed: false, ..ty }) };
@@ -177,6 +217,7 @@ impl Registers {
                 .collect(),
             described: self.described.iter().filter(|it| is_outside(it.address)).cloned().collect(),
             two_wire: self.two_wire,
+            unmodelled: self.unmodelled.clone(),
         }
     }
 
@@ -198,7 +239,12 @@ impl Registers {
         code.emit(Op::Havoc { var: result, origin: origin.clone() });
         let after_input = code.module.graph.edges.len();
         if let Some(device) = self.two_wire {
-            device.load(code, result, address);
+            device.load(code, result, access);
+        }
+        for &Unmodelled { ref ranges, what } in &self.unmodelled {
+            let is_inside = lies_in(code, address, ranges);
+            let origin = HavocOrigin::Unmodelled { what: what.into() };
+            code.when(is_inside, |code| code.emit(Op::Havoc { var: result, origin }));
         }
         for register in self.described.iter().filter(|it| it.values.is_some()) {
             access.where_covering(code, (register.address, register.bytes), |code, shift| {
@@ -247,7 +293,7 @@ impl Registers {
             });
         }
         if let Some(device) = self.two_wire {
-            device.store(code, address, value);
+            device.store(code, access, value);
         }
         for bit in &self.bits {
             access.where_covering(code, (bit.bit.address, 1), |code, shift| {
@@ -273,7 +319,8 @@ fn restrict(code: &mut Builder<'_>, result: VarId, register: &Register, shift: i
 
 /// Inserts what a register holds into the result of a load.
 fn read(code: &mut Builder<'_>, result: VarId, tracked: &Tracked, shift: i32) {
-    let Tracked { register: Register { kept, expected, .. }, var, optional } = *tracked;
+    let Tracked { register: Register { kept, expected, .. }, var, optional, expects_only_ones } =
+        *tracked;
     let (ty, held) = (code.module.vars[result.index()].ty, code.module.read(var));
     let mut is_doubtful = None;
     if shifted_mask(expected, shift, ty) != 0 {
@@ -283,7 +330,11 @@ fn read(code: &mut Builder<'_>, result: VarId, tracked: &Tracked, shift: i32) {
         let bits = exprs.constant(exprs.ty(held), optional.into());
         is_doubtful = Some((exprs.binary(BinOp::BitAnd, held, bits), optional));
     }
-    let new = shifted(&mut code.module.exprs, held, shift, ty);
+    let mut new = shifted(&mut code.module.exprs, held, shift, ty);
+    if expects_only_ones {
+        let input = code.module.read(result);
+        new = code.module.exprs.binary(BinOp::BitOr, input, new);
+    }
     insert(code, result, new, shifted_mask(kept | expected, shift, ty));
     if let Some((cond, bits)) = is_doubtful {
         let cond = code.hidden(cond);

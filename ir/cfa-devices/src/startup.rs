@@ -75,7 +75,9 @@ impl Writes {
         for edge in edges.filter(|edge| functions.contains(&module.graph.func(edge.src))) {
             writes.variables.extend(edge.op.written().filter(|var| {
                 let var = &module.vars[var.index()];
-                var.scope == Scope::Global && !var.ghost && var.role == Role::Ordinary
+                var.scope == Scope::Global
+                    && !var.ghost
+                    && matches!(var.role, Role::Ordinary | Role::StaticLocal)
             }));
             match (&edge.op, edge.op.as_object()) {
                 (_, Some(ObjectOp::Check(_))) => {}
@@ -133,8 +135,7 @@ pub fn loosen_calls(module: &mut Module, firmware: &Firmware) -> Option<String> 
             code.branch(is_done, start);
         });
     }
-    let operations = module.graph.edges.iter().map(|it| (module.graph.func(it.src), &it.op));
-    let graph = CallGraph::from_operations(module.funcs.len(), operations);
+    let graph = CallGraph::of_module(module);
     for (&(at, func), name) in calls.iter().zip(&names) {
         if !is_certain {
             make_optional(module, at, name);

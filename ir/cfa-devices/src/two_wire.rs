@@ -12,6 +12,8 @@ use cfa::firmware::{External, TwoWirePorts};
 use cfa::{BinOp, ExprId, Exprs, HavocOrigin, IntTy, Module, Op, Scope, VarId};
 use cfa_builder::Builder;
 
+use crate::registers::{Access, shifted};
+
 const BYTE: IntTy = IntTy { bits: 8, signed: false };
 
 /// The bit of TWCR that lets the device take its next step.
@@ -120,9 +122,11 @@ impl TwoWire {
     }
 
     /// Emits what a load from device memory yields if its address is that of the status.
-    pub(crate) fn load(&self, code: &mut Builder<'_>, var: VarId, address: ExprId) {
-        if code.module.vars[var.index()].ty.bits == 8 {
-            at_port(code, address, self.ports.status, |code| self.read_status(code, var));
+    pub(crate) fn load(&self, code: &mut Builder<'_>, var: VarId, access: Access) {
+        if access.ty.bits == 8 {
+            access.where_covering(code, (self.ports.status, 1), |code, _| {
+                self.read_status(code, var)
+            });
         }
     }
 
@@ -150,17 +154,22 @@ impl TwoWire {
     }
 
     /// Emits the effect of a store to device memory.
-    pub(crate) fn store(&self, code: &mut Builder<'_>, address: ExprId, value: ExprId) {
-        let value = code.module.exprs.cast(value, BYTE);
-        at_port(code, address, self.ports.status, |code| {
+    pub(crate) fn store(&self, code: &mut Builder<'_>, access: Access, value: ExprId) {
+        let byte = |code: &mut Builder<'_>, shift: i32| {
+            shifted(&mut code.module.exprs, value, -shift, BYTE)
+        };
+        access.where_covering(code, (self.ports.status, 1), |code, shift| {
+            let value = byte(code, shift);
             let mask = code.module.exprs.constant(BYTE, PRESCALER.into());
             let value = code.module.exprs.binary(BinOp::BitAnd, value, mask);
             code.emit(Op::Assign { var: self.prescaler, value });
         });
-        at_port(code, address, self.ports.data, |code| {
+        access.where_covering(code, (self.ports.data, 1), |code, shift| {
+            let value = byte(code, shift);
             code.emit(Op::Assign { var: self.data, value })
         });
-        at_port(code, address, self.ports.control, |code| {
+        access.where_covering(code, (self.ports.control, 1), |code, shift| {
+            let value = byte(code, shift);
             code.emit(Op::Assign { var: self.control, value });
             self.step(code);
         });
@@ -195,18 +204,6 @@ impl TwoWire {
         let value = exprs.ite(is_enabled, next, idle);
         code.emit(Op::Assign { var: self.status, value });
     }
-}
-
-/// Builds `then` for the case that an address is that of a port.
-fn at_port(
-    code: &mut Builder<'_>,
-    address: ExprId,
-    port: u64,
-    then: impl FnOnce(&mut Builder<'_>),
-) {
-    let is_it = code.module.exprs.equals(address, port.into());
-    let is_it = code.hidden(is_it);
-    code.when(is_it, then);
 }
 
 /// Whether all of some bits of a byte are set.

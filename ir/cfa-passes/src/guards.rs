@@ -7,9 +7,7 @@
 use std::collections::BTreeSet;
 
 use cfa::objects::Check;
-use cfa::{
-    Edge, ExprId, Fault, FuncId, Guard, HavocOrigin, IntTy, Module, NodeId, ObjectOp, Op, Scope,
-};
+use cfa::{Edge, ExprId, FuncId, Guard, HavocOrigin, IntTy, Module, NodeId, ObjectOp, Op, Scope};
 use rustc_hash::FxHashMap;
 
 use cfa_builder::Builder;
@@ -46,7 +44,7 @@ pub(crate) fn expand(module: &mut Module) -> Vec<(Guard, usize)> {
                 let Edge { src, dst, span: place, .. } = *edge;
                 let [test, failed] = [(); 2].map(|()| module.graph.node(module.func_of(at), false));
                 module.graph.edges[at].dst = test;
-                let needs_branch = is_fatal || fault == Fault::UncheckedOutput;
+                let needs_branch = is_fatal || fault.is_reservation();
                 if needs_branch && module.exprs.as_truth(cond) == Some(true) {
                     // A branch on a variable keeps what follows in the graph, so that its checks
                     // are listed. It also leaves a way past a target that a domain proves harmless.

@@ -16,6 +16,7 @@
 //! |---|---|
 //! | `undefined_variables` | lets undefined functions write the variables that no file defines; the front end runs it |
 //! | `iteration`, `frames` | replace each loop with a contract by one arbitrary iteration; compare writes with frame conditions |
+//! | [`cfa_floats::fast_math`] | leaves the results of floating-point operations open, if the compiler may change them |
 //! | `arguments` | creates the strings of `argv` |
 //! | `assertions` | keeps the code after an assertion of a false constant |
 //! | `callbacks` | lets undefined functions call those that they find in memory; keeps the others that only code outside the program may call; lets a client call those of a library |
@@ -35,7 +36,7 @@
 //! | [`cfa_orders`] | encodes unspecified evaluation orders |
 //! | `literals` | lets pointers into literals that may overlap compare equal |
 //! | `linker_symbols` | makes the uses of undefined objects unsupported that only a linker gives a meaning |
-//! | `nans` | makes the observed bits of NaNs nondeterministic |
+//! | [`cfa_floats::nans`] | makes the observed bits of NaNs nondeterministic |
 //! | [`cfa_shadow`], `guards` | add shadow state, and expand checks into branches. The program keeps the module before them |
 //! | `addresses` | places objects, and turns pointers into integers |
 
@@ -48,14 +49,12 @@ mod copies;
 mod firmware;
 mod frames;
 mod guards;
-mod havoc;
 pub mod iteration;
 mod lifetimes;
 mod linker_symbols;
 mod literals;
 mod long_jumps;
 mod lowered;
-mod nans;
 mod overflows;
 mod placement;
 mod regions;
@@ -116,6 +115,12 @@ pub struct Annotations {
     pub program_memory: ProgramMemory,
     /// For each access that a pass tests for device memory, the node before that test.
     device_tests: FxHashMap<usize, NodeId>,
+    /// The edges that a pass has added for one step of the hardware. Each path through them ends with the last one.
+    device_steps: Vec<std::ops::RangeInclusive<usize>>,
+    /// The calls through pointers that no device or input supplies. Only undefined behaviour lets them go to unknown code.
+    calls_within_program: FxHashSet<Span>,
+    /// The variables that tell which objects a device has been given.
+    given_flags: BTreeSet<VarId>,
     /// The functions that stand for code which is not analysed.
     pub stubs: Vec<Stub>,
     /// What types say about the memory that such code is given.
@@ -207,6 +212,9 @@ fn run(
     frames::instrument(&mut module, &mut annotations, &mut sites);
     let strings = annotations.argument_strings.map(|at| arguments::create_strings(&mut module, at));
     let mut assumptions = Vec::from_iter(strings);
+    if options.has_fast_math {
+        assumptions.extend(cfa_floats::fast_math::havoc_results(&mut module));
+    }
     assertions::keep_continuations(&mut module, &annotations.failures, &sites);
     assumptions.extend(callbacks::add(&mut module, &mut annotations, options));
     let mut jumps = long_jumps::expand(&mut module, &annotations, options);
@@ -339,7 +347,7 @@ fn flatten(
     }
     literals::over_approximate(&mut module, &annotations.literals, &partition);
     linker_symbols::confine(&mut module, &annotations.undefined, &partition, &valid);
-    nans::havoc_observed_nans(&mut module, &partition.regions);
+    cfa_floats::nans::havoc_observed(&mut module, &partition.regions);
     let mut uninstrumented = module.clone();
     for (at, original) in block_ops {
         let edge = &mut uninstrumented.graph.edges[at];

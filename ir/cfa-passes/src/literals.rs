@@ -8,9 +8,8 @@ use std::collections::BTreeMap;
 
 use cfa::{CmpOp, ExprId, ExprKind, HavocOrigin, Module, ObjectId, ObjectOp, Op};
 use cfa_analysis::memory::{Offset, Partition, Pointer, Provenance};
+use cfa_builder::havoc::{Rewrite, rewrite_with_havocs};
 use rustc_hash::FxHashMap;
-
-use crate::havoc::{Rewrite, rewrite_with_havocs};
 
 /// What a counterexample that compares such pointers depends on.
 pub const OVERLAP_OF_LITERALS: &str = "whether literals share their storage";
@@ -97,7 +96,7 @@ pub(crate) fn over_approximate(
         |_, id| overlaps.contains_key(&id),
         |rewrite, op| {
             for expr in op.operands_mut() {
-                *expr = rewrite.with_overlaps(&overlaps, *expr);
+                *expr = with_overlaps(rewrite, &overlaps, *expr);
             }
         },
     );
@@ -133,59 +132,61 @@ fn overlapping(
     [ones, others].map(|targets| targets.iter().map(|target| target.object).collect())
 }
 
-impl Rewrite<'_> {
-    fn with_overlaps(&mut self, overlaps: &Overlaps, id: ExprId) -> ExprId {
-        if let Some(known) = self.rewritten.get(&(id, true)) {
-            return *known;
-        }
-        let old = Vec::from_iter(self.module.exprs.operands(id));
-        let new = Vec::from_iter(old.iter().map(|&operand| self.with_overlaps(overlaps, operand)));
-        let mut expr = if new == old { id } else { self.module.exprs.with_operands(id, &new) };
-        if let Some(objects) = overlaps.get(&id) {
-            let coincide = self.coincidence([new[0], new[1]], objects);
-            let exprs = &mut self.module.exprs;
-            expr = if matches!(exprs.get(id).kind, ExprKind::Cmp(CmpOp::Eq, ..)) {
-                exprs.or(expr, coincide)
-            } else {
-                let are_apart = exprs.not(coincide);
-                exprs.and(expr, are_apart)
-            };
-        }
-        self.rewritten.insert((id, true), expr);
-        expr
+fn with_overlaps(rewrite: &mut Rewrite<'_>, overlaps: &Overlaps, id: ExprId) -> ExprId {
+    if let Some(known) = rewrite.rewritten.get(&(id, true)) {
+        return *known;
     }
+    let old = Vec::from_iter(rewrite.module.exprs.operands(id));
+    let new = Vec::from_iter(old.iter().map(|&operand| with_overlaps(rewrite, overlaps, operand)));
+    let mut expr = if new == old { id } else { rewrite.module.exprs.with_operands(id, &new) };
+    if let Some(objects) = overlaps.get(&id) {
+        let coincide = coincidence(rewrite, [new[0], new[1]], objects);
+        let exprs = &mut rewrite.module.exprs;
+        expr = if matches!(exprs.get(id).kind, ExprKind::Cmp(CmpOp::Eq, ..)) {
+            exprs.or(expr, coincide)
+        } else {
+            let are_apart = exprs.not(coincide);
+            exprs.and(expr, are_apart)
+        };
+    }
+    rewrite.rewritten.insert((id, true), expr);
+    expr
+}
 
-    /// Any value if the pointers lie in different ones of their `objects`, and otherwise 0.
-    fn coincidence(&mut self, pointers: [ExprId; 2], objects: &[Vec<ObjectId>; 2]) -> ExprId {
-        let word = self.module.machine.size_type();
-        let pointers = pointers.map(|pointer| self.module.exprs.cast(pointer, word));
-        let [left, right] = [0, 1].map(|side| self.lies_in(pointers[side], &objects[side]));
-        let value = self.module.exprs.and(left, right);
-        let ty = self.module.exprs.ty(value);
-        let var = self.temporary("overlap", ty);
-        let (zero, read) = (self.module.exprs.constant(ty, 0), self.module.read(var));
-        let origin = HavocOrigin::Unmodelled { what: OVERLAP_OF_LITERALS.into() };
-        self.prelude.extend([
-            Op::Assign { var, value: zero },
-            ObjectOp::UnlessSameObject(pointers, Op::Assign { var, value }).into(),
-            ObjectOp::When(read, Op::Havoc { var, origin }).into(),
-        ]);
-        read
-    }
+/// Any value if the pointers lie in different ones of their `objects`, and otherwise 0.
+fn coincidence(
+    rewrite: &mut Rewrite<'_>,
+    pointers: [ExprId; 2],
+    objects: &[Vec<ObjectId>; 2],
+) -> ExprId {
+    let word = rewrite.module.machine.size_type();
+    let pointers = pointers.map(|pointer| rewrite.module.exprs.cast(pointer, word));
+    let [left, right] = [0, 1].map(|side| lies_in(rewrite, pointers[side], &objects[side]));
+    let value = rewrite.module.exprs.and(left, right);
+    let ty = rewrite.module.exprs.ty(value);
+    let var = rewrite.temporary("overlap", ty);
+    let (zero, read) = (rewrite.module.exprs.constant(ty, 0), rewrite.module.read(var));
+    let origin = HavocOrigin::Unmodelled { what: OVERLAP_OF_LITERALS.into() };
+    rewrite.prelude.extend([
+        Op::Assign { var, value: zero },
+        ObjectOp::UnlessSameObject(pointers, Op::Assign { var, value }).into(),
+        ObjectOp::When(read, Op::Havoc { var, origin }).into(),
+    ]);
+    read
+}
 
-    /// Whether a pointer may lie in or at the end of one of some objects, which are in ascending order.
-    fn lies_in(&mut self, pointer: ExprId, objects: &[ObjectId]) -> ExprId {
-        let group_size = if objects.len() > MAX_RANGES { objects.len() } else { 1 };
-        let mut result = self.module.exprs.truth_const(false);
-        for group in objects.chunks(group_size) {
-            let [first, last] =
-                [group[0], group[group.len() - 1]].map(|id| &self.module.objects[id.index()]);
-            let (low, high) = (first.addr, last.addr + last.size);
-            let exprs = &mut self.module.exprs;
-            let is_outside = exprs.outside(pointer, low.into(), high.into());
-            let is_inside = exprs.not(is_outside);
-            result = exprs.or(result, is_inside);
-        }
-        result
+/// Whether a pointer may lie in or at the end of one of some objects, which are in ascending order.
+fn lies_in(rewrite: &mut Rewrite<'_>, pointer: ExprId, objects: &[ObjectId]) -> ExprId {
+    let group_size = if objects.len() > MAX_RANGES { objects.len() } else { 1 };
+    let mut result = rewrite.module.exprs.truth_const(false);
+    for group in objects.chunks(group_size) {
+        let [first, last] =
+            [group[0], group[group.len() - 1]].map(|id| &rewrite.module.objects[id.index()]);
+        let (low, high) = (first.addr, last.addr + last.size);
+        let exprs = &mut rewrite.module.exprs;
+        let is_outside = exprs.outside(pointer, low.into(), high.into());
+        let is_inside = exprs.not(is_outside);
+        result = exprs.or(result, is_inside);
     }
+    result
 }

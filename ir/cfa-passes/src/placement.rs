@@ -5,10 +5,10 @@
 use cfa::objects::Query;
 use cfa::{BinOp, CmpOp, ExprId, ExprKind, HavocOrigin, IntTy, Module, ObjectOp, Op, UnOp};
 use cfa_analysis::memory::{Dependence, Dependences, Observation};
+use cfa_builder::havoc::{Rewrite, rewrite_with_havocs};
 use rustc_hash::FxHashSet;
 
 use crate::Stub;
-use crate::havoc::{Rewrite, rewrite_with_havocs};
 use cfa_builder::Builder;
 
 /// The accesses whose address has passed through an integer and may have left its object, each as the
@@ -75,7 +75,7 @@ pub(crate) fn over_approximate(
         |_, id| dependent.contains(&id),
         |rewrite, op| {
             for expr in op.operands_mut() {
-                *expr = rewrite.abstracted(dependences, *expr);
+                *expr = abstracted(rewrite, dependences, *expr);
             }
             for (&(original, _), &image) in &rewrite.rewritten {
                 dependences.extend_to(original, image);
@@ -84,162 +84,162 @@ pub(crate) fn over_approximate(
     );
 }
 
-impl Rewrite<'_> {
-    fn abstracted(&mut self, dependences: &Dependences, id: ExprId) -> ExprId {
-        if let Some(known) = self.rewritten.get(&(id, true)) {
-            return *known;
-        }
-        let operands = Vec::from_iter(self.module.exprs.operands(id));
-        let new = Vec::from_iter(operands.iter().map(|&at| self.abstracted(dependences, at)));
-        let mut expr = if new == operands { id } else { self.module.exprs.with_operands(id, &new) };
-        if let Some(dependence) = dependences.exprs.get(&id) {
-            let position = operands.iter().position(|&operand| operand == dependence.address);
-            expr = match position {
-                _ if dependence.relative => self.relation(dependence, expr, [new[0], new[1]]),
-                Some(at) => self.with_address(dependence, id, expr, new, at),
-                None => self.approximation(dependence, expr, expr),
-            };
-            if dependence.mixed
-                && id < expr
-                && matches!(
-                    self.module.exprs.get(id).kind,
-                    ExprKind::Binary(..) | ExprKind::Cast(_)
-                )
-            {
-                self.module.unplaced.insert(expr, id);
-            }
-        }
-        self.rewritten.insert((id, true), expr);
-        expr
+fn abstracted(rewrite: &mut Rewrite<'_>, dependences: &Dependences, id: ExprId) -> ExprId {
+    if let Some(known) = rewrite.rewritten.get(&(id, true)) {
+        return *known;
     }
-
-    /// Over-approximates `exact`, which is the operator of `id` on operands of which one is an address.
-    fn with_address(
-        &mut self,
-        dependence: &Dependence,
-        id: ExprId,
-        exact: ExprId,
-        operands: Vec<ExprId>,
-        position: usize,
-    ) -> ExprId {
-        let (address, mut replaced) = (operands[position], operands.clone());
-        let approximate = if let Observation::OnOffset { is_address } = dependence.observation {
-            let offset = self.offset_of(address);
-            replaced[position] = offset;
-            let exprs = &mut self.module.exprs;
-            let mut result = exprs.with_operands(id, &replaced);
-            if is_address {
-                let change = exprs.binary(BinOp::Sub, result, offset);
-                result = exprs.binary(BinOp::Add, address, change);
-            }
-            return result;
-        } else if dependence.part == id {
-            self.approximation(dependence, exact, address)
-        } else {
-            replaced[position] = self.approximation(dependence, address, address);
-            self.module.exprs.with_operands(id, &replaced)
+    let operands = Vec::from_iter(rewrite.module.exprs.operands(id));
+    let new = Vec::from_iter(operands.iter().map(|&at| abstracted(rewrite, dependences, at)));
+    let mut expr = if new == operands { id } else { rewrite.module.exprs.with_operands(id, &new) };
+    if let Some(dependence) = dependences.exprs.get(&id) {
+        let position = operands.iter().position(|&operand| operand == dependence.address);
+        expr = match position {
+            _ if dependence.relative => relation(rewrite, dependence, expr, [new[0], new[1]]),
+            Some(at) => with_address(rewrite, dependence, id, expr, new, at),
+            None => approximation(rewrite, dependence, expr, expr),
         };
-        // Branch-free code selects a pointer with masks of all ones or all zeros, and combines it with
-        // zero. Those results are the same in every placement.
-        let exprs = &mut self.module.exprs;
-        let ExprKind::Binary(op, ..) = exprs.get(id).kind else { return approximate };
-        let other = operands[1 - position];
-        match op {
-            BinOp::BitAnd => {
-                let clears = exprs.unary(UnOp::BitNot, other);
-                let cleared = exprs.ite(other, approximate, other);
-                exprs.ite(clears, cleared, address)
-            }
-            BinOp::BitOr | BinOp::BitXor | BinOp::Add if exprs.as_const(other).is_none() => {
-                let combined = exprs.ite(address, approximate, other);
-                exprs.ite(other, combined, address)
-            }
-            _ => approximate,
+        if dependence.mixed
+            && id < expr
+            && matches!(rewrite.module.exprs.get(id).kind, ExprKind::Binary(..) | ExprKind::Cast(_))
+        {
+            rewrite.module.unplaced.insert(expr, id);
         }
     }
+    rewrite.rewritten.insert((id, true), expr);
+    expr
+}
 
-    /// The offset of an address in its object, in the type of the address.
-    fn offset_of(&mut self, address: ExprId) -> ExprId {
-        let word = self.module.machine.size_type();
-        let (var, pointer) =
-            (self.temporary("offset", word), self.module.exprs.cast(address, word));
-        self.prelude.push(ObjectOp::Query { var, pointer, query: Query::Offset }.into());
-        let offset = self.module.read(var);
-        self.module.exprs.cast(offset, self.module.exprs.ty(address))
-    }
-
-    /// The order or distance of two pointers: exact within one object, and otherwise arbitrary.
-    fn relation(
-        &mut self,
-        dependence: &Dependence,
-        exact: ExprId,
-        pointers: [ExprId; 2],
-    ) -> ExprId {
-        let ty = self.module.exprs.ty(exact);
-        let var = self.temporary("layout", ty);
-        let (read, exprs) = (self.module.read(var), &mut self.module.exprs);
-        let read = if exprs.is_truth(exact) { exprs.truth(read) } else { read };
-        let (origin, value, result) = match dependence.observation {
-            Observation::Unmodelled(what) => {
-                (HavocOrigin::Unmodelled { what: what.into() }, exact, read)
-            }
-            _ => {
-                let flipped = exprs.binary(BinOp::BitXor, exact, read);
-                (HavocOrigin::Placement, exprs.constant(ty, 0), flipped)
-            }
-        };
-        let pointers = pointers.map(|pointer| exprs.cast(pointer, self.module.machine.size_type()));
-        let havoc = ObjectOp::UnlessSameObject(pointers, Op::Havoc { var, origin });
-        self.prelude.extend([Op::Assign { var, value }, havoc.into()]);
-        result
-    }
-
-    /// An expression that takes every value that `exact` has in some placement of `address`.
-    fn approximation(&mut self, dependence: &Dependence, exact: ExprId, address: ExprId) -> ExprId {
-        let ty = self.module.exprs.ty(exact);
-        let approximate = match dependence.observation {
-            Observation::Unmodelled(what) => {
-                let is_truth = self.module.exprs.is_truth(exact);
-                let storage = if is_truth { IntTy { bits: 8, signed: false } } else { ty };
-                let var = self.temporary("layout", storage);
-                self.module.vars[var.index()].truth = is_truth;
-                // The operation is still evaluated, since it exposes the objects of its operands.
-                let value = self.module.exprs.cast(exact, storage);
-                let origin = HavocOrigin::Unmodelled { what: what.into() };
-                self.prelude.extend([Op::Assign { var, value }, Op::Havoc { var, origin }]);
-                let (read, exprs) = (self.module.read(var), &mut self.module.exprs);
-                let result = if is_truth { exprs.truth(read) } else { read };
-                exprs.cast(result, ty)
-            }
-            Observation::Unsupported(what) => {
-                self.prelude.push(Op::Unsupported { construct: what.into() });
-                exact
-            }
-            Observation::Bits(mask) => self.with_arbitrary_bits(exact, mask),
-            Observation::RoundedDown { mask, unknown } => {
-                let real = self.with_arbitrary_bits(address, unknown);
-                let exprs = &mut self.module.exprs;
-                let mask = exprs.constant(ty, mask);
-                let excess = exprs.binary(BinOp::BitAnd, real, mask);
-                exprs.binary(BinOp::Sub, address, excess)
-            }
-            Observation::OnOffset { .. } => unreachable!("the address is an operand"),
-        };
-        if !dependence.mixed {
-            return approximate;
+/// Over-approximates `exact`, which is the operator of `id` on operands of which one is an address.
+fn with_address(
+    rewrite: &mut Rewrite<'_>,
+    dependence: &Dependence,
+    id: ExprId,
+    exact: ExprId,
+    operands: Vec<ExprId>,
+    position: usize,
+) -> ExprId {
+    let (address, mut replaced) = (operands[position], operands.clone());
+    let approximate = if let Observation::OnOffset { is_address } = dependence.observation {
+        let offset = offset_of(rewrite, address);
+        replaced[position] = offset;
+        let exprs = &mut rewrite.module.exprs;
+        let mut result = exprs.with_operands(id, &replaced);
+        if is_address {
+            let change = exprs.binary(BinOp::Sub, result, offset);
+            result = exprs.binary(BinOp::Add, address, change);
         }
-        let Module { machine, exprs, .. } = self.module;
-        let (address, range) = (exprs.cast(address, machine.size_type()), machine.object_range());
-        let is_number = exprs.outside(address, *range.start(), *range.end());
-        exprs.ite(is_number, exact, approximate)
+        return result;
+    } else if dependence.part == id {
+        approximation(rewrite, dependence, exact, address)
+    } else {
+        replaced[position] = approximation(rewrite, dependence, address, address);
+        rewrite.module.exprs.with_operands(id, &replaced)
+    };
+    // Branch-free code selects a pointer with masks of all ones or all zeros, and combines it with
+    // zero. Those results are the same in every placement.
+    let exprs = &mut rewrite.module.exprs;
+    let ExprKind::Binary(op, ..) = exprs.get(id).kind else { return approximate };
+    let other = operands[1 - position];
+    match op {
+        BinOp::BitAnd => {
+            let clears = exprs.unary(UnOp::BitNot, other);
+            let cleared = exprs.ite(other, approximate, other);
+            exprs.ite(clears, cleared, address)
+        }
+        BinOp::BitOr | BinOp::BitXor | BinOp::Add if exprs.as_const(other).is_none() => {
+            let combined = exprs.ite(address, approximate, other);
+            exprs.ite(other, combined, address)
+        }
+        _ => approximate,
     }
+}
 
-    fn with_arbitrary_bits(&mut self, value: ExprId, mask: i128) -> ExprId {
-        let ty = self.module.exprs.ty(value);
-        let difference = self.arbitrary("layout", ty, HavocOrigin::Placement);
-        let exprs = &mut self.module.exprs;
-        let mask = exprs.constant(ty, mask);
-        let difference = exprs.binary(BinOp::BitAnd, difference, mask);
-        exprs.binary(BinOp::BitXor, value, difference)
+/// The offset of an address in its object, in the type of the address.
+fn offset_of(rewrite: &mut Rewrite<'_>, address: ExprId) -> ExprId {
+    let word = rewrite.module.machine.size_type();
+    let (var, pointer) =
+        (rewrite.temporary("offset", word), rewrite.module.exprs.cast(address, word));
+    rewrite.prelude.push(ObjectOp::Query { var, pointer, query: Query::Offset }.into());
+    let offset = rewrite.module.read(var);
+    rewrite.module.exprs.cast(offset, rewrite.module.exprs.ty(address))
+}
+
+/// The order or distance of two pointers: exact within one object, and otherwise arbitrary.
+fn relation(
+    rewrite: &mut Rewrite<'_>,
+    dependence: &Dependence,
+    exact: ExprId,
+    pointers: [ExprId; 2],
+) -> ExprId {
+    let ty = rewrite.module.exprs.ty(exact);
+    let var = rewrite.temporary("layout", ty);
+    let (read, exprs) = (rewrite.module.read(var), &mut rewrite.module.exprs);
+    let read = if exprs.is_truth(exact) { exprs.truth(read) } else { read };
+    let (origin, value, result) = match dependence.observation {
+        Observation::Unmodelled(what) => {
+            (HavocOrigin::Unmodelled { what: what.into() }, exact, read)
+        }
+        _ => {
+            let flipped = exprs.binary(BinOp::BitXor, exact, read);
+            (HavocOrigin::Placement, exprs.constant(ty, 0), flipped)
+        }
+    };
+    let pointers = pointers.map(|pointer| exprs.cast(pointer, rewrite.module.machine.size_type()));
+    let havoc = ObjectOp::UnlessSameObject(pointers, Op::Havoc { var, origin });
+    rewrite.prelude.extend([Op::Assign { var, value }, havoc.into()]);
+    result
+}
+
+/// An expression that takes every value that `exact` has in some placement of `address`.
+fn approximation(
+    rewrite: &mut Rewrite<'_>,
+    dependence: &Dependence,
+    exact: ExprId,
+    address: ExprId,
+) -> ExprId {
+    let ty = rewrite.module.exprs.ty(exact);
+    let approximate = match dependence.observation {
+        Observation::Unmodelled(what) => {
+            let is_truth = rewrite.module.exprs.is_truth(exact);
+            let storage = if is_truth { IntTy { bits: 8, signed: false } } else { ty };
+            let var = rewrite.temporary("layout", storage);
+            rewrite.module.vars[var.index()].truth = is_truth;
+            // The operation is still evaluated, since it exposes the objects of its operands.
+            let value = rewrite.module.exprs.cast(exact, storage);
+            let origin = HavocOrigin::Unmodelled { what: what.into() };
+            rewrite.prelude.extend([Op::Assign { var, value }, Op::Havoc { var, origin }]);
+            let (read, exprs) = (rewrite.module.read(var), &mut rewrite.module.exprs);
+            let result = if is_truth { exprs.truth(read) } else { read };
+            exprs.cast(result, ty)
+        }
+        Observation::Unsupported(what) => {
+            rewrite.prelude.push(Op::Unsupported { construct: what.into() });
+            exact
+        }
+        Observation::Bits(mask) => with_arbitrary_bits(rewrite, exact, mask),
+        Observation::RoundedDown { mask, unknown } => {
+            let real = with_arbitrary_bits(rewrite, address, unknown);
+            let exprs = &mut rewrite.module.exprs;
+            let mask = exprs.constant(ty, mask);
+            let excess = exprs.binary(BinOp::BitAnd, real, mask);
+            exprs.binary(BinOp::Sub, address, excess)
+        }
+        Observation::OnOffset { .. } => unreachable!("the address is an operand"),
+    };
+    if !dependence.mixed {
+        return approximate;
     }
+    let Module { machine, exprs, .. } = rewrite.module;
+    let (address, range) = (exprs.cast(address, machine.size_type()), machine.object_range());
+    let is_number = exprs.outside(address, *range.start(), *range.end());
+    exprs.ite(is_number, exact, approximate)
+}
+
+fn with_arbitrary_bits(rewrite: &mut Rewrite<'_>, value: ExprId, mask: i128) -> ExprId {
+    let ty = rewrite.module.exprs.ty(value);
+    let difference = rewrite.arbitrary("layout", ty, HavocOrigin::Placement);
+    let exprs = &mut rewrite.module.exprs;
+    let mask = exprs.constant(ty, mask);
+    let difference = exprs.binary(BinOp::BitAnd, difference, mask);
+    exprs.binary(BinOp::BitXor, value, difference)
 }

@@ -369,8 +369,7 @@ pub fn refuse_kernel_code<'c>(
     let has_body =
         |name: &str| module.funcs.iter().any(|it| *it.name == *name && it.body.is_some());
     let undefined = calls.filter(|(name, _)| kernel.undefined.contains(*name) && !has_body(name));
-    let refusal =
-        |name| Op::Unsupported { construct: Construct::from(describe(name)).interfering() };
+    let refusal = |name| Op::Unsupported { construct: Construct::asynchronous(describe(name)) };
     let refusals = undefined.map(|(name, node)| (node, vec![refusal(name)])).collect();
     Builder::at_nodes(module, refusals);
     for func in (0..module.funcs.len()).map(FuncId::new) {

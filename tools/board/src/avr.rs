@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The bits that enable the interrupts of an AVR, from the macros of `<avr/io.h>`.
+//! The registers of an AVR and the bits that enable its interrupts, from the macros of `<avr/io.h>`.
 //!
 //! The header gives the number of each vector and the position of each bit, but only the data sheets connect them.
 
@@ -42,8 +42,10 @@ const MARK: &str = "cpa_source";
 const PORTS: &str = "cpa_ports";
 /// What starts that about the two-wire interface.
 const TWO_WIRE: &str = "cpa_two_wire";
+/// What starts that about the analog-to-digital converter.
+const CONVERTER: &str = "cpa_converter";
 
-/// A text whose expansion by the preprocessor [`vectors`] reads.
+/// A text whose expansion by the preprocessor [`Header::parse`] reads.
 pub fn probe() -> String {
     let mut text = String::from(
         "#if __has_include(<avr/io.h>)\n#define _SFR_ASM_COMPAT 1\n#include <avr/io.h>\n",
@@ -53,6 +55,7 @@ pub fn probe() -> String {
     text += &format!(
         "#if defined TWSR && defined TWCR && defined TWDR\n{TWO_WIRE} TWSR; TWCR; TWDR;\n#endif\n"
     );
+    text += &format!("#if defined ADCL && defined ADCH\n{CONVERTER} ADCL; ADCH;\n#endif\n");
     for (vector, bit, registers) in SOURCES {
         // The only USART of a device has a number in the names of its bits, but not in those of its vectors.
         let numbers = ["", "0", "1", "2", "3", "4", "5", "6", "7"]
@@ -73,8 +76,37 @@ pub fn probe() -> String {
     text + "#endif\n"
 }
 
-/// The handlers that a device may have, given the expansion of the [`probe`]. None if it has no header.
-pub fn vectors(expansion: &str) -> Vec<Handler> {
+/// What the header says about a device.
+#[derive(Clone, Debug, Default)]
+pub struct Header {
+    /// The handlers that it may have.
+    pub vectors: Vec<Handler>,
+    /// The addresses of its I/O registers.
+    pub ports: Option<RangeInclusive<u64>>,
+    /// The registers of its two-wire interface.
+    pub two_wire: Option<TwoWirePorts>,
+    /// The addresses of the result of its analog-to-digital converter.
+    pub analog_result: Option<RangeInclusive<u64>>,
+}
+
+impl Header {
+    /// Reads the expansion of the [`probe`]. It says nothing if the compiler has no such header.
+    pub fn parse(expansion: &str) -> Self {
+        let two_wire = addresses(expansion, TWO_WIRE);
+        Self {
+            vectors: vectors(expansion),
+            ports: ports(expansion),
+            two_wire: two_wire.map(|[status, control, data]| TwoWirePorts {
+                status,
+                control,
+                data,
+            }),
+            analog_result: addresses(expansion, CONVERTER).map(|[low, high]| low..=high),
+        }
+    }
+}
+
+fn vectors(expansion: &str) -> Vec<Handler> {
     let code = Vec::from_iter(expansion.lines().filter(|line| !line.starts_with('#'))).join(" ");
     let known = Vec::from_iter(code.split(MARK).skip(1).filter_map(source));
     let handler = |number| {
@@ -85,16 +117,9 @@ pub fn vectors(expansion: &str) -> Vec<Handler> {
     if known.is_empty() { Vec::new() } else { (1..MAX_VECTORS).map(handler).collect() }
 }
 
-/// The addresses of its I/O registers, given the same expansion.
-pub fn ports(expansion: &str) -> Option<RangeInclusive<u64>> {
+fn ports(expansion: &str) -> Option<RangeInclusive<u64>> {
     let [first, end] = addresses(expansion, PORTS)?;
     Some(first..=end.checked_sub(1)?)
-}
-
-/// The registers of its two-wire interface, given the same expansion.
-pub fn two_wire(expansion: &str) -> Option<TwoWirePorts> {
-    let [status, control, data] = addresses(expansion, TWO_WIRE)?;
-    Some(TwoWirePorts { status, control, data })
 }
 
 /// The addresses that follow a mark, each with a semicolon.

@@ -8,17 +8,18 @@ use std::ops::Range;
 
 use cfa::Architecture;
 use cfa::firmware::{Contents, Handler, Irq, LinkerSymbol, Origin, Position, SYSTEM_INIT, Section};
-use itertools::Itertools;
 use object::elf::{PT_LOAD, SHF_ALLOC, SHF_WRITE};
 use object::read::elf::{ElfFile, FileHeader, ProgramHeader, SectionHeader};
 use object::{Endianness, Object, ObjectKind, ObjectSection, ObjectSymbol, SymbolKind};
 
+use crate::VectorTable;
+
 /// The most entries of a vector table.
-const MAX_VECTORS: usize = 512;
+pub(crate) const MAX_VECTORS: usize = 512;
 /// The most bytes between two sections of static objects that count as one.
 const MAX_GAP: u64 = 1024;
 /// The Thumb instruction that branches to itself.
-const SPIN: [u8; 2] = [0xfe, 0xe7];
+pub(crate) const SPIN: [u8; 2] = [0xfe, 0xe7];
 
 /// What such a file says.
 #[derive(Clone, Debug)]
@@ -27,12 +28,8 @@ pub struct Image {
     pub architecture: Option<Architecture>,
     /// The symbols that no translation unit defines.
     pub symbols: BTreeMap<String, LinkerSymbol>,
-    /// The name of the reset handler, if it begins with the vector table of a Cortex-M.
-    pub reset: Option<String>,
-    /// The functions that it calls or whose addresses it loads, except `main`.
-    pub startup_calls: Vec<String>,
-    /// The other functions in that table, except those that only spin.
-    pub handlers: Vec<Handler>,
+    /// The vector table of a Cortex-M, if a section begins with one.
+    pub table: Option<VectorTable>,
 }
 
 /// Reads the contents of a file.
@@ -92,17 +89,9 @@ fn read<Header: FileHeader<Endian = Endianness>>(
         let meaning = meaning.unwrap_or(LinkerSymbol::Number(number(symbol.address())));
         symbols.extend(symbol.name().ok().map(|name| (name.to_owned(), meaning)));
     }
-    let mut image = Image {
-        architecture,
-        symbols,
-        reset: None,
-        startup_calls: Vec::new(),
-        handlers: Vec::new(),
-    };
-    if architecture == Some(Architecture::Arm) && file.is_little_endian() {
-        read_vectors(file, &sections, &mut image);
-    }
-    Ok(image)
+    let may_be_cortex_m = architecture == Some(Architecture::Arm) && file.is_little_endian();
+    let table = if may_be_cortex_m { read_vectors(file, &sections) } else { None };
+    Ok(Image { architecture, symbols, table })
 }
 
 /// The sections in the order of their addresses.
@@ -189,8 +178,7 @@ fn meaning(
 fn read_vectors<Header: FileHeader<Endian = Endianness>>(
     file: &ElfFile<'_, Header>,
     sections: &[Placed],
-    image: &mut Image,
-) {
+) -> Option<VectorTable> {
     let mut functions = BTreeMap::<u64, Vec<_>>::new();
     // Assembly need not give a label the type of a function. The names with `$` only tell code from data.
     let is_label = |it: &object::read::elf::ElfSymbol<'_, '_, Header>| {
@@ -218,7 +206,8 @@ fn read_vectors<Header: FileHeader<Endian = Endianness>>(
         word_at(start).is_some_and(|stack| stack % 4 == 0)
             && word_at(start + 4).is_some_and(|it| functions.contains_key(&it))
     };
-    let Some(start) = sections.iter().map(|it| it.addresses.start).find(is_table) else { return };
+    let start = sections.iter().map(|it| it.addresses.start).find(is_table)?;
+    let mut table = VectorTable::default();
     let mut end = next_function(start);
     for (index, at) in (0..).zip((start..).step_by(4).take(MAX_VECTORS)).skip(1) {
         let Some(entry) = word_at(at).filter(|_| at < end) else { break };
@@ -228,22 +217,34 @@ fn read_vectors<Header: FileHeader<Endian = Endianness>>(
             end = end.min(entry - 1);
         }
         if Irq::of_vector(index) == Irq::RESET {
-            image.reset = Some(name.into());
-            let targets = thumb_targets(entry - 1..next_function(entry), bytes_at);
-            let callees = targets.into_iter().filter_map(name_at);
+            table.reset = name.into();
+            let mut pending = vec![(name, entry)];
+            while let Some((caller, address)) = pending.pop() {
+                if caller == "main" || table.callees.contains_key(caller) {
+                    continue;
+                }
+                let targets = thumb_targets(address - 1..next_function(address), bytes_at);
+                let named = targets.into_iter().filter_map(|it| Some((name_at(it)?, it)));
+                let callees = Vec::from_iter(named.filter(|&(callee, _)| callee != name));
+                table.callees.insert(caller.into(), callees.iter().map(|it| it.0.into()).collect());
+                pending.extend(callees);
+            }
             // A part of the start-up code that is not decoded may call that function, if it is linked.
-            let usual =
-                file.symbols().filter_map(|it| it.name().ok()).filter(|&it| it == SYSTEM_INIT);
-            let all = callees.chain(usual).filter(|&callee| callee != "main" && callee != name);
-            image.startup_calls = all.unique().map(String::from).collect();
+            let own = table.callees.entry(name.into()).or_default();
+            if file.symbols().any(|it| it.name() == Ok(SYSTEM_INIT))
+                && !own.iter().any(|it| it == SYSTEM_INIT)
+            {
+                own.insert(0, SYSTEM_INIT.into());
+            }
         } else if bytes_at(entry - 1, 2) != Some(&SPIN) {
-            image.handlers.extend(Handler::of_vector(
+            table.handlers.extend(Handler::of_vector(
                 name.into(),
                 Irq::of_vector(index),
                 Origin::Linked,
             ));
         }
     }
+    (!table.reset.is_empty()).then_some(table)
 }
 
 /// The words that the Thumb code in a range of addresses loads from its literal pool or with `movw` and `movt`, and the

@@ -4,7 +4,7 @@
 //! ```
 //! let interrupts = vec![board::options::interrupt("SysTick_Handler,priority=3")?];
 //! let machine = cfa::MachineModel::named("arm-none-eabi").unwrap();
-//! let firmware = board::Description { interrupts, ..Default::default() }.resolve(machine)?;
+//! let firmware = board::Description { interrupts, ..Default::default() }.resolve(machine, |_| true)?;
 //! assert_eq!(firmware.handlers[0].irq, Some(cfa::firmware::Irq::SYSTICK));
 //! # Ok::<(), String>(())
 //! ```
@@ -14,12 +14,16 @@
 //! | [`options`] | the command line |
 //! | [`svd`] | a description of the devices in CMSIS-SVD |
 //! | [`image`] | the linked ELF file |
+//! | [`startup`] | the start-up file in assembly |
+//! | `vectors` | what those two say about the reset and the interrupts |
 //! | [`avr`] | the header of an AVR |
 
 pub mod avr;
 pub mod image;
 pub mod options;
+pub mod startup;
 pub mod svd;
+mod vectors;
 
 use std::ops::RangeInclusive;
 
@@ -28,6 +32,7 @@ use cfa::{Architecture, MachineModel};
 use itertools::Itertools;
 
 use crate::options::{Interrupt, RegisterName, Statement};
+pub use crate::vectors::VectorTable;
 
 /// The handlers of the processor's own interrupts, as CMSIS and libopencm3 name them.
 pub const CORE_HANDLERS: [(&str, Irq); 16] = [
@@ -55,9 +60,15 @@ const PRIVATE_PERIPHERALS: RangeInclusive<u64> = 0xe000_0000..=0xe00f_ffff;
 /// The words that stand for single bits of the peripherals on a Cortex-M3 or M4. SVD files leave them out too.
 const BIT_BAND_ALIAS: RangeInclusive<u64> = 0x4200_0000..=0x43ff_ffff;
 
+/// Where each Cortex-M has its flash and ROM, and its peripherals (Arm, *Armv7-M Architecture Reference Manual*, 2021, B3.1). The first
+/// 16 MiB are left out, since such a number is more often an offset than an address.
+const MEMORY_MAP: [RangeInclusive<u64>; 2] = [0x0100_0000..=0x1fff_ffff, 0x4000_0000..=0x5fff_ffff];
+
 /// All that is known about the hardware.
 #[derive(Default)]
 pub struct Description {
+    /// Whether the compiler's options name a Cortex-M, and the program is no mere library for it.
+    pub is_cortex_m_firmware: bool,
     /// The ranges of `--device-memory`.
     pub device_memory: Vec<RangeInclusive<u64>>,
     /// The values of `--register`.
@@ -74,28 +85,33 @@ pub struct Description {
     pub device: Option<svd::Device>,
     /// The contents of the ELF file.
     pub image: Option<image::Image>,
-    /// The handlers that the header of an AVR provides for.
-    pub avr_vectors: Vec<Handler>,
-    /// The two-wire interface that it names.
-    pub two_wire: Option<cfa::firmware::TwoWirePorts>,
+    /// The vector table in the start-up file. That of the image comes first.
+    pub table: Option<VectorTable>,
+    /// The contents of the header of an AVR.
+    pub avr: avr::Header,
 }
 
 impl Description {
-    /// The hardware as the front end takes it.
+    /// The hardware as the front end takes it. A function `is_known` if the program or its library defines it in C.
     ///
     /// # Errors
     ///
     /// What does not fit the target or contradicts something else, with what to do.
-    pub fn resolve(self, machine: MachineModel) -> Result<Firmware, String> {
+    pub fn resolve(
+        self,
+        machine: MachineModel,
+        is_known: impl Fn(&str) -> bool,
+    ) -> Result<Firmware, String> {
         let is_arm = machine.architecture == Architecture::Arm;
         let core = CORE_HANDLERS.into_iter().filter(|_| is_arm);
         let core = Vec::from_iter(
             core.filter_map(|(name, irq)| Handler::of_vector(name.into(), irq, Origin::Found)),
         );
         let mut firmware = Firmware {
-            device_memory: self.device_memory,
-            vectors: self.avr_vectors,
-            two_wire: self.two_wire,
+            device_memory: self.device_memory.into_iter().chain(self.avr.ports).collect(),
+            vectors: self.avr.vectors,
+            two_wire: self.avr.two_wire,
+            analog_results: Vec::from_iter(self.avr.analog_result),
             priority_bits: self.priority_bits,
             critical_sections: self.critical_sections,
             mask_functions: self.mask_functions,
@@ -113,11 +129,13 @@ impl Description {
             }
             // The positions of bits are those in a little-endian register.
             firmware.registers = if machine.big_endian { Vec::new() } else { device.registers };
+            firmware.analog_results.extend(device.analog_results);
             firmware.priority_bits = firmware.priority_bits.or(device.priority_bits);
             if is_arm {
                 firmware.vectors.extend(device.handlers.into_iter().chain(core.clone()));
             }
         }
+        let mut table = self.table;
         if let Some(image) = self.image {
             if image.architecture != Some(machine.architecture) {
                 return Err(format!(
@@ -125,15 +143,18 @@ impl Description {
                     machine.processor()
                 ));
             }
-            if image.reset.is_some() {
-                (firmware.vectors, firmware.startup_calls) = (image.handlers, image.startup_calls);
-            }
-            (firmware.symbols, firmware.reset) = (Some(image.symbols), image.reset);
+            firmware.symbols = Some(image.symbols);
+            table = image.table.or(table);
+        }
+        if let Some(table) = table {
+            [firmware.startup_calls, firmware.final_calls] = table.calls_around_main(is_known);
+            firmware.reset = Some(table.reset);
+            firmware.vectors = table.handlers;
         }
         for statement in self.statements {
             state(&mut firmware, statement, machine)?;
         }
-        for Interrupt { mut handler, enable } in self.interrupts {
+        for Interrupt { mut handler, enable } in options::combined(self.interrupts)? {
             if let Some((name, number)) = enable {
                 let Register { address, bytes, .. } = register(&firmware, &name, machine)?;
                 if number >= 8 * bytes {
@@ -166,11 +187,6 @@ impl Description {
             }
             firmware.handlers.push(handler);
         }
-        if let Some(name) =
-            firmware.handlers.iter().map(|handler| &handler.name).duplicates().next()
-        {
-            return Err(format!("--interrupt {name} is given twice; keep one"));
-        }
         if let Some(Irq(irq)) = firmware.handlers.iter().filter_map(|it| it.irq).duplicates().next()
         {
             return Err(format!("--interrupt: two handlers have irq={irq}; correct one"));
@@ -183,9 +199,36 @@ impl Description {
                 machine.pointer_bits
             ));
         }
+        if is_arm && (self.is_cortex_m_firmware || firmware.reset.is_some()) {
+            presume_memory_map(&mut firmware);
+        }
         firmware.device_memory = options::merged(&firmware.device_memory);
+        firmware.analog_results = options::merged(&firmware.analog_results);
         Ok(firmware)
     }
+}
+
+/// Whether a C text has a hexadecimal number that may be the address of a register or of flash on a Cortex-M.
+pub fn may_name_cortex_m_memory(text: &str) -> bool {
+    text.split("0x").skip(1).any(|rest| {
+        let digits = rest.split(|c: char| !c.is_ascii_hexdigit()).next().unwrap_or_default();
+        let is_mapped =
+            |number| MEMORY_MAP.iter().chain([&PRIVATE_PERIPHERALS]).any(|it| it.contains(&number));
+        u64::from_str_radix(digits, 16).is_ok_and(is_mapped)
+    })
+}
+
+/// Adds the parts of the memory map of a Cortex-M in which the user has declared nothing.
+fn presume_memory_map(firmware: &mut Firmware) {
+    for part in MEMORY_MAP {
+        let overlaps =
+            |it: &RangeInclusive<u64>| it.start() <= part.end() && part.start() <= it.end();
+        if !firmware.device_memory.iter().any(overlaps) {
+            firmware.presumed_memory.push(part.clone());
+            firmware.device_memory.push(part);
+        }
+    }
+    firmware.device_memory.push(PRIVATE_PERIPHERALS);
 }
 
 /// The register that an option means. One that is not described has the width of an `int`, or a byte on AVR.
@@ -221,6 +264,8 @@ fn state(
     machine: MachineModel,
 ) -> Result<(), String> {
     let known = register(firmware, &statement.register, machine)?;
+    let last = known.address.saturating_add(u64::from(known.bytes) - 1);
+    firmware.analog_results.retain(|it| *it.end() < known.address || last < *it.start());
     let (address, all) = (known.address, u64::MAX >> (64 - 8 * known.bytes));
     if statement
         .reset

@@ -42,6 +42,40 @@ pub struct Statement {
     pub values: Option<RangeInclusive<u64>>,
 }
 
+/// One declaration for each handler, with all that several say about it. So an option can complete a project file.
+///
+/// # Errors
+///
+/// Two of them give different values.
+pub(crate) fn combined(interrupts: Vec<Interrupt>) -> Result<Vec<Interrupt>, String> {
+    /// Fills in a value. Returns whether there is no other one already.
+    fn complete<T: PartialEq>(known: &mut Option<T>, new: Option<T>) -> bool {
+        if known.is_none() {
+            *known = new;
+            return true;
+        }
+        new.is_none() || *known == new
+    }
+    let mut all = Vec::<Interrupt>::new();
+    for Interrupt { handler, enable } in interrupts {
+        let Some(known) = all.iter_mut().find(|it| it.handler.name == handler.name) else {
+            all.push(Interrupt { handler, enable });
+            continue;
+        };
+        known.handler.is_unmaskable |= handler.is_unmaskable;
+        let agrees = complete(&mut known.handler.irq, handler.irq)
+            && complete(&mut known.handler.priority, handler.priority)
+            && complete(&mut known.enable, enable);
+        if !agrees {
+            return Err(format!(
+                "--interrupt {} is given twice with different values; keep one",
+                handler.name
+            ));
+        }
+    }
+    Ok(all)
+}
+
 /// The same addresses as sorted ranges that neither overlap nor touch.
 pub(crate) fn merged(ranges: &[RangeInclusive<u64>]) -> Vec<RangeInclusive<u64>> {
     let sorted = ranges.iter().cloned().sorted_by_key(|range| *range.start());

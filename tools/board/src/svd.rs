@@ -16,6 +16,8 @@ pub struct Device {
     pub ranges: Vec<RangeInclusive<u64>>,
     /// Their registers. Of those that share an address, it has one without expectations.
     pub registers: Vec<Register>,
+    /// The addresses of the registers in which analog-to-digital converters deliver their results.
+    pub analog_results: Vec<RangeInclusive<u64>>,
     /// The handlers, under the names that CMSIS, Atmel's packs and libopencm3 give them.
     pub handlers: Vec<Handler>,
     /// The number of bits of a priority.
@@ -54,10 +56,15 @@ pub fn parse(text: &str) -> Result<Device, String> {
             .iter()
             .flatten()
             .for_each(|block| add_range(block.offset, block.size));
+        let is_converter = peripheral.name.contains("ADC");
         for info in peripheral.all_registers() {
             let register = register(&peripheral.name, peripheral.base_address, info);
             // A register may lie outside of all blocks.
             add_range(info.address_offset, register.bytes);
+            if is_converter && has_wide_input(info) {
+                let last = register.address.saturating_add(u64::from(register.bytes) - 1);
+                device.analog_results.push(register.address..=last);
+            }
             device.registers.push(register);
         }
         for interrupt in &peripheral.interrupt {
@@ -92,6 +99,16 @@ fn with_standard_access(text: &str) -> String {
         }
         _ => text + "<access>" + part,
     })
+}
+
+/// Whether a register has at least a byte that only the device writes.
+fn has_wide_input(info: &RegisterInfo) -> bool {
+    let is_input =
+        |access: Option<Access>| access.or(info.properties.access) == Some(Access::ReadOnly);
+    if info.fields().next().is_none() {
+        return is_input(None);
+    }
+    info.fields().any(|field| field.bit_range.width >= 8 && is_input(field.access))
 }
 
 fn register(peripheral: &str, base: u64, info: &RegisterInfo) -> Register {

@@ -53,6 +53,7 @@ fn phrases(fault: Fault) -> &'static [&'static str] {
         Fault::UnknownPointer
         | Fault::UncheckedCall
         | Fault::UncheckedOutput
+        | Fault::UndeclaredMemory
         | Fault::UnwindingBound
         | Fault::OutsideFrame => &[],
         Fault::IncompatibleCall | Fault::IncompatibleObject | Fault::InvalidPrimitive => &[],

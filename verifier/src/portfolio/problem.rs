@@ -88,10 +88,10 @@ impl Problem {
         let mut targets = self.proved.clone();
         targets.extend(searched.filter(|&target| self.facts.is_unreachable(target)));
         // Of several uses of a pointer whose object is unknown, only the first need stay open. The guard
-        // of an output fails whenever it is reached.
+        // of a reservation fails whenever it is reached.
         for guard in &self.complete.guards {
-            if let (cfa::Fault::UnknownPointer | cfa::Fault::UncheckedOutput, Some(target)) =
-                (guard.fault, guard.target)
+            if let Some(target) = guard.target
+                && (guard.fault == cfa::Fault::UnknownPointer || guard.fault.is_reservation())
             {
                 targets.remove(&target);
             }

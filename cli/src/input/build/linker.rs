@@ -103,7 +103,7 @@ pub(super) struct Linker<'a> {
 }
 
 impl<'a> Linker<'a> {
-    pub(super) fn new(members: &'a [Member], args: &'a InputArgs) -> Self {
+    pub(super) fn new(members: &'a [Member], args: &'a InputArgs, vectors: &[&'a str]) -> Self {
         let mut definers = HashMap::<_, Vec<_>>::new();
         for member in members.iter().filter(|member| member.command.is_c) {
             for symbol in member.interface.definitions.keys() {
@@ -117,7 +117,7 @@ impl<'a> Linker<'a> {
         {
             demands.insert(symbol, Demand { is_from_system: true, ..Demand::default() });
         }
-        for symbol in args.firmware.vectors() {
+        for &symbol in vectors {
             demands.insert(symbol, Demand { is_from_system: true, ..Demand::default() });
         }
         for symbol in functions_in_options(args) {

@@ -14,12 +14,11 @@ use c_syntax::{parallel, unused_declarations};
 use cfa::{MachineModel, Options, Source};
 use verifier::resources::stack_size;
 
-use super::outline;
 use crate::args::InputArgs;
 use crate::input::database::{Command, REGENERATE};
 use crate::input::target::{self, Measurements};
 use crate::input::units::{Text, Unit};
-use crate::input::{Remarks, functions_in_options, read};
+use crate::input::{Remarks, functions_in_options, outline, read};
 
 /// The functions of which each program has its own.
 pub(super) const ENTRY_FUNCTIONS: [&str; 2] = ["main", FUZZ_TARGET];
@@ -95,9 +94,14 @@ struct Prepared {
 }
 
 impl<'a> Reader<'a> {
-    pub(super) fn new(args: &'a InputArgs, entry: &'a str, cores: u32) -> Self {
+    pub(super) fn new(
+        args: &'a InputArgs,
+        entry: &'a str,
+        vectors: &[&'a str],
+        cores: u32,
+    ) -> Self {
         let roots =
-            functions_in_options(args).chain(args.firmware.vectors()).chain([entry]).collect();
+            functions_in_options(args).chain(vectors.iter().copied()).chain([entry]).collect();
         Self { args, roots, cores, measurements: Measurements::default() }
     }
 

@@ -1,7 +1,7 @@
 // expect: UNKNOWN
-// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000
+// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000 --verbose
 // output: --interrupt receive
-// output: blocked [out-of-bounds-write]
+// output: :9:29: blocked [out-of-bounds-write]
 #include <stdint.h>
 #define REG(address) (*(volatile uint32_t *)(address))
 static volatile unsigned length;

@@ -5,13 +5,14 @@ use c_assembly::{Host, STATE_TYPE};
 use cfa::firmware::ProcessorState;
 use cfa::{ExprId, HavocOrigin, NodeId, Op, Roots, Scope, VarId};
 
-use crate::ast::{Expr, ExprRef};
+use crate::ast::ExprRef;
 use crate::types::Type;
 
-use super::Val;
+use super::call::Call;
 use super::checks::Use;
 use super::emitter::{Construct, forward};
 use super::lvalue::{Lvalue, Place};
+use super::{Binding, Val};
 
 impl c_assembly::Lvalue for Lvalue {
     fn ty(&self) -> &Type {
@@ -81,20 +82,18 @@ impl Host for Construct<'_, '_> {
         self.lower.cur = self.lower.fresh();
     }
 
-    fn naked_arguments(&mut self) -> Option<Vec<Val>> {
-        let (lower, start) = (&mut *self.lower, self.range.0);
-        let mut earlier =
-            lower.ast().exprs.iter().filter(|(_, at)| (lower.cx.start..start).contains(&at.0));
-        if !lower.ast().naked.contains(&&*lower.cx.name)
-            || earlier.any(|(it, _)| matches!(it, Expr::Assembly(_)))
-        {
-            return None;
-        }
+    fn function(&self) -> c_assembly::Function {
+        let Self { lower, range, .. } = self;
+        c_assembly::Function::new(lower.ast(), &lower.cx.name, range.0, lower.machine.architecture)
+    }
+
+    fn scalar_arguments(&mut self) -> Vec<Val> {
+        let lower = &mut *self.lower;
         let func = lower.cx.func.index();
         let params =
             lower.funcs[func].params.clone().into_iter().zip(lower.signatures[func].params.clone());
         let scalars = params.take_while(|(_, ty)| matches!(ty, Type::Int(_) | Type::Pointer(_)));
-        Some(scalars.map(|(var, ty)| lower.read(var, &ty)).collect())
+        scalars.map(|(var, ty)| lower.read(var, &ty)).collect()
     }
 
     fn return_from_naked(&mut self, result: Option<Val>) {
@@ -111,6 +110,28 @@ impl Host for Construct<'_, '_> {
             _ => lower.unsupported("the result of a naked function", range),
         }
         lower.jump(lower.cx.exit, range);
+    }
+
+    fn call_with_any_arguments(&mut self, name: &str) {
+        let (lower, range) = (&mut *self.lower, self.range);
+        let own = lower.symbols.definition(lower.file, name).map(|it| it.identifier);
+        let binding = own.and_then(|it| lower.symbol_binding(lower.symbols.key(lower.file, it)));
+        let (Some(name), Some(&Binding::Func(func))) = (own, binding) else {
+            return lower.unsupported(cfa::Construct::asynchronous("a call in assembly"), range);
+        };
+        let origin = HavocOrigin::Unmodelled { what: "an argument from inline assembly".into() };
+        let params = lower.signatures[func.index()].params.clone();
+        let values =
+            Vec::from_iter(params.iter().map(|ty| lower.any_value(origin.clone(), ty, range)));
+        let (func, usage) = (Some(func), c_libc::Usage::Discarded);
+        lower.call_candidate(&Call {
+            name,
+            func,
+            args: &[],
+            evaluated: Some(&values),
+            usage,
+            range,
+        });
     }
 
     fn is_symbol(&self, name: &str) -> bool {

@@ -198,7 +198,7 @@ impl<'a> Lower<'a> {
     }
 
     /// One branch of a call through a pointer.
-    fn call_candidate(&mut self, call: &Call<'_, 'a>) -> Val {
+    pub(super) fn call_candidate(&mut self, call: &Call<'_, 'a>) -> Val {
         let Call { name, range, func, .. } = *call;
         if let Some(func) = func.filter(|func| self.funcs[func.index()].body.is_some()) {
             return self.call_body(func, call);

@@ -3,9 +3,8 @@
 
 use c_sema::initialisers::flexible_room;
 use c_sema::model::{Declaration, DeclarationId, DeclarationKind, RuntimeOperand, TypeSite};
-use cfa::builder::Adjacency;
-use cfa::ids::{ExprId, NodeId};
-use cfa::ir::{BinOp, HavocOrigin, Op, Scope as VarScope};
+use cfa::ids::ExprId;
+use cfa::ir::{BinOp, HavocOrigin, Op};
 
 use crate::ast::{Decl, Expr, ExprRef, Range, Storage};
 use crate::layout::size_align;
@@ -201,42 +200,9 @@ impl<'a> Lower<'a> {
         run(self);
         self.before_start = outer;
         self.cur = before;
-        let mut ops = Vec::new();
-        let edges: Vec<_> = self.graph.edges.drain(mark..).collect();
         // Unevaluated operands, such as that of `sizeof`, leave edges that are not connected.
-        let first = edges.iter().map(|edge| edge.src.min(edge.dst)).fold(start, NodeId::min);
-        let index = |node: NodeId| node.index() - first.index();
-        let count = self.graph.len() - first.index();
-        let successors = Adjacency::with_items(
-            count,
-            edges.iter().map(|edge| (index(edge.src), index(edge.dst))),
-        );
-        let (mut is_reached, mut worklist) = (vec![false; count], vec![index(start)]);
-        while let Some(node) = worklist.pop() {
-            if !std::mem::replace(&mut is_reached[node], true) {
-                worklist.extend(successors.of(node).iter().map(|&next| next as usize));
-            }
-        }
-        for edge in edges.into_iter().filter(|edge| is_reached[index(edge.src)]) {
-            let is_constant = match edge.op {
-                Op::Skip => continue,
-                Op::Assign { value, .. } | Op::Store { value, .. } => self.is_static(value),
-                Op::Assume { .. } | Op::Call { .. } | Op::Alloc { .. } => false,
-                _ => true,
-            };
-            let construct = "initialiser that is not constant";
-            ops.push(if is_constant {
-                edge.op
-            } else {
-                Op::Unsupported { construct: construct.into() }
-            });
-        }
-        ops
-    }
-
-    /// Whether the value of an expression depends on objects with static storage only.
-    fn is_static(&self, value: ExprId) -> bool {
-        self.exprs.vars(value).iter().all(|var| self.vars[var.index()].scope == VarScope::Global)
+        let ops = self.graph.take_reachable(mark, start).into_iter().map(|edge| edge.op);
+        c_expand::static_initialiser(ops, &self.exprs, &self.vars, &self.memory.objects)
     }
 
     /// The value of the initialiser of a scalar, which may be in braces.

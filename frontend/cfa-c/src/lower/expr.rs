@@ -74,7 +74,9 @@ impl<'a> Lower<'a> {
                 let value = self.value(*arg);
                 c_arith::check_cast(&mut self.emitter(range), &value, &to);
                 let result = self.cast(value, &to, range);
-                self.fixed_code.note(&result, &self.exprs, self.options);
+                if let Val::Int(pointer, _) = result {
+                    self.fixed_code.note(pointer, &to, &self.exprs, self.options);
+                }
                 result
             }
             Expr::SizeofValue(arg) => {

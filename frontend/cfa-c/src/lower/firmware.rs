@@ -3,8 +3,9 @@
 
 use c_libc::names::DELIVER_SIGNAL;
 use c_sema::preanalysis::{accesses_hardware, names_in_sections, section_sizes};
-use c_syntax::annotations::{Annotation, is_vector_section};
+use c_syntax::annotations::Annotation;
 use cfa::firmware::Handler;
+use cfa::firmware::is_vector_section;
 use cfa::{Architecture, Construct, FuncId, NodeId, Op};
 use cfa_passes::handlers_named;
 

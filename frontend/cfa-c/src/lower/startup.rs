@@ -10,7 +10,7 @@ use cfa_passes::ArgumentVector;
 use super::Lower;
 
 impl Lower<'_> {
-    /// Emits the startup edges: string literals, zero-initialisation, static initialisers in source
+    /// Emits the startup edges: zero-initialisation, string literals, static initialisers in source
     /// order, and havocs of the parameters.
     pub(super) fn initialisation(&mut self, main: FuncId) -> NodeId {
         let entry = self.funcs[main.index()].body.expect("the entry function has a body").entry;
@@ -23,17 +23,17 @@ impl Lower<'_> {
             }
         }
         self.initialise_library_globals();
-        let mut inits = std::mem::take(&mut self.inits);
-        inits.sort_by_key(|init| (init.span.file, init.span.start));
-        for init in inits {
-            ops.extend(init.ops.into_iter().map(|op| (op, init.span)));
-        }
         for (addr, text, character) in std::mem::take(&mut self.memory.texts) {
             for (at, unit) in (0..).zip(text) {
                 let addr = self.exprs.displace(addr, at * i128::from(character.bits / 8));
                 let value = self.exprs.constant(character, unit);
                 ops.push((Op::Store { addr, value, region: RegionId::SHARED }, main_span));
             }
+        }
+        let mut inits = std::mem::take(&mut self.inits);
+        inits.sort_by_key(|init| (init.span.file, init.span.start));
+        for init in inits {
+            ops.extend(init.ops.into_iter().map(|op| (op, init.span)));
         }
         ops.sort_by_key(|(op, _)| !matches!(op, Op::Zero { .. }));
         let steps = self.entry_function(main).arguments();

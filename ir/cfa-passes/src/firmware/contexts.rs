@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use cfa::firmware::External;
 use cfa::objects::Check;
 use cfa::{
-    Body, ExprId, ExprKind, FuncId, Function, HavocOrigin, IntTy, Linkage, Module, NodeId,
+    BinOp, Body, ExprId, ExprKind, FuncId, Function, HavocOrigin, IntTy, Linkage, Module, NodeId,
     ObjectId, ObjectOp, Op, Scope, Span, VarId,
 };
 use cfa_analysis::CallGraph;
@@ -50,6 +50,9 @@ pub(super) struct Dispatcher {
     pub(super) handlers: Vec<(FuncId, ExprId)>,
 }
 
+/// With more handlers, a branch for the masks of each would make up most of a program.
+const MAX_TESTED_HANDLERS: usize = 2;
+
 impl Dispatcher {
     /// The same function, for a point at which it need only be called if one of some handlers may run.
     pub(super) fn for_handlers(
@@ -80,7 +83,20 @@ impl Dispatcher {
     /// Calls it if it is active. With that test in the caller, no summary of the function has to
     /// tell masked states from others.
     pub(super) fn emit(&self, code: &mut Builder<'_>) {
-        code.when(self.is_active, |code| code.emit(self.call()));
+        if self.handlers.len() <= MAX_TESTED_HANDLERS {
+            return code.when(self.is_active, |code| code.emit(self.call()));
+        }
+        code.when(self.is_unmasked, |code| {
+            // A disjunction would make abstract domains split and join their states.
+            let exprs = &mut code.module.exprs;
+            let mut enabled = exprs.constant(IntTy::INT, 0);
+            for &(_, is_enabled) in &self.handlers {
+                let own = exprs.cast(is_enabled, IntTy::INT);
+                enabled = exprs.binary(BinOp::Add, enabled, own);
+            }
+            let enabled = code.hidden(enabled);
+            code.when(enabled, |code| code.emit(self.call()));
+        });
     }
 }
 
@@ -110,10 +126,10 @@ pub(super) fn separate(
     is_reentrant: bool,
 ) -> Vec<Context> {
     let mut levels = levels(module, annotations, sites, masks, is_reentrant);
-    let mut taken = call_graph(module).reachable([module.main]);
+    let mut taken = CallGraph::of_module(module).reachable([module.main]);
     let mut contexts = vec![Context { functions: taken.clone(), ..Context::default() }];
     for roots in &mut levels {
-        let needed = call_graph(module).reachable(roots.iter().map(|root| root.func));
+        let needed = CallGraph::of_module(module).reachable(roots.iter().map(|root| root.func));
         let mut renaming = Renaming::new(module, needed.intersection(&taken).copied());
         renaming.apply(module, &needed);
         renaming.annotate(module, annotations, sites);
@@ -159,11 +175,6 @@ pub(super) fn separate(
     let main = module.funcs[module.main.index()].span;
     module.graph.edges[first].span = Span { end: main.start, ..main };
     contexts
-}
-
-pub(super) fn call_graph(module: &Module) -> CallGraph {
-    let operations = module.graph.edges.iter().map(|edge| (module.graph.func(edge.src), &edge.op));
-    CallGraph::from_operations(module.funcs.len(), operations)
 }
 
 /// The handlers by priority, the least urgent first. Those that may interrupt themselves come twice.

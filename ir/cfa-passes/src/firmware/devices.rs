@@ -6,20 +6,22 @@
 //! kept for the case that the test fails.
 
 use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
 
 use cfa::objects::{Check, Query};
 use cfa::{
     Architecture, BinOp, ExprId, ExprKind, Fault, HavocOrigin, MARGIN, Module, ObjectId, ObjectOp,
-    Op, Operands, Options,
+    Op, Operands, Options, Span,
 };
-use cfa_analysis::memory::{Carrier, Provenance};
+use cfa_analysis::memory::{Carrier, Provenance, Tainted};
 use cfa_builder::Builder;
 use cfa_devices::constants::Constants;
 use cfa_devices::direct_access::{self, Addresses, Given};
-use cfa_devices::registers::Registers;
+use cfa_devices::registers::{Registers, lies_in};
 use cfa_devices::{
     absolute_pointers, device_pointers, is_device_constant, made_from_constants, root,
 };
+use rustc_hash::FxHashSet;
 
 use super::vectors::object_in;
 use crate::survey::Survey;
@@ -40,9 +42,23 @@ struct Devices<'a> {
     tables: Vec<ObjectId>,
     /// Whether an SVD file gives the device memory. Such files leave registers out.
     is_described: bool,
+    /// The presumed memory whose accesses are reported, with the place of the first. All are one check there.
+    presumed: Vec<(RangeInclusive<u64>, Option<Span>)>,
 }
 
 impl Devices<'_> {
+    /// Emits the guards for an access that may go to presumed memory.
+    fn report_presumed(&mut self, code: &mut Builder<'_>, address: ExprId) {
+        for (range, first) in &mut self.presumed {
+            let cond = lies_in(code, address, std::slice::from_ref(range));
+            if code.module.exprs.as_truth(cond) != Some(false) {
+                let (fault, span) = (Fault::UndeclaredMemory, *first.get_or_insert(code.span));
+                let operands = Operands::None;
+                code.emit(Check::Guard { fault, span, cond, operands, is_fatal: false }.into());
+            }
+        }
+    }
+
     /// Whether the current access has a meaning, given that its address is in device memory.
     fn is_modelled(&self, module: &mut Module, address: ExprId) -> ExprId {
         if !self.lacks_processor {
@@ -70,6 +86,8 @@ pub(super) fn redirect(
         let pointer = pointer_of(&survey.module.graph.edges[at].op);
         pointer.is_some_and(|pointer| pointers.contains(&Carrier::Expr(pointer)))
     };
+    annotations.calls_within_program =
+        calls_within_program(&survey, &annotations.converted, &pointers);
     let mut passed = Vec::new();
     for call in &annotations.callbacks.calls {
         passed.extend(
@@ -87,7 +105,13 @@ pub(super) fn redirect(
         given: Given::new(&options.faults),
         tables: annotations.interrupts.tables.clone(),
         is_described: options.firmware.registers.iter().any(|it| it.name.is_some()),
+        presumed: Vec::new(),
     };
+    if options.faults.contains(&Fault::UndeclaredMemory) {
+        devices
+            .presumed
+            .extend(options.firmware.presumed_memory.iter().map(|it| (it.clone(), None)));
+    }
     if !module.device_memory.is_empty() {
         // A store that may change a mask or a priority affects all other code. So it must have an address
         // that comes from one of those registers.
@@ -114,8 +138,10 @@ pub(super) fn redirect(
         }
     }
     if !module.device_memory.is_empty() {
-        doubt_absolute_addresses(module, annotations, &survey);
+        doubt_absolute_addresses(module, annotations, &survey, options);
     }
+    annotations.given_flags = devices.given.flags();
+    annotations.device_steps = std::mem::take(&mut devices.given.steps);
     let (given, objects) = (devices.given, &annotations.program_memory);
     let is_given = given.has_allocated || !given.objects().is_empty();
     if is_given || !objects.objects.is_empty() || !objects.loads.is_empty() {
@@ -124,9 +150,44 @@ pub(super) fn redirect(
     Ok((!module.device_memory.is_empty()).then(|| direct_access::ASSUMPTION.into()))
 }
 
+/// The places at which a pointer is tested for null before a call, and is none of the `pointers` that may go to a device.
+fn calls_within_program(
+    survey: &Survey,
+    converted: &FxHashSet<ExprId>,
+    pointers: &Tainted,
+) -> FxHashSet<Span> {
+    let (module, mut own, mut foreign) =
+        (&survey.module, FxHashSet::default(), FxHashSet::default());
+    let absolute = absolute_pointers(module, converted);
+    for at in survey.edges() {
+        if let Some(&ObjectOp::Check(Check::Guard {
+            fault: Fault::NullDereference,
+            span,
+            cond,
+            ..
+        })) = module.graph.edges[at].op.as_object()
+        {
+            let mut vars = module.exprs.vars(cond).into_iter().map(Carrier::Var);
+            if vars.any(|var| pointers.contains(&var) || absolute.contains(&var)) {
+                foreign.insert(span);
+            } else {
+                own.insert(span);
+            }
+        }
+    }
+    &own - &foreign
+}
+
 /// Keeps counterexamples from relying on the absence of memory at an address that the source names, as that of a flag which outlasts a
-/// reset. Only the user can tell what is there.
-fn doubt_absolute_addresses(module: &mut Module, annotations: &mut Annotations, survey: &Survey) {
+/// reset. Only the user can tell what is there. A load or a store is reported as unchecked, so that proofs go on after it.
+fn doubt_absolute_addresses(
+    module: &mut Module,
+    annotations: &mut Annotations,
+    survey: &Survey,
+    options: &Options,
+) {
+    const WHAT: &str = "whether there is memory at an address; add it with --device-memory";
+    let is_reported = options.faults.contains(&Fault::UndeclaredMemory);
     let named = absolute_pointers(&survey.module, &annotations.converted);
     for at in survey.edges() {
         let Some(pointer) = pointer_of(&module.graph.edges[at].op) else { continue };
@@ -134,15 +195,30 @@ fn doubt_absolute_addresses(module: &mut Module, annotations: &mut Annotations, 
             .is_some_and(|it| named.contains(&Carrier::Expr(it)));
         if is_named && !module.is_model(module.func_of(at)) {
             annotations.device_tests.entry(at).or_insert(module.graph.edges[at].src);
+            let cfa::Edge { op, dst, span, .. } = module.graph.edges[at].clone();
             Builder::before(module, at, |code| {
                 let has_object = code.query(Query::SameObject { other: pointer }, pointer);
                 let (is_number, base) =
                     (code.module.exprs.not(has_object), root(code.module, pointer));
                 let is_absolute = code.module.exprs.and(is_number, base);
-                code.doubt_if(
-                    is_absolute,
-                    "whether there is memory at an address; add it with --device-memory",
-                );
+                if !is_reported || !matches!(op, Op::Load { .. } | Op::Store { .. }) {
+                    return code.doubt_if(is_absolute, WHAT);
+                }
+                code.when(is_absolute, |code| {
+                    let (fault, cond) =
+                        (Fault::UndeclaredMemory, code.module.exprs.truth_const(true));
+                    let operands = Operands::None;
+                    code.emit(Check::Guard { fault, span, cond, operands, is_fatal: false }.into());
+                    code.doubt_if(cond, WHAT);
+                    if let Op::Load { var, .. } = op {
+                        code.emit(Op::Havoc {
+                            var,
+                            origin: HavocOrigin::Unmodelled { what: WHAT.into() },
+                        });
+                    }
+                    code.flow_to(dst);
+                    code.current = code.fresh();
+                });
             });
         }
     }
@@ -357,6 +433,7 @@ fn may_be_offset(module: &Module, address: ExprId, root: ExprId) -> bool {
 
 /// Performs an access that lies in device memory.
 fn access_device(code: &mut Builder<'_>, op: &Op, surveyed: &Op, devices: &mut Devices<'_>) {
+    devices.report_presumed(code, pointer_of(op).expect("it is an access"));
     match *op {
         Op::Load { var, addr, .. } => devices.registers.load(code, var, addr),
         Op::Store { addr, value, .. } => {

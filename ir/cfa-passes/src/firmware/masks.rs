@@ -5,12 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::firmware::{Bit, Firmware, Handler, Irq, MaskFunctions, Origin, ProcessorState};
 use cfa::{Architecture, BinOp, ExprId, FuncId, IntTy, Module, NodeId, Op, Scope, VarId};
+use cfa_analysis::CallGraph;
 use cfa_builder::Builder;
 use cfa_devices::register_stores;
 use cfa_devices::registers::{MaskBit, OnWrite, Registers};
 use itertools::Itertools;
 
-use super::contexts::{Context, call_graph};
+use super::contexts::Context;
 use super::priorities::Priorities;
 use super::{Interrupts, refuse};
 use crate::Sites;
@@ -256,7 +257,7 @@ impl Masks {
                 .map(FuncId::new)
                 .filter(|func| *module.funcs[func.index()].name == *pair.mask),
         );
-        let functions = call_graph(module).reachable(named.iter().copied());
+        let functions = CallGraph::of_module(module).reachable(named.iter().copied());
         let stores = register_stores(module)
             .into_iter()
             .filter(|it| functions.contains(&module.func_of(it.edge)));

@@ -33,8 +33,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::firmware::{Firmware, Handler, Irq, MaskFunctions, Origin, ProcessorState};
 use cfa::{Construct, FuncId, Module, NodeId, ObjectId, Op, Options, VarId};
+use cfa_analysis::CallGraph;
 use cfa_devices::processor::{self, Served, Uses, Watch};
-use cfa_devices::registers::{Registers, Tracked};
+use cfa_devices::registers::{Registers, Tracked, Unmodelled};
 use cfa_devices::two_wire::TwoWire;
 use cfa_tasks::Tasks;
 use itertools::Itertools;
@@ -182,9 +183,12 @@ pub(crate) fn add_hardware<'j>(
             Builder::at_startup(module, vec![Op::Assign { var, value }]);
         }
     }
-    let assumptions = cfa_devices::startup::loosen_calls(module, &options.firmware);
+    let mut assumptions = None;
+    if options.entry == "main" {
+        assumptions = cfa_devices::startup::loosen_calls(module, &options.firmware);
+    }
     let roots = interrupts.handlers.iter().map(|(func, _)| *func).chain([module.main]);
-    let uses = Uses::of(module, &contexts::call_graph(module).reachable(roots));
+    let uses = Uses::of(module, &CallGraph::of_module(module).reachable(roots));
     let mut hardware = Hardware::default();
     hardware.assumptions.extend(find_systick(interrupts, &uses));
     let has_guessed = !hardware.assumptions.is_empty();
@@ -231,18 +235,48 @@ fn registers(module: &mut Module, uses: &Uses, firmware: &Firmware, is_reset: bo
         let is_loaded = loaded.range(first..first + i128::from(it.bytes)).next().is_some();
         it.kept != 0 || it.expected != 0 && (is_loaded || it.address == processor::AIRCR)
     };
-    let tracked = described
+    let mut tracked: Vec<_> = described
         .iter()
         .filter(has_state)
         .map(|it| Tracked::new(module, it.clone(), is_reset))
         .collect();
+    let mut dividers = Vec::new();
+    for (&address, &bytes) in &uses.written_peripherals {
+        let overlaps = |it: &cfa::firmware::Register| {
+            it.address < address + u64::from(bytes) && address < it.address + u64::from(it.bytes)
+        };
+        if loaded.contains(&address.into())
+            && !described.iter().any(overlaps)
+            && !firmware.presumed_memory.iter().any(|range| range.contains(&address))
+        {
+            if cfa_devices::is_divider(module, address) {
+                dividers.push(address..=address);
+            } else {
+                tracked.push(Tracked::undescribed(module, address, bytes));
+            }
+        }
+    }
     // What the user says about the status takes the place of the data sheet.
     let two_wire = firmware.two_wire.filter(|ports| {
         loaded.contains(&ports.status.into())
             && described.iter().all(|it| it.address != ports.status)
     });
     let two_wire = two_wire.map(|ports| TwoWire::new(module, ports));
-    Registers { bits: Vec::new(), tracked, described, two_wire }
+    let unmodelled = vec![
+        Unmodelled {
+            ranges: dividers,
+            what: "what the register of a divider holds; describe it with --svd or --register",
+        },
+        Unmodelled {
+            ranges: firmware.analog_results.clone(),
+            what: "the range of an analog input; state it with --register",
+        },
+        Unmodelled {
+            ranges: firmware.presumed_memory.clone(),
+            what: "what is at an address that is not declared; add it with --device-memory",
+        },
+    ];
+    Registers { bits: Vec::new(), tracked, described, two_wire, unmodelled }
 }
 
 /// A program that enables no interrupt but SysTick's has a handler for that. Gives its number to the only
@@ -267,7 +301,7 @@ fn first_jump(
     annotations: &Annotations,
     roots: impl IntoIterator<Item = FuncId>,
 ) -> Option<usize> {
-    let functions = contexts::call_graph(module).reachable(roots);
+    let functions = CallGraph::of_module(module).reachable(roots);
     let mut edges = annotations.long_jumps.jumps.iter().map(|jump| jump.edge);
     edges.find(|&at| functions.contains(&module.func_of(at)))
 }
@@ -325,7 +359,7 @@ fn add_handlers<'j>(
 ) -> Option<Preemption<'j>> {
     let Interrupts { handlers, signals, .. } = &annotations.interrupts;
     let (place, graph) =
-        (place_of_handlers(module, &annotations.interrupts), contexts::call_graph(module));
+        (place_of_handlers(module, &annotations.interrupts), CallGraph::of_module(module));
     let leaves_handler = first_jump(module, annotations, *signals).is_some();
     let mut is_reentrant = signals.is_some();
     if let Some(var) = masks.set_in_handlers(module) {
@@ -407,7 +441,7 @@ pub(crate) fn interleave(
         }
     }
     if let Some((masks, tasks)) = tasks {
-        let functions = contexts::call_graph(module).reachable([module.main]);
+        let functions = CallGraph::of_module(module).reachable([module.main]);
         let initially = masks.initialise(
             module,
             &annotations.interrupts,
@@ -425,17 +459,17 @@ pub(crate) fn interleave(
     Ok(assumptions)
 }
 
-/// Makes every execution begin with an unsupported construct, on which all checks depend. It is
+/// Makes every execution begin with an asynchronous unsupported construct. It is
 /// reported at `span`.
 fn refuse(module: &mut Module, what: &str, span: cfa::Span) {
-    let construct = Construct::from(what).interfering();
+    let construct = Construct::asynchronous(what);
     let at = module.graph.edges.len();
     Builder::at_startup(module, vec![Op::Unsupported { construct }]);
     module.graph.edges[at].span = span;
 }
 
 fn about_devices(firmware: &Firmware) -> Option<String> {
-    let ranges = firmware.device_memory.iter();
+    let ranges = firmware.device_memory.iter().filter(|it| !firmware.presumed_memory.contains(it));
     let ranges = ranges.map(|range| format!("{:#x}-{:#x}", range.start(), range.end())).join(", ");
     (!ranges.is_empty()).then(|| {
         format!(

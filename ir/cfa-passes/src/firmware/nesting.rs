@@ -8,8 +8,9 @@
 use std::collections::BTreeSet;
 
 use cfa::{FuncId, Module, NodeId, ObjectId, Op, Scope, VarId};
+use cfa_analysis::CallGraph;
 
-use super::contexts::{Context, call_graph};
+use super::contexts::Context;
 use super::preemption::atomic_bits;
 use cfa_builder::Builder;
 
@@ -77,7 +78,7 @@ pub(super) fn is_serialisable(
     contexts: &[Context],
     has_conflict: impl Fn(usize) -> bool,
 ) -> bool {
-    let (graph, functions) = (call_graph(module), &contexts[OUTER].functions);
+    let (graph, functions) = (CallGraph::of_module(module), &contexts[OUTER].functions);
     let users = BTreeSet::from_iter(functions.iter().filter(|&&func| !module.is_model(func)));
     let called = graph.reachable(users.iter().flat_map(|&&func| graph.callees(func)).copied());
     let leaving = module.graph.leaving();
@@ -106,7 +107,7 @@ pub(super) fn is_serialisable(
 
 /// The local objects of the inner context, if anything runs it.
 pub(super) fn reentered_objects(module: &Module, inner: &Context) -> Vec<ObjectId> {
-    let running = call_graph(module).reachable([module.main]);
+    let running = CallGraph::of_module(module).reachable([module.main]);
     let is_reentered = |object: &ObjectId| match module.objects[object.index()].scope {
         Scope::Local(func) => inner.functions.contains(&func) && running.contains(&func),
         Scope::Global => false,

@@ -3,16 +3,20 @@
 //!
 //! An access that is wider than the processor's word is a sequence of such steps.
 
+use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
+
 use cfa::firmware::External;
 use cfa::objects::{Check, CopyShape};
 use cfa::{
     AllocKind, Architecture, BinOp, CmpOp, Construct, ExprId, Fault, FuncId, IntTy, Module,
     ObjectId, ObjectOp, Op, Options, RegionId, Scope, UnOp, VarId,
 };
+use cfa_analysis::CallGraph;
 use cfa_analysis::Effects;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::contexts::{Context, Dispatcher, call_graph};
+use super::contexts::{Context, Dispatcher};
 use super::jumps::Survivors;
 use super::masks::Masks;
 use super::nesting::{self, INNER};
@@ -70,9 +74,9 @@ pub(super) fn insert(
         let func = module.func_of(at);
         let own = conflicts.step(surveyed);
         let is_for_all =
-            jumps.is_some() || nesting.is_some() || conflicts.concerns_all(surveyed, &own);
+            annotations.interrupts.signals.is_some() || conflicts.concerns_all(surveyed, &own);
         let dispatcher = &dispatcher_in(func)
-            .for_handlers(module, |it| is_for_all || conflicts.concerns(it, &own));
+            .for_handlers(module, |it| is_for_all || conflicts.concerns(it, surveyed, &own));
         Builder::after(module, at, |code| dispatcher.emit(code));
         if !module.is_model(func) {
             let width = access_bits(module, at, &annotations.interrupts);
@@ -95,6 +99,8 @@ struct Conflicts<'s> {
     handlers: Vec<Effects>,
     /// What each handler accesses, with the functions that it calls.
     of_handler: FxHashMap<FuncId, Effects>,
+    /// The objects of each handler that accesses memory only by name. That says more than its regions.
+    named_by_handler: FxHashMap<FuncId, BTreeSet<ObjectId>>,
     /// For each context, whether those may access an object that is not static and not their own.
     see_lifetimes: Vec<bool>,
     /// For each context, whether those may end the process and all memory must be freed by then.
@@ -105,6 +111,14 @@ struct Conflicts<'s> {
     has_objects: FxHashSet<FuncId>,
     /// The loads and stores of local objects whose addresses no handler can get.
     private: FxHashSet<usize>,
+    /// The edges of each step of the hardware that has several, by the last one.
+    device_steps: FxHashMap<usize, RangeInclusive<usize>>,
+    /// Those edges, except for the last ones.
+    within_steps: FxHashSet<usize>,
+    /// See [`Annotations::given_flags`].
+    given_flags: BTreeSet<VarId>,
+    /// See [`Annotations::calls_within_program`].
+    calls_within_program: FxHashSet<cfa::Span>,
 }
 
 impl<'s> Conflicts<'s> {
@@ -125,15 +139,32 @@ impl<'s> Conflicts<'s> {
             context_of,
             handlers: vec![Effects::default(); contexts.len()],
             of_handler: FxHashMap::default(),
+            named_by_handler: FxHashMap::default(),
             see_lifetimes: Vec::new(),
             see_allocations: vec![false; contexts.len()],
             stubs: annotations.stubs.iter().map(|stub| (stub.func, Effects::default())).collect(),
             has_objects: annotations.scopes.locals.values().map(|local| local.func).collect(),
             private: survey.private_accesses(),
+            given_flags: annotations.given_flags.clone(),
+            calls_within_program: annotations.calls_within_program.clone(),
+            device_steps: annotations
+                .device_steps
+                .iter()
+                .map(|it| (*it.end(), it.clone()))
+                .collect(),
+            within_steps: annotations
+                .device_steps
+                .iter()
+                .flat_map(|it| *it.start()..*it.end())
+                .collect(),
         };
         let mut of_function = vec![Effects::default(); module.funcs.len()];
+        let mut named = vec![BTreeSet::new(); module.funcs.len()];
         for at in module.reachable_edges() {
             let (func, effects) = (module.func_of(at), this.effects(at));
+            if !effects.regions().is_empty() || effects.unsupported {
+                named[func.index()].insert(named_object(module, at));
+            }
             of_function[func.index()].add(&effects);
             let context = this.context_of.get(&func).copied().unwrap_or(0);
             let interrupted =
@@ -150,18 +181,20 @@ impl<'s> Conflicts<'s> {
                 interrupted.for_each(|it| this.see_allocations[it] = true);
             }
         }
-        let calls = call_graph(module);
+        let calls = CallGraph::of_module(module);
         for &(handler, _) in
             contexts.iter().flat_map(|it| &it.dispatcher).flat_map(|it| &it.handlers)
         {
-            this.of_handler.entry(handler).or_insert_with(|| {
-                let mut all = Effects::default();
-                calls
-                    .reachable([handler])
-                    .iter()
-                    .for_each(|func| all.add(&of_function[func.index()]));
-                all
-            });
+            if this.of_handler.contains_key(&handler) {
+                continue;
+            }
+            let (functions, mut all) = (calls.reachable([handler]), Effects::default());
+            functions.iter().for_each(|func| all.add(&of_function[func.index()]));
+            this.of_handler.insert(handler, all);
+            let objects = functions.iter().flat_map(|func| &named[func.index()]).copied();
+            if let Some(objects) = objects.collect() {
+                this.named_by_handler.insert(handler, objects);
+            }
         }
         for (handlers, context) in this.handlers.iter_mut().zip(contexts) {
             if context.dispatcher.is_some() {
@@ -177,7 +210,17 @@ impl<'s> Conflicts<'s> {
     fn effects(&self, at: usize) -> Effects {
         let (module, mut effects) = (&self.survey.module, Effects::default());
         let op = &module.graph.edges[at].op;
-        effects.add_operation(&module.exprs, op);
+        let is_ignored = match op {
+            // What follows it is analysed for any interference anyway.
+            Op::Unsupported { construct: Construct::Asynchronous(_) } => true,
+            Op::Unsupported { construct: Construct::InvalidCallee } => {
+                self.calls_within_program.contains(&module.graph.edges[at].span)
+            }
+            _ => false,
+        };
+        if !is_ignored {
+            effects.add_operation(&module.exprs, op);
+        }
         let is_global = |var: &VarId| module.vars[var.index()].scope == Scope::Global;
         effects.reads.retain(is_global);
         effects.writes.retain(is_global);
@@ -207,11 +250,14 @@ impl<'s> Conflicts<'s> {
             })
     }
 
-    /// The effects of an edge, with those of the stub that it calls.
+    /// The effects of an edge, with those of the stub that it calls or of the step of the hardware that it ends.
     fn step(&self, at: usize) -> Effects {
         let mut effects = self.effects(at);
         if let Op::Call { callee, .. } = self.survey.module.graph.edges[at].op {
             self.stubs.get(&callee).into_iter().for_each(|stub| effects.add(stub));
+        }
+        for earlier in self.device_steps.get(&at).cloned().into_iter().flatten() {
+            effects.add(&self.effects(earlier));
         }
         effects
     }
@@ -235,19 +281,31 @@ impl<'s> Conflicts<'s> {
         let module = &self.survey.module;
         let Some(&context) = self.context_of.get(&module.func_of(at)) else { return false };
         let (op, handlers) = (&module.graph.edges[at].op, &self.handlers[context]);
-        if self.masks.is_set_by(module, op) || self.private.contains(&at) {
+        if self.masks.is_set_by(module, op)
+            || self.private.contains(&at)
+            || self.within_steps.contains(&at)
+        {
             return false;
         }
-        let own = self.step(at);
+        let mut own = self.step(at);
+        // A handler that sets such a flag after a load may as well run before it: the load then yields any value.
+        own.reads.retain(|var| !self.given_flags.contains(var));
         overwrites(&own, handlers) || overwrites(handlers, &own) || self.concerns_all(at, &own)
     }
 
-    /// Whether a step with the effects `own` may not commute with one handler, or with another that this unmasks.
-    fn concerns(&self, handler: FuncId, own: &Effects) -> bool {
+    /// Whether an edge with the effects `own` may not commute with one handler, or with another that this unmasks.
+    fn concerns(&self, handler: FuncId, at: usize, own: &Effects) -> bool {
         let effects = &self.of_handler[&handler];
-        overwrites(own, effects)
-            || overwrites(effects, own)
-            || self.masks.of_sources().any(|it| effects.writes.contains(&it))
+        if self.masks.of_sources().any(|it| effects.writes.contains(&it)) {
+            return true;
+        }
+        if let Some(object) = named_object(&self.survey.module, at)
+            && let Some(named) = self.named_by_handler.get(&handler)
+            && own.vars().next().is_none()
+        {
+            return named.contains(&object);
+        }
+        overwrites(own, effects) || overwrites(effects, own)
     }
 
     /// Whether an edge with the effects `own` has a conflict that is not traced to single handlers.
@@ -273,6 +331,14 @@ impl<'s> Conflicts<'s> {
                 && self.see_allocations[context]
             || handlers.frees && own.loads.iter().chain(&own.stores).any(is_dynamic)
     }
+}
+
+/// The declared object that the load or store on an edge names.
+fn named_object(module: &Module, at: usize) -> Option<ObjectId> {
+    let (Op::Load { addr, .. } | Op::Store { addr, .. }) = module.graph.edges[at].op else {
+        return None;
+    };
+    Some(module.exprs.as_address(cfa_devices::root(module, addr))?.0)
 }
 
 /// Whether `writer` writes something that `other` accesses. An unsupported construct may write all.
@@ -413,10 +479,8 @@ fn refuse_nesting(module: &mut Module, mask: VarId, is_in_handler: impl Fn(FuncI
             Builder::after(module, at, |code| {
                 let is_set = code.module.read(mask);
                 let is_clear = code.module.exprs.not(is_set);
-                let what =
-                    "interrupt handler that may unmask interrupts by restoring a register".into();
-                let construct = Construct::Interfering(Box::new(what));
-                code.when(is_clear, |code| code.emit(Op::Unsupported { construct }));
+                let what = "interrupt handler that may unmask interrupts by restoring a register";
+                code.when(is_clear, |code| code.refuse(what));
             });
         }
     }

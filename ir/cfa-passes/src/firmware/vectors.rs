@@ -8,7 +8,7 @@ use cfa::{Architecture, Edge, FuncId, HavocOrigin, Module, NodeId, Op, Role, Sco
 use cfa_analysis::CallGraph;
 use itertools::Itertools;
 
-use super::{Interrupts, contexts, refuse};
+use super::{Interrupts, refuse};
 use crate::{Annotations, Sites};
 
 /// The most interrupts of one function that are told apart.
@@ -25,7 +25,11 @@ pub(super) fn validate(
     };
     if let Some(Handler { name, .. }) = firmware.vectors.iter().find(is_missing) {
         let span = module.funcs[module.main.index()].span;
-        refuse(module, &format!("the handler '{name}' of the image, which no file defines"), span);
+        refuse(
+            module,
+            &format!("the handler '{name}' in the vector table, which no C file defines"),
+            span,
+        );
     }
     let all = std::mem::take(handlers).into_iter().sorted_by_key(|(func, _)| *func);
     for (func, handler) in all.unique_by(|(func, it)| {
@@ -79,7 +83,7 @@ pub(super) fn read_tables(module: &Module, annotations: &mut Annotations) -> Opt
             tables.entry(table).or_default().insert((offset / 4) as i16, func);
         }
     }
-    let graph = contexts::call_graph(module);
+    let graph = CallGraph::of_module(module);
     let starts = |func: &&FuncId| graph.reachable([**func]).contains(&module.main);
     let (mut reset, mut numbers) = (None, BTreeMap::<FuncId, Vec<Option<Irq>>>::new());
     for table in tables.values() {
@@ -192,7 +196,7 @@ pub(super) fn unknown_code(
     if interrupts.vectors.is_empty() && interrupts.installable.is_empty() {
         return None;
     }
-    let graph = contexts::call_graph(module);
+    let graph = CallGraph::of_module(module);
     let handlers = Vec::from_iter(interrupts.handlers.iter().map(|(handler, _)| *handler));
     let called = graph.reachable(handlers.iter().copied().chain([module.main]));
     let uncalled = interrupts.installable.iter().filter(|func| !called.contains(func));

@@ -86,6 +86,8 @@ impl Lower<'_> {
         range: Range,
     ) -> ExprId {
         c_arith::check_conversion(&mut self.emitter(range), &value, to);
-        self.convert_int(value, to, range)
+        let result = self.convert_int(value, to, range);
+        self.fixed_code.note(result, to, &self.exprs, self.options);
+        result
     }
 }

@@ -8,9 +8,8 @@
 
 use cfa::ir::{BinOp, CmpOp, ExprKind, FloatTy, HavocOrigin, IntTy, Op, Region};
 use cfa::{ExprId, Exprs, Module};
+use cfa_builder::havoc::{Rewrite, rewrite_with_havocs};
 use fixedbitset::FixedBitSet;
-
-use crate::havoc::{Rewrite, rewrite_with_havocs};
 
 /// The variables and regions whose bit patterns may be observed.
 struct Observed {
@@ -42,7 +41,7 @@ impl Use {
 }
 
 /// Makes NaN results nondeterministic where their bits may be observed.
-pub(crate) fn havoc_observed_nans(module: &mut Module, regions: &[Region]) {
+pub fn havoc_observed(module: &mut Module, regions: &[Region]) {
     let results = |id| module.exprs.get(id).kind.is_float();
     if !module.exprs.ids().any(results) {
         return;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! A lexical guess at what a file defines, for one that cannot be preprocessed or parsed.
+//! A lexical guess at what a file defines, for one that cannot be parsed or is not parsed yet.
 //!
-//! It decides only whether that error ends the run, or the file is left out with an assumption.
+//! It decides whether the error in a file ends the run, and which callees of start-up code are in assembly.
 
 use c_syntax::tokens::tokenize;
 

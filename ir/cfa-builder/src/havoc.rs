@@ -7,22 +7,24 @@ use fixedbitset::FixedBitSet;
 use rustc_hash::FxHashMap;
 
 /// The rewriting of the outgoing edges of one node.
-pub(crate) struct Rewrite<'m> {
-    pub(crate) module: &'m mut Module,
+pub struct Rewrite<'m> {
+    /// The module that has the node.
+    pub module: &'m mut Module,
     func: FuncId,
     /// Memoised rewrites, by expression and mode.
-    pub(crate) rewritten: FxHashMap<(ExprId, bool), ExprId>,
+    pub rewritten: FxHashMap<(ExprId, bool), ExprId>,
     /// The operations to insert before the node's edges.
-    pub(crate) prelude: Vec<Op>,
+    pub prelude: Vec<Op>,
 }
 
 impl Rewrite<'_> {
-    pub(crate) fn temporary(&mut self, name: &str, ty: IntTy) -> VarId {
+    /// A fresh variable of the current function.
+    pub fn temporary(&mut self, name: &str, ty: IntTy) -> VarId {
         self.module.temporary(name, ty, Scope::Local(self.func))
     }
 
     /// A fresh variable that is havocked before the current node.
-    pub(crate) fn arbitrary(&mut self, name: &str, ty: IntTy, origin: HavocOrigin) -> ExprId {
+    pub fn arbitrary(&mut self, name: &str, ty: IntTy, origin: HavocOrigin) -> ExprId {
         let var = self.temporary(name, ty);
         self.prelude.push(Op::Havoc { var, origin });
         self.module.read(var)
@@ -31,7 +33,7 @@ impl Rewrite<'_> {
 
 /// Rewrites the operations of `edges`, and inserts the required havocs before them. `rewrite` must
 /// change only expressions that contain one for which `is_affected` holds; it need not see others.
-pub(crate) fn rewrite_with_havocs(
+pub fn rewrite_with_havocs(
     module: &mut Module,
     edges: &[usize],
     is_affected: impl Fn(&Exprs, ExprId) -> bool,

@@ -9,7 +9,7 @@ use std::process::{Command, Stdio};
 use cfa::encoding::{decode, encode};
 
 /// The text of `<cpa.h>`.
-pub(crate) const HEADER: &str = include_str!("cpa.h");
+pub const HEADER: &str = include_str!("cpa.h");
 
 /// Headers that come before newlib's, and make its macros call the functions that are modelled.
 const NEWLIB: [(&str, &str); 3] = [
@@ -22,59 +22,69 @@ const NEWLIB: [(&str, &str); 3] = [
 const DEFAULTS: [&str; 3] = ["cc", "gcc", "clang"];
 
 /// Whether the name in a line marker is that of no file, or of a header that comes with the verifier.
-pub(crate) fn is_built_in(name: &str) -> bool {
+pub fn is_built_in(name: &str) -> bool {
     let is_for_newlib = NEWLIB.iter().any(|(own, _)| name.strip_prefix("newlib/") == Some(own));
     name.starts_with('<') || name == "cpa.h" || is_for_newlib
 }
 
 /// What the compiler is asked to do.
 #[derive(Clone, Copy)]
-pub(crate) enum Mode {
+pub enum Mode {
+    /// Preprocess.
     Preprocess,
     /// Preprocess with `-v`; the output is what it then says.
     Explain,
+    /// Report errors only.
     CheckSyntax,
+    /// Translate to assembly.
     Compile,
 }
 
 /// How one translation unit is compiled.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Compiler {
+pub struct Compiler {
     /// The executable; by default the first of cc, gcc and clang that is installed.
-    pub(crate) executable: Option<String>,
+    pub executable: Option<String>,
     /// The options that matter only to the preprocessor.
-    pub(crate) preprocessor: Vec<String>,
+    pub preprocessor: Vec<String>,
     /// The value of `-std`.
-    pub(crate) standard: Option<String>,
+    pub standard: Option<String>,
     /// The options that select the target and its ABI. Their effect is measured.
-    pub(crate) target: Vec<String>,
+    pub target: Vec<String>,
     /// Whether signed overflow wraps around.
-    pub(crate) wrapv: bool,
+    pub wrapv: bool,
+    /// Whether floating-point operations need not follow IEEE 754, as with `-ffast-math`.
+    pub has_fast_math: bool,
     /// Whether the target has no operating system, once that is known.
-    pub(crate) is_bare_metal: bool,
+    pub is_bare_metal: bool,
 }
 
 /// Whether a command is on the search path.
-pub(crate) fn is_installed(name: &str) -> bool {
+pub fn is_installed(name: &str) -> bool {
     let path = std::env::var_os("PATH").unwrap_or_default();
     std::env::split_paths(&path).any(|directory| directory.join(name).is_file())
 }
 
 /// Whether a compiler is named like clang, as `clang-19` is, in whatever directory.
-pub(crate) fn is_clang(executable: &str) -> bool {
+pub fn is_clang(executable: &str) -> bool {
     let name = executable.rsplit('/').next().unwrap_or(executable);
     name.split(['-', '.']).any(|part| part.trim_end_matches(char::is_numeric).ends_with("clang"))
 }
 
 impl Compiler {
-    pub(crate) fn executable(&self) -> Result<&str, String> {
+    /// The name or the path of the executable.
+    ///
+    /// # Errors
+    ///
+    /// None is named, and none is installed.
+    pub fn executable(&self) -> Result<&str, String> {
         let default = || DEFAULTS.into_iter().find(|name| is_installed(name));
         let found = self.executable.as_deref().or_else(default);
         Ok(found.ok_or("there is no C compiler (cc, gcc or clang); name one with --cc")?)
     }
 
     /// The paths at which the executable is searched.
-    pub(crate) fn candidates(&self) -> Vec<PathBuf> {
+    pub fn candidates(&self) -> Vec<PathBuf> {
         let names = self.executable.as_deref().map_or(DEFAULTS.into(), |name| vec![name]);
         let path = std::env::var_os("PATH").unwrap_or_default();
         let directories = std::env::split_paths(&path).chain([PathBuf::new()]);
@@ -82,24 +92,39 @@ impl Compiler {
     }
 
     /// What the compiler says with `-v` when it preprocesses an empty file.
-    pub(crate) fn verbose_messages(&self) -> Result<String, String> {
+    pub fn verbose_messages(&self) -> Result<String, String> {
         self.run(Mode::Explain, Path::new("/dev/null"), None)
     }
 
     /// The options that decide the meaning of a preprocessed file.
-    pub(crate) fn flags(&self) -> Vec<String> {
+    pub fn flags(&self) -> Vec<String> {
         let standard = self.standard.iter().map(|standard| format!("-std={standard}"));
         standard.chain(self.target.iter().cloned()).collect()
     }
 
     /// Whether tentative definitions are common symbols, which the linker merges. They were by default before gcc 10 and clang 11.
-    pub(crate) fn has_common_symbols(&self, dialect: cfa::Dialect) -> bool {
+    pub fn has_common_symbols(&self, dialect: cfa::Dialect) -> bool {
         let last = self.target.iter().rfind(|&flag| flag == "-fcommon" || flag == "-fno-common");
         last.map_or(!dialect.is_at_least(10, 11), |flag| flag == "-fcommon")
     }
 
+    /// Whether the options name a Cortex-M or its architecture.
+    pub fn is_for_cortex_m(&self) -> bool {
+        let names_it = |flag: &String| match flag.split_once('=') {
+            Some(("-mcpu", name)) => name.starts_with("cortex-m"),
+            Some(("-march" | "--target", name)) => {
+                (name.starts_with("armv") || name.starts_with("thumbv"))
+                    && ["6-m", "6s-m", "7-m", "7e-m", "8-m", "1-m", "6m", "7m", "7em", "8m"]
+                        .iter()
+                        .any(|it| name.contains(it))
+            }
+            _ => false,
+        };
+        self.target.iter().any(names_it)
+    }
+
     /// The options of the preprocessor that decide where `#include <...>` finds a header.
-    pub(crate) fn search_options(&self) -> Vec<String> {
+    pub fn search_options(&self) -> Vec<String> {
         let (mut found, mut words) = (Vec::new(), self.preprocessor.iter());
         while let Some(word) = words.next() {
             match word.as_str() {
@@ -115,7 +140,7 @@ impl Compiler {
     }
 
     /// The preprocessed text of a file, or the first error with advice.
-    pub(crate) fn preprocess(&self, path: &Path) -> Result<String, String> {
+    pub fn preprocess(&self, path: &Path) -> Result<String, String> {
         self.run(Mode::Preprocess, path, None).map_err(|error| {
             let mut wide = self.clone();
             wide.target.retain(|flag| flag != "-m32");
@@ -130,13 +155,31 @@ impl Compiler {
         })
     }
 
+    /// The object file for a file in assembly, which may have directives of the preprocessor.
+    ///
+    /// # Errors
+    ///
+    /// The first message of the assembler.
+    pub fn assemble(&self, path: &Path) -> Result<Vec<u8>, String> {
+        let executable = self.executable()?;
+        let failed = |error: io::Error| format!("cannot run {executable}: {error}");
+        let scratch = tempfile::tempdir().map_err(failed)?;
+        let object = scratch.path().join("assembled.o");
+        let mut command = Command::new(executable);
+        command.env("LC_ALL", "C").stdin(Stdio::null());
+        command
+            .args(["-w", "-x", "assembler-with-cpp"])
+            .args(&self.target)
+            .args(&self.preprocessor);
+        let output = command.arg("-c").arg(path).arg("-o").arg(&object).output().map_err(failed)?;
+        if !output.status.success() {
+            return Err(first_error(&decode(&output.stderr)));
+        }
+        fs::read(object).map_err(failed)
+    }
+
     /// Runs on a file, or on a text in its place. Returns the output or the first error.
-    pub(crate) fn run(
-        &self,
-        mode: Mode,
-        path: &Path,
-        text: Option<&str>,
-    ) -> Result<String, String> {
+    pub fn run(&self, mode: Mode, path: &Path, text: Option<&str>) -> Result<String, String> {
         let executable = self.executable()?;
         let failed = |error: io::Error| {
             format!("cannot run {executable}: {error}; name a C compiler with --cc")
@@ -198,8 +241,10 @@ impl Compiler {
 }
 
 /// The most telling line among the messages of a compiler or linker.
-pub(crate) fn first_error(messages: &str) -> String {
-    let telling = |line: &&str| line.contains("error:") || line.contains("undefined reference");
+pub fn first_error(messages: &str) -> String {
+    let telling = |line: &&str| {
+        line.contains("error:") || line.contains("Error:") || line.contains("undefined reference")
+    };
     let line = messages.lines().find(telling).or_else(|| messages.lines().next());
     line.unwrap_or("no message").trim().to_string()
 }

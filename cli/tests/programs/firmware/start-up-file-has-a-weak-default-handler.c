@@ -1,0 +1,9 @@
+// expect: FALSE
+// run: --cc arm-none-eabi-gcc -mcpu=cortex-m3 -mthumb -DIS_DEFAULT_WEAK start-up.s
+// output: Default_Handler() interrupts
+static volatile unsigned char index, counts[2];
+void Default_Handler(void) { index = 2; }
+int main(void) {
+  *(volatile unsigned *)0xe000e100 = 1;
+  for (;;) counts[index] = 1;
+}

@@ -1,0 +1,9 @@
+// expect: UNKNOWN
+// run: --target arm-none-eabi --timelimit 3s
+// output: whether the static objects get their values after 'SystemInit'
+static int next(void) {
+  static unsigned char count;
+  return count++;
+}
+void SystemInit(void) { next(); }
+int main(void) { return 100 / next(); }

@@ -1,0 +1,11 @@
+// expect: UNKNOWN
+// run: -fno-math-errno --timelimit 3s
+// output: errno
+#include <assert.h>
+#include <errno.h>
+#include <math.h>
+int main(void) {
+  errno = 0;
+  sqrt(-1.0);
+  assert(errno == EDOM);
+}
