@@ -15,6 +15,7 @@ const MAX_CRATE_LINES: usize = 10_000;
 /// Crates that may perform I/O.
 const IO_CRATES: &[&str] = &[
     "baseline",
+    "c-compiler",
     "lsp",
     "report",
     "verifier",

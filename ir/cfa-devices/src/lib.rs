@@ -20,6 +20,7 @@ pub mod registers;
 pub mod startup;
 pub mod two_wire;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
 use cfa::objects::Check;
@@ -180,26 +181,39 @@ pub fn absolute_pointers(module: &Module, converted: &FxHashSet<ExprId>) -> Tain
     })
 }
 
-/// Whether a function divides by something that it has computed from the register at an address.
-pub fn is_divider(module: &Module, address: u64) -> bool {
-    let (mut seeds, mut functions) = (Vec::new(), FxHashSet::default());
-    for (at, edge) in module.graph.edges.iter().enumerate() {
-        if let Op::Load { var, addr, .. } = edge.op
-            && module.exprs.as_const(addr) == Some(address.into())
-        {
-            seeds.push(Carrier::Var(var));
-            functions.insert(module.func_of(at));
+/// The constant addresses of the registers from which some function computes a divisor.
+pub fn dividers(module: &Module) -> BTreeSet<u64> {
+    let mut by_function = BTreeMap::<_, Vec<usize>>::new();
+    for at in 0..module.graph.edges.len() {
+        by_function.entry(module.func_of(at)).or_default().push(at);
+    }
+    let mut found = BTreeSet::new();
+    for edges in by_function.values() {
+        let (mut divisors, mut loads) = (Vec::new(), BTreeMap::<_, Vec<_>>::new());
+        for &at in edges {
+            let op = &module.graph.edges[at].op;
+            if let Some(&ObjectOp::Check(Check::Guard {
+                fault: Fault::DivisionByZero, cond, ..
+            })) = op.as_object()
+            {
+                divisors.extend(module.exprs.vars(cond).into_iter().map(Carrier::Var));
+            } else if let Op::Load { var, addr, .. } = *op
+                && is_device_constant(module, addr)
+            {
+                loads.entry(module.exprs.as_const(addr)).or_default().push(Carrier::Var(var));
+            }
+        }
+        if divisors.is_empty() {
+            continue;
+        }
+        for (address, seeds) in loads {
+            let derived = taint_by_name(module, edges, seeds, |_, _| true);
+            if divisors.iter().any(|it| derived.contains(it)) {
+                found.extend(address.map(|it| it as u64));
+            }
         }
     }
-    let mut edges = Vec::from_iter(0..module.graph.edges.len());
-    edges.retain(|&at| functions.contains(&module.func_of(at)));
-    let derived = taint_by_name(module, &edges, seeds, |_, _| true);
-    edges.iter().any(|&at| match module.graph.edges[at].op.as_object() {
-        Some(&ObjectOp::Check(Check::Guard { fault: Fault::DivisionByZero, cond, .. })) => {
-            module.exprs.vars(cond).into_iter().any(|var| derived.contains(&Carrier::Var(var)))
-        }
-        _ => false,
-    })
+    found
 }
 
 /// What may be computed from a constant in a `range` of addresses.

@@ -240,21 +240,22 @@ fn registers(module: &mut Module, uses: &Uses, firmware: &Firmware, is_reset: bo
         .filter(has_state)
         .map(|it| Tracked::new(module, it.clone(), is_reset))
         .collect();
-    let mut dividers = Vec::new();
-    for (&address, &bytes) in &uses.written_peripherals {
+    let is_undescribed = |address: u64, bytes: u32| {
         let overlaps = |it: &cfa::firmware::Register| {
             it.address < address + u64::from(bytes) && address < it.address + u64::from(it.bytes)
         };
-        if loaded.contains(&address.into())
-            && !described.iter().any(overlaps)
+        !described.iter().any(overlaps)
             && !firmware.presumed_memory.iter().any(|range| range.contains(&address))
-        {
-            if cfa_devices::is_divider(module, address) {
-                dividers.push(address..=address);
-            } else {
-                tracked.push(Tracked::undescribed(module, address, bytes));
-            }
+    };
+    for (&address, &bytes) in &uses.written_peripherals {
+        if loaded.contains(&address.into()) && is_undescribed(address, bytes) {
+            tracked.push(Tracked::undescribed(module, address, bytes));
         }
+    }
+    let mut dividers = Vec::new();
+    if module.machine.architecture == cfa::Architecture::Arm && !module.device_memory.is_empty() {
+        let all = cfa_devices::dividers(module).into_iter();
+        dividers.extend(all.filter(|&it| is_undescribed(it, 1)).map(|it| it..=it));
     }
     // What the user says about the status takes the place of the data sheet.
     let two_wire = firmware.two_wire.filter(|ports| {
