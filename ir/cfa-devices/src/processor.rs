@@ -67,9 +67,38 @@ pub struct Uses {
     pub written: Vec<Register>,
     /// The same for the other devices: the size in bytes for each address.
     pub written_peripherals: BTreeMap<u64, u32>,
+    /// The names of the handlers without an enable bit that read one of those, as they do a mask of events.
+    pub configured_handlers: BTreeSet<String>,
 }
 
 impl Uses {
+    /// Fills in [`Self::configured_handlers`].
+    pub fn note_handlers(
+        &mut self,
+        module: &Module,
+        graph: &cfa_analysis::CallGraph,
+        handlers: &[(FuncId, Handler)],
+    ) {
+        let mut readers = BTreeSet::new();
+        for (at, edge) in module.graph.edges.iter().enumerate() {
+            if let Op::Load { addr, .. } = edge.op
+                && let Some(address) = module.exprs.as_const(addr)
+                && self.written_peripherals.contains_key(&(address as u64))
+            {
+                readers.insert(module.func_of(at));
+            }
+        }
+        for (func, handler) in handlers {
+            let is_of_device = handler.irq.is_some_and(|Irq(number)| number >= 0);
+            if is_of_device
+                && handler.enable.is_none()
+                && !graph.reachable([*func]).is_disjoint(&readers)
+            {
+                self.configured_handlers.insert(handler.name.clone());
+            }
+        }
+    }
+
     /// Those of the functions that may be `running`.
     pub fn of(module: &Module, running: &BTreeSet<FuncId>) -> Self {
         let mut uses = Self::default();

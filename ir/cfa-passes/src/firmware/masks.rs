@@ -210,7 +210,7 @@ impl Masks {
             );
             source.bits.push(mask);
         }
-        if handler.origin == Origin::Declared {
+        if handler.origin == Origin::Declared && !uses.configured_handlers.contains(&handler.name) {
             return source;
         }
         let is_of_processor = handler.is_unmaskable || handler.irq.is_some_and(|Irq(it)| it < 0);

@@ -188,7 +188,9 @@ pub(crate) fn add_hardware<'j>(
         assumptions = cfa_devices::startup::loosen_calls(module, &options.firmware);
     }
     let roots = interrupts.handlers.iter().map(|(func, _)| *func).chain([module.main]);
-    let uses = Uses::of(module, &CallGraph::of_module(module).reachable(roots));
+    let graph = CallGraph::of_module(module);
+    let mut uses = Uses::of(module, &graph.reachable(roots));
+    uses.note_handlers(module, &graph, &interrupts.handlers);
     let mut hardware = Hardware::default();
     hardware.assumptions.extend(find_systick(interrupts, &uses));
     let has_guessed = !hardware.assumptions.is_empty();
