@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --timelimit 6s
 // output: not supported
 #include <stdio.h>
 extern int count[];

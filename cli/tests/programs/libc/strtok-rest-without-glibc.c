@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --target arm-none-eabi
+// run: --target arm-none-eabi --timelimit 6s
 // output: strtok_r
 char *strtok_r(char *, const char *, char **);
 void reach_error(void);

@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --timelimit 3s
 // output: the linker may place anywhere
 #include <assert.h>
 struct entry { long key, value; };

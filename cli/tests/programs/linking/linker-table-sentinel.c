@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --timelimit 6s
 // output: the memory around 'first'
 #include <assert.h>
 struct entry { long key, value; };

@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --timelimit 3s
 // output: padding of a structure
 #include <assert.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --verbose
+// run: --verbose --timelimit 6s
 // output: may change
 // no-output: proved [assertion]
 #include <assert.h>

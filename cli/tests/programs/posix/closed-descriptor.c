@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --timelimit 6s
 // output: closed descriptor
 #include <assert.h>
 #include <fcntl.h>

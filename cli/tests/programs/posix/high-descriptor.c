@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --timelimit 6s
 // output: descriptors from 1024 on
 #include <fcntl.h>
 #include <sys/select.h>

@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --timelimit 6s
 // output: 'lseek' on a device
 // On Linux, lseek on /dev/null succeeds and returns 0; the compiled program fails.
 #include <assert.h>

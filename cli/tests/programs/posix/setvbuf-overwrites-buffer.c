@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --timelimit 6s
 // output: contents of a stream's buffer
 #include <assert.h>
 #include <stdio.h>

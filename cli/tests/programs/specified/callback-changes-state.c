@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --64 --preset absint
+// run: --64 --preset absint --timelimit 6s
 // output: assert(!seen)
 #include <assert.h>
 #include <ftw.h>

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --64 --preset absint --checks assertions
+// run: --64 --preset absint --checks assertions --timelimit 6s
 // output: 5 open lines
 // Two results may or may not be one object, and the second call may overwrite the first result.
 #include <assert.h>

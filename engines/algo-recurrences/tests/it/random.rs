@@ -417,13 +417,22 @@ fn program(statements: &[Statement], case: &str, heap: bool) -> String {
 }
 
 #[test]
-fn reachable_errors_are_not_excluded() {
+fn reachable_errors_are_not_excluded_in_arrays() {
+    reachable_errors_are_not_excluded(false);
+}
+
+#[test]
+fn reachable_errors_are_not_excluded_in_the_heap() {
+    reachable_errors_are_not_excluded(true);
+}
+
+fn reachable_errors_are_not_excluded(heap: bool) {
     let programs = std::env::var("CPA_RANDOM_PROGRAMS")
         .ok()
         .and_then(|number| number.parse().ok())
-        .unwrap_or(30);
+        .unwrap_or(15);
     let (mut checked, mut strong) = (0, 0);
-    for seed in 1..7 * programs {
+    for seed in (1..14 * programs).filter(|seed| (seed % 2 == 0) == heap) {
         if checked >= programs {
             break;
         }
@@ -464,7 +473,6 @@ fn reachable_errors_are_not_excluded() {
         // Written such that no literal is out of range.
         let (high, low) = (value / 2, value - value / 2);
         // Fix the input, since another one may produce this result.
-        let heap = seed % 2 == 0;
         let wrong = program(
             &statements,
             &format!("n == {n} && x == {x} && {what} == ({high}) + ({low})"),
