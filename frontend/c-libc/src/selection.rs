@@ -49,7 +49,7 @@ const CALLED_IN_ZLIB: &str = "adler32 adler32_z crc32 crc32_z deflate deflateEnd
     deflateReset deflateResetKeep inflateInit2_ inflateReset inflateReset2 inflateResetKeep \
     inflate_fast inflate_table zcalloc zcfree";
 
-const TEXTS: [&str; 27] = [
+const TEXTS: [&str; 28] = [
     include_str!("models/builtins.c"),
     include_str!("models/complex.c"),
     include_str!("models/ctype.c"),
@@ -64,6 +64,7 @@ const TEXTS: [&str; 27] = [
     include_str!("models/libintl.c"),
     include_str!("models/math.c"),
     include_str!("models/numbers.c"),
+    include_str!("models/pgmspace.c"),
     include_str!("models/signal.c"),
     include_str!("models/socket.c"),
     include_str!("models/stdio.c"),

@@ -28,6 +28,8 @@ fn every_model_has_the_behaviours_of_glibc() {
     let folder = tempfile::tempdir().unwrap();
     let executable = folder.path().join("native");
     let mut untested = cfa_c::modelled_functions();
+    // glibc lacks the functions for the program memory of an AVR; `cli/tests/programs/firmware` tests them.
+    untested.retain(|name| !name.ends_with("_P"));
     let mut failures = 0;
     let files = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/libc")).unwrap();
     for file in
