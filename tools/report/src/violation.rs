@@ -175,9 +175,14 @@ impl Explainer<'_> {
                     .map(|address| self.tracer.objects.pointer(program, address as u64));
                 format!("the pointers are {a} and {b}")
             }
-            (fault, Operands::Binary(operator, a, b)) => {
-                arithmetic(fault, self.value(a)?, operator, self.value(b)?, program.exprs.ty(a))
-            }
+            (fault, Operands::Binary(operator, a, b)) => arithmetic(
+                program,
+                fault,
+                self.value(a)?,
+                operator,
+                self.value(b)?,
+                program.exprs.ty(a),
+            ),
             (_, Operands::Conversion { value, format, to }) => {
                 let value = self.value(value)?;
                 let value = format.map_or(value.to_string(), |ty| cfa::floats::decimal(ty, value));
@@ -204,7 +209,7 @@ impl Explainer<'_> {
                 format!(
                     "-({}) does not fit in `{}`",
                     self.value(value)?,
-                    program.exprs.ty(value).c_name()
+                    type_name(program, program.exprs.ty(value))
                 )
             }
             (Fault::ArrayLength, Operands::Value(length)) => {
@@ -297,17 +302,35 @@ impl Explainer<'_> {
     }
 }
 
-fn arithmetic(fault: Fault, a: i128, operator: &str, b: i128, ty: IntTy) -> String {
+/// The type with a width in which the target computes. On AVR, that with 16 bits is `int`.
+fn type_name(program: &Program, ty: IntTy) -> &'static str {
+    match (program.machine.int_bits, ty.bits, ty.signed) {
+        (16, 16, true) => "int",
+        (16, 16, false) => "unsigned int",
+        (16, 32, true) => "long",
+        (16, 32, false) => "unsigned long",
+        _ => ty.c_name(),
+    }
+}
+
+fn arithmetic(
+    program: &Program,
+    fault: Fault,
+    a: i128,
+    operator: &str,
+    b: i128,
+    ty: IntTy,
+) -> String {
     let operation = format!("{a} {operator} {b}");
     match fault {
         Fault::DivisionByZero => format!("the divisor is zero in {operation}"),
         Fault::DivisionOverflow => {
-            format!("the quotient of {operation} does not fit in `{}`", ty.c_name())
+            format!("the quotient of {operation} does not fit in `{}`", type_name(program, ty))
         }
         Fault::ShiftCount => {
             format!("the count of {operation} is outside the range 0 to {}", ty.bits - 1)
         }
         Fault::ShiftNegative => format!("the left operand of {operation} is negative"),
-        _ => format!("{operation} does not fit in `{}`", ty.c_name()),
+        _ => format!("{operation} does not fit in `{}`", type_name(program, ty)),
     }
 }
