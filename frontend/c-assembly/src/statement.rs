@@ -160,7 +160,7 @@ fn lower_template<H: Host>(
             |word| out.is_function(word) && !is_label(word),
         );
         if let Some(name) = template.foreign_target(is_label) {
-            let what = format!("inline assembly that jumps to '{name}'");
+            let what = format!("inline assembly that jumps to the label '{name}'");
             effect.get_or_insert(Construct::asynchronous(what));
         }
         // No operand declares what it may do with its arguments.

@@ -22,6 +22,9 @@ pub(crate) const JUMPS: &str = "b b.w b.n j tail jmp rjmp";
 
 const ARM_CONDITIONS: &str = "eq ne cs hs cc lo mi pl vs vc hi ls ge lt gt le al";
 
+/// The conditional branches of RISC-V, without the suffixes for zero and for unsigned operands.
+const RISC_V_BRANCHES: &str = "beq bne blt ble bgt bge";
+
 /// The transfers that return, or enter the system or a debugger. The others may call any function.
 const RETURNS_AND_TRAPS: &str = "ret retl retq iret iretq int int3 syscall sysenter hlt ud2 svc swi \
                                  bkpt brk udf ecall ebreak mret sret reti sc rfi trap";
@@ -143,7 +146,7 @@ impl Template {
                 (Architecture::Arm, "bx", "lr" | "r14") | (Architecture::RiscV, "ret", "")
             )
         };
-        self.statements.pop_if(is_return).is_some()
+        !self.writes_return_address() && self.statements.pop_if(is_return).is_some()
     }
 
     /// Whether it is empty, or only waits or orders memory accesses on x86.
@@ -198,14 +201,45 @@ impl Template {
         self.stores() || self.statements.iter().any(loads)
     }
 
-    /// The first name that it jumps to and does not define, unless that `is_label` anyway.
+    /// The first label that it branches to and does not define, unless that `is_label` anyway. For `1b` and `1f`, that is `1`.
     pub(crate) fn foreign_target(&self, is_label: impl Fn(&str) -> bool) -> Option<&str> {
-        let is_name = |word: &String| {
-            word.starts_with(|c: char| c.is_ascii_alphabetic() || c == '_') && !word.contains('%')
+        self.statements.iter().enumerate().find_map(|(at, statement)| {
+            let target = statement.branch_target(self.architecture)?;
+            let (earlier, later) = self.statements.split_at(at + 1);
+            let (label, is_own) = if target.starts_with(|c: char| c.is_ascii_digit()) {
+                let has = |part: &[Statement], label: &str| {
+                    part.iter().flat_map(|it| &it.labels).any(|own| own == label)
+                };
+                match target.split_at(target.len() - 1) {
+                    (label, "b") => (label, has(earlier, label)),
+                    (label, "f") => {
+                        (label, has(later, label) || self.last_labels.iter().any(|it| it == label))
+                    }
+                    _ => return None,
+                }
+            } else {
+                (target, self.defines(target))
+            };
+            (!is_own && !is_label(label)).then_some(label)
+        })
+    }
+
+    /// Whether it may change the address to which the function returns.
+    fn writes_return_address(&self) -> bool {
+        let is_link = |operand: &String| match self.architecture {
+            Architecture::RiscV => is_in("ra x1", operand),
+            _ => is_in("lr r14", operand),
         };
-        let jumps = self.statements.iter().filter(|it| is_in(JUMPS, &it.mnemonic));
-        let mut targets = jumps.filter_map(|it| it.words.get(1));
-        targets.find(|it| is_name(it) && !self.defines(it) && !is_label(it)).map(String::as_str)
+        let writes = |it: &Statement| {
+            let is_read =
+                is_in("bx jr tst cmp", &it.mnemonic) || is_store(&it.mnemonic, self.architecture);
+            !is_read && it.operands.first().is_some_and(is_link)
+        };
+        let moves = |mnemonic: &str| {
+            let mut own = self.statements.iter().filter(|it| it.mnemonic == mnemonic);
+            own.any(|it| it.words.iter().any(is_link))
+        };
+        self.statements.iter().any(writes) || moves("pop") && !moves("push")
     }
 
     /// The unsupported construct, if an instruction or a word that `is_symbol` does more than the operands
@@ -236,6 +270,9 @@ impl Template {
 
     /// Whether it may run a function of the program: it jumps away, or has a word that `is_function`.
     fn may_run_functions(&self, is_function: impl Fn(&str) -> bool) -> bool {
+        if self.writes_return_address() {
+            return true;
+        }
         self.words().any(|words| {
             let returns = is_in(RETURNS_AND_TRAPS, words[0])
                 || matches!(words[..], ["bx", "lr"] | ["jr", "ra"] | ["blr"]);
@@ -260,6 +297,28 @@ pub(crate) fn literal(text: &str) -> Option<i128> {
 }
 
 impl Statement {
+    /// The name or number of the label to which it may branch. One that is made from an operand of the statement has none.
+    fn branch_target(&self, architecture: Architecture) -> Option<&str> {
+        let stem = self.mnemonic.trim_end_matches(".w").trim_end_matches(".n");
+        let is_conditional = match architecture {
+            Architecture::Arm => {
+                is_in("cbz cbnz", stem)
+                    || stem.strip_prefix('b').is_some_and(|rest| is_in(ARM_CONDITIONS, rest))
+            }
+            Architecture::Avr => stem.starts_with("br"),
+            Architecture::RiscV => is_in(RISC_V_BRANCHES, stem.trim_end_matches(['z', 'u'])),
+            Architecture::X86 => stem.starts_with('j'),
+            Architecture::AArch64 | Architecture::PowerPc => false,
+        };
+        if !is_conditional && !is_in(JUMPS, &self.mnemonic) {
+            return None;
+        }
+        let operand = self.operands.last()?.trim_start_matches('*');
+        let mut words = self.words[1..].iter();
+        let word = words.rfind(|word| operand.starts_with(&word.to_ascii_lowercase()))?;
+        (word != "." && !word.contains('%')).then_some(word)
+    }
+
     /// Whether it may write the register r1 of an AVR, as a multiplication does.
     pub(crate) fn may_change_r1(&self) -> bool {
         self.mnemonic.contains("mul")

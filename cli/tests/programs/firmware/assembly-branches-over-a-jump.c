@@ -1,6 +1,6 @@
 // expect: UNKNOWN
 // run: --target arm-none-eabi --interrupt handler --timelimit 3s
-// output: a branch in inline assembly
+// output: jumps to the label '1'
 static volatile unsigned char index, counts[2];
 void from_task(void) {}
 void from_main(void) { index = 2; }
