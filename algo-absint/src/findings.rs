@@ -470,8 +470,12 @@ impl Findings {
                 Some(raised) => {
                     let mut alarm = raised.alarm(program, module);
                     let passes = self.reached.contains(module.graph.edges[*edge].dst.index());
+                    // An access to a device goes round its guard.
+                    let may_go_round = !module.device_memory.is_empty()
+                        && matches!(guard.fault, Fault::NullDereference | Fault::InvalidPointer);
                     // A guard without operands is the end of a path that earlier tests have chosen.
                     if !passes
+                        && !may_go_round
                         && guard.operands != Operands::None
                         && guard.fault.is_conclusive()
                         && guard.fault != Fault::WriteToConstant

@@ -32,6 +32,8 @@ pub struct Firmware {
     /// The addresses of the results of analog-to-digital converters whose range is not stated. The resolution and the
     /// circuit limit their values, so no counterexample relies on one.
     pub analog_results: Vec<RangeInclusive<u64>>,
+    /// Whether no device can access memory, as on most AVRs. Only the stack pointer then makes use of an address.
+    pub lacks_dma: bool,
     /// Whether each read of a volatile scalar is an input.
     pub volatile_inputs: bool,
     /// The interrupt handlers, besides those that have the attribute `interrupt` or `signal`.
@@ -40,10 +42,11 @@ pub struct Firmware {
     pub vectors: Vec<Handler>,
     /// The name of the function that runs after a reset, if the image or the start-up file shows it.
     pub reset: Option<String>,
-    /// The functions that start-up code in assembly may call before `main`, as far as the program defines them.
+    /// The functions that start-up code in assembly may call before or after `main`, and the objects that it may write, as
+    /// far as the program defines them.
     pub startup_calls: Vec<String>,
-    /// Those of them that it may also call if `main` returns.
-    pub final_calls: Vec<String>,
+    /// Whether that code may leave interrupts masked.
+    pub may_start_masked: bool,
     /// The number of high bits that a priority has in the NVIC, if it is known.
     pub priority_bits: Option<u8>,
     /// The functions that begin and end critical sections, which nest.
@@ -169,6 +172,8 @@ pub enum Origin {
     Found,
     /// It is in the vector table of the image or the start-up file and has an effect, so the program must define it.
     Linked,
+    /// A file in assembly names it, and it is not known for what.
+    Named,
 }
 
 impl Handler {

@@ -7,14 +7,15 @@ use board::VectorTable;
 use itertools::Itertools;
 
 use super::{Remarks, Unit};
+use crate::args::InputArgs;
 
 /// Whether a file has a name that compilers take for one of assembly.
 pub(super) fn is_assembly(path: &Path) -> bool {
     path.extension().is_some_and(|ending| ["s", "S", "sx"].iter().any(|known| ending == *known))
 }
 
-/// The vector table of a Cortex-M, if exactly one of some files has one.
-pub(super) fn vector_table(units: &[Unit], remarks: &mut Remarks) -> Option<VectorTable> {
+/// The vector table of the image, or else what some files in assembly say about it.
+pub(super) fn vector_table(args: &InputArgs, units: &[Unit], remarks: &mut Remarks) -> VectorTable {
     let (mut files, mut objects) = (Vec::new(), Vec::new());
     for unit in units {
         let file = unit.path.display();
@@ -30,16 +31,45 @@ pub(super) fn vector_table(units: &[Unit], remarks: &mut Remarks) -> Option<Vect
     }
     let with_table = |(index, file)| Some((file, board::startup::parse(&objects, index)?));
     let found = Vec::from_iter(files.into_iter().enumerate().filter_map(with_table));
-    if !found.iter().map(|(_, table)| table).all_equal() {
-        let files = found.iter().map(|(file, _)| file).join(", ");
-        remarks
-            .notes
-            .insert(format!("the vector tables in {files} differ; name the file of the program"));
-        return None;
+    if let Some(linked) = args.firmware.linked_table() {
+        // In the image, the first object of a section cannot be told from the start of that.
+        let mut table = linked.clone();
+        if let [(_, own)] = &found[..] {
+            table.start.names.extend(
+                own.start.names.iter().filter(|&it| Some(it) != own.reset.as_ref()).cloned(),
+            );
+        }
+        return table;
     }
-    let (file, table) = found.into_iter().next()?;
-    remarks
-        .assumptions
-        .insert(format!("the vector table and the reset handler are those in {file}"));
-    Some(table)
+    let mut table = match &found[..] {
+        [(file, table), others @ ..] if others.iter().all(|(_, other)| other == table) => {
+            let text = format!("the vector table and the reset handler are those in {file}");
+            remarks.assumptions.insert(text);
+            table.clone()
+        }
+        [] => board::startup::without_table(&objects),
+        _ => {
+            let files = found.iter().map(|(file, _)| file).join(", ");
+            let text = format!("the vector tables in {files} differ; name the file of the program");
+            remarks.notes.insert(text);
+            board::startup::without_table(&objects)
+        }
+    };
+    table.handlers.retain(|it| it.irq.is_some() || !c_libc::names::is_function(&it.name));
+    table
+}
+
+/// States what is assumed of files in assembly that the command line names, and fails if one cannot be read.
+pub(super) fn note_named<'p>(
+    paths: impl IntoIterator<Item = &'p Path>,
+    remarks: &mut Remarks,
+) -> Result<(), String> {
+    for path in paths {
+        super::read(path)?;
+        remarks.assumptions.insert(format!(
+            "{}, whose assembly is not analysed, adds no constructor and overrides no definition",
+            path.display()
+        ));
+    }
+    Ok(())
 }

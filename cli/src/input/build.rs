@@ -68,11 +68,9 @@ pub(super) fn read(
     for command in &mut commands {
         command.unit.apply_command_line(args, remarks)?;
     }
-    let table = match args.firmware.linked_table() {
-        Some(_) => None,
-        None => assembly::vector_table(&startup_candidates(&in_assembly, &commands), remarks),
-    };
-    let vectors = Vec::from_iter(args.firmware.vectors(table.as_ref()));
+    assembly::note_named(in_assembly.iter().map(PathBuf::as_path), remarks)?;
+    let table = assembly::vector_table(args, &startup_candidates(&in_assembly, &commands), remarks);
+    let vectors = Vec::from_iter(args.firmware.vectors(&table));
     let unlisted = files.iter().filter(|file| !commands.iter().any(|own| lies_in(own, file)));
     let unlisted = Vec::from_iter(unlisted.unique());
 
@@ -120,7 +118,9 @@ pub(super) fn read(
 /// The files in assembly that may have the vector table: those that are `named`, or else those of a build for a Cortex-M. They are
 /// given to the compiler of its C files, since a build may call the assembler directly.
 fn startup_candidates(named: &[PathBuf], commands: &[Command]) -> Vec<Unit> {
-    let is_model = |command: &&Command| command.is_c && command.unit.compiler.is_for_cortex_m();
+    let is_model = |command: &&Command| {
+        command.is_c && (!named.is_empty() || command.unit.compiler.is_for_cortex_m())
+    };
     let Some(model) = commands.iter().find(is_model) else { return Vec::new() };
     let listed = commands
         .iter()

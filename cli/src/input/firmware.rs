@@ -74,21 +74,21 @@ impl FirmwareArgs {
         handlers.chain(masks.flat_map(|pair| [&*pair.mask, &*pair.unmask]))
     }
 
-    /// The functions that the hardware or the start-up code calls if the program defines them. The `table` is
-    /// that of the start-up file.
-    pub(crate) fn vectors<'a>(
-        &'a self,
-        table: Option<&'a VectorTable>,
-    ) -> impl Iterator<Item = &'a str> {
-        let table = self.linked_table().or(table);
-        let linked = table.into_iter().flat_map(|table| &table.handlers);
+    /// The functions that the hardware or the start-up code calls if the program defines them.
+    pub(crate) fn vectors<'a>(&'a self, table: &'a VectorTable) -> impl Iterator<Item = &'a str> {
         let described = self.svd.iter().flat_map(|device| &device.handlers);
         let core =
             board::CORE_HANDLERS.iter().filter(|_| self.svd.is_some()).map(|(name, _)| *name);
-        let startup = table.into_iter().flat_map(|table| table.callees.values().flatten());
+        let startup = table.routines.values().chain([&table.start]).flat_map(|it| &it.names);
         let startup = startup.map(String::as_str).filter(|&name| name != "main");
         let startup = startup.chain([cfa::firmware::SYSTEM_INIT]);
-        linked.chain(described).map(|handler| &*handler.name).chain(core).chain(startup)
+        table
+            .handlers
+            .iter()
+            .chain(described)
+            .map(|handler| &*handler.name)
+            .chain(core)
+            .chain(startup)
     }
 
     /// The vector table of the image.
@@ -101,14 +101,16 @@ impl FirmwareArgs {
         &self,
         machine: MachineModel,
         compiler: &Compiler,
-        table: Option<VectorTable>,
+        table: VectorTable,
         entry: &str,
         texts: &[Text],
     ) -> Result<Firmware, String> {
         let probe = (machine.architecture == Architecture::Avr && compiler.executable.is_some())
             .then(board::avr::probe);
         let expansion = probe.and_then(|text| {
-            compiler.run(Mode::Preprocess, Path::new("probe.c"), Some(&text)).ok()
+            let mut listing = compiler.clone();
+            listing.preprocessor.push("-dD".into());
+            listing.run(Mode::Preprocess, Path::new("probe.c"), Some(&text)).ok()
         });
         let defined = Vec::from_iter(texts.iter().map(|_| OnceCell::new()));
         let is_known = |name: &str| {

@@ -47,8 +47,7 @@ impl Input {
         self.units.push(Unit { path: model.file.clone().into(), ..caller.clone() });
         self.substitutions.stubs.push(model.file.clone().into());
         self.sources.push(Source { name: model.file, text });
-        // The model may be the only user of a hook.
-        self.unused = vec![Skipped::default(); self.sources.len()];
+        self.unused.push(Skipped::default());
         self.remarks.assumptions.insert(model.assumption);
         let firmware = &mut self.options.firmware;
         firmware.kernel = Some(model.kernel);

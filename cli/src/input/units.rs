@@ -40,8 +40,8 @@ pub(super) struct Preprocessed {
     pub(super) target: Target,
     /// The name of the entry function.
     pub(super) entry: String,
-    /// The vector table in its start-up file.
-    pub(super) table: Option<board::VectorTable>,
+    /// What its image or its files in assembly say about the vector table.
+    pub(super) table: board::VectorTable,
 }
 
 /// Reads the program that consists of exactly these files.
@@ -57,25 +57,18 @@ pub(super) fn read_all(
         unit.apply_command_line(args, remarks)?;
         units.push(unit);
     }
-    let in_assembly =
+    let mut in_assembly =
         Vec::from_iter(units.extract_if(.., |unit| assembly::is_assembly(&unit.path)));
-    let mut table = None;
-    for unit in &in_assembly {
-        read(&unit.path)?;
-        remarks.assumptions.insert(format!(
-            "{}, whose assembly is not analysed, adds no constructor and overrides no definition",
-            unit.path.display()
-        ));
-    }
-    if args.firmware.linked_table().is_none() {
-        table = assembly::vector_table(&in_assembly, remarks);
-    }
+    assembly::note_named(in_assembly.iter().map(|unit| &*unit.path), remarks)?;
     require_agreement(&units)?;
     let texts = units.iter().map(|unit| unit.read(args.preprocess));
     let mut texts = texts.collect::<Result<Vec<_>, _>>()?;
     let preprocesses = texts.iter().any(|text| text.is_preprocessed);
     let target =
         target::decide(&mut units, args, preprocesses, &mut Measurements::default(), remarks)?;
+    // The compiler has only now been told the target.
+    in_assembly.iter_mut().for_each(|unit| unit.compiler.clone_from(&units[0].compiler));
+    let table = assembly::vector_table(args, &in_assembly, remarks);
     let outputs = c_syntax::parallel::map(config.cores, units.len(), |index| {
         texts[index].is_preprocessed.then(|| units[index].preprocess(args.cache.as_ref()))
     });

@@ -82,7 +82,7 @@ pub fn parse<'a>(
         c_libc::forget_inline_copies(&mut ast, &source.text);
         ast.handlers.extend(options.firmware.handlers.iter().map(|it| (&*it.name, false)));
         let vectors = options.firmware.vectors.iter().map(|it| &*it.name);
-        let declared = Vec::from_iter(vectors.filter(|name| ast.declares_function(name)));
+        let declared = Vec::from_iter(vectors.filter(|name| declares(&ast, source, name)));
         ast.handlers.extend(declared.into_iter().map(|name| (name, false)));
         // Only a program without an operating system has a vector table. Any may find a section by `__start_NAME`.
         let has_bounds =
@@ -97,12 +97,21 @@ pub fn parse<'a>(
     };
     let parsed = c_syntax::parallel::map(options.cores, sources.len(), parse_unit);
     let mut asts = parsed.into_iter().collect::<Result<Vec<_>, _>>()?;
-    add_startup_calls(&mut asts, options);
+    add_startup_calls(&mut asts, sources, options);
     Ok(asts)
 }
 
+/// Whether a unit declares a function with a name, or gives that to a symbol by an assembler label.
+fn declares(ast: &ast::Ast<'_>, source: &Source, name: &str) -> bool {
+    let is_label = |annotation: &Annotation| {
+        matches!(*annotation, Annotation::Label((start, end))
+            if source.text[start as usize..end as usize] == *name)
+    };
+    ast.declares_function(name) || ast.annotations.values().flatten().any(is_label)
+}
+
 /// Makes constructors of the functions that start-up code in assembly calls.
-fn add_startup_calls<'a>(asts: &mut [ast::Ast<'a>], options: &'a Options) {
+fn add_startup_calls<'a>(asts: &mut [ast::Ast<'a>], sources: &[Source], options: &'a Options) {
     let calls_main = |ast: &ast::Ast<'_>| {
         ast.exprs.iter().any(|(expr, _)| matches!(expr, ast::Expr::Ident("main")))
     };
@@ -113,22 +122,13 @@ fn add_startup_calls<'a>(asts: &mut [ast::Ast<'a>], options: &'a Options) {
     }
     let names = options.firmware.startup_calls.iter();
     for (priority, name) in (0..).zip(names.filter(|name| !c_libc::names::is_function(name))) {
-        for ast in asts.iter_mut().filter(|ast| ast.declares_function(name)) {
-            let hook = Hook { at_exit: false, priority, is_in_section: false };
-            ast.hooks.push((name, hook));
-            if options.firmware.final_calls.contains(name) {
-                // Destructors run in the reverse order of their priorities.
-                ast.hooks.push((
-                    name,
-                    Hook { at_exit: true, priority: MAX_PRIORITY - priority, ..hook },
-                ));
+        for (ast, source) in asts.iter_mut().zip(sources) {
+            if declares(ast, source, name) {
+                ast.hooks.push((name, Hook { at_exit: false, priority, is_in_section: false }));
             }
         }
     }
 }
-
-/// The greatest priority of a constructor or a destructor.
-const MAX_PRIORITY: u64 = 65535;
 
 /// The definitions that are linked.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -30,6 +30,8 @@ pub(crate) struct Origins {
     pointers: Objects,
     /// Those that it may have as an integer.
     integers: Objects,
+    /// The functions that it may have only as far as the load of a pointer from an unknown place suggests.
+    guessed: Objects,
     /// Those of whose addresses it may be computed in any other way.
     pub(crate) parts: Objects,
     /// Those of whose addresses it may have bytes only as far as a load from an unknown place suggests.
@@ -39,6 +41,11 @@ pub(crate) struct Origins {
 impl Origins {
     /// The objects that the value may have.
     pub(crate) fn whole(&self) -> Objects {
+        &self.known() | &self.guessed
+    }
+
+    /// Those of them that are not guessed.
+    fn known(&self) -> Objects {
         &self.pointers | &self.integers
     }
 
@@ -48,15 +55,18 @@ impl Origins {
 
     /// Those of a value that is computed from this one and has no object.
     pub(crate) fn as_parts(&self) -> Self {
-        Self { parts: self.all(), suspects: self.suspects.clone(), ..Self::default() }
+        let (parts, suspects) = (&self.known() | &self.parts, &self.suspects | &self.guessed);
+        Self { parts, suspects, ..Self::default() }
     }
 
     fn as_integer(&self) -> Self {
-        Self { pointers: Objects::new(), integers: self.whole(), ..self.clone() }
+        Self { pointers: Objects::new(), integers: self.known(), ..self.clone() }
     }
 
     fn is_empty(&self) -> bool {
-        [&self.pointers, &self.integers, &self.parts, &self.suspects].iter().all(|it| it.is_clear())
+        [&self.pointers, &self.integers, &self.guessed, &self.parts, &self.suspects]
+            .iter()
+            .all(|it| it.is_clear())
     }
 
     /// Returns whether it has grown.
@@ -65,6 +75,7 @@ impl Origins {
         for (own, new) in [
             (&mut self.pointers, &other.pointers),
             (&mut self.integers, &other.integers),
+            (&mut self.guessed, &other.guessed),
             (&mut self.parts, &other.parts),
             (&mut self.suspects, &other.suspects),
         ] {
@@ -124,6 +135,10 @@ pub struct Addresses<'m> {
     /// The calls through pointers.
     indirect_calls: FxHashSet<Span>,
     members: FxHashMap<usize, BTreeMap<Member, Origins>>,
+    /// The number of the current pass over the edges.
+    round: u32,
+    /// For each abstract object, the last such pass in which one of its members has grown.
+    grown_in: Vec<u32>,
     /// For each abstract object, those of whose addresses it holds something.
     contents: Vec<Found>,
 }
@@ -159,11 +174,14 @@ impl<'m> Addresses<'m> {
             operands,
             indirect_calls,
             members,
+            round: 0,
+            grown_in: vec![0; provenance.objects.len()],
             contents,
         };
         let (edges, first_generated) = (module.reachable_edges(), original.graph.edges.len());
         let mut has_grown = true;
         while std::mem::take(&mut has_grown) {
+            this.round += 1;
             for &(span, argument) in passed {
                 has_grown |= this.note_operand(span, &this.of(argument));
             }
@@ -209,13 +227,17 @@ impl<'m> Addresses<'m> {
                 let mut value = Origins::default();
                 let members = self.members_at(addr, module.vars[var.index()].ty.bits, is_copy);
                 let is_data = !is_copy && !self.is_pointer[var.index()];
-                for &(object, member) in &members {
+                // What has not grown since the last pass has been read then.
+                let is_new = |&&(object, _): &&(usize, _)| self.grown_in[object] + 1 >= self.round;
+                for &(object, member) in members.iter().filter(is_new) {
                     for (&stored, held) in self.members.get(&object).into_iter().flatten() {
                         let mut read = member.read(stored, held);
                         let is_vague =
                             members.len() > 1 || member.offset.is_none() || stored.offset.is_none();
                         if is_data && is_vague {
                             self.demote(&mut read, held, members.len() > 1);
+                        } else if !is_copy && is_vague {
+                            self.guess(&mut read);
                         }
                         value.join(&read);
                     }
@@ -228,13 +250,11 @@ impl<'m> Addresses<'m> {
                     for (object, member) in
                         self.members_at(addr, module.exprs.ty(value).bits, is_copy)
                     {
-                        has_grown |= self
-                            .members
-                            .entry(object)
-                            .or_default()
-                            .entry(member)
-                            .or_default()
-                            .join(&origins);
+                        let held = self.members.entry(object).or_default().entry(member);
+                        if held.or_default().join(&origins) {
+                            self.grown_in[object] = self.round;
+                            has_grown = true;
+                        }
                     }
                 }
                 has_grown
@@ -253,6 +273,16 @@ impl<'m> Addresses<'m> {
         read.integers.difference_with(&unconverted);
         read.parts.difference_with(&parts);
         read.suspects.union_with(&(&unconverted | &parts));
+        read.suspects.union_with(&std::mem::take(&mut read.guessed));
+    }
+
+    /// Keeps apart the functions of a pointer that is `read` in such a way. It is mostly a pointer to data, from which a
+    /// driver may compute the number of its device.
+    fn guess(&self, read: &mut Origins) {
+        read.guessed.union_with(&(&read.integers & &self.functions));
+        read.integers.difference_with(&self.functions);
+        read.suspects.union_with(&(&read.parts & &self.functions));
+        read.parts.difference_with(&self.functions);
     }
 
     fn note_operand(&mut self, span: Span, value: &Origins) -> bool {
@@ -277,7 +307,12 @@ impl<'m> Addresses<'m> {
             _ if exprs.is_truth(id) => Origins::default(),
             ExprKind::Var(var) => self.variables.get(&var).cloned().unwrap_or_default(),
             ExprKind::Pointer(PointerExpr::Distance(..)) => Origins::default(),
-            ExprKind::Pointer(PointerExpr::Offset { base, .. }) => self.of(base),
+            ExprKind::Pointer(PointerExpr::Offset { base, .. }) => {
+                // A function has no members, so the guess was most likely wrong.
+                let mut origins = self.of(base);
+                origins.suspects.union_with(&std::mem::take(&mut origins.guessed));
+                origins
+            }
             ExprKind::Pointer(PointerExpr::Expose(pointer)) => {
                 self.as_pointer(pointer, self.of(pointer)).as_integer()
             }
@@ -315,7 +350,7 @@ impl<'m> Addresses<'m> {
         let mut pointers = self.objects_of(id);
         if self.module.exprs.as_address(id).is_none() {
             pointers.difference_with(&self.functions);
-            pointers.extend(flowed.whole().intersection(&self.functions));
+            pointers.extend(flowed.known().intersection(&self.functions));
         }
         Origins { pointers, integers: Objects::new(), ..flowed }
     }

@@ -20,12 +20,12 @@ pub mod registers;
 pub mod startup;
 pub mod two_wire;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use cfa::objects::Check;
 use cfa::{BinOp, ExprId, ExprKind, Fault, HavocOrigin, Module, ObjectOp, Op, PointerExpr};
-use cfa_analysis::memory::{Carrier, Tainted, taint, taint_by_name};
+use cfa_analysis::memory::{Carrier, Tainted, sources_by_name, taint, taint_by_name};
 use rustc_hash::FxHashSet;
 
 /// A smaller constant is rather a member of the structure at a null pointer. The RAM of an AVR begins here.
@@ -181,39 +181,33 @@ pub fn absolute_pointers(module: &Module, converted: &FxHashSet<ExprId>) -> Tain
     })
 }
 
-/// The constant addresses of the registers from which some function computes a divisor.
+/// The constant addresses of the registers from which a divisor is computed. A flow through a pointer is missed. So is
+/// one through an array in a function that does not divide, since that rather holds data.
 pub fn dividers(module: &Module) -> BTreeSet<u64> {
-    let mut by_function = BTreeMap::<_, Vec<usize>>::new();
-    for at in 0..module.graph.edges.len() {
-        by_function.entry(module.func_of(at)).or_default().push(at);
-    }
-    let mut found = BTreeSet::new();
-    for edges in by_function.values() {
-        let (mut divisors, mut loads) = (Vec::new(), BTreeMap::<_, Vec<_>>::new());
-        for &at in edges {
-            let op = &module.graph.edges[at].op;
-            if let Some(&ObjectOp::Check(Check::Guard {
-                fault: Fault::DivisionByZero, cond, ..
-            })) = op.as_object()
-            {
-                divisors.extend(module.exprs.vars(cond).into_iter().map(Carrier::Var));
-            } else if let Op::Load { var, addr, .. } = *op
-                && is_device_constant(module, addr)
-            {
-                loads.entry(module.exprs.as_const(addr)).or_default().push(Carrier::Var(var));
-            }
-        }
-        if divisors.is_empty() {
-            continue;
-        }
-        for (address, seeds) in loads {
-            let derived = taint_by_name(module, edges, seeds, |_, _| true);
-            if divisors.iter().any(|it| derived.contains(it)) {
-                found.extend(address.map(|it| it as u64));
-            }
+    let (mut divisors, mut dividing) = (Vec::new(), BTreeSet::new());
+    for edge in &module.graph.edges {
+        if let Some(&ObjectOp::Check(Check::Guard { fault: Fault::DivisionByZero, cond, .. })) =
+            edge.op.as_object()
+        {
+            divisors.push(Carrier::Expr(cond));
+            dividing.insert(module.graph.func(edge.src));
         }
     }
-    found
+    let (mut edges, mut loads) = (Vec::new(), Vec::new());
+    for (at, edge) in module.graph.edges.iter().enumerate() {
+        match edge.op {
+            Op::Load { var, addr, .. } if is_device_constant(module, addr) => {
+                loads.push((Carrier::Var(var), addr));
+            }
+            Op::Load { addr, .. } | Op::Store { addr, .. }
+                if module.exprs.as_address(addr).is_none()
+                    && !dividing.contains(&module.func_of(at)) => {}
+            _ => edges.push(at),
+        }
+    }
+    let sources = sources_by_name(module, &edges, divisors);
+    let dividers = loads.into_iter().filter(|(var, _)| sources.contains(var));
+    dividers.filter_map(|(_, address)| Some(module.exprs.as_const(address)? as u64)).collect()
 }
 
 /// What may be computed from a constant in a `range` of addresses.

@@ -9,8 +9,10 @@ use crate::register_stores;
 use crate::registers::Registers;
 use cfa::firmware::{Bit, Handler, Irq, Origin, Register};
 use cfa::{Architecture, BinOp, CmpOp, ExprId, FuncId, Module, Op, VarId};
+use cfa_analysis::CallGraph;
 use cfa_builder::Builder;
 use itertools::Itertools;
+use rustc_hash::FxHashSet;
 
 /// The first set-enable, clear-enable and priority registers of the NVIC.
 const NVIC_ISER: u64 = 0xe000_e100;
@@ -67,44 +69,23 @@ pub struct Uses {
     pub written: Vec<Register>,
     /// The same for the other devices: the size in bytes for each address.
     pub written_peripherals: BTreeMap<u64, u32>,
-    /// The names of the handlers without an enable bit that read one of those, as they do a mask of events.
+    /// The names of the handlers without an enable bit that may read a register which it writes, as they do a mask of events.
     pub configured_handlers: BTreeSet<String>,
 }
 
 impl Uses {
-    /// Fills in [`Self::configured_handlers`].
-    pub fn note_handlers(
-        &mut self,
+    /// Those of the entry function and the `handlers`. The addresses of the `volatile` lvalues are given.
+    pub fn of(
         module: &Module,
-        graph: &cfa_analysis::CallGraph,
         handlers: &[(FuncId, Handler)],
-    ) {
-        let mut readers = BTreeSet::new();
-        for (at, edge) in module.graph.edges.iter().enumerate() {
-            if let Op::Load { addr, .. } = edge.op
-                && let Some(address) = module.exprs.as_const(addr)
-                && self.written_peripherals.contains_key(&(address as u64))
-            {
-                readers.insert(module.func_of(at));
-            }
-        }
-        for (func, handler) in handlers {
-            let is_of_device = handler.irq.is_some_and(|Irq(number)| number >= 0);
-            if is_of_device
-                && handler.enable.is_none()
-                && !graph.reachable([*func]).is_disjoint(&readers)
-            {
-                self.configured_handlers.insert(handler.name.clone());
-            }
-        }
-    }
-
-    /// Those of the functions that may be `running`.
-    pub fn of(module: &Module, running: &BTreeSet<FuncId>) -> Self {
+        volatile: &FxHashSet<ExprId>,
+    ) -> Self {
         let mut uses = Self::default();
         if module.machine.architecture != Architecture::Arm {
             return uses;
         }
+        let graph = CallGraph::of_module(module);
+        let running = graph.reachable(handlers.iter().map(|(func, _)| *func).chain([module.main]));
         let is_peripheral = |value: &ExprId| {
             let address =
                 module.exprs.as_const(*value).filter(|it| !SYSTEM_CONTROL_SPACE.contains(it));
@@ -143,7 +124,50 @@ impl Uses {
                 uses.written.push(described(address));
             }
         }
+        let readers = uses.readers_of_written(module, &running, volatile);
+        for (func, handler) in handlers {
+            let is_of_device = handler.irq.is_some_and(|Irq(number)| number >= 0);
+            if is_of_device
+                && handler.enable.is_none()
+                && !graph.reachable([*func]).is_disjoint(&readers)
+            {
+                uses.configured_handlers.insert(handler.name.clone());
+            }
+        }
         uses
+    }
+
+    /// The functions that may read a register of a peripheral which one of the `running` functions writes.
+    fn readers_of_written(
+        &self,
+        module: &Module,
+        running: &BTreeSet<FuncId>,
+        volatile: &FxHashSet<ExprId>,
+    ) -> BTreeSet<FuncId> {
+        let may_be_any_register = |address: ExprId| {
+            self.configures_devices
+                && volatile.contains(&address)
+                && module.exprs.as_const(address).is_none()
+                && module.exprs.as_address(crate::root(module, address)).is_none()
+        };
+        let edges = || module.graph.edges.iter();
+        let may_write_any = edges().any(|edge| {
+            matches!(edge.op, Op::Store { addr, .. } if may_be_any_register(addr))
+                && running.contains(&module.graph.func(edge.src))
+        });
+        let may_be_written = |address: ExprId| match module.exprs.as_const(address) {
+            Some(number) if SYSTEM_CONTROL_SPACE.contains(&number) => false,
+            Some(number) => {
+                may_write_any || self.written_peripherals.contains_key(&(number as u64))
+            }
+            None => {
+                may_be_any_register(address)
+                    && (may_write_any || !self.written_peripherals.is_empty())
+            }
+        };
+        let reads =
+            edges().filter(|it| matches!(it.op, Op::Load { addr, .. } if may_be_written(addr)));
+        reads.map(|edge| module.graph.func(edge.src)).collect()
     }
 }
 

@@ -3,13 +3,13 @@
 //!
 //! The front end calls them like constructors. But some vendors call them before the static objects get their initial values,
 //! and so undo what they write to those. And of any other function than `SystemInit` it is only known that the start-up
-//! code names it. The code here allows for all that.
+//! code names it: it may be called any number of times, also after `main`. The code here allows for all that.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::firmware::{Firmware, SYSTEM_INIT};
 use cfa::{ExprId, ExprKind, FuncId, HavocOrigin, IntTy, Module, ObjectId, ObjectOp, Op};
-use cfa::{RegionId, Role, Scope, VarId};
+use cfa::{NodeId, RegionId, Role, Scope, VarId};
 use cfa_analysis::CallGraph;
 use cfa_builder::Builder;
 
@@ -130,10 +130,8 @@ pub fn loosen_calls(module: &mut Module, firmware: &Firmware) -> Option<String> 
         module.graph.edges[at].span = module.funcs[func.index()].span;
     }
     if !is_certain {
-        Builder::after(module, last, |code| {
-            let is_done = unmodelled(code, "whether the start-up code calls more functions");
-            code.branch(is_done, start);
-        });
+        Builder::after(module, last, |code| repeat_from(code, start));
+        call_after_main(module, &calls);
     }
     let graph = CallGraph::of_module(module);
     for (&(at, func), name) in calls.iter().zip(&names) {
@@ -151,6 +149,60 @@ pub fn loosen_calls(module: &mut Module, firmware: &Firmware) -> Option<String> 
 
 fn unmodelled(code: &mut Builder<'_>, what: &str) -> ExprId {
     code.havoc(HavocOrigin::Unmodelled { what: what.into() }, IntTy::INT)
+}
+
+/// Lets executions go back to the `start` of the calls.
+fn repeat_from(code: &mut Builder<'_>, start: NodeId) {
+    let is_done = unmodelled(code, "whether the start-up code calls more functions");
+    code.branch(is_done, start);
+}
+
+/// Lets some calls be made again in any order when the entry function has returned.
+fn call_after_main(module: &mut Module, calls: &[(usize, FuncId)]) {
+    let exit = module.funcs[module.main.index()].body.expect("it is the entry function").exit;
+    let edges = module.graph.edges.iter().enumerate();
+    let returns = Vec::from_iter(edges.filter(|(_, edge)| edge.dst == exit).map(|(at, _)| at));
+    for at in returns {
+        Builder::after(module, at, |code| {
+            let start = code.current;
+            for &(call, func) in calls {
+                let cfa::Edge { op, span, .. } = code.module.graph.edges[call].clone();
+                let name = &code.module.funcs[func.index()].name;
+                let what = format!("whether the start-up code calls '{name}' after 'main'");
+                code.span = span;
+                let is_called = unmodelled(code, &what);
+                code.when(is_called, |code| code.emit(op));
+            }
+            repeat_from(code, start);
+        });
+    }
+}
+
+/// The first static object that the start-up code names and may write, and that the program uses.
+pub fn named_object<'m>(module: &'m Module, firmware: &Firmware) -> Option<&'m str> {
+    let name_of = |holder| match holder {
+        Holder::Object(id) => {
+            let object = &module.objects[id.index()];
+            (object.role == Role::Ordinary && is_writable(module, id)).then_some(&*object.name)
+        }
+        Holder::Variable(id) => {
+            let var = &module.vars[id.index()];
+            (var.role == Role::Ordinary && var.scope == Scope::Global).then_some(&*var.name)
+        }
+    };
+    if firmware.startup_calls.iter().all(|name| name == SYSTEM_INIT) {
+        return None;
+    }
+    let (startup, mut used) = (module.startup_edges(), Vec::new());
+    for (at, edge) in module.graph.edges.iter().enumerate() {
+        match edge.op {
+            _ if startup.binary_search(&at).is_err() => used.extend(edge.op.operands()),
+            Op::Assign { value, .. } | Op::Store { value, .. } => used.push(value),
+            _ => {}
+        }
+    }
+    let mut names = named(module, used).into_iter().filter_map(name_of);
+    names.find(|name| firmware.startup_calls.iter().any(|it| it == name))
 }
 
 /// Lets executions pass by a call.

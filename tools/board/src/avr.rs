@@ -45,7 +45,7 @@ const TWO_WIRE: &str = "cpa_two_wire";
 /// What starts that about the analog-to-digital converter.
 const CONVERTER: &str = "cpa_converter";
 
-/// A text whose expansion by the preprocessor [`Header::parse`] reads.
+/// A text whose expansion by the preprocessor [`Header::parse`] reads. That must keep the definitions of macros, as with `-dD`.
 pub fn probe() -> String {
     let mut text = String::from(
         "#if __has_include(<avr/io.h>)\n#define _SFR_ASM_COMPAT 1\n#include <avr/io.h>\n",
@@ -87,6 +87,8 @@ pub struct Header {
     pub two_wire: Option<TwoWirePorts>,
     /// The addresses of the result of its analog-to-digital converter.
     pub analog_result: Option<RangeInclusive<u64>>,
+    /// Whether it names a register or a bit for DMA, as that of the AT90SCR100 does.
+    pub has_dma: bool,
 }
 
 impl Header {
@@ -102,6 +104,7 @@ impl Header {
                 data,
             }),
             analog_result: addresses(expansion, CONVERTER).map(|[low, high]| low..=high),
+            has_dma: expansion.lines().any(|it| it.starts_with("#define") && it.contains("DMA")),
         }
     }
 }

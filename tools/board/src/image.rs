@@ -12,7 +12,7 @@ use object::elf::{PT_LOAD, SHF_ALLOC, SHF_WRITE};
 use object::read::elf::{ElfFile, FileHeader, ProgramHeader, SectionHeader};
 use object::{Endianness, Object, ObjectKind, ObjectSection, ObjectSymbol, SymbolKind};
 
-use crate::VectorTable;
+use crate::vectors::{Routine, VectorTable, may_mask};
 
 /// The most entries of a vector table.
 pub(crate) const MAX_VECTORS: usize = 512;
@@ -217,20 +217,29 @@ fn read_vectors<Header: FileHeader<Endian = Endianness>>(
             end = end.min(entry - 1);
         }
         if Irq::of_vector(index) == Irq::RESET {
-            table.reset = name.into();
+            table.reset = Some(name.into());
             let mut pending = vec![(name, entry)];
             while let Some((caller, address)) = pending.pop() {
-                if caller == "main" || table.callees.contains_key(caller) {
+                if caller == "main" || table.routines.contains_key(caller) {
                     continue;
                 }
-                let targets = thumb_targets(address - 1..next_function(address), bytes_at);
-                let named = targets.into_iter().filter_map(|it| Some((name_at(it)?, it)));
-                let callees = Vec::from_iter(named.filter(|&(callee, _)| callee != name));
-                table.callees.insert(caller.into(), callees.iter().map(|it| it.0.into()).collect());
-                pending.extend(callees);
+                let code = address - 1..next_function(address);
+                let mut routine = Routine::default();
+                let halves = code.clone().step_by(2).map_while(|at| bytes_at(at, 2));
+                routine.may_mask = may_mask(&Vec::from_iter(halves.flatten().copied()));
+                for target in thumb_targets(code, bytes_at) {
+                    if let Some(callee) = name_at(target).filter(|&callee| callee != name) {
+                        routine.names.push(callee.into());
+                        pending.push((callee, target));
+                    } else if caller == name {
+                        routine.names.extend(object_at(file, target));
+                    }
+                }
+                table.routines.insert(caller.into(), routine);
             }
+            table.start = table.routines.remove(name).unwrap_or_default();
             // A part of the start-up code that is not decoded may call that function, if it is linked.
-            let own = table.callees.entry(name.into()).or_default();
+            let own = &mut table.start.names;
             if file.symbols().any(|it| it.name() == Ok(SYSTEM_INIT))
                 && !own.iter().any(|it| it == SYSTEM_INIT)
             {
@@ -244,7 +253,21 @@ fn read_vectors<Header: FileHeader<Endian = Endianness>>(
             ));
         }
     }
-    (!table.reset.is_empty()).then_some(table)
+    table.reset.is_some().then_some(table)
+}
+
+/// The name of the object that has an address, unless the linker has a symbol for that, as for the start of `.data`.
+fn object_at<Header: FileHeader<Endian = Endianness>>(
+    file: &ElfFile<'_, Header>,
+    address: u64,
+) -> Option<String> {
+    let globals = || file.symbols().filter(|it| it.is_global());
+    if globals().any(|it| it.size() == 0 && it.address() == address) {
+        return None;
+    }
+    let mut objects = globals().filter(|it| it.kind() == SymbolKind::Data);
+    let object = objects.find(|it| address.wrapping_sub(it.address()) < it.size())?;
+    object.name().ok().map(String::from)
 }
 
 /// The words that the Thumb code in a range of addresses loads from its literal pool or with `movw` and `movt`, and the

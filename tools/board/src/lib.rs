@@ -32,7 +32,7 @@ use cfa::{Architecture, MachineModel};
 use itertools::Itertools;
 
 use crate::options::{Interrupt, RegisterName, Statement};
-pub use crate::vectors::VectorTable;
+pub use crate::vectors::{Routine, VectorTable};
 
 /// The handlers of the processor's own interrupts, as CMSIS and libopencm3 name them.
 pub const CORE_HANDLERS: [(&str, Irq); 16] = [
@@ -85,8 +85,8 @@ pub struct Description {
     pub device: Option<svd::Device>,
     /// The contents of the ELF file.
     pub image: Option<image::Image>,
-    /// The vector table in the start-up file. That of the image comes first.
-    pub table: Option<VectorTable>,
+    /// What the image or the files in assembly say about the vector table.
+    pub table: VectorTable,
     /// The contents of the header of an AVR.
     pub avr: avr::Header,
 }
@@ -107,7 +107,13 @@ impl Description {
         let core = Vec::from_iter(
             core.filter_map(|(name, irq)| Handler::of_vector(name.into(), irq, Origin::Found)),
         );
+        let is_port = |range: &RangeInclusive<u64>| {
+            self.avr.ports.as_ref().is_some_and(|ports| range.end() <= ports.end())
+        };
         let mut firmware = Firmware {
+            lacks_dma: self.avr.ports.is_some()
+                && !self.avr.has_dma
+                && self.device_memory.iter().all(is_port),
             device_memory: self.device_memory.into_iter().chain(self.avr.ports).collect(),
             vectors: self.avr.vectors,
             two_wire: self.avr.two_wire,
@@ -135,7 +141,6 @@ impl Description {
                 firmware.vectors.extend(device.handlers.into_iter().chain(core.clone()));
             }
         }
-        let mut table = self.table;
         if let Some(image) = self.image {
             if image.architecture != Some(machine.architecture) {
                 return Err(format!(
@@ -144,13 +149,23 @@ impl Description {
                 ));
             }
             firmware.symbols = Some(image.symbols);
-            table = image.table.or(table);
         }
-        if let Some(table) = table {
-            [firmware.startup_calls, firmware.final_calls] = table.calls_around_main(is_known);
-            firmware.reset = Some(table.reset);
-            firmware.vectors = table.handlers;
+        let Routine { names, may_mask } = self.table.whole_start(is_known);
+        if self.table.reset.is_some() {
+            firmware.startup_calls.clear();
+            firmware.vectors.clear();
         }
+        firmware.startup_calls = firmware.startup_calls.into_iter().chain(names).unique().collect();
+        firmware.may_start_masked = may_mask;
+        for handler in self.table.handlers {
+            // Without the table, what is known about a name is better than nothing.
+            let mut known = firmware.vectors.iter().chain(&core);
+            match known.find(|it| it.name == handler.name && self.table.reset.is_none()) {
+                Some(known) => firmware.vectors.push(known.clone()),
+                None => firmware.vectors.push(handler),
+            }
+        }
+        firmware.reset = self.table.reset;
         for statement in self.statements {
             state(&mut firmware, statement, machine)?;
         }

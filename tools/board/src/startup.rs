@@ -3,70 +3,115 @@
 //!
 //! The assembler has expanded its macros and conditions. In its output, each name that the file uses is a relocation.
 
-use cfa::firmware::{Handler, Irq, Origin, is_vector_section};
+use cfa::firmware::{Handler, Irq, Origin, SYSTEM_INIT, is_vector_section};
 use itertools::Itertools;
 use object::elf::R_ARM_ABS32;
-use object::read::elf::{ElfFile32, ElfSymbol32};
 use object::{
-    Endianness, Object, ObjectSection, ObjectSymbol, Relocation, RelocationFlags, RelocationTarget,
-    SectionIndex, SectionKind, SymbolKind,
+    Architecture, File, Object, ObjectSection, ObjectSymbol, Relocation, RelocationFlags,
+    RelocationTarget, Section, SectionIndex, SectionKind, Symbol, SymbolKind,
 };
 
-use crate::VectorTable;
 use crate::image::{MAX_VECTORS, SPIN};
+use crate::vectors::{Routine, VectorTable, may_mask};
 
-type File<'data> = ElfFile32<'data, Endianness>;
-type Symbol<'data, 'file> = ElfSymbol32<'data, 'file, Endianness>;
+/// The names that linker scripts usually give to the first instruction.
+const ENTRY_POINTS: [&str; 3] = ["_start", "Reset_Handler", "reset_handler"];
 
 /// The table in the object file with an `index`, among all that a program has in assembly. `None` unless that
 /// has the whole vector table of a Cortex-M, and defines the reset handler.
 pub fn parse(objects: &[Vec<u8>], index: usize) -> Option<VectorTable> {
     let file = File::parse(&*objects[index]).ok()?;
-    if file.architecture() != object::Architecture::Arm || !file.is_little_endian() {
-        return None;
-    }
-    let named = file.sections().filter(|it| it.name().is_ok_and(is_vector_section));
-    let section = named.filter(|it| it.relocations().next().is_some()).exactly_one().ok()?;
-    let mut table = VectorTable::default();
-    for (offset, relocation) in section.relocations() {
-        if !is_address(&relocation) || offset % 4 != 0 || offset / 4 >= MAX_VECTORS as u64 {
-            return None;
-        }
-        add_entry(
-            &mut table,
-            &file,
-            Irq::of_vector((offset / 4) as i16),
-            &target(&file, &relocation)?,
-        )?;
-    }
-    if table.reset.is_empty() {
-        return None;
-    }
-    // The linker may append further vectors from a section without code.
-    let has_code = |index| {
-        file.symbols().any(|it| it.section_index() == Some(index) && it.kind() == SymbolKind::Text)
-    };
-    for other in file.sections().filter(|it| it.index() != section.index() && !has_code(it.index()))
-    {
-        for (_, relocation) in other.relocations().filter(|(_, it)| is_address(it)) {
-            let name = name_in_c(&file, &relocation).map(String::from);
-            table.handlers.extend(name.map(|name| Handler {
-                name,
-                origin: Origin::Found,
-                ..Handler::default()
-            }));
-        }
-    }
-    let mut own = named_by_code(&file, |it| it != section.index());
-    own.retain(|name| {
-        table.handlers.iter().all(|it| it.name != *name || it.irq.is_none() && !it.is_unmaskable)
-    });
-    table.callees.entry(table.reset.clone()).or_default().extend(own);
+    let (mut table, _) = whole_table(&file)?;
+    let Routine { mut names, may_mask } = routine(&file);
+    names.retain(|name| table.handlers.iter().all(|it| it.name != *name));
+    table.start.names.extend(names);
+    table.start.may_mask = may_mask;
     let others = objects.iter().enumerate().filter(|&(at, _)| at != index);
     for other in others.filter_map(|(_, data)| File::parse(&**data).ok()) {
         add_definitions(&mut table, &other);
     }
+    let mut explained = table.whole_start(|_| false).names;
+    explained.extend(table.handlers.iter().map(|it| it.name.clone()));
+    for file in objects.iter().filter_map(|data| File::parse(&**data).ok()) {
+        add_possible_handlers(&mut table, &file, &explained);
+    }
     Some(table)
+}
+
+/// What object files for a microcontroller may run if their table is not known: any function that they name may be
+/// a handler, and the code that has an entry point or names `main` may also call its functions before that.
+pub fn without_table(objects: &[Vec<u8>]) -> VectorTable {
+    let mut table = VectorTable::default();
+    for file in objects.iter().filter_map(|data| File::parse(&**data).ok()) {
+        use Architecture::{Arm, Avr, Riscv32, Riscv64};
+        if !matches!(file.architecture(), Arm | Avr | Riscv32 | Riscv64) {
+            continue;
+        }
+        let Routine { names, may_mask } = routine(&file);
+        let is_entry = |symbol: Symbol<'_, '_>| {
+            !symbol.is_undefined() && symbol.name().is_ok_and(|name| ENTRY_POINTS.contains(&name))
+        };
+        if names.iter().any(|name| name == "main") || file.symbols().any(is_entry) {
+            table.start.names.extend(names);
+            table.start.may_mask |= may_mask;
+        }
+        if let Some((own, _)) = whole_table(&file) {
+            let unnumbered = |it: Handler| Handler { irq: None, origin: Origin::Named, ..it };
+            table.handlers.extend(own.handlers.into_iter().map(unnumbered));
+        }
+        add_possible_handlers(&mut table, &file, &[]);
+    }
+    table
+}
+
+/// The entries of the whole vector table in a file, and its section.
+fn whole_table(file: &File<'_>) -> Option<(VectorTable, SectionIndex)> {
+    if file.architecture() != Architecture::Arm || !file.is_little_endian() {
+        return None;
+    }
+    let named = file.sections().filter(|it| it.name().is_ok_and(is_vector_section));
+    let section = named.filter(|it| it.relocations().next().is_some()).exactly_one().ok()?;
+    if has_code(file, &section) {
+        return None;
+    }
+    let mut table = VectorTable::default();
+    for (offset, relocation) in section.relocations() {
+        let is_address = relocation.flags() == RelocationFlags::Elf { r_type: R_ARM_ABS32 };
+        if !is_address || offset % 4 != 0 || offset / 4 >= MAX_VECTORS as u64 {
+            return None;
+        }
+        let irq = Irq::of_vector((offset / 4) as i16);
+        add_entry(&mut table, file, irq, &target(file, &relocation)?)?;
+    }
+    table.reset.is_some().then_some((table, section.index()))
+}
+
+/// Adds the functions that a file names outside a whole table. The linker may append vectors from any section
+/// without code. A name in code counts unless it is `explained`.
+fn add_possible_handlers(table: &mut VectorTable, file: &File<'_>, explained: &[String]) {
+    let of_table = whole_table(file).map(|(_, section)| section);
+    for section in file.sections() {
+        let is_for_debugger = section.name().is_ok_and(|name| name.starts_with(".debug"));
+        if is_for_debugger || Some(section.index()) == of_table {
+            continue;
+        }
+        let is_code = has_code(file, &section);
+        for name in names_in(file, &section) {
+            let is_explained =
+                name == "main" || name == SYSTEM_INIT || is_code && explained.contains(&name);
+            let handler = Handler { name, origin: Origin::Named, ..Handler::default() };
+            if !is_explained && !table.handlers.contains(&handler) {
+                table.handlers.push(handler);
+            }
+        }
+    }
+}
+
+fn has_code(file: &File<'_>, section: &Section<'_, '_>) -> bool {
+    let is_function = |symbol: Symbol<'_, '_>| {
+        symbol.section_index() == Some(section.index()) && symbol.kind() == SymbolKind::Text
+    };
+    file.symbols().any(is_function)
 }
 
 /// Adds the entry for an interrupt. `None` if that shows the table to be no whole one.
@@ -83,8 +128,8 @@ fn add_entry(
     }
     if irq == Irq::RESET {
         // The program may override it.
-        table.callees.insert(name.clone(), Vec::from_iter(symbol.is_weak().then(|| name.clone())));
-        table.reset = name;
+        table.start.names.extend(symbol.is_weak().then(|| name.clone()));
+        table.reset = Some(name);
         return (symbol.is_definition() && loop_labels.is_none()).then_some(());
     }
     let Some(labels) = loop_labels else {
@@ -92,20 +137,17 @@ fn add_entry(
         table.handlers.extend(Handler::of_vector(name, irq, Origin::Linked));
         return Some(());
     };
-    let overridable =
-        labels.into_iter().filter(|it| it.is_weak()).filter_map(|it| it.name().ok()).unique();
-    table
-        .handlers
-        .extend(overridable.filter_map(|name| Handler::of_vector(name.into(), irq, Origin::Found)));
+    let overridable = labels.into_iter();
+    table.handlers.extend(overridable.filter_map(|it| Handler::of_vector(it, irq, Origin::Found)));
     Some(())
 }
 
 /// Adds what another file defines. Each of its functions is taken to call all that the file names.
 fn add_definitions(table: &mut VectorTable, file: &File<'_>) {
-    let callees = named_by_code(file, |_| true);
+    let routine = routine(file);
     for symbol in file.symbols().filter(|it| it.is_global() && !it.is_undefined()) {
         let Ok(name) = symbol.name() else { continue };
-        table.callees.entry(name.into()).or_insert_with(|| callees.clone());
+        table.routines.entry(name.into()).or_insert_with(|| routine.clone());
         if endless_loop(file, &symbol).is_none() {
             let overridden = table.handlers.iter_mut().filter(|it| it.name == name);
             overridden.for_each(|handler| handler.origin = Origin::Linked);
@@ -113,29 +155,26 @@ fn add_definitions(table: &mut VectorTable, file: &File<'_>) {
     }
 }
 
-/// The names in the code of some sections that C may define. Those whose addresses are loaded come first, since a pool of
-/// constants follows its code; but that of `main` comes last.
-fn named_by_code(file: &File<'_>, is_wanted: impl Fn(SectionIndex) -> bool) -> Vec<String> {
-    let code = file.sections().filter(|it| it.kind() == SectionKind::Text && is_wanted(it.index()));
-    let named = code.flat_map(|it| it.relocations()).filter_map(|(_, relocation)| {
-        let name = name_in_c(file, &relocation)?;
-        let rank = match (is_address(&relocation), name) {
-            (true, "main") => 2,
-            (true, _) => 0,
-            (false, _) => 1,
-        };
-        Some((rank, String::from(name)))
-    });
-    named.sorted_by_key(|&(rank, _)| rank).map(|(_, name)| name).collect()
+/// All the code of a file as one routine.
+fn routine(file: &File<'_>) -> Routine {
+    let mut routine = Routine::default();
+    let is_arm = file.architecture() == Architecture::Arm;
+    for section in file.sections().filter(|it| it.kind() == SectionKind::Text) {
+        let is_only_table =
+            section.name().is_ok_and(is_vector_section) && !has_code(file, &section);
+        if !is_only_table {
+            routine.names.extend(names_in(file, &section));
+            routine.may_mask |= is_arm && section.data().is_ok_and(may_mask);
+        }
+    }
+    routine
 }
 
-fn is_address(relocation: &Relocation) -> bool {
-    relocation.flags() == RelocationFlags::Elf { r_type: R_ARM_ABS32 }
-}
-
-/// The name in a relocation, if another file may define it.
-fn name_in_c<'data>(file: &File<'data>, relocation: &Relocation) -> Option<&'data str> {
-    target(file, relocation).filter(|it| it.is_undefined() || it.is_weak())?.name().ok()
+/// The names in a section that another file may define.
+fn names_in(file: &File<'_>, section: &Section<'_, '_>) -> Vec<String> {
+    let symbols = section.relocations().filter_map(|(_, relocation)| target(file, &relocation));
+    let open = symbols.filter(|it| it.is_undefined() || it.is_weak());
+    open.filter_map(|it| it.name().ok().map(String::from)).collect()
 }
 
 fn target<'data, 'file>(
@@ -148,22 +187,22 @@ fn target<'data, 'file>(
     }
 }
 
-/// If the file defines a function as a branch to itself, its symbol and any other that the branch names.
-fn endless_loop<'data, 'file>(
-    file: &'file File<'data>,
-    symbol: &Symbol<'data, 'file>,
-) -> Option<Vec<Symbol<'data, 'file>>> {
+/// If the file defines a function as a branch to itself, the weak ones among its name and any other that the branch has.
+fn endless_loop(file: &File<'_>, symbol: &Symbol<'_, '_>) -> Option<Vec<String>> {
     let section = file.section_by_index(symbol.section_index()?).ok()?;
     if symbol.kind() == SymbolKind::Section {
         return None;
     }
     let start = symbol.address() & !1;
     // The target of a branch to a global name is left to the linker.
-    if let Some((_, relocation)) = section.relocations().find(|(offset, _)| *offset == start) {
-        let label = target(file, &relocation)?;
-        let is_own =
-            label.section_index() == symbol.section_index() && label.address() & !1 == start;
-        return is_own.then(|| vec![*symbol, label]);
-    }
-    (section.data_range(start, 2) == Ok(Some(&SPIN))).then(|| vec![*symbol])
+    let label = match section.relocations().find(|(offset, _)| *offset == start) {
+        Some((_, relocation)) => Some(target(file, &relocation)?),
+        None => None,
+    };
+    let spins = match &label {
+        Some(it) => it.section_index() == symbol.section_index() && it.address() & !1 == start,
+        None => section.data_range(start, 2) == Ok(Some(&SPIN)),
+    };
+    let weak = [symbol].into_iter().chain(&label).filter(|it| it.is_weak());
+    spins.then(|| weak.filter_map(|it| it.name().ok()).unique().map(String::from).collect())
 }

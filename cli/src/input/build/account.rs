@@ -12,6 +12,7 @@ use itertools::Itertools;
 use super::linker::{Linker, Owner, Reason};
 use super::members::{ENTRY_FUNCTIONS, Member, Obstacle};
 use crate::input::Remarks;
+use crate::input::assembly::is_assembly;
 
 /// The number of files or symbols after which a list is cut off.
 const MAX_LISTED: usize = 6;
@@ -42,6 +43,8 @@ pub(super) fn give(
             files(&optional)
         ));
     }
+    // What becomes of the other files is said above.
+    let left_out = Vec::from_iter(left_out.into_iter().filter(|it| !is_assembly(it.path())));
     if !left_out.is_empty() {
         let start = linker.start.map(|start| format!(" starts in {} and", start.path().display()));
         remarks.notes.insert(format!(

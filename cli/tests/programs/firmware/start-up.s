@@ -2,7 +2,10 @@
 /* A start-up file as vendors ship it, for the tests start-up-file-*.c. */
   .syntax unified
   .thumb
-  .section .isr_vector, "a"
+#ifndef TABLE
+#define TABLE .isr_vector
+#endif
+  .section TABLE, "a"
   .word _estack, Reset_Handler
   .fill 13, 4, 0
   .word SysTick_Handler, UART_IRQHandler
@@ -15,12 +18,22 @@
 #endif
 
   .text
+#ifndef HAS_RESET_IN_C
   .global Reset_Handler
   .thumb_func
 Reset_Handler:
+#ifdef MASKS
+  cpsid i
+#endif
+#ifdef SETS_MODE
+  ldr r0, =boot_mode
+  str r1, [r0]
+#endif
   bl set_clock
-  bl main
+  ldr r0, =main
+  blx r0
   bl power_off
+#endif
 #ifdef IS_DEFAULT_WEAK
   .weak Default_Handler
 #endif

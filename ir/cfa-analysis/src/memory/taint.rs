@@ -49,7 +49,7 @@ pub fn taint(
     seeds: Vec<Carrier>,
     propagates: impl Fn(ExprId, ExprId) -> bool,
 ) -> Tainted {
-    taint_through(module, edges, seeds, propagates, |_, region| Some(Carrier::Region(region)))
+    follow(&flows(module, edges, propagates, |_, region| Some(Carrier::Region(region))), seeds)
 }
 
 /// The same, but memory carries a value only between accesses that name the same object, as `table[i]` and `port.base` do.
@@ -60,24 +60,30 @@ pub fn taint_by_name(
     seeds: Vec<Carrier>,
     propagates: impl Fn(ExprId, ExprId) -> bool,
 ) -> Tainted {
-    taint_through(module, edges, seeds, propagates, |mut address, _| {
-        while let ExprKind::Pointer(PointerExpr::Offset { base, .. }) =
-            module.exprs.get(address).kind
-        {
-            address = base;
-        }
-        module.exprs.as_address(address).map(|(object, _)| Carrier::Object(object))
-    })
+    follow(&flows(module, edges, propagates, |address, _| named_object(module, address)), seeds)
 }
 
-/// `memory` gives the carrier of an access by its address and region.
-fn taint_through(
+/// The reverse of [`taint_by_name`]: all that flows into some `sinks`, through any operand.
+pub fn sources_by_name(module: &Module, edges: &[usize], sinks: Vec<Carrier>) -> Tainted {
+    let forward = flows(module, edges, |_, _| true, |address, _| named_object(module, address));
+    follow(&Vec::from_iter(forward.into_iter().map(|(from, to)| (to, from))), sinks)
+}
+
+/// The object that an address names.
+fn named_object(module: &Module, mut address: ExprId) -> Option<Carrier> {
+    while let ExprKind::Pointer(PointerExpr::Offset { base, .. }) = module.exprs.get(address).kind {
+        address = base;
+    }
+    module.exprs.as_address(address).map(|(object, _)| Carrier::Object(object))
+}
+
+/// The edges of the value-flow graph, between the indices of carriers. `memory` gives the carrier of an access by its address and region.
+fn flows(
     module: &Module,
     edges: &[usize],
-    seeds: Vec<Carrier>,
     propagates: impl Fn(ExprId, ExprId) -> bool,
     memory: impl Fn(ExprId, RegionId) -> Option<Carrier>,
-) -> Tainted {
+) -> Vec<(usize, usize)> {
     use Carrier::{Expr, Var};
     let mut flows = Vec::new();
     let mut flow = |from: Carrier, to: Carrier| flows.push((from.index(), to.index()));
@@ -111,6 +117,11 @@ fn taint_through(
             _ => {}
         }
     }
+    flows
+}
+
+/// What some `flows` lead to from `seeds`.
+fn follow(flows: &[(usize, usize)], seeds: Vec<Carrier>) -> Tainted {
     let mut open = Vec::from_iter(seeds.into_iter().map(Carrier::index));
     let indices = flows.iter().map(|&(from, to)| from.max(to)).chain(open.iter().copied());
     let count = indices.max().map_or(0, |last| last + 1);

@@ -28,6 +28,9 @@ use crate::survey::Survey;
 use crate::{Annotations, NeedsExternalsInMemory};
 use cfa_devices::processor::{SYSTEM_CONTROL_SPACE, VTOR, Watch};
 
+/// The addresses of SPL and SPH.
+const AVR_STACK_POINTER: RangeInclusive<i128> = 0x5d..=0x5e;
+
 /// What an access to a device does.
 struct Devices<'a> {
     /// The devices that the current access may get to.
@@ -40,6 +43,8 @@ struct Devices<'a> {
     given: Given,
     /// The vector tables.
     tables: Vec<ObjectId>,
+    /// Whether they make no use of an address, unless it is stored to the stack pointer.
+    lacks_dma: bool,
     /// Whether an SVD file gives the device memory. Such files leave registers out.
     is_described: bool,
     /// The presumed memory whose accesses are reported, with the place of the first. All are one check there.
@@ -86,8 +91,8 @@ pub(super) fn redirect(
         let pointer = pointer_of(&survey.module.graph.edges[at].op);
         pointer.is_some_and(|pointer| pointers.contains(&Carrier::Expr(pointer)))
     };
-    annotations.calls_within_program =
-        calls_within_program(&survey, &annotations.converted, &pointers);
+    let absolute = absolute_pointers(&survey.module, &annotations.converted);
+    annotations.calls_within_program = calls_within_program(&survey, &absolute, &pointers);
     let mut passed = Vec::new();
     for call in &annotations.callbacks.calls {
         passed.extend(
@@ -104,6 +109,7 @@ pub(super) fn redirect(
         constants: Constants::new(module),
         given: Given::new(&options.faults),
         tables: annotations.interrupts.tables.clone(),
+        lacks_dma: options.firmware.lacks_dma,
         is_described: options.firmware.registers.iter().any(|it| it.name.is_some()),
         presumed: Vec::new(),
     };
@@ -136,9 +142,7 @@ pub(super) fn redirect(
                 is_checked,
             );
         }
-    }
-    if !module.device_memory.is_empty() {
-        doubt_absolute_addresses(module, annotations, &survey, options);
+        doubt_absolute_addresses(module, annotations, &survey, &absolute, options);
     }
     annotations.given_flags = devices.given.flags();
     annotations.device_steps = std::mem::take(&mut devices.given.steps);
@@ -147,18 +151,18 @@ pub(super) fn redirect(
     if is_given || !objects.objects.is_empty() || !objects.loads.is_empty() {
         overwrite_loads(module, annotations, &given, options)?;
     }
-    Ok((!module.device_memory.is_empty()).then(|| direct_access::ASSUMPTION.into()))
+    let may_have_dma = !module.device_memory.is_empty() && !options.firmware.lacks_dma;
+    Ok(may_have_dma.then(|| direct_access::ASSUMPTION.into()))
 }
 
-/// The places at which a pointer is tested for null before a call, and is none of the `pointers` that may go to a device.
+/// The places at which a pointer is tested for null before a call, and is neither `absolute` nor one of the `pointers` that may go to a device.
 fn calls_within_program(
     survey: &Survey,
-    converted: &FxHashSet<ExprId>,
+    absolute: &Tainted,
     pointers: &Tainted,
 ) -> FxHashSet<Span> {
     let (module, mut own, mut foreign) =
         (&survey.module, FxHashSet::default(), FxHashSet::default());
-    let absolute = absolute_pointers(module, converted);
     for at in survey.edges() {
         if let Some(&ObjectOp::Check(Check::Guard {
             fault: Fault::NullDereference,
@@ -184,11 +188,11 @@ fn doubt_absolute_addresses(
     module: &mut Module,
     annotations: &mut Annotations,
     survey: &Survey,
+    named: &Tainted,
     options: &Options,
 ) {
     const WHAT: &str = "whether there is memory at an address; add it with --device-memory";
     let is_reported = options.faults.contains(&Fault::UndeclaredMemory);
-    let named = absolute_pointers(&survey.module, &annotations.converted);
     for at in survey.edges() {
         let Some(pointer) = pointer_of(&module.graph.edges[at].op) else { continue };
         let is_named = pointer_of(&survey.module.graph.edges[at].op)
@@ -442,7 +446,9 @@ fn access_device(code: &mut Builder<'_>, op: &Op, surveyed: &Op, devices: &mut D
             let is_for_code = code.module.exprs.as_const(addr) == Some(VTOR.into());
             let is_table = is_for_code
                 && object_in(code.module, value).is_some_and(|it| devices.tables.contains(&it));
-            if !is_table {
+            let is_stack_pointer =
+                code.module.exprs.as_const(addr).is_some_and(|it| AVR_STACK_POINTER.contains(&it));
+            if !is_table && (!devices.lacks_dma || is_stack_pointer) {
                 devices.given.give(code, &devices.addresses, [value, known], is_for_code);
             }
             devices.watch.store(code, &devices.constants, addr, value);

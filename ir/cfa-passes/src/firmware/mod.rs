@@ -154,6 +154,7 @@ pub(crate) fn add_hardware<'j>(
     }
     vectors::validate(module, &mut annotations.interrupts.handlers, &options.firmware);
     vectors::leave_stack_pointer_open(module, annotations);
+    vectors::separate_reset(module, &mut annotations.interrupts);
     let reset = vectors::read_tables(module, annotations);
     vectors::forget_movable_numbers(module, annotations);
     let interrupts = &mut annotations.interrupts;
@@ -163,9 +164,11 @@ pub(crate) fn add_hardware<'j>(
     interrupts.is_reset = reset == Some(module.main)
         || options.entry == "main"
         || options.firmware.reset.as_ref() == Some(&options.entry);
-    interrupts
-        .handlers
-        .retain(|(func, it)| it.origin == Origin::Declared || vectors::acts(module, sites, *func));
+    interrupts.handlers.retain(|(func, it)| {
+        it.origin == Origin::Declared
+            || vectors::acts(module, sites, *func)
+            || vectors::is_called(module, *func)
+    });
     let has_merged = vectors::merge_shared(&mut interrupts.handlers);
     if let Some(code) = vectors::unknown_code(module, interrupts, sites) {
         let at = module.graph.edges.len();
@@ -186,11 +189,15 @@ pub(crate) fn add_hardware<'j>(
     let mut assumptions = None;
     if options.entry == "main" {
         assumptions = cfa_devices::startup::loosen_calls(module, &options.firmware);
+        // A reset handler in a vector table in C has been looked at above.
+        if interrupts.tables.is_empty()
+            && let Some(name) = cfa_devices::startup::named_object(module, &options.firmware)
+        {
+            let span = module.funcs[module.main.index()].span;
+            refuse(module, &format!("start-up code in assembly that may write to '{name}'"), span);
+        }
     }
-    let roots = interrupts.handlers.iter().map(|(func, _)| *func).chain([module.main]);
-    let graph = CallGraph::of_module(module);
-    let mut uses = Uses::of(module, &graph.reachable(roots));
-    uses.note_handlers(module, &graph, &interrupts.handlers);
+    let uses = Uses::of(module, &interrupts.handlers, &annotations.volatile);
     let mut hardware = Hardware::default();
     hardware.assumptions.extend(find_systick(interrupts, &uses));
     let has_guessed = !hardware.assumptions.is_empty();
@@ -290,7 +297,9 @@ fn find_systick(interrupts: &mut Interrupts, uses: &Uses) -> Option<String> {
         return None;
     }
     let handlers = interrupts.handlers.iter_mut().map(|(_, handler)| handler);
-    let handler = handlers.filter(|it| it.irq.is_none() && !it.is_unmaskable).exactly_one().ok()?;
+    let lacks_number =
+        |it: &&mut Handler| it.irq.is_none() && !it.is_unmaskable && it.origin != Origin::Named;
+    let handler = handlers.filter(lacks_number).exactly_one().ok()?;
     handler.irq = Some(Irq::SYSTICK);
     Some(format!(
         "'{}' is the handler of SysTick, the only interrupt that the program enables",
@@ -374,6 +383,7 @@ fn add_handlers<'j>(
             .filter_map(|it| module.funcs[it.index()].body);
         let unmasking = entries.map(|body| (body.entry, vec![Op::Assign { var, value }])).collect();
         Builder::at_nodes(module, unmasking);
+        unmask_after_calls(module, handlers, Op::Assign { var, value });
         let in_handlers = graph.reachable(handlers.iter().map(|(func, _)| *func));
         is_reentrant |= masks::values_of(module, &in_handlers, var).contains(&value);
     }
@@ -392,6 +402,23 @@ fn add_handlers<'j>(
     Some(Preemption { masks, contexts, nesting, jumps })
 }
 
+/// Lets each call of a handler by the program be followed by an operation that unmasks interrupts, as its `reti` does. It
+/// is not known whether the function is compiled to end like that.
+fn unmask_after_calls(module: &mut Module, handlers: &[(FuncId, Handler)], unmask: Op) {
+    for at in 0..module.graph.edges.len() {
+        if let Op::Call { callee, .. } = module.graph.edges[at].op
+            && handlers.iter().any(|(func, _)| *func == callee)
+        {
+            Builder::after(module, at, |code| {
+                let what = "whether the return from a handler that is called unmasks interrupts";
+                let origin = cfa::HavocOrigin::Unmodelled { what: what.into() };
+                let unmasks = code.havoc(origin, cfa::IntTy::INT);
+                code.when(unmasks, |code| code.emit(unmask.clone()));
+            });
+        }
+    }
+}
+
 /// Redirects the accesses to device memory, and calls the dispatchers. Returns what is assumed.
 pub(crate) fn interleave(
     module: &mut Module,
@@ -402,7 +429,10 @@ pub(crate) fn interleave(
     let mut assumptions =
         Vec::from_iter(about_devices(&options.firmware).into_iter().chain(assumptions.clone()));
     let Interrupts { vectors, .. } = &annotations.interrupts;
-    if !vectors.is_empty() && !vectors.contains(&module.main) {
+    let has_other_reset = options.firmware.reset.as_ref().is_some_and(|it| *it != options.entry);
+    if has_other_reset && vectors.is_empty() {
+        assumptions.push("start-up code in assembly sets no variable that it does not name".into());
+    } else if !vectors.is_empty() && !vectors.contains(&module.main) {
         assumptions.push(
             "the start-up code only initialises static objects, and calls the entry function once"
                 .into(),

@@ -114,7 +114,7 @@ pub(super) fn read_tables(module: &Module, annotations: &mut Annotations) -> Opt
             Some((_, known)) if handlers.len() == 1 && !known.is_unmaskable => {
                 known.irq = known.irq.or(handlers[0].irq)
             }
-            Some((_, known)) if known.origin != Origin::Found => {}
+            Some((_, known)) if matches!(known.origin, Origin::Declared | Origin::Linked) => {}
             _ => {
                 interrupts.handlers.retain(|(known, _)| *known != func);
                 interrupts.handlers.extend(handlers.into_iter().map(|it| (func, it)));
@@ -122,6 +122,19 @@ pub(super) fn read_tables(module: &Module, annotations: &mut Annotations) -> Opt
         }
     }
     reset
+}
+
+/// A function that assembly names and that leads to the entry function is a reset handler, and no other handler.
+pub(super) fn separate_reset(module: &Module, interrupts: &mut Interrupts) {
+    let is_guess = |it: &Handler| it.origin == Origin::Named;
+    if !interrupts.handlers.iter().any(|(_, handler)| is_guess(handler)) {
+        return;
+    }
+    let graph = CallGraph::of_module(module);
+    let starts = |(func, handler): &mut (FuncId, Handler)| {
+        is_guess(handler) && graph.reachable([*func]).contains(&module.main)
+    };
+    interrupts.vectors.extend(interrupts.handlers.extract_if(.., starts).map(|(func, _)| func));
 }
 
 /// Takes the numbers from the handlers that the program may put into other vectors: all if it writes to a vector table,
@@ -257,6 +270,15 @@ fn written_global<'m>(module: &'m Module, functions: &BTreeSet<FuncId>) -> Optio
         let is_named = !var.temporary && matches!(var.role, Role::Ordinary | Role::Library);
         (var.scope == Scope::Global && is_named).then_some(&*var.name)
     })
+}
+
+/// Whether some function calls another.
+pub(super) fn is_called(module: &Module, func: FuncId) -> bool {
+    module
+        .graph
+        .edges
+        .iter()
+        .any(|edge| matches!(edge.op, Op::Call { callee, .. } if callee == func))
 }
 
 /// Whether a function may have an effect or a check.

@@ -1,0 +1,9 @@
+// expect: UNKNOWN
+// run: --cc avr-gcc -mmcu=at90scr100 --timelimit 2s
+// output: as by DMA
+#include <avr/io.h>
+static unsigned char index, counts[2];
+int main(void) {
+  USBDMADL = (unsigned)&index;
+  counts[index] = 1;
+}

@@ -1,0 +1,11 @@
+// expect: UNKNOWN
+// run: --cc arm-none-eabi-gcc -mcpu=cortex-m3 -mthumb -DMASKS start-up.s --timelimit 2s
+// output: whether the start-up code leaves interrupts masked
+static int count, *next;
+void UART_IRQHandler(void) { *next = 1; }
+int main(void) {
+  *(volatile unsigned *)0xe000e100 = 1;
+  next = &count;
+  __asm volatile("cpsie i");
+  for (;;) {}
+}
