@@ -4,6 +4,7 @@
 use std::path::Path;
 
 use board::VectorTable;
+use cfa::firmware::{Handler, Origin};
 use itertools::Itertools;
 
 use super::{Remarks, Unit};
@@ -16,7 +17,7 @@ pub(super) fn is_assembly(path: &Path) -> bool {
 
 /// The vector table of the image, or else what some files in assembly say about it.
 pub(super) fn vector_table(args: &InputArgs, units: &[Unit], remarks: &mut Remarks) -> VectorTable {
-    let (mut files, mut objects) = (Vec::new(), Vec::new());
+    let (mut files, mut objects, mut unread) = (Vec::new(), Vec::new(), Vec::new());
     for unit in units {
         let file = unit.path.display();
         match unit.compiler.assemble(&unit.path) {
@@ -26,6 +27,7 @@ pub(super) fn vector_table(args: &InputArgs, units: &[Unit], remarks: &mut Remar
             }
             Err(error) => {
                 remarks.notes.insert(format!("{file} is not searched for a vector table: {error}"));
+                unread.push(format!("(any in {file}, which cannot be assembled)"));
             }
         }
     }
@@ -55,6 +57,11 @@ pub(super) fn vector_table(args: &InputArgs, units: &[Unit], remarks: &mut Remar
             board::startup::without_table(&objects)
         }
     };
+    if table.reset.is_none() {
+        // Such a file may have the table.
+        let unknown = |name| Handler { name, origin: Origin::Linked, ..Handler::default() };
+        table.handlers.extend(unread.into_iter().map(unknown));
+    }
     table.handlers.retain(|it| it.irq.is_some() || !c_libc::names::is_function(&it.name));
     table
 }

@@ -227,12 +227,13 @@ fn read_vectors<Header: FileHeader<Endian = Endianness>>(
                 let mut routine = Routine::default();
                 let halves = code.clone().step_by(2).map_while(|at| bytes_at(at, 2));
                 routine.may_mask = may_mask(&Vec::from_iter(halves.flatten().copied()));
+                let written = written_addresses(code.clone(), bytes_at);
                 for target in thumb_targets(code, bytes_at) {
                     if let Some(callee) = name_at(target).filter(|&callee| callee != name) {
                         routine.names.push(callee.into());
                         pending.push((callee, target));
                     } else if caller == name {
-                        routine.names.extend(object_at(file, target));
+                        routine.names.extend(object_at(file, target, written.contains(&target)));
                     }
                 }
                 table.routines.insert(caller.into(), routine);
@@ -256,18 +257,49 @@ fn read_vectors<Header: FileHeader<Endian = Endianness>>(
     table.reset.is_some().then_some(table)
 }
 
-/// The name of the object that has an address, unless the linker has a symbol for that, as for the start of `.data`.
+/// The name of the object that has an address, unless the linker has a symbol for that, as for the start of `.data`,
+/// and it is not known that it `is_written` outside a loop.
 fn object_at<Header: FileHeader<Endian = Endianness>>(
     file: &ElfFile<'_, Header>,
     address: u64,
+    is_written: bool,
 ) -> Option<String> {
     let globals = || file.symbols().filter(|it| it.is_global());
-    if globals().any(|it| it.size() == 0 && it.address() == address) {
+    if !is_written && globals().any(|it| it.size() == 0 && it.address() == address) {
         return None;
     }
     let mut objects = globals().filter(|it| it.kind() == SymbolKind::Data);
     let object = objects.find(|it| address.wrapping_sub(it.address()) < it.size())?;
     object.name().ok().map(String::from)
+}
+
+/// The addresses that some Thumb code loads into a low register, and stores to before the next comparison or branch. The
+/// loops over a section test its end first.
+fn written_addresses<'a>(
+    code: Range<u64>,
+    bytes_at: impl Fn(u64, u64) -> Option<&'a [u8]>,
+) -> BTreeSet<u64> {
+    let half_at = |at| Some(u64::from(u16::from_le_bytes(bytes_at(at, 2)?.try_into().ok()?)));
+    let (mut registers, mut written) = ([None; 8], BTreeSet::new());
+    for at in code.step_by(2) {
+        let Some(half) = half_at(at) else { break };
+        match half {
+            // `ldr` from the literal pool.
+            0x4800..=0x4fff => {
+                let word = ((at + 4) & !3) + 4 * (half & 0xff);
+                let halves = half_at(word).zip(half_at(word + 2));
+                registers[(half >> 8 & 7) as usize] = halves.map(|(low, high)| high << 16 | low);
+            }
+            // `str`, `strb` and `strh` with a constant offset.
+            0x6000..=0x67ff | 0x7000..=0x77ff | 0x8000..=0x87ff => {
+                written.extend(registers[(half >> 3 & 7) as usize]);
+            }
+            // `cmp`, and the short branches.
+            0x4280..=0x42bf | 0xd000..=0xe7ff => registers = [None; 8],
+            _ => {}
+        }
+    }
+    written
 }
 
 /// The words that the Thumb code in a range of addresses loads from its literal pool or with `movw` and `movt`, and the
@@ -308,6 +340,20 @@ fn thumb_targets<'a>(
 
 #[cfg(test)]
 mod tests {
+    #[test]
+    fn a_store_counts_unless_a_comparison_precedes_it() {
+        let written = |middle: u16| {
+            // ldr r0, 8; the middle one; str r1, [r0]; nop; the address
+            let halves = [0x4801, middle, 0x6001, 0xbf00, 0x0000, 0x2000];
+            let code = Vec::from_iter(halves.into_iter().flat_map(u16::to_le_bytes));
+            let bytes_at = |at: u64, count: u64| code.get(at as usize..(at + count) as usize);
+            Vec::from_iter(super::written_addresses(0..8, bytes_at))
+        };
+        let (movs, cmp) = (0x2105, 0x4290);
+        assert_eq!(written(movs), [0x2000_0000]);
+        assert!(written(cmp).is_empty());
+    }
+
     #[test]
     fn thumb_code_names_its_targets() {
         let halves: [u16; 16] = [

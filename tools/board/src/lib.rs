@@ -160,7 +160,8 @@ impl Description {
         for handler in self.table.handlers {
             // Without the table, what is known about a name is better than nothing.
             let mut known = firmware.vectors.iter().chain(&core);
-            match known.find(|it| it.name == handler.name && self.table.reset.is_none()) {
+            let is_guess = self.table.reset.is_none() && !handler.is_unmaskable;
+            match known.find(|it| it.name == handler.name && is_guess) {
                 Some(known) => firmware.vectors.push(known.clone()),
                 None => firmware.vectors.push(handler),
             }

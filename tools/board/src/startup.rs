@@ -60,6 +60,9 @@ pub fn without_table(objects: &[Vec<u8>]) -> VectorTable {
             table.handlers.extend(own.handlers.into_iter().map(unnumbered));
         }
         add_possible_handlers(&mut table, &file, &[]);
+        if file.architecture() == Arm {
+            add_possible_faults(&mut table, &file);
+        }
     }
     table
 }
@@ -103,6 +106,20 @@ fn add_possible_handlers(table: &mut VectorTable, file: &File<'_>, explained: &[
             if !is_explained && !table.handlers.contains(&handler) {
                 table.handlers.push(handler);
             }
+        }
+    }
+}
+
+/// Adds the functions that a section names where a table has the NMI and the hard fault, which nothing masks.
+fn add_possible_faults(table: &mut VectorTable, file: &File<'_>) {
+    let may_be_table =
+        |it: &Section<'_, '_>| it.name().is_ok_and(is_vector_section) || !has_code(file, it);
+    let entries = file.sections().filter(may_be_table).flat_map(|it| it.relocations());
+    for (_, relocation) in entries.filter(|(offset, _)| matches!(offset, 8 | 12)) {
+        let name = target(file, &relocation).and_then(|it| it.name().ok());
+        let is_named = |name: &&str| table.handlers.iter().any(|it| it.name == *name);
+        if let Some(name) = name.filter(is_named) {
+            table.handlers.extend(Handler::of_vector(name.into(), Irq::HARD_FAULT, Origin::Named));
         }
     }
 }

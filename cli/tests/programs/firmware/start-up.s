@@ -7,7 +7,12 @@
 #endif
   .section TABLE, "a"
   .word _estack, Reset_Handler
-  .fill 13, 4, 0
+#ifdef HAS_NMI
+  .word on_power_loss
+#else
+  .word 0
+#endif
+  .fill 12, 4, 0
   .word SysTick_Handler, UART_IRQHandler
 #ifdef HAS_TIMER
   .word TIMER_IRQHandler
