@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use cfa::{NodeId, Program};
-use cpa_core::{Arg, ArgId, Check, CheckId, Engine, Outcome, Progress};
+use cpa_core::{Arg, ArgId, Check, CheckId, Engine, Facts, Outcome, Progress};
 use report::graph::Graph;
 use verifier::{Activity, Alarm, Observer, Outlook, PossibleViolation, QueryLog};
 
@@ -86,9 +86,16 @@ impl Observer for Monitor {
         self.record(|ledger| ledger.record(checks.iter().map(|check| (check.id, outcome))));
     }
 
-    fn interpreted(&self, unreachable: &BTreeSet<CheckId>, alarms: &BTreeMap<CheckId, Alarm>) {
+    fn interpreted(
+        &self,
+        unreachable: &BTreeSet<CheckId>,
+        alarms: &BTreeMap<CheckId, Alarm>,
+        facts: &Facts,
+    ) {
         self.record(|ledger| {
-            (ledger.unreachable, ledger.alarms) = (unreachable.clone(), alarms.clone())
+            ledger.unreachable = unreachable.clone();
+            ledger.alarms = alarms.clone();
+            ledger.facts = facts.clone();
         });
     }
 

@@ -648,12 +648,15 @@ mod tests {
         *session.monitor.ledger() = Some(Ledger::new(&program, checks.clone()));
         session.monitor.decided(&[&checks[1]], &Outcome::proof());
         let alarm = Alarm { known: "divisor in [0, 9]".into(), ..Alarm::new(AlarmCause::Range) };
-        session.monitor.interpreted(&Default::default(), &[(checks[0].id, alarm)].into());
+        let facts = cpa_core::Facts::default();
+        facts.publish(Arc::new("a ranking function"));
+        session.monitor.interpreted(&Default::default(), &[(checks[0].id, alarm)].into(), &facts);
         assert_eq!(session.monitor.status_line(), "1/2 checks decided, 0 violated; busy");
 
         session.limit_reached.set(Stop::Timeout).unwrap();
         let ledger = session.close_ledger(None).unwrap();
         assert!(session.close_ledger(None).is_none());
+        assert_eq!(ledger.facts.results::<&str>().count(), 1);
         let Ok(Reply::Result(summary)) = session.conclude(&ledger, None) else { panic!() };
         for summary in [*summary, session.abandon()] {
             let result = serde_json::to_value(summary.json()).unwrap();

@@ -118,7 +118,7 @@ impl<'a> Run<'a> {
                 self.decisions.report(&[check], &proof);
             }
         }
-        self.verifier.observer.interpreted(&self.unreachable, &self.passes.alarms);
+        self.verifier.observer.interpreted(&self.unreachable, &self.passes.alarms, &self.facts);
         doubtful
     }
 

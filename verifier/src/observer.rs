@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use cfa::Program;
-use cpa_core::{Check, CheckId, Engine, Outcome, Progress};
+use cpa_core::{Check, CheckId, Engine, Facts, Outcome, Progress};
 
 use crate::{Alarm, Outlook, PossibleViolation};
 
@@ -29,12 +29,19 @@ pub trait Observer: Send + Sync {
     /// Checks have an outcome, which is final unless it is unknown. Called on the caller's thread.
     fn decided(&self, _checks: &[&Check], _outcome: &Outcome) {}
 
-    /// Abstract interpretation has these values for [`Verification::unreachable`] and
-    /// [`Verification::alarms`] so far. Called on the caller's thread.
+    /// Abstract interpretation has these values for [`Verification::unreachable`], [`Verification::alarms`] and
+    /// [`Verification::facts`] so far. Called on the caller's thread.
     ///
     /// [`Verification::unreachable`]: crate::Verification::unreachable
     /// [`Verification::alarms`]: crate::Verification::alarms
-    fn interpreted(&self, _unreachable: &BTreeSet<CheckId>, _alarms: &BTreeMap<CheckId, Alarm>) {}
+    /// [`Verification::facts`]: crate::Verification::facts
+    fn interpreted(
+        &self,
+        _unreachable: &BTreeSet<CheckId>,
+        _alarms: &BTreeMap<CheckId, Alarm>,
+        _facts: &Facts,
+    ) {
+    }
 
     /// A check has its first possible violation. Called on the caller's thread.
     fn possibly_violated(&self, _check: &Check, _possible: &Arc<PossibleViolation>) {}

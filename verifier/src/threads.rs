@@ -440,7 +440,7 @@ impl<'a> ThreadRun<'a> {
         );
         result.facts.publish(Arc::new(self.shared_objects));
         result.searches.push(report);
-        self.verifier.observer.interpreted(&result.unreachable, &result.alarms);
+        self.verifier.observer.interpreted(&result.unreachable, &result.alarms, &result.facts);
         Verification { checks: self.settled, outcome, cpu_time: cx.elapsed(), ..result }
     }
 }
