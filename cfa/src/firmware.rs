@@ -44,9 +44,11 @@ pub struct Firmware {
     pub reset: Option<String>,
     /// The functions that start-up code in assembly may call before or after `main`, and the objects that it may write, as
     /// far as the program defines them.
-    pub startup_calls: Vec<String>,
+    pub startup_names: Vec<String>,
     /// Whether that code may leave interrupts masked.
     pub may_start_masked: bool,
+    /// A file in assembly that may have the vector table, and that cannot be assembled.
+    pub unread_assembly: Option<String>,
     /// The number of high bits that a priority has in the NVIC, if it is known.
     pub priority_bits: Option<u8>,
     /// The functions that begin and end critical sections, which nest.

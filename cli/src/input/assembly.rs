@@ -4,7 +4,6 @@
 use std::path::Path;
 
 use board::VectorTable;
-use cfa::firmware::{Handler, Origin};
 use itertools::Itertools;
 
 use super::{Remarks, Unit};
@@ -17,7 +16,7 @@ pub(super) fn is_assembly(path: &Path) -> bool {
 
 /// The vector table of the image, or else what some files in assembly say about it.
 pub(super) fn vector_table(args: &InputArgs, units: &[Unit], remarks: &mut Remarks) -> VectorTable {
-    let (mut files, mut objects, mut unread) = (Vec::new(), Vec::new(), Vec::new());
+    let (mut files, mut objects, mut unread) = (Vec::new(), Vec::new(), None);
     for unit in units {
         let file = unit.path.display();
         match unit.compiler.assemble(&unit.path) {
@@ -27,16 +26,19 @@ pub(super) fn vector_table(args: &InputArgs, units: &[Unit], remarks: &mut Remar
             }
             Err(error) => {
                 remarks.notes.insert(format!("{file} is not searched for a vector table: {error}"));
-                unread.push(format!("(any in {file}, which cannot be assembled)"));
+                unread.get_or_insert(file.to_string());
             }
         }
     }
     let with_table = |(index, file)| Some((file, board::startup::parse(&objects, index)?));
     let found = Vec::from_iter(files.into_iter().enumerate().filter_map(with_table));
     if let Some(linked) = args.firmware.linked_table() {
-        // In the image, the first object of a section cannot be told from the start of that.
         let mut table = linked.clone();
         if let [(_, own)] = &found[..] {
+            // Unlike the image, the file tells an object from the section that begins with it.
+            if own.reset == table.reset {
+                table.start.first_objects.clear();
+            }
             table.start.names.extend(
                 own.start.names.iter().filter(|&it| Some(it) != own.reset.as_ref()).cloned(),
             );
@@ -58,9 +60,7 @@ pub(super) fn vector_table(args: &InputArgs, units: &[Unit], remarks: &mut Remar
         }
     };
     if table.reset.is_none() {
-        // Such a file may have the table.
-        let unknown = |name| Handler { name, origin: Origin::Linked, ..Handler::default() };
-        table.handlers.extend(unread.into_iter().map(unknown));
+        table.unread = unread;
     }
     table.handlers.retain(|it| it.irq.is_some() || !c_libc::names::is_function(&it.name));
     table

@@ -59,6 +59,13 @@ fn the_guide_for_firmware() {
 }
 
 #[test]
+fn start_up_code_in_an_image() {
+    if crate::targets::compiler("arm-none-eabi-gcc").is_some() {
+        check_in("firmware", include_str!("images.md"));
+    }
+}
+
+#[test]
 fn the_guide_for_contracts() {
     check_in(".", &include_str!("../../../docs/contracts.md").replace(" examples/", " "));
 }

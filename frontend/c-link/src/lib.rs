@@ -39,7 +39,7 @@ pub fn with_unused_bodies(
     let mut all: Vec<&str> = c_libc::imports().collect();
     all.push(&options.entry);
     all.extend(roots);
-    all.extend(options.firmware.startup_calls.iter().map(String::as_str));
+    all.extend(options.firmware.startup_names.iter().map(String::as_str));
     all.extend(
         options
             .firmware
@@ -120,7 +120,7 @@ fn add_startup_calls<'a>(asts: &mut [ast::Ast<'a>], sources: &[Source], options:
     if options.entry != "main" || has_table() && asts.iter().any(calls_main) {
         return;
     }
-    let names = options.firmware.startup_calls.iter();
+    let names = options.firmware.startup_names.iter();
     for (priority, name) in (0..).zip(names.filter(|name| !c_libc::names::is_function(name))) {
         for (ast, source) in asts.iter_mut().zip(sources) {
             if declares(ast, source, name) {

@@ -4,6 +4,7 @@
 //! | Module | Contents |
 //! |---|---|
 //! | [`constants`] | the few values that an address or a stored value may have |
+//! | [`dividers`] | the loads from which a divisor is computed |
 //! | [`processor`] | the addresses and meanings of the registers of a Cortex-M |
 //! | [`registers`] | the state of registers, and the code for an access to them |
 //! | [`startup`] | the functions that start-up code in assembly calls |
@@ -15,17 +16,16 @@
 mod addresses;
 pub mod constants;
 pub mod direct_access;
+pub mod dividers;
 pub mod processor;
 pub mod registers;
 pub mod startup;
 pub mod two_wire;
 
-use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
-use cfa::objects::Check;
-use cfa::{BinOp, ExprId, ExprKind, Fault, HavocOrigin, Module, ObjectOp, Op, PointerExpr};
-use cfa_analysis::memory::{Carrier, Tainted, sources_by_name, taint, taint_by_name};
+use cfa::{BinOp, ExprId, ExprKind, HavocOrigin, Module, Op, PointerExpr};
+use cfa_analysis::memory::{Carrier, Tainted, taint, taint_by_name};
 use rustc_hash::FxHashSet;
 
 /// A smaller constant is rather a member of the structure at a null pointer. The RAM of an AVR begins here.
@@ -179,35 +179,6 @@ pub fn absolute_pointers(module: &Module, converted: &FxHashSet<ExprId>) -> Tain
     taint_by_name(module, &module.reachable_edges(), seeds, |id, operand| {
         carries_address(exprs, id, operand)
     })
-}
-
-/// The constant addresses of the registers from which a divisor is computed. A flow through a pointer is missed. So is
-/// one through an array in a function that does not divide, since that rather holds data.
-pub fn dividers(module: &Module) -> BTreeSet<u64> {
-    let (mut divisors, mut dividing) = (Vec::new(), BTreeSet::new());
-    for edge in &module.graph.edges {
-        if let Some(&ObjectOp::Check(Check::Guard { fault: Fault::DivisionByZero, cond, .. })) =
-            edge.op.as_object()
-        {
-            divisors.push(Carrier::Expr(cond));
-            dividing.insert(module.graph.func(edge.src));
-        }
-    }
-    let (mut edges, mut loads) = (Vec::new(), Vec::new());
-    for (at, edge) in module.graph.edges.iter().enumerate() {
-        match edge.op {
-            Op::Load { var, addr, .. } if is_device_constant(module, addr) => {
-                loads.push((Carrier::Var(var), addr));
-            }
-            Op::Load { addr, .. } | Op::Store { addr, .. }
-                if module.exprs.as_address(addr).is_none()
-                    && !dividing.contains(&module.func_of(at)) => {}
-            _ => edges.push(at),
-        }
-    }
-    let sources = sources_by_name(module, &edges, divisors);
-    let dividers = loads.into_iter().filter(|(var, _)| sources.contains(var));
-    dividers.filter_map(|(_, address)| Some(module.exprs.as_const(address)? as u64)).collect()
 }
 
 /// What may be computed from a constant in a `range` of addresses.

@@ -227,8 +227,9 @@ impl Registers {
         self.tracked.iter().filter(move |it| is_constant || it.register.kept != 0)
     }
 
-    /// Emits a load from device memory.
-    pub fn load(&self, code: &mut Builder<'_>, var: VarId, address: ExprId) {
+    /// Emits a load from device memory. If it `is_divider`, a divisor is computed from it, and no counterexample relies on it
+    /// unless the register is described.
+    pub fn load(&self, code: &mut Builder<'_>, var: VarId, address: ExprId, is_divider: bool) {
         let access = Access { address, ty: code.module.vars[var.index()].ty };
         let constant = code.module.exprs.as_const(address);
         let own = self.described.iter().find(|it| Some(it.address.into()) == constant);
@@ -238,6 +239,9 @@ impl Registers {
         let first = code.module.graph.edges.len();
         code.emit(Op::Havoc { var: result, origin: origin.clone() });
         let after_input = code.module.graph.edges.len();
+        if is_divider {
+            self.doubt_divider(code, result, address);
+        }
         if let Some(device) = self.two_wire {
             device.load(code, result, access);
         }
@@ -273,6 +277,19 @@ impl Registers {
             let value = code.module.read(result);
             code.emit(Op::Assign { var, value });
         }
+    }
+
+    /// Makes the `result` of a load unmodelled, unless a description applies to it.
+    fn doubt_divider(&self, code: &mut Builder<'_>, result: VarId, address: ExprId) {
+        let is_constant = code.module.exprs.as_const(address).is_some();
+        let applies = |it: &&Register| is_constant || it.kept != 0 || it.values.is_some();
+        let bytes = |it: &Register| it.address..=it.address + u64::from(it.bytes) - 1;
+        let ranges = Vec::from_iter(self.described.iter().filter(applies).map(bytes));
+        let is_described = lies_in(code, address, &ranges);
+        let is_doubtful = code.module.exprs.not(is_described);
+        let what = "what the register of a divider holds; describe it with --svd or --register";
+        let origin = HavocOrigin::Unmodelled { what: what.into() };
+        code.when(is_doubtful, |code| code.emit(Op::Havoc { var: result, origin }));
     }
 
     /// Emits a store to device memory.

@@ -8,6 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::firmware::{Firmware, SYSTEM_INIT};
+use cfa::objects::Filling;
 use cfa::{ExprId, ExprKind, FuncId, HavocOrigin, IntTy, Module, ObjectId, ObjectOp, Op};
 use cfa::{NodeId, RegionId, Role, Scope, VarId};
 use cfa_analysis::CallGraph;
@@ -107,8 +108,13 @@ impl Writes {
     }
 }
 
-/// Leaves unmodelled what is not known about the calls of such functions. Returns what is assumed.
-pub fn loosen_calls(module: &mut Module, firmware: &Firmware) -> Option<String> {
+/// Leaves unmodelled what is not known about the calls of such functions, and makes the start-up code's own `writes`
+/// wherever it runs. Returns what is assumed.
+pub fn loosen_calls(module: &mut Module, firmware: &Firmware, writes: &[Op]) -> Option<String> {
+    if !writes.is_empty() {
+        let entry = module.funcs[module.main.index()].body.expect("it is the entry function").entry;
+        Builder::at_nodes(module, BTreeMap::from([(entry, writes.to_vec())]));
+    }
     // Constructors come first in the entry function.
     let first_call = |name: &String| {
         module.graph.edges.iter().enumerate().find_map(|(at, edge)| match edge.op {
@@ -119,7 +125,7 @@ pub fn loosen_calls(module: &mut Module, firmware: &Firmware) -> Option<String> 
             _ => None,
         })
     };
-    let calls = Vec::from_iter(firmware.startup_calls.iter().filter_map(first_call));
+    let calls = Vec::from_iter(firmware.startup_names.iter().filter_map(first_call));
     let name = |func: FuncId| module.funcs[func.index()].name.clone();
     let names = Vec::from_iter(calls.iter().map(|&(_, func)| name(func)));
     let is_certain = matches!(&names[..], [only] if &**only == SYSTEM_INIT);
@@ -131,7 +137,10 @@ pub fn loosen_calls(module: &mut Module, firmware: &Firmware) -> Option<String> 
     }
     if !is_certain {
         Builder::after(module, last, |code| repeat_from(code, start));
-        call_after_main(module, &calls);
+        call_after_main(module, &calls, writes);
+    }
+    for &(at, _) in calls.iter().filter(|_| !writes.is_empty()) {
+        Builder::after(module, at, |code| emit_all(code, writes));
     }
     let graph = CallGraph::of_module(module);
     for (&(at, func), name) in calls.iter().zip(&names) {
@@ -151,20 +160,27 @@ fn unmodelled(code: &mut Builder<'_>, what: &str) -> ExprId {
     code.havoc(HavocOrigin::Unmodelled { what: what.into() }, IntTy::INT)
 }
 
+fn emit_all(code: &mut Builder<'_>, ops: &[Op]) {
+    for op in ops {
+        code.emit(op.clone());
+    }
+}
+
 /// Lets executions go back to the `start` of the calls.
 fn repeat_from(code: &mut Builder<'_>, start: NodeId) {
     let is_done = unmodelled(code, "whether the start-up code calls more functions");
     code.branch(is_done, start);
 }
 
-/// Lets some calls be made again in any order when the entry function has returned.
-fn call_after_main(module: &mut Module, calls: &[(usize, FuncId)]) {
+/// Lets some calls be made again in any order when the entry function has returned, each after some `writes`.
+fn call_after_main(module: &mut Module, calls: &[(usize, FuncId)], writes: &[Op]) {
     let exit = module.funcs[module.main.index()].body.expect("it is the entry function").exit;
     let edges = module.graph.edges.iter().enumerate();
     let returns = Vec::from_iter(edges.filter(|(_, edge)| edge.dst == exit).map(|(at, _)| at));
     for at in returns {
         Builder::after(module, at, |code| {
             let start = code.current;
+            emit_all(code, writes);
             for &(call, func) in calls {
                 let cfa::Edge { op, span, .. } = code.module.graph.edges[call].clone();
                 let name = &code.module.funcs[func.index()].name;
@@ -178,31 +194,20 @@ fn call_after_main(module: &mut Module, calls: &[(usize, FuncId)]) {
     }
 }
 
-/// The first static object that the start-up code names and may write, and that the program uses.
-pub fn named_object<'m>(module: &'m Module, firmware: &Firmware) -> Option<&'m str> {
-    let name_of = |holder| match holder {
-        Holder::Object(id) => {
-            let object = &module.objects[id.index()];
-            (object.role == Role::Ordinary && is_writable(module, id)).then_some(&*object.name)
-        }
-        Holder::Variable(id) => {
-            let var = &module.vars[id.index()];
-            (var.role == Role::Ordinary && var.scope == Scope::Global).then_some(&*var.name)
-        }
-    };
-    if firmware.startup_calls.iter().all(|name| name == SYSTEM_INIT) {
-        return None;
-    }
-    let (startup, mut used) = (module.startup_edges(), Vec::new());
-    for (at, edge) in module.graph.edges.iter().enumerate() {
-        match edge.op {
-            _ if startup.binary_search(&at).is_err() => used.extend(edge.op.operands()),
-            Op::Assign { value, .. } | Op::Store { value, .. } => used.push(value),
-            _ => {}
+/// Operations that give unmodelled values to the `objects` which the start-up code names.
+pub fn writes_to(module: &mut Module, objects: &[ObjectId]) -> Vec<Op> {
+    let mut writes = Vec::new();
+    for &id in objects {
+        if is_writable(module, id) {
+            let &cfa::Object { ref name, size, align, .. } = &module.objects[id.index()];
+            let what = format!("what start-up code in assembly may write to '{name}'").into();
+            let unit = if size % 4 == 0 && align % 4 == 0 { 4 } else { 1 };
+            let value = Filling::Unmodelled { what, unit, has_pointers: true, is_partial: false };
+            let (to, size) = (module.address(id), module.word(size.into()));
+            writes.push(ObjectOp::Fill { to, value, size }.into());
         }
     }
-    let mut names = named(module, used).into_iter().filter_map(name_of);
-    names.find(|name| firmware.startup_calls.iter().any(|it| it == name))
+    writes
 }
 
 /// Lets executions pass by a call.

@@ -12,14 +12,13 @@ use object::elf::{PT_LOAD, SHF_ALLOC, SHF_WRITE};
 use object::read::elf::{ElfFile, FileHeader, ProgramHeader, SectionHeader};
 use object::{Endianness, Object, ObjectKind, ObjectSection, ObjectSymbol, SymbolKind};
 
-use crate::vectors::{Routine, VectorTable, may_mask};
+use crate::thumb::{Code, Reference, SPIN};
+use crate::vectors::{Routine, VectorTable};
 
 /// The most entries of a vector table.
 pub(crate) const MAX_VECTORS: usize = 512;
 /// The most bytes between two sections of static objects that count as one.
 const MAX_GAP: u64 = 1024;
-/// The Thumb instruction that branches to itself.
-pub(crate) const SPIN: [u8; 2] = [0xfe, 0xe7];
 
 /// What such a file says.
 #[derive(Clone, Debug)]
@@ -223,17 +222,17 @@ fn read_vectors<Header: FileHeader<Endian = Endianness>>(
                 if caller == "main" || table.routines.contains_key(caller) {
                     continue;
                 }
-                let code = address - 1..next_function(address);
-                let mut routine = Routine::default();
-                let halves = code.clone().step_by(2).map_while(|at| bytes_at(at, 2));
-                routine.may_mask = may_mask(&Vec::from_iter(halves.flatten().copied()));
-                let written = written_addresses(code.clone(), bytes_at);
-                for target in thumb_targets(code, bytes_at) {
+                let Some(code) = code_at(file, sections, address - 1) else { continue };
+                let range = address - 1..next_function(address);
+                let is_system_init = |it: Reference| name_at(it.target) == Some(SYSTEM_INIT);
+                let may_mask = code.may_mask(range.clone(), is_system_init);
+                let mut routine = Routine { may_mask, ..Routine::default() };
+                for target in code.targets(range) {
                     if let Some(callee) = name_at(target).filter(|&callee| callee != name) {
                         routine.names.push(callee.into());
                         pending.push((callee, target));
-                    } else if caller == name {
-                        routine.names.extend(object_at(file, target, written.contains(&target)));
+                    } else {
+                        add_object(&mut routine, file, target);
                     }
                 }
                 table.routines.insert(caller.into(), routine);
@@ -257,118 +256,30 @@ fn read_vectors<Header: FileHeader<Endian = Endianness>>(
     table.reset.is_some().then_some(table)
 }
 
-/// The name of the object that has an address, unless the linker has a symbol for that, as for the start of `.data`,
-/// and it is not known that it `is_written` outside a loop.
-fn object_at<Header: FileHeader<Endian = Endianness>>(
+/// Adds to a routine the global object that has an address which the routine loads.
+fn add_object<Header: FileHeader<Endian = Endianness>>(
+    routine: &mut Routine,
     file: &ElfFile<'_, Header>,
     address: u64,
-    is_written: bool,
-) -> Option<String> {
+) {
     let globals = || file.symbols().filter(|it| it.is_global());
-    if !is_written && globals().any(|it| it.size() == 0 && it.address() == address) {
-        return None;
-    }
     let mut objects = globals().filter(|it| it.kind() == SymbolKind::Data);
-    let object = objects.find(|it| address.wrapping_sub(it.address()) < it.size())?;
-    object.name().ok().map(String::from)
+    let object = objects.find(|it| address.wrapping_sub(it.address()) < it.size());
+    let name = object.and_then(|it| it.name().ok().map(String::from));
+    if globals().any(|it| it.size() == 0 && it.address() == address) {
+        routine.first_objects.extend(name);
+    } else {
+        routine.names.extend(name);
+    }
 }
 
-/// The addresses that some Thumb code loads into a low register, and stores to before the next comparison or branch. The
-/// loops over a section test its end first.
-fn written_addresses<'a>(
-    code: Range<u64>,
-    bytes_at: impl Fn(u64, u64) -> Option<&'a [u8]>,
-) -> BTreeSet<u64> {
-    let half_at = |at| Some(u64::from(u16::from_le_bytes(bytes_at(at, 2)?.try_into().ok()?)));
-    let (mut registers, mut written) = ([None; 8], BTreeSet::new());
-    for at in code.step_by(2) {
-        let Some(half) = half_at(at) else { break };
-        match half {
-            // `ldr` from the literal pool.
-            0x4800..=0x4fff => {
-                let word = ((at + 4) & !3) + 4 * (half & 0xff);
-                let halves = half_at(word).zip(half_at(word + 2));
-                registers[(half >> 8 & 7) as usize] = halves.map(|(low, high)| high << 16 | low);
-            }
-            // `str`, `strb` and `strh` with a constant offset.
-            0x6000..=0x67ff | 0x7000..=0x77ff | 0x8000..=0x87ff => {
-                written.extend(registers[(half >> 3 & 7) as usize]);
-            }
-            // `cmp`, and the short branches.
-            0x4280..=0x42bf | 0xd000..=0xe7ff => registers = [None; 8],
-            _ => {}
-        }
-    }
-    written
-}
-
-/// The words that the Thumb code in a range of addresses loads from its literal pool or with `movw` and `movt`, and the
-/// targets of its `bl` and `b.w` with their lowest bit set (Arm, *ARMv7-M Architecture Reference Manual*, 2021, A7.7).
-fn thumb_targets<'a>(
-    code: Range<u64>,
-    bytes_at: impl Fn(u64, u64) -> Option<&'a [u8]>,
-) -> Vec<u64> {
-    let half_at = |at| Some(u64::from(u16::from_le_bytes(bytes_at(at, 2)?.try_into().ok()?)));
-    let word_at = |at| Some(half_at(at)? | half_at(at + 2)? << 16);
-    let (mut at, mut targets, mut low_half) = (code.start, Vec::new(), 0);
-    while let Some(first) = half_at(at).filter(|_| at < code.end) {
-        let (second, pool) = (half_at(at + 2).unwrap_or(0), (at + 4) & !3);
-        if first >> 11 == 0b01001 {
-            targets.extend(word_at(pool + 4 * (first & 0xff)));
-        } else if first == 0xf8df {
-            targets.extend(word_at(pool + (second & 0xfff)));
-        } else if first & 0xfb70 == 0xf240 && second & 0x8000 == 0 {
-            let half =
-                (first & 0xf) << 12 | (first & 0x400) << 1 | (second & 0x7000) >> 4 | second & 0xff;
-            let is_movt = first & 0x80 != 0;
-            if is_movt {
-                targets.push(half << 16 | low_half);
-            } else {
-                low_half = half;
-            }
-        } else if first >> 11 == 0b11110 && second & 0x9000 == 0x9000 {
-            let sign = first >> 10 & 1;
-            let [high, low] = [13, 11].map(|bit| !(second >> bit ^ sign) & 1);
-            let offset = high << 23 | low << 22 | (first & 0x3ff) << 12 | (second & 0x7ff) << 1;
-            targets.push((at + 4 + offset).wrapping_sub(sign << 24) | 1);
-        }
-        let is_wide = first >> 11 >= 0b11101;
-        at += if is_wide { 4 } else { 2 };
-    }
-    targets
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn a_store_counts_unless_a_comparison_precedes_it() {
-        let written = |middle: u16| {
-            // ldr r0, 8; the middle one; str r1, [r0]; nop; the address
-            let halves = [0x4801, middle, 0x6001, 0xbf00, 0x0000, 0x2000];
-            let code = Vec::from_iter(halves.into_iter().flat_map(u16::to_le_bytes));
-            let bytes_at = |at: u64, count: u64| code.get(at as usize..(at + count) as usize);
-            Vec::from_iter(super::written_addresses(0..8, bytes_at))
-        };
-        let (movs, cmp) = (0x2105, 0x4290);
-        assert_eq!(written(movs), [0x2000_0000]);
-        assert!(written(cmp).is_empty());
-    }
-
-    #[test]
-    fn thumb_code_names_its_targets() {
-        let halves: [u16; 16] = [
-            0x4770, // bx lr
-            0xf7ff, 0xfffd, // bl 0
-            0xf241, 0x0001, // movw r0, #0x1001
-            0xf6c0, 0x0000, // movt r0, #0x800
-            0xf8df, 0x8008, // ldr.w r8, 0x18
-            0x4902, // ldr r1, 0x1c
-            0xf000, 0xb804, // b.w 0x20
-            0x2345, 0x2001, 0x0101, 0x0800,
-        ];
-        let code = Vec::from_iter(halves.into_iter().flat_map(u16::to_le_bytes));
-        let bytes_at = |at: u64, count: u64| code.get(at as usize..(at + count) as usize);
-        let targets = super::thumb_targets(2..0x18, bytes_at);
-        assert_eq!(targets, [1, 0x0800_1001, 0x2001_2345, 0x0800_0101, 0x21]);
-    }
+/// The contents of the section that has an address.
+fn code_at<'a, Header: FileHeader<Endian = Endianness>>(
+    file: &ElfFile<'a, Header>,
+    sections: &[Placed],
+    address: u64,
+) -> Option<Code<'a>> {
+    let placed = sections.iter().find(|it| it.addresses.contains(&address))?;
+    let bytes = file.section_by_index(placed.index).ok()?.data().ok()?;
+    Some(Code { start: placed.addresses.start, bytes })
 }

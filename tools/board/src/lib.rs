@@ -15,7 +15,8 @@
 //! | [`svd`] | a description of the devices in CMSIS-SVD |
 //! | [`image`] | the linked ELF file |
 //! | [`startup`] | the start-up file in assembly |
-//! | `vectors` | what those two say about the reset and the interrupts |
+//! | `thumb` | the machine code in those two |
+//! | `vectors` | what they say about the reset and the interrupts |
 //! | [`avr`] | the header of an AVR |
 
 pub mod avr;
@@ -23,6 +24,7 @@ pub mod image;
 pub mod options;
 pub mod startup;
 pub mod svd;
+mod thumb;
 mod vectors;
 
 use std::ops::RangeInclusive;
@@ -124,7 +126,7 @@ impl Description {
             ..Firmware::default()
         };
         if !machine.has_glibc() && (is_arm || machine.architecture == Architecture::RiscV) {
-            firmware.startup_calls.push(cfa::firmware::SYSTEM_INIT.into());
+            firmware.startup_names.push(cfa::firmware::SYSTEM_INIT.into());
         }
         if let Some(device) = self.device {
             firmware
@@ -150,12 +152,13 @@ impl Description {
             }
             firmware.symbols = Some(image.symbols);
         }
-        let Routine { names, may_mask } = self.table.whole_start(is_known);
+        let Routine { mut names, first_objects, may_mask } = self.table.whole_start(is_known);
+        names.extend(first_objects);
         if self.table.reset.is_some() {
-            firmware.startup_calls.clear();
+            firmware.startup_names.clear();
             firmware.vectors.clear();
         }
-        firmware.startup_calls = firmware.startup_calls.into_iter().chain(names).unique().collect();
+        firmware.startup_names = firmware.startup_names.into_iter().chain(names).unique().collect();
         firmware.may_start_masked = may_mask;
         for handler in self.table.handlers {
             // Without the table, what is known about a name is better than nothing.
@@ -167,6 +170,7 @@ impl Description {
             }
         }
         firmware.reset = self.table.reset;
+        firmware.unread_assembly = self.table.unread;
         for statement in self.statements {
             state(&mut firmware, statement, machine)?;
         }

@@ -11,8 +11,9 @@ use object::{
     RelocationTarget, Section, SectionIndex, SectionKind, Symbol, SymbolKind,
 };
 
-use crate::image::{MAX_VECTORS, SPIN};
-use crate::vectors::{Routine, VectorTable, may_mask};
+use crate::image::MAX_VECTORS;
+use crate::thumb::{Code, Reference, SPIN};
+use crate::vectors::{Routine, VectorTable};
 
 /// The names that linker scripts usually give to the first instruction.
 const ENTRY_POINTS: [&str; 3] = ["_start", "Reset_Handler", "reset_handler"];
@@ -22,7 +23,7 @@ const ENTRY_POINTS: [&str; 3] = ["_start", "Reset_Handler", "reset_handler"];
 pub fn parse(objects: &[Vec<u8>], index: usize) -> Option<VectorTable> {
     let file = File::parse(&*objects[index]).ok()?;
     let (mut table, _) = whole_table(&file)?;
-    let Routine { mut names, may_mask } = routine(&file);
+    let Routine { mut names, may_mask, .. } = routine(&file);
     names.retain(|name| table.handlers.iter().all(|it| it.name != *name));
     table.start.names.extend(names);
     table.start.may_mask = may_mask;
@@ -47,7 +48,7 @@ pub fn without_table(objects: &[Vec<u8>]) -> VectorTable {
         if !matches!(file.architecture(), Arm | Avr | Riscv32 | Riscv64) {
             continue;
         }
-        let Routine { names, may_mask } = routine(&file);
+        let Routine { names, may_mask, .. } = routine(&file);
         let is_entry = |symbol: Symbol<'_, '_>| {
             !symbol.is_undefined() && symbol.name().is_ok_and(|name| ENTRY_POINTS.contains(&name))
         };
@@ -181,10 +182,21 @@ fn routine(file: &File<'_>) -> Routine {
             section.name().is_ok_and(is_vector_section) && !has_code(file, &section);
         if !is_only_table {
             routine.names.extend(names_in(file, &section));
-            routine.may_mask |= is_arm && section.data().is_ok_and(may_mask);
+            routine.may_mask |= is_arm && may_mask(file, &section);
         }
     }
     routine
+}
+
+/// Whether the Thumb code in a section may leave interrupts masked for anything but `SystemInit`.
+fn may_mask(file: &File<'_>, section: &Section<'_, '_>) -> bool {
+    let is_system_init = |reference: Reference| {
+        let relocation = section.relocations().find(|(offset, _)| *offset == reference.place);
+        let symbol = relocation.and_then(|(_, relocation)| target(file, &relocation));
+        symbol.is_some_and(|it| it.name() == Ok(SYSTEM_INIT))
+    };
+    let code = Code { start: 0, bytes: section.data().unwrap_or_default() };
+    code.may_mask(0..section.size(), is_system_init)
 }
 
 /// The names in a section that another file may define.

@@ -16,6 +16,8 @@ pub struct VectorTable {
     pub routines: BTreeMap<String, Routine>,
     /// The other functions that may be in the table, except those that certainly only spin.
     pub handlers: Vec<Handler>,
+    /// A file in assembly that may have the table, and that cannot be assembled.
+    pub unread: Option<String>,
 }
 
 /// What is known about a piece of machine code.
@@ -23,6 +25,9 @@ pub struct VectorTable {
 pub struct Routine {
     /// The functions that it calls, and the functions and objects whose addresses it loads.
     pub names: Vec<String>,
+    /// The objects at the start of a section, if it loads that address. In a linked file, a use of such an object cannot be told
+    /// from that of the section.
+    pub first_objects: Vec<String>,
     /// Whether it has an instruction that may mask interrupts.
     pub may_mask: bool,
 }
@@ -30,7 +35,7 @@ pub struct Routine {
 impl VectorTable {
     /// All the start-up code as one routine, which does not name `main`. It includes the functions that are not `known` in C.
     pub(crate) fn whole_start(&self, is_known: impl Fn(&str) -> bool) -> Routine {
-        let mut whole = Routine { names: Vec::new(), may_mask: self.start.may_mask };
+        let mut whole = Routine { names: Vec::new(), ..self.start.clone() };
         let mut pending = Vec::from_iter(self.start.names.iter().rev());
         let mut seen = BTreeSet::from(["main"]);
         while let Some(name) = pending.pop() {
@@ -40,6 +45,7 @@ impl VectorTable {
             whole.names.push(name.clone());
             if let Some(routine) = self.routines.get(name).filter(|_| !is_known(name)) {
                 whole.may_mask |= routine.may_mask;
+                whole.first_objects.extend_from_slice(&routine.first_objects);
                 pending.extend(routine.names.iter().rev());
             }
         }
@@ -47,39 +53,16 @@ impl VectorTable {
     }
 }
 
-/// Whether some Thumb code may leave interrupts masked: it has an `msr` to PRIMASK, BASEPRI or FAULTMASK, or a `cpsid` that
-/// the same function does not undo (Arm, *ARMv7-M Architecture Reference Manual*, 2021, B5.2).
-pub(crate) fn may_mask(code: &[u8]) -> bool {
-    const CPSIE_I: u16 = 0xb662;
-    const CPSID_I: u16 = 0xb672;
-    const BX_LR: u16 = 0x4770;
-    let halves = Vec::from_iter(code.as_chunks().0.iter().map(|&it| u16::from_le_bytes(it)));
-    let ends = [CPSIE_I, CPSID_I, BX_LR, u16::from_le_bytes(crate::image::SPIN)];
-    (0..halves.len()).any(|at| match &halves[at..] {
-        [CPSID_I, later @ ..] => later.iter().find(|it| ends.contains(it)) != Some(&CPSIE_I),
-        // `cpsid f`, `cpsid if` and `msr`.
-        [0xb671 | 0xb673, ..] | [0xf380..=0xf38f, 0x8810..=0x8813, ..] => true,
-        _ => false,
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use super::{Routine, VectorTable};
-
-    #[test]
-    fn a_mask_counts_unless_its_function_clears_it() {
-        let (mask, unmask, spin) = ([0x72, 0xb6], [0x62, 0xb6], [0xfe, 0xe7]);
-        assert!(!super::may_mask(&[mask, unmask, spin].concat()));
-        assert!(super::may_mask(&[mask, spin, unmask].concat()));
-        assert!(super::may_mask(&[mask, mask, unmask].concat()));
-    }
 
     #[test]
     fn calls_are_followed_through_assembly_only() {
         let routine = |names: &[&str], may_mask| Routine {
             names: names.iter().map(|&it| it.into()).collect(),
             may_mask,
+            ..Routine::default()
         };
         let routines = [
             ("helper".into(), routine(&["clock"], false)),

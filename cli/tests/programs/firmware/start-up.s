@@ -37,6 +37,9 @@ Reset_Handler:
   bl set_clock
   ldr r0, =main
   blx r0
+#ifdef UNMASKS_AT_THE_END
+  cpsie i
+#endif
   bl power_off
 #endif
 #ifdef IS_DEFAULT_WEAK

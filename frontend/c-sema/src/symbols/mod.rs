@@ -336,6 +336,16 @@ impl<'a> Symbols<'a> {
         aliases.get(&key).copied().unwrap_or(key)
     }
 
+    /// The symbol that a name denotes in a file of assembly. An alias denotes its target.
+    pub fn external_key<'n>(&self, name: &'n str) -> SymbolKey<'n>
+    where
+        'a: 'n,
+    {
+        let aliases: &FxHashMap<SymbolKey<'n>, SymbolKey<'n>> = &self.aliases;
+        let key = SymbolKey { name, unit: None };
+        aliases.get(&key).copied().unwrap_or(key)
+    }
+
     /// Whether an identifier of a unit is an alias whose target is known.
     pub fn is_alias(&self, file: usize, name: &str) -> bool {
         self.own_key(file, name) != self.key(file, name)

@@ -182,6 +182,12 @@ impl<'a> Lower<'a> {
             }
             _ => {
                 let binding = self.allocate(key, id);
+                if self.is_named_by_startup(key)
+                    && let Binding::Place(Place::Memory(address), _) = binding
+                {
+                    let object = self.exprs.as_address(address).map(|(object, _)| object);
+                    self.annotations.interrupts.named_by_startup.extend(object);
+                }
                 self.bind_symbol(key, binding.clone());
                 binding
             }
@@ -201,6 +207,11 @@ impl<'a> Lower<'a> {
         }
         self.bind(id, binding.clone(), range.1);
         self.static_init(declaration, &binding, !prevails, range);
+    }
+
+    /// Whether start-up code in assembly names a symbol.
+    fn is_named_by_startup(&self, key: SymbolKey<'a>) -> bool {
+        self.options.firmware.startup_names.iter().any(|it| self.symbols.external_key(it) == key)
     }
 
     /// Allocates a symbol at its first declaration, whose type may be incomplete or overridden.
@@ -232,6 +243,7 @@ impl<'a> Lower<'a> {
         let is_libc = || c_libc::names::GLOBALS.iter().any(|(name, _)| *name == key.name);
         let taken = escapes
             || self.preemptible && !is_libc()
+            || self.is_named_by_startup(key)
             || self.preanalysis.is_symbol_taken(key)
             || self.ast().in_sections.contains(&key.name);
         let more = flexible_room(unit, &ty, declaration.initialiser);

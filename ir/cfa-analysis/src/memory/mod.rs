@@ -29,7 +29,7 @@ pub use placement::{Assumption, Dependence, Dependences, Observation};
 pub use provenance::{AbstractObject, Offset, Pointer, Provenance, Source, Tag};
 pub use reach::{Callback, Reach, Targets, callbacks};
 pub use regions::{Partition, UnknownAccess, partition, regions};
-pub use taint::{Carrier, Tainted, sources_by_name, taint, taint_by_name};
+pub use taint::{Carrier, Tainted, sources, taint, taint_by_name};
 
 /// What the analysis must know beyond the module.
 #[derive(Default)]

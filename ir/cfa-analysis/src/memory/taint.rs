@@ -2,7 +2,7 @@
 //! Flow-insensitive reachability in the value-flow graph of a module with regions.
 
 use cfa::builder::Adjacency;
-use cfa::{ExprId, ExprKind, Module, ObjectId, Op, PointerExpr, RegionId, VarId};
+use cfa::{ExprId, ExprKind, Module, Op, PointerExpr, RegionId, VarId};
 use fixedbitset::FixedBitSet;
 
 /// A node of a value-flow graph.
@@ -14,8 +14,8 @@ pub enum Carrier {
     Var(VarId),
     /// The contents of a region.
     Region(RegionId),
-    /// The contents of a declared object.
-    Object(ObjectId),
+    /// The contents of a smaller part of memory, such as an object. Each analysis numbers its own.
+    Cell(usize),
 }
 
 impl Carrier {
@@ -25,7 +25,7 @@ impl Carrier {
             Self::Expr(id) => 4 * id.index(),
             Self::Var(var) => 4 * var.index() + 1,
             Self::Region(region) => 4 * region.index() + 2,
-            Self::Object(object) => 4 * object.index() + 3,
+            Self::Cell(number) => 4 * number + 3,
         }
     }
 }
@@ -49,7 +49,7 @@ pub fn taint(
     seeds: Vec<Carrier>,
     propagates: impl Fn(ExprId, ExprId) -> bool,
 ) -> Tainted {
-    follow(&flows(module, edges, propagates, |_, region| Some(Carrier::Region(region))), seeds)
+    follow(&flows(module, edges, propagates, |_, _, region| [Carrier::Region(region)]), seeds)
 }
 
 /// The same, but memory carries a value only between accesses that name the same object, as `table[i]` and `port.base` do.
@@ -60,29 +60,34 @@ pub fn taint_by_name(
     seeds: Vec<Carrier>,
     propagates: impl Fn(ExprId, ExprId) -> bool,
 ) -> Tainted {
-    follow(&flows(module, edges, propagates, |address, _| named_object(module, address)), seeds)
+    follow(&flows(module, edges, propagates, |_, address, _| object_cell(module, address)), seeds)
 }
 
-/// The reverse of [`taint_by_name`]: all that flows into some `sinks`, through any operand.
-pub fn sources_by_name(module: &Module, edges: &[usize], sinks: Vec<Carrier>) -> Tainted {
-    let forward = flows(module, edges, |_, _| true, |address, _| named_object(module, address));
+/// The reverse: all that flows into some `sinks`, through any operand. `cells` gives what the load or the store at an edge accesses.
+pub fn sources(
+    module: &Module,
+    edges: &[usize],
+    sinks: Vec<Carrier>,
+    cells: impl Fn(usize) -> Vec<Carrier>,
+) -> Tainted {
+    let forward = flows(module, edges, |_, _| true, |at, _, _| cells(at));
     follow(&Vec::from_iter(forward.into_iter().map(|(from, to)| (to, from))), sinks)
 }
 
-/// The object that an address names.
-fn named_object(module: &Module, mut address: ExprId) -> Option<Carrier> {
+/// The cell for the object that an address names.
+fn object_cell(module: &Module, mut address: ExprId) -> Option<Carrier> {
     while let ExprKind::Pointer(PointerExpr::Offset { base, .. }) = module.exprs.get(address).kind {
         address = base;
     }
-    module.exprs.as_address(address).map(|(object, _)| Carrier::Object(object))
+    module.exprs.as_address(address).map(|(object, _)| Carrier::Cell(object.index()))
 }
 
-/// The edges of the value-flow graph, between the indices of carriers. `memory` gives the carrier of an access by its address and region.
-fn flows(
+/// The edges of the value-flow graph, between the indices of carriers. `memory` gives the carriers of an access by its edge, address and region.
+fn flows<Carriers: IntoIterator<Item = Carrier>>(
     module: &Module,
     edges: &[usize],
     propagates: impl Fn(ExprId, ExprId) -> bool,
-    memory: impl Fn(ExprId, RegionId) -> Option<Carrier>,
+    memory: impl Fn(usize, ExprId, RegionId) -> Carriers,
 ) -> Vec<(usize, usize)> {
     use Carrier::{Expr, Var};
     let mut flows = Vec::new();
@@ -98,10 +103,10 @@ fn flows(
         match module.graph.edges[at].op {
             Op::Assign { var, value } => flow(Expr(value), Var(var)),
             Op::Load { var, addr, region } => {
-                memory(addr, region).into_iter().for_each(|it| flow(it, Var(var)))
+                memory(at, addr, region).into_iter().for_each(|it| flow(it, Var(var)))
             }
             Op::Store { addr, value, region } => {
-                memory(addr, region).into_iter().for_each(|it| flow(Expr(value), it))
+                memory(at, addr, region).into_iter().for_each(|it| flow(Expr(value), it))
             }
             Op::Call { callee, ref args, result } => {
                 let callee = &module.funcs[callee.index()];

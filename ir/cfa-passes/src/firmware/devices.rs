@@ -17,6 +17,7 @@ use cfa_analysis::memory::{Carrier, Provenance, Tainted};
 use cfa_builder::Builder;
 use cfa_devices::constants::Constants;
 use cfa_devices::direct_access::{self, Addresses, Given};
+use cfa_devices::dividers::divisor_sources;
 use cfa_devices::registers::{Registers, lies_in};
 use cfa_devices::{
     absolute_pointers, device_pointers, is_device_constant, made_from_constants, root,
@@ -41,6 +42,8 @@ struct Devices<'a> {
     addresses: Addresses<'a>,
     constants: Constants,
     given: Given,
+    /// What flows into a divisor in the survey. It is empty for a processor whose registers have no dividers of clocks.
+    divisors: Tainted,
     /// The vector tables.
     tables: Vec<ObjectId>,
     /// Whether they make no use of an address, unless it is stored to the stack pointer.
@@ -101,7 +104,14 @@ pub(super) fn redirect(
     }
     let addresses = Addresses::new(&survey.module, module, &provenance, &passed);
     let peripherals = (registers.outside(&SYSTEM_CONTROL_SPACE), watch.of_peripherals());
+    let has_dividers = !module.device_memory.is_empty()
+        && matches!(module.machine.architecture, Architecture::Arm | Architecture::RiscV);
     let mut devices = Devices {
+        divisors: if has_dividers {
+            divisor_sources(&survey.module, &provenance)
+        } else {
+            Tainted::default()
+        },
         registers,
         watch,
         lacks_processor: false,
@@ -439,7 +449,11 @@ fn may_be_offset(module: &Module, address: ExprId, root: ExprId) -> bool {
 fn access_device(code: &mut Builder<'_>, op: &Op, surveyed: &Op, devices: &mut Devices<'_>) {
     devices.report_presumed(code, pointer_of(op).expect("it is an access"));
     match *op {
-        Op::Load { var, addr, .. } => devices.registers.load(code, var, addr),
+        Op::Load { var, addr, .. } => {
+            let is_divider =
+                surveyed.written().is_some_and(|it| devices.divisors.contains(&Carrier::Var(it)));
+            devices.registers.load(code, var, addr, is_divider);
+        }
         Op::Store { addr, value, .. } => {
             let known = if let Op::Store { value, .. } = *surveyed { value } else { value };
             // The processor only reads its vector table.

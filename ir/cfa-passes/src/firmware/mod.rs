@@ -60,6 +60,8 @@ pub struct Interrupts {
     is_reset: bool,
     /// Whether the program calls no function without a body, which might set a priority.
     has_all_code: bool,
+    /// The static objects that start-up code in assembly names.
+    pub named_by_startup: Vec<ObjectId>,
     /// The vector tables.
     pub tables: Vec<ObjectId>,
     /// The functions in those, and in other objects that have a section.
@@ -188,14 +190,12 @@ pub(crate) fn add_hardware<'j>(
     }
     let mut assumptions = None;
     if options.entry == "main" {
-        assumptions = cfa_devices::startup::loosen_calls(module, &options.firmware);
+        let mut writes = Vec::new();
         // A reset handler in a vector table in C has been looked at above.
-        if interrupts.tables.is_empty()
-            && let Some(name) = cfa_devices::startup::named_object(module, &options.firmware)
-        {
-            let span = module.funcs[module.main.index()].span;
-            refuse(module, &format!("start-up code in assembly that may write to '{name}'"), span);
+        if interrupts.tables.is_empty() {
+            writes = cfa_devices::startup::writes_to(module, &interrupts.named_by_startup);
         }
+        assumptions = cfa_devices::startup::loosen_calls(module, &options.firmware, &writes);
     }
     let uses = Uses::of(module, &interrupts.handlers, &annotations.volatile);
     let mut hardware = Hardware::default();
@@ -261,11 +261,6 @@ fn registers(module: &mut Module, uses: &Uses, firmware: &Firmware, is_reset: bo
             tracked.push(Tracked::undescribed(module, address, bytes));
         }
     }
-    let mut dividers = Vec::new();
-    if module.machine.architecture == cfa::Architecture::Arm && !module.device_memory.is_empty() {
-        let all = cfa_devices::dividers(module).into_iter();
-        dividers.extend(all.filter(|&it| is_undescribed(it, 1)).map(|it| it..=it));
-    }
     // What the user says about the status takes the place of the data sheet.
     let two_wire = firmware.two_wire.filter(|ports| {
         loaded.contains(&ports.status.into())
@@ -273,10 +268,6 @@ fn registers(module: &mut Module, uses: &Uses, firmware: &Firmware, is_reset: bo
     });
     let two_wire = two_wire.map(|ports| TwoWire::new(module, ports));
     let unmodelled = vec![
-        Unmodelled {
-            ranges: dividers,
-            what: "what the register of a divider holds; describe it with --svd or --register",
-        },
         Unmodelled {
             ranges: firmware.analog_results.clone(),
             what: "the range of an analog input; state it with --register",

@@ -23,8 +23,11 @@ pub(super) fn validate(
     let is_missing = |it: &&Handler| {
         it.origin == Origin::Linked && handlers.iter().all(|(_, own)| own.name != it.name)
     };
+    let span = module.funcs[module.main.index()].span;
+    if let Some(file) = &firmware.unread_assembly {
+        refuse(module, &format!("the handlers in {file}, which cannot be assembled"), span);
+    }
     if let Some(Handler { name, .. }) = firmware.vectors.iter().find(is_missing) {
-        let span = module.funcs[module.main.index()].span;
         refuse(
             module,
             &format!("the handler '{name}' in the vector table, which no C file defines"),

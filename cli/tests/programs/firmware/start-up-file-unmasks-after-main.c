@@ -1,0 +1,4 @@
+// expect: UNKNOWN
+// run: --cc arm-none-eabi-gcc -mcpu=cortex-m3 -mthumb -DMASKS -DUNMASKS_AT_THE_END start-up.s --timelimit 2s
+// output: whether the start-up code leaves interrupts masked
+#include "start-up-file-masks-interrupts.c"
