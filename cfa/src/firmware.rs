@@ -42,11 +42,12 @@ pub struct Firmware {
     pub vectors: Vec<Handler>,
     /// The name of the function that runs after a reset, if the image or the start-up file shows it.
     pub reset: Option<String>,
-    /// The functions that start-up code in assembly may call before or after `main`, and the objects that it may write, as
-    /// far as the program defines them.
-    pub startup_names: Vec<String>,
-    /// Whether that code may leave interrupts masked.
-    pub may_start_masked: bool,
+    /// The functions that start-up code in assembly may call before or after `main`, as far as the program defines them.
+    pub startup_calls: Vec<String>,
+    /// The same for the objects that it may write. An object file does not tell them from functions.
+    pub startup_objects: Vec<String>,
+    /// Whether that code may mask or unmask interrupts.
+    pub may_change_mask: bool,
     /// A file in assembly that may have the vector table, and that cannot be assembled.
     pub unread_assembly: Option<String>,
     /// The number of high bits that a priority has in the NVIC, if it is known.

@@ -553,6 +553,8 @@ pub struct Function {
     pub name: Arc<str>,
     /// Its linkage.
     pub linkage: Linkage,
+    /// Whether it may access a device, or memory that one writes. A summary of a library model by its name then does not apply.
+    pub meets_devices: bool,
     /// Its parameters; a structure is passed by its parts.
     pub params: Vec<VarId>,
     /// The variable that holds the returned value; none for `void` and types without values. A

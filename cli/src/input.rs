@@ -457,7 +457,7 @@ fn roots<'a>(args: &'a InputArgs, options: &'a Options) -> Vec<&'a str> {
     let mut names = vec![&*options.entry, "size_t"];
     names.extend(functions_in_options(args));
     names.extend(options.firmware.vectors.iter().map(|handler| handler.name.as_str()));
-    names.extend(options.firmware.startup_names.iter().map(String::as_str));
+    names.extend(options.firmware.startup_calls.iter().map(String::as_str));
     names.extend(c_libc::imports().chain(c_libc::imported_types()).map(|name| -> &str { name }));
     names
 }

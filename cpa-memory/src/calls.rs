@@ -128,7 +128,8 @@ impl Summaries for MemoryDomain {
 
     /// The loops of `memmove` would hide that it copies pointers.
     fn has_model(&self, func: FuncId) -> bool {
-        self.cfg().is_model(func) && cfa::plain_name(&self.cfg().func(func).name) == "memmove"
+        let cfa::Function { name, meets_devices, .. } = self.cfg().func(func);
+        self.cfg().is_model(func) && cfa::plain_name(name) == "memmove" && !meets_devices
     }
 
     fn skip(&mut self, env: &mut Env<'_>, func: FuncId, state: &mut State) {

@@ -39,6 +39,7 @@ pub(super) fn vector_table(args: &InputArgs, units: &[Unit], remarks: &mut Remar
             if own.reset == table.reset {
                 table.start.first_objects.clear();
             }
+            table.start.data.clone_from(&own.start.data);
             table.start.names.extend(
                 own.start.names.iter().filter(|&it| Some(it) != own.reset.as_ref()).cloned(),
             );

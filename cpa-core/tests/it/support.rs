@@ -82,6 +82,7 @@ impl Builder {
         let body = Some(Body { entry: n(first), exit: n(first + nodes - 1) });
         self.funcs.push(Function {
             linkage: cfa::Linkage::External,
+            meets_devices: false,
             name: name.into(),
             params: vec![],
             ret: None,

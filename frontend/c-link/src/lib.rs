@@ -16,11 +16,13 @@
 //!
 //! Between [`parse`] and [`link`], a caller may change the trees, as for stubs and harnesses.
 
+use c_sema::preanalysis::has_vector_table;
 use c_sema::{reachability, symbols};
 use c_syntax::annotations::{Annotation, Hook};
 use c_syntax::ast;
 use c_syntax::error::LoadError;
 use c_syntax::lazy_parsing::{self, Skipped};
+use cfa::firmware::{Firmware, SYSTEM_INIT};
 use cfa::{Options, Source};
 
 /// What is `skipped` of each source, and a guess at the function bodies that neither the entry function
@@ -39,7 +41,7 @@ pub fn with_unused_bodies(
     let mut all: Vec<&str> = c_libc::imports().collect();
     all.push(&options.entry);
     all.extend(roots);
-    all.extend(options.firmware.startup_names.iter().map(String::as_str));
+    all.extend(options.firmware.startup_calls.iter().map(String::as_str));
     all.extend(
         options
             .firmware
@@ -115,12 +117,21 @@ fn add_startup_calls<'a>(asts: &mut [ast::Ast<'a>], sources: &[Source], options:
     let calls_main = |ast: &ast::Ast<'_>| {
         ast.exprs.iter().any(|(expr, _)| matches!(expr, ast::Expr::Ident("main")))
     };
+    let Firmware { reset, startup_calls, .. } = &options.firmware;
+    let may_be_in_c = match reset {
+        Some(reset) => asts.iter().flat_map(|ast| &ast.items).any(|item| {
+            matches!(item, ast::Item::Function { declarator, .. }
+                if declarator.name().is_some_and(|(name, _)| name == reset))
+        }),
+        None => startup_calls.iter().all(|name| name == SYSTEM_INIT),
+    };
     // A reset handler in a vector table in C is analysed as it is.
-    let has_table = || asts.iter().any(|ast| !ast.in_sections.is_empty());
-    if options.entry != "main" || has_table() && asts.iter().any(calls_main) {
+    let is_in_c =
+        || may_be_in_c && asts.iter().any(has_vector_table) && asts.iter().any(calls_main);
+    if options.entry != "main" || is_in_c() {
         return;
     }
-    let names = options.firmware.startup_names.iter();
+    let names = startup_calls.iter();
     for (priority, name) in (0..).zip(names.filter(|name| !c_libc::names::is_function(name))) {
         for (ast, source) in asts.iter_mut().zip(sources) {
             if declares(ast, source, name) {

@@ -362,7 +362,7 @@ pub fn accesses_hardware(asts: &[Ast<'_>], options: &Options) -> bool {
 }
 
 /// Whether a unit puts an object into the section of a vector table.
-fn has_vector_table(ast: &Ast<'_>) -> bool {
+pub fn has_vector_table(ast: &Ast<'_>) -> bool {
     let is_table =
         |it: &Annotation| matches!(it, Annotation::Section(name) if is_vector_section(name));
     !ast.in_sections.is_empty() && ast.annotations.values().flatten().any(is_table)

@@ -29,6 +29,9 @@ type Exit = (State, Value);
 impl HeapDomain {
     /// The states at the exit of a library model, if it has a summary that applies to an entry state.
     pub(crate) fn exits_of_model(&mut self, func: FuncId, entry: &State) -> Option<Vec<State>> {
+        if self.cfg.func(func).meets_devices {
+            return None;
+        }
         let tables = Arc::clone(&self.heap.tables);
         if !tables.calls_user.contains(func.index()) {
             return entry.after_model(&mut self.heap, func);

@@ -59,6 +59,17 @@ impl Origins {
         Self { parts, suspects, ..Self::default() }
     }
 
+    /// Makes suspects of the `functions` if the value may also have other objects. It is then rather the address of a
+    /// buffer that is kept beside callbacks.
+    pub(crate) fn suspect_code_among_data(&mut self, functions: &Objects) {
+        if !self.whole().is_subset(functions) {
+            self.suspects.union_with(&(&self.whole() & functions));
+            for whole in [&mut self.pointers, &mut self.integers, &mut self.guessed] {
+                whole.difference_with(functions);
+            }
+        }
+    }
+
     fn as_integer(&self) -> Self {
         Self { pointers: Objects::new(), integers: self.known(), ..self.clone() }
     }
@@ -121,12 +132,22 @@ pub(crate) struct Found {
     pub(crate) certain: Objects,
 }
 
+/// The objects of whose addresses an abstract object holds something.
+#[derive(Clone, Default)]
+struct Contents {
+    found: Found,
+    /// Those that are only suspects, and perhaps others.
+    suspected: Objects,
+}
+
 /// The [`Origins`] of the values of a module.
 pub struct Addresses<'m> {
     module: &'m Module,
     pub(crate) provenance: &'m Provenance,
     /// The objects that are functions.
     pub(crate) functions: Objects,
+    /// The objects that a `volatile` lvalue may designate.
+    pub(crate) volatile: Objects,
     /// By the indices of the variables.
     is_pointer: Vec<bool>,
     variables: FxHashMap<VarId, Origins>,
@@ -139,21 +160,22 @@ pub struct Addresses<'m> {
     round: u32,
     /// For each abstract object, the last such pass in which one of its members has grown.
     grown_in: Vec<u32>,
-    /// For each abstract object, those of whose addresses it holds something.
-    contents: Vec<Found>,
+    /// By the indices of the abstract objects.
+    contents: Vec<Contents>,
 }
 
 impl<'m> Addresses<'m> {
     /// `module` has regions and expanded copies. `original` has the stores that the program never reads as well. `passed` has the
-    /// arguments of the functions without a body, each with its call.
+    /// arguments of the functions without a body, each with its call, and `volatile` the addresses of the lvalues with that qualifier.
     pub fn new(
         module: &'m Module,
         original: &Module,
         provenance: &'m Provenance,
         passed: &[(Span, ExprId)],
+        volatile: &FxHashSet<ExprId>,
     ) -> Self {
         let (variables, operands, members) = Default::default();
-        let contents = vec![Found::default(); provenance.objects.len()];
+        let contents = vec![Contents::default(); provenance.objects.len()];
         let is_function = |&it: &usize| {
             provenance.objects[it].declared.is_some_and(|id| module.objects[id.index()].size == 0)
         };
@@ -169,6 +191,10 @@ impl<'m> Addresses<'m> {
             module,
             provenance,
             functions,
+            volatile: volatile
+                .iter()
+                .flat_map(|&it| Vec::from_iter(provenance.value(module, it).objects()))
+                .collect(),
             is_pointer,
             variables,
             operands,
@@ -327,16 +353,25 @@ impl<'m> Addresses<'m> {
                     (self.of(left).as_integer(), self.of(right).as_parts());
                 difference.suspects.union_with(&suspects);
                 difference.parts.extend(subtracted.difference(&difference.integers));
+                // That of two objects leads from one to the other.
+                if !subtracted.is_clear() && difference.integers.union_count(&subtracted) > 1 {
+                    difference.suspects.union_with(&difference.integers);
+                }
                 if exprs.vars(right).is_empty() {
                     difference.integers.difference_with(&subtracted);
                 }
                 difference
             }
             _ => {
-                let mut result = Origins::default();
+                let (mut result, mut addresses) = (Origins::default(), 0);
                 for operand in exprs.operands(id) {
                     let (own, keeps) = (self.of(operand), keeps_object(self.module, id, operand));
+                    addresses += usize::from(!own.known().is_clear());
                     result.join(&if keeps { own.as_integer() } else { own.as_parts() });
+                }
+                // Such a value may turn out to have no object, and then escapes the test at the device.
+                if addresses > 1 || has_variable_mask(self.module, id) {
+                    result.suspects.union_with(&result.integers);
                 }
                 result
             }
@@ -373,34 +408,57 @@ impl<'m> Addresses<'m> {
             let is_certain =
                 holders.count_ones(..) == 1 && held.count_ones(..) == 1 && origins.parts.is_clear();
             for holder in holders.ones() {
-                let contents = &mut self.contents[holder];
-                contents.possible.union_with(&held);
-                contents.certain.extend(held.ones().filter(|_| is_certain));
+                let Contents { found, suspected } = &mut self.contents[holder];
+                found.possible.union_with(&held);
+                found.certain.extend(held.ones().filter(|_| is_certain));
+                suspected.union_with(&origins.suspects);
             }
         }
         let mut has_grown = true;
         while std::mem::take(&mut has_grown) {
             for (targets, sources) in &copies {
-                let held = sources
-                    .ones()
-                    .fold(Objects::new(), |all, it| &all | &self.contents[it].possible);
+                let (mut held, mut suspected) = (Objects::new(), Objects::new());
+                for source in sources.ones() {
+                    held.union_with(&self.contents[source].found.possible);
+                    suspected.union_with(&self.contents[source].suspected);
+                }
                 for target in targets.ones() {
-                    has_grown |= !held.is_subset(&self.contents[target].possible);
-                    self.contents[target].possible.union_with(&held);
+                    let own = &mut self.contents[target];
+                    has_grown |= !held.is_subset(&own.found.possible)
+                        || !suspected.is_subset(&own.suspected);
+                    own.found.possible.union_with(&held);
+                    own.suspected.union_with(&suspected);
                 }
             }
         }
     }
 
+    /// The suspects in the objects that a device can find from some, also through other suspects.
+    pub(crate) fn suspects_within(&self, first: &Objects) -> Objects {
+        let held = |holder: usize| {
+            let Contents { found, suspected } = &self.contents[holder];
+            found.possible.union(suspected)
+        };
+        let holders = cfa::reachable(first.ones(), held).into_iter();
+        holders.fold(Objects::new(), |all, it| &all | &self.contents[it].suspected)
+    }
+
     /// The objects that a device can find from some.
     pub(crate) fn closure(&self, first: impl Iterator<Item = usize> + Clone) -> Found {
         let follow = |select: fn(&Found) -> &Objects| {
-            cfa::reachable(first.clone(), |holder| select(&self.contents[holder]).ones())
+            cfa::reachable(first.clone(), |holder| select(&self.contents[holder].found).ones())
                 .into_iter()
                 .collect()
         };
         Found { possible: follow(|it| &it.possible), certain: follow(|it| &it.certain) }
     }
+}
+
+/// Whether an expression is an `&` without a constant operand.
+fn has_variable_mask(module: &Module, id: ExprId) -> bool {
+    let exprs = &module.exprs;
+    matches!(exprs.get(id).kind, ExprKind::Binary(BinOp::BitAnd, ..))
+        && exprs.operands(id).all(|it| exprs.as_const(it).is_none())
 }
 
 /// Whether an expression has the object of an operand.
@@ -410,8 +468,8 @@ pub(crate) fn keeps_object(module: &Module, id: ExprId, operand: ExprId) -> bool
         _ if exprs.ty(id).bits.min(exprs.ty(operand).bits) < module.machine.pointer_bits => false,
         ExprKind::Cast(_) | ExprKind::Binary(BinOp::Add | BinOp::BitOr | BinOp::BitXor, ..) => true,
         ExprKind::Binary(BinOp::Sub, left, _) => operand == left,
-        ExprKind::Binary(BinOp::BitAnd, _, mask) => {
-            !matches!(exprs.as_const(mask), Some(0..MARGIN))
+        ExprKind::Binary(BinOp::BitAnd, left, right) => {
+            ![left, right].into_iter().any(|mask| matches!(exprs.as_const(mask), Some(0..MARGIN)))
         }
         ExprKind::Pointer(PointerExpr::Offset { base, .. }) => operand == base,
         ExprKind::Ite(_, yes, no) => operand == yes || operand == no,

@@ -32,14 +32,15 @@ pub const ASSUMPTION: &str = "a device writes only to objects of whose addresses
 enum Target {
     Writable(ObjectId),
     Allocated,
-    /// A function or a constant.
+    /// A function, or a constant that is not `volatile`.
     ReadOnly,
 }
 
 fn target(module: &Module, addresses: &Addresses<'_>, object: usize) -> Target {
     match addresses.provenance.objects[object].declared {
         None => Target::Allocated,
-        Some(id) if module.objects[id.index()].constant || addresses.functions.contains(object) => {
+        Some(_) if addresses.functions.contains(object) => Target::ReadOnly,
+        Some(id) if module.objects[id.index()].constant && !addresses.volatile.contains(object) => {
             Target::ReadOnly
         }
         Some(id) => Target::Writable(id),
@@ -93,6 +94,11 @@ impl Given {
         if code.module.exprs.ty(value).bits < code.module.machine.pointer_bits {
             origins = origins.as_parts();
         }
+        if self.reports_suspects && !is_for_code {
+            origins.suspect_code_among_data(&addresses.functions);
+        }
+        let within = addresses.suspects_within(&(&origins.all() | &origins.suspects));
+        origins.suspects.union_with(&within);
         if !self.reports_suspects {
             origins.parts.union_with(&origins.suspects);
         } else if !origins.suspects.is_clear() {

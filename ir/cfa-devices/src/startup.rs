@@ -125,7 +125,7 @@ pub fn loosen_calls(module: &mut Module, firmware: &Firmware, writes: &[Op]) -> 
             _ => None,
         })
     };
-    let calls = Vec::from_iter(firmware.startup_names.iter().filter_map(first_call));
+    let calls = Vec::from_iter(firmware.startup_calls.iter().filter_map(first_call));
     let name = |func: FuncId| module.funcs[func.index()].name.clone();
     let names = Vec::from_iter(calls.iter().map(|&(_, func)| name(func)));
     let is_certain = matches!(&names[..], [only] if &**only == SYSTEM_INIT);

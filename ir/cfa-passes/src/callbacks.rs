@@ -295,6 +295,7 @@ pub(crate) fn new_function(module: &mut Module, name: &str, span: Span) -> (Func
     module.funcs.push(Function {
         name: module.names.fresh(name),
         linkage: Linkage::Internal,
+        meets_devices: false,
         params: Vec::new(),
         ret: None,
         body: Some(body),

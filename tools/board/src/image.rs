@@ -3,17 +3,18 @@
 //!
 //! Linkers disagree about the meaning of a script, so only their result counts.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use cfa::Architecture;
 use cfa::firmware::{Contents, Handler, Irq, LinkerSymbol, Origin, Position, SYSTEM_INIT, Section};
 use object::elf::{PT_LOAD, SHF_ALLOC, SHF_WRITE};
 use object::read::elf::{ElfFile, FileHeader, ProgramHeader, SectionHeader};
-use object::{Endianness, Object, ObjectKind, ObjectSection, ObjectSymbol, SymbolKind};
+use object::{Endianness, Object, ObjectKind, ObjectSection, ObjectSymbol};
 
-use crate::thumb::{Code, Reference, SPIN};
-use crate::vectors::{Routine, VectorTable};
+use crate::routines::Linked;
+use crate::thumb::SPIN;
+use crate::vectors::VectorTable;
 
 /// The most entries of a vector table.
 pub(crate) const MAX_VECTORS: usize = 512;
@@ -89,7 +90,10 @@ fn read<Header: FileHeader<Endian = Endianness>>(
         symbols.extend(symbol.name().ok().map(|name| (name.to_owned(), meaning)));
     }
     let may_be_cortex_m = architecture == Some(Architecture::Arm) && file.is_little_endian();
-    let table = if may_be_cortex_m { read_vectors(file, &sections) } else { None };
+    let table = object::File::parse(file.data())
+        .ok()
+        .filter(|_| may_be_cortex_m)
+        .and_then(|it| read_vectors(&it, &sections));
     Ok(Image { architecture, symbols, table })
 }
 
@@ -174,69 +178,28 @@ fn meaning(
 }
 
 /// Finds the vector table at the start of a section: the stack pointer, and then the addresses of Thumb functions.
-fn read_vectors<Header: FileHeader<Endian = Endianness>>(
-    file: &ElfFile<'_, Header>,
-    sections: &[Placed],
-) -> Option<VectorTable> {
-    let mut functions = BTreeMap::<u64, Vec<_>>::new();
-    // Assembly need not give a label the type of a function. The names with `$` only tell code from data.
-    let is_label = |it: &object::read::elf::ElfSymbol<'_, '_, Header>| {
-        it.kind() == SymbolKind::Unknown
-            && it.name().is_ok_and(|name| !name.is_empty() && !name.starts_with('$'))
-            && sections.iter().any(|own| Some(own.index) == it.section_index() && !own.is_writable)
-    };
-    let mut starts = BTreeSet::new();
-    for symbol in file.symbols().filter(|it| it.kind() == SymbolKind::Text || is_label(it)) {
-        starts.extend((symbol.kind() == SymbolKind::Text).then_some(symbol.address() & !1));
-        functions.entry(symbol.address() | 1).or_default().push(symbol);
-    }
-    let next_function =
-        |address: u64| starts.range(address + 1..).next().map_or(u64::MAX, |&it| it);
-    // A weak name may be an alias that assembly gives to a default handler.
-    let name_at = |address| {
-        let symbols = functions.get(&address)?.iter();
-        symbols.min_by_key(|it| (it.kind() != SymbolKind::Text, it.is_weak()))?.name().ok()
-    };
-    let bytes_at =
-        |address: u64, count| file.sections().find_map(|it| it.data_range(address, count).ok()?);
-    let word_at =
-        |address| Some(u64::from(u32::from_le_bytes(bytes_at(address, 4)?.try_into().ok()?)));
+fn read_vectors(file: &object::File<'_>, sections: &[Placed]) -> Option<VectorTable> {
+    let is_writable = |index| Some(sections.iter().find(|it| it.index == index)?.is_writable);
+    let linked = Linked::new(file, is_writable);
+    let word_at = |address| linked.section_at(address)?.word_at(address);
     let is_table = |&start: &u64| {
         word_at(start).is_some_and(|stack| stack % 4 == 0)
-            && word_at(start + 4).is_some_and(|it| functions.contains_key(&it))
+            && word_at(start + 4).is_some_and(|it| linked.name_at(it).is_some())
     };
     let start = sections.iter().map(|it| it.addresses.start).find(is_table)?;
     let mut table = VectorTable::default();
-    let mut end = next_function(start);
+    let mut end = linked.next_function(start);
     for (index, at) in (0..).zip((start..).step_by(4).take(MAX_VECTORS)).skip(1) {
         let Some(entry) = word_at(at).filter(|_| at < end) else { break };
         // Reserved entries hold 0 or a checksum.
-        let Some(name) = name_at(entry) else { continue };
+        let Some(name) = linked.name_at(entry) else { continue };
+        let code = entry - 1;
         if entry > at {
-            end = end.min(entry - 1);
+            end = end.min(code);
         }
         if Irq::of_vector(index) == Irq::RESET {
             table.reset = Some(name.into());
-            let mut pending = vec![(name, entry)];
-            while let Some((caller, address)) = pending.pop() {
-                if caller == "main" || table.routines.contains_key(caller) {
-                    continue;
-                }
-                let Some(code) = code_at(file, sections, address - 1) else { continue };
-                let range = address - 1..next_function(address);
-                let is_system_init = |it: Reference| name_at(it.target) == Some(SYSTEM_INIT);
-                let may_mask = code.may_mask(range.clone(), is_system_init);
-                let mut routine = Routine { may_mask, ..Routine::default() };
-                for target in code.targets(range) {
-                    if let Some(callee) = name_at(target).filter(|&callee| callee != name) {
-                        routine.names.push(callee.into());
-                        pending.push((callee, target));
-                    } else {
-                        add_object(&mut routine, file, target);
-                    }
-                }
-                table.routines.insert(caller.into(), routine);
-            }
+            table.routines = linked.routines(code, start);
             table.start = table.routines.remove(name).unwrap_or_default();
             // A part of the start-up code that is not decoded may call that function, if it is linked.
             let own = &mut table.start.names;
@@ -245,7 +208,7 @@ fn read_vectors<Header: FileHeader<Endian = Endianness>>(
             {
                 own.insert(0, SYSTEM_INIT.into());
             }
-        } else if bytes_at(entry - 1, 2) != Some(&SPIN) {
+        } else if linked.section_at(code).and_then(|it| it.get(code..code + 2)) != Some(&SPIN) {
             table.handlers.extend(Handler::of_vector(
                 name.into(),
                 Irq::of_vector(index),
@@ -254,32 +217,4 @@ fn read_vectors<Header: FileHeader<Endian = Endianness>>(
         }
     }
     table.reset.is_some().then_some(table)
-}
-
-/// Adds to a routine the global object that has an address which the routine loads.
-fn add_object<Header: FileHeader<Endian = Endianness>>(
-    routine: &mut Routine,
-    file: &ElfFile<'_, Header>,
-    address: u64,
-) {
-    let globals = || file.symbols().filter(|it| it.is_global());
-    let mut objects = globals().filter(|it| it.kind() == SymbolKind::Data);
-    let object = objects.find(|it| address.wrapping_sub(it.address()) < it.size());
-    let name = object.and_then(|it| it.name().ok().map(String::from));
-    if globals().any(|it| it.size() == 0 && it.address() == address) {
-        routine.first_objects.extend(name);
-    } else {
-        routine.names.extend(name);
-    }
-}
-
-/// The contents of the section that has an address.
-fn code_at<'a, Header: FileHeader<Endian = Endianness>>(
-    file: &ElfFile<'a, Header>,
-    sections: &[Placed],
-    address: u64,
-) -> Option<Code<'a>> {
-    let placed = sections.iter().find(|it| it.addresses.contains(&address))?;
-    let bytes = file.section_by_index(placed.index).ok()?.data().ok()?;
-    Some(Code { start: placed.addresses.start, bytes })
 }

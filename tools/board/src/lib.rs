@@ -15,13 +15,15 @@
 //! | [`svd`] | a description of the devices in CMSIS-SVD |
 //! | [`image`] | the linked ELF file |
 //! | [`startup`] | the start-up file in assembly |
-//! | `thumb` | the machine code in those two |
+//! | `routines`, `thumb`, `masks` | the machine code in those two |
 //! | `vectors` | what they say about the reset and the interrupts |
 //! | [`avr`] | the header of an AVR |
 
 pub mod avr;
 pub mod image;
+mod masks;
 pub mod options;
+mod routines;
 pub mod startup;
 pub mod svd;
 mod thumb;
@@ -126,7 +128,7 @@ impl Description {
             ..Firmware::default()
         };
         if !machine.has_glibc() && (is_arm || machine.architecture == Architecture::RiscV) {
-            firmware.startup_names.push(cfa::firmware::SYSTEM_INIT.into());
+            firmware.startup_calls.push(cfa::firmware::SYSTEM_INIT.into());
         }
         if let Some(device) = self.device {
             firmware
@@ -152,14 +154,15 @@ impl Description {
             }
             firmware.symbols = Some(image.symbols);
         }
-        let Routine { mut names, first_objects, may_mask } = self.table.whole_start(is_known);
-        names.extend(first_objects);
+        let Routine { names, data, first_objects, may_change_mask } =
+            self.table.whole_start(is_known);
+        firmware.startup_objects = [&names[..], &data, &first_objects].concat();
         if self.table.reset.is_some() {
-            firmware.startup_names.clear();
+            firmware.startup_calls.clear();
             firmware.vectors.clear();
         }
-        firmware.startup_names = firmware.startup_names.into_iter().chain(names).unique().collect();
-        firmware.may_start_masked = may_mask;
+        firmware.startup_calls = firmware.startup_calls.into_iter().chain(names).unique().collect();
+        firmware.may_change_mask = may_change_mask;
         for handler in self.table.handlers {
             // Without the table, what is known about a name is better than nothing.
             let mut known = firmware.vectors.iter().chain(&core);

@@ -12,7 +12,8 @@ use object::{
 };
 
 use crate::image::MAX_VECTORS;
-use crate::thumb::{Code, Reference, SPIN};
+use crate::masks::may_change_mask;
+use crate::thumb::SPIN;
 use crate::vectors::{Routine, VectorTable};
 
 /// The names that linker scripts usually give to the first instruction.
@@ -23,10 +24,11 @@ const ENTRY_POINTS: [&str; 3] = ["_start", "Reset_Handler", "reset_handler"];
 pub fn parse(objects: &[Vec<u8>], index: usize) -> Option<VectorTable> {
     let file = File::parse(&*objects[index]).ok()?;
     let (mut table, _) = whole_table(&file)?;
-    let Routine { mut names, may_mask, .. } = routine(&file);
+    let Routine { mut names, data, may_change_mask, .. } = routine(&file);
     names.retain(|name| table.handlers.iter().all(|it| it.name != *name));
     table.start.names.extend(names);
-    table.start.may_mask = may_mask;
+    table.start.data = data;
+    table.start.may_change_mask = may_change_mask;
     let others = objects.iter().enumerate().filter(|&(at, _)| at != index);
     for other in others.filter_map(|(_, data)| File::parse(&**data).ok()) {
         add_definitions(&mut table, &other);
@@ -48,13 +50,14 @@ pub fn without_table(objects: &[Vec<u8>]) -> VectorTable {
         if !matches!(file.architecture(), Arm | Avr | Riscv32 | Riscv64) {
             continue;
         }
-        let Routine { names, may_mask, .. } = routine(&file);
+        let Routine { names, data, may_change_mask, .. } = routine(&file);
         let is_entry = |symbol: Symbol<'_, '_>| {
             !symbol.is_undefined() && symbol.name().is_ok_and(|name| ENTRY_POINTS.contains(&name))
         };
         if names.iter().any(|name| name == "main") || file.symbols().any(is_entry) {
             table.start.names.extend(names);
-            table.start.may_mask |= may_mask;
+            table.start.data.extend(data);
+            table.start.may_change_mask |= may_change_mask;
         }
         if let Some((own, _)) = whole_table(&file) {
             let unnumbered = |it: Handler| Handler { irq: None, origin: Origin::Named, ..it };
@@ -173,36 +176,29 @@ fn add_definitions(table: &mut VectorTable, file: &File<'_>) {
     }
 }
 
-/// All the code of a file as one routine.
+/// All the code of a file as one routine. It also names the objects in the file's tables of data.
 fn routine(file: &File<'_>) -> Routine {
     let mut routine = Routine::default();
-    let is_arm = file.architecture() == Architecture::Arm;
-    for section in file.sections().filter(|it| it.kind() == SectionKind::Text) {
-        let is_only_table =
-            section.name().is_ok_and(is_vector_section) && !has_code(file, &section);
-        if !is_only_table {
+    for section in file.sections() {
+        let name = section.name().unwrap_or_default();
+        if name.starts_with(".debug") || is_vector_section(name) && !has_code(file, &section) {
+            continue;
+        }
+        if section.kind() == SectionKind::Text {
             routine.names.extend(names_in(file, &section));
-            routine.may_mask |= is_arm && may_mask(file, &section);
+            let code = section.data().unwrap_or_default();
+            routine.may_change_mask |= may_change_mask(file.architecture(), code);
+        } else {
+            routine.data.extend(names_in(file, &section));
         }
     }
     routine
 }
 
-/// Whether the Thumb code in a section may leave interrupts masked for anything but `SystemInit`.
-fn may_mask(file: &File<'_>, section: &Section<'_, '_>) -> bool {
-    let is_system_init = |reference: Reference| {
-        let relocation = section.relocations().find(|(offset, _)| *offset == reference.place);
-        let symbol = relocation.and_then(|(_, relocation)| target(file, &relocation));
-        symbol.is_some_and(|it| it.name() == Ok(SYSTEM_INIT))
-    };
-    let code = Code { start: 0, bytes: section.data().unwrap_or_default() };
-    code.may_mask(0..section.size(), is_system_init)
-}
-
 /// The names in a section that another file may define.
 fn names_in(file: &File<'_>, section: &Section<'_, '_>) -> Vec<String> {
     let symbols = section.relocations().filter_map(|(_, relocation)| target(file, &relocation));
-    let open = symbols.filter(|it| it.is_undefined() || it.is_weak());
+    let open = symbols.filter(|it| it.is_undefined() || it.is_weak() || it.is_common());
     open.filter_map(|it| it.name().ok().map(String::from)).collect()
 }
 

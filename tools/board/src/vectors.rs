@@ -25,11 +25,13 @@ pub struct VectorTable {
 pub struct Routine {
     /// The functions that it calls, and the functions and objects whose addresses it loads.
     pub names: Vec<String>,
+    /// The names in the tables of data of its file. The functions among those count as handlers.
+    pub data: Vec<String>,
     /// The objects at the start of a section, if it loads that address. In a linked file, a use of such an object cannot be told
     /// from that of the section.
     pub first_objects: Vec<String>,
-    /// Whether it has an instruction that may mask interrupts.
-    pub may_mask: bool,
+    /// Whether it has an instruction that may mask or unmask interrupts.
+    pub may_change_mask: bool,
 }
 
 impl VectorTable {
@@ -44,7 +46,8 @@ impl VectorTable {
             }
             whole.names.push(name.clone());
             if let Some(routine) = self.routines.get(name).filter(|_| !is_known(name)) {
-                whole.may_mask |= routine.may_mask;
+                whole.may_change_mask |= routine.may_change_mask;
+                whole.data.extend_from_slice(&routine.data);
                 whole.first_objects.extend_from_slice(&routine.first_objects);
                 pending.extend(routine.names.iter().rev());
             }
@@ -59,9 +62,9 @@ mod tests {
 
     #[test]
     fn calls_are_followed_through_assembly_only() {
-        let routine = |names: &[&str], may_mask| Routine {
+        let routine = |names: &[&str], may_change_mask| Routine {
             names: names.iter().map(|&it| it.into()).collect(),
-            may_mask,
+            may_change_mask,
             ..Routine::default()
         };
         let routines = [

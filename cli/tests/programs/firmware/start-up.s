@@ -21,6 +21,10 @@
   .section .more, "a"
   .word ADC_IRQHandler
 #endif
+#ifdef LISTS_MODE
+  .section .rodata
+  .word boot_mode
+#endif
 
   .text
 #ifndef HAS_RESET_IN_C
@@ -34,7 +38,12 @@ Reset_Handler:
   ldr r0, =boot_mode
   str r1, [r0]
 #endif
+#ifdef UNMASKS
+  bl SystemInit
+  cpsie i
+#else
   bl set_clock
+#endif
   ldr r0, =main
   blx r0
 #ifdef UNMASKS_AT_THE_END

@@ -72,6 +72,7 @@ impl<'a> Lower<'a> {
             self.funcs.push(Function {
                 name: identifier.into(),
                 linkage,
+                meets_devices: false,
                 params: Vec::new(),
                 ret: None,
                 body: None,
@@ -211,7 +212,7 @@ impl<'a> Lower<'a> {
 
     /// Whether start-up code in assembly names a symbol.
     fn is_named_by_startup(&self, key: SymbolKey<'a>) -> bool {
-        self.options.firmware.startup_names.iter().any(|it| self.symbols.external_key(it) == key)
+        self.options.firmware.startup_objects.iter().any(|it| self.symbols.external_key(it) == key)
     }
 
     /// Allocates a symbol at its first declaration, whose type may be incomplete or overridden.

@@ -60,6 +60,9 @@ impl<'a> Lower<'a> {
         let Some(object) = self.undefined_object(pointer) else {
             return self.exprs.expose(pointer);
         };
+        // The passes take the number to be computed from what is assigned at its place.
+        let var = self.temporary(self.machine.size_type());
+        self.emit(cfa::Op::Assign { var, value: pointer }, range);
         let what =
             format!("address of {}", describe_undefined(&self.memory.objects[object.index()].name));
         let origin = HavocOrigin::Unmodelled { what: what.into() };

@@ -203,6 +203,7 @@ impl<'a> Lower<'a> {
         self.funcs.push(Function {
             name,
             linkage,
+            meets_devices: false,
             params,
             ret: None,
             body: Some(body),

@@ -230,6 +230,7 @@ fn dispatcher(
         name: module.names.fresh("(interrupts)"),
         role: cfa::FunctionRole::Dispatcher,
         linkage: Linkage::Internal,
+        meets_devices: false,
         params: Vec::new(),
         ret: None,
         body: Some(body),

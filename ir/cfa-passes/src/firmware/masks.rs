@@ -68,8 +68,6 @@ pub(super) struct Masks {
     pub(super) monitor: Option<VarId>,
     /// FAULTMASK, which the return from a maskable handler clears.
     pub(super) faults: Option<VarId>,
-    /// Whether the start-up code may have set the processor's mask.
-    may_start_masked: bool,
     /// The doubts that are set at the start, and that the program clears.
     initial_doubts: Vec<VarId>,
     /// That one of them which any store that enables an interrupt clears.
@@ -110,10 +108,6 @@ impl Masks {
             );
             processor = Some(mask);
         }
-        let may_start_masked = firmware.may_start_masked && interrupts.is_reset;
-        if may_start_masked && processor.is_none() {
-            processor = Some(module.ghost("(masked)", FLAG, Scope::Global));
-        }
         let mut updates = BTreeMap::new();
         let mut brackets = Brackets::of_calls(sites, LIBRARY_OPERATION);
         for &[begin, end] in &interrupts.atomic {
@@ -142,7 +136,6 @@ impl Masks {
             priorities: Priorities::new(module, interrupts, uses, registers, firmware),
             monitor: state(ProcessorState::Monitor),
             faults: state(ProcessorState::FaultMask),
-            may_start_masked,
             initial_doubts: Vec::new(),
             none_enabled: None,
         };
@@ -371,7 +364,7 @@ impl Masks {
         let mut set = Vec::from_iter(self.set_in_handlers(module).filter(|&var| is_cleared(var)));
         let mut state =
             format!("interrupts start {}masked", if set.is_empty() { "un" } else { "" });
-        if self.may_start_masked {
+        if interrupts.has_unknown_mask {
             state = "interrupts start masked or not".into();
         }
         let running =
@@ -396,17 +389,10 @@ impl Masks {
         }
         set.extend(&self.initial_doubts);
         let own = self.all().filter(|var| !self.priorities.variables().any(|it| it == *var));
-        let mut ops = Vec::from_iter(BTreeSet::from_iter(own).into_iter().map(|var| {
+        let ops = Vec::from_iter(BTreeSet::from_iter(own).into_iter().map(|var| {
             let ty = module.vars[var.index()].ty;
             Op::Assign { var, value: module.exprs.constant(ty, set.contains(&var).into()) }
         }));
-        if let Some(var) = self.processor.filter(|_| self.may_start_masked) {
-            let what = "whether the start-up code leaves interrupts masked".into();
-            let (any, one) = (module.read(var), module.exprs.constant(FLAG, 1));
-            let value = module.exprs.binary(BinOp::BitAnd, any, one);
-            ops.push(Op::Havoc { var, origin: cfa::HavocOrigin::Unmodelled { what } });
-            ops.push(Op::Assign { var, value });
-        }
         Builder::at_startup(module, ops);
         if module.machine.architecture == Architecture::Avr {
             state += &format!(", SREG is at {:#x}", sreg_address(module));

@@ -60,6 +60,8 @@ pub struct Interrupts {
     is_reset: bool,
     /// Whether the program calls no function without a body, which might set a priority.
     has_all_code: bool,
+    /// Whether start-up code in assembly may mask or unmask interrupts.
+    has_unknown_mask: bool,
     /// The static objects that start-up code in assembly names.
     pub named_by_startup: Vec<ObjectId>,
     /// The vector tables.
@@ -192,8 +194,11 @@ pub(crate) fn add_hardware<'j>(
     if options.entry == "main" {
         let mut writes = Vec::new();
         // A reset handler in a vector table in C has been looked at above.
-        if interrupts.tables.is_empty() {
+        if reset.is_none_or(|it| module.funcs[it.index()].body.is_none()) {
             writes = cfa_devices::startup::writes_to(module, &interrupts.named_by_startup);
+        }
+        if options.firmware.may_change_mask {
+            writes.extend(changes_of_masks(module, interrupts));
         }
         assumptions = cfa_devices::startup::loosen_calls(module, &options.firmware, &writes);
     }
@@ -222,6 +227,27 @@ pub(crate) fn add_hardware<'j>(
     }
     hardware.watch.follow_aliases(&hardware.registers);
     hardware
+}
+
+/// Operations that give unmodelled values to the masks of the processor, as start-up code in assembly may.
+fn changes_of_masks(module: &mut Module, interrupts: &mut Interrupts) -> Vec<Op> {
+    interrupts.has_unknown_mask = true;
+    let new_mask = || module.ghost("(masked)", masks::FLAG, cfa::Scope::Global);
+    interrupts.state.entry(ProcessorState::Mask).or_insert_with(new_mask);
+    let mut changes = Vec::new();
+    for (state, bits) in [
+        (ProcessorState::Mask, 1),
+        (ProcessorState::FaultMask, 1),
+        (ProcessorState::BasePriority, 0xff),
+    ] {
+        let Some(&var) = interrupts.state.get(&state) else { continue };
+        let what = "whether the start-up code leaves interrupts masked".into();
+        let (any, bits) = (module.read(var), module.exprs.constant(masks::FLAG, bits));
+        let value = module.exprs.binary(cfa::BinOp::BitAnd, any, bits);
+        changes.push(Op::Havoc { var, origin: cfa::HavocOrigin::Unmodelled { what } });
+        changes.push(Op::Assign { var, value });
+    }
+    changes
 }
 
 /// The registers that are described. Those that keep a value get a variable, and so do those that are expected to and

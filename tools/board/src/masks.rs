@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The instructions by which start-up code may mask or unmask interrupts.
+
+use object::Architecture;
+
+/// Whether some machine code has one. Data among it may hide the start of an instruction, so each halfword is tried.
+pub(crate) fn may_change_mask(architecture: Architecture, code: &[u8]) -> bool {
+    let halves = Vec::from_iter(code.as_chunks().0.iter().map(|&it| u16::from_le_bytes(it)));
+    let mut all = (0..halves.len()).map(|at| &halves[at..]);
+    match architecture {
+        Architecture::Arm => all.any(is_for_thumb),
+        Architecture::Riscv32 | Architecture::Riscv64 => all.any(is_for_risc_v),
+        // `sei`. Each start-up code of an AVR also clears the flag, as a reset does.
+        Architecture::Avr => halves.contains(&0x9478),
+        _ => false,
+    }
+}
+
+/// `cpsie`, `cpsid`, or an `msr` to PRIMASK, BASEPRI or FAULTMASK (Arm, *ARMv7-M Architecture Reference Manual*, 2021, B5.2).
+fn is_for_thumb(halves: &[u16]) -> bool {
+    matches!(halves, [0xb661..=0xb663 | 0xb671..=0xb673, ..] | [0xf380..=0xf38f, 0x8810..=0x8813, ..])
+}
+
+/// `mret`, or a `csr` instruction on `mstatus` (*The RISC-V Instruction Set Manual, Volume II*, 2021, 3.1.6 and 3.3.2).
+fn is_for_risc_v(halves: &[u16]) -> bool {
+    const SYSTEM: u16 = 0x73;
+    match *halves {
+        [SYSTEM, 0x3020, ..] => true,
+        [low, 0x3000..=0x300f, ..] => low & 0x7f == SYSTEM,
+        _ => false,
+    }
+}
