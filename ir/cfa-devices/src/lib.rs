@@ -24,7 +24,8 @@ pub mod two_wire;
 
 use std::ops::RangeInclusive;
 
-use cfa::{BinOp, ExprId, ExprKind, HavocOrigin, Module, Op, PointerExpr};
+use cfa::{BinOp, ExprId, ExprKind, FuncId, HavocOrigin, Module, Op, PointerExpr};
+use cfa_analysis::CallGraph;
 use cfa_analysis::memory::{Carrier, Tainted, taint, taint_by_name};
 use rustc_hash::FxHashSet;
 
@@ -179,6 +180,24 @@ pub fn absolute_pointers(module: &Module, converted: &FxHashSet<ExprId>) -> Tain
     taint_by_name(module, &module.reachable_edges(), seeds, |id, operand| {
         carries_address(exprs, id, operand)
     })
+}
+
+/// Notes that the function of an edge [meets devices](cfa::Function::meets_devices).
+pub fn note_access(module: &mut Module, edge: usize) {
+    let func = module.func_of(edge);
+    module.funcs[func.index()].meets_devices = true;
+}
+
+/// Notes the same for the library models that call such a model.
+pub fn note_calling_models(module: &mut Module) {
+    let graph = CallGraph::of_module(module);
+    let models = (0..module.funcs.len()).map(FuncId::new).filter(|&it| module.is_model(it));
+    for func in Vec::from_iter(models) {
+        let callees = |it| graph.callees(it).iter().copied().filter(|&it| module.is_model(it));
+        let all = cfa::reachable([func], callees);
+        let meets_devices = all.into_iter().any(|it| module.funcs[it.index()].meets_devices);
+        module.funcs[func.index()].meets_devices = meets_devices;
+    }
 }
 
 /// What may be computed from a constant in a `range` of addresses.

@@ -10,8 +10,8 @@ use std::ops::RangeInclusive;
 
 use cfa::objects::{Check, Query};
 use cfa::{
-    Architecture, BinOp, ExprId, ExprKind, Fault, FuncId, HavocOrigin, MARGIN, Module, ObjectId,
-    ObjectOp, Op, Operands, Options, Span,
+    Architecture, BinOp, ExprId, ExprKind, Fault, HavocOrigin, MARGIN, Module, ObjectId, ObjectOp,
+    Op, Operands, Options, Span,
 };
 use cfa_analysis::memory::{Carrier, Provenance, Tainted};
 use cfa_builder::Builder;
@@ -145,7 +145,7 @@ pub(super) fn redirect(
                 false => (registers, watch),
             };
             annotations.device_tests.insert(at, module.graph.edges[at].src);
-            note_device_access(module, at);
+            cfa_devices::note_access(module, at);
             redirect_access(
                 module,
                 at,
@@ -163,27 +163,9 @@ pub(super) fn redirect(
     if is_given || !objects.objects.is_empty() || !objects.loads.is_empty() {
         overwrite_loads(module, annotations, &given, options)?;
     }
-    note_callers(module);
+    cfa_devices::note_calling_models(module);
     let may_have_dma = !module.device_memory.is_empty() && !options.firmware.lacks_dma;
     Ok(may_have_dma.then(|| direct_access::ASSUMPTION.into()))
-}
-
-/// Notes that the function of an edge may no longer do what its source says.
-fn note_device_access(module: &mut Module, at: usize) {
-    let func = module.func_of(at);
-    module.funcs[func.index()].meets_devices = true;
-}
-
-/// Notes the same for the library models that call such a model.
-fn note_callers(module: &mut Module) {
-    let graph = cfa_analysis::CallGraph::of_module(module);
-    let models = (0..module.funcs.len()).map(FuncId::new).filter(|&it| module.is_model(it));
-    for func in Vec::from_iter(models) {
-        let callees = |it| graph.callees(it).iter().copied().filter(|&it| module.is_model(it));
-        let all = cfa::reachable([func], callees);
-        let meets_devices = all.into_iter().any(|it| module.funcs[it.index()].meets_devices);
-        module.funcs[func.index()].meets_devices = meets_devices;
-    }
 }
 
 /// The places at which a pointer is tested for null before a call, and is neither `absolute` nor one of the `pointers` that may go to a device.
@@ -308,7 +290,7 @@ fn overwrite_loads(
     };
     for (at, surveyed) in survey.select(module, annotations, is_affected, reads_special) {
         let Op::Load { var, addr, .. } = module.graph.edges[at].op else { continue };
-        note_device_access(module, at);
+        cfa_devices::note_access(module, at);
         let (objects, is_misplaced, is_allocated) =
             affected(&survey.module.graph.edges[surveyed].op).expect("it is selected");
         if flash.loads.contains(&var)
@@ -428,6 +410,7 @@ fn redirect_access(
         let (is_device, otherwise) = (code.module.read(var), code.fresh());
         code.branch(is_device, otherwise);
         let is_modelled = devices.is_modelled(code.module, address);
+        let is_modelled = code.hidden(is_modelled);
         code.branch(is_modelled, otherwise);
         // A member of the structure at a null pointer may have the address of a register.
         if root != address && has_low_devices(code.module) {

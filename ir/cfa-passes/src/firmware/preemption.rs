@@ -397,6 +397,7 @@ fn split(
         code.branch(dispatcher.is_active, atomic);
         // An execution without an interrupt here need not take a pointer apart.
         let is_divided = code.choice(External::IsDivided);
+        let is_divided = code.hidden(is_divided);
         code.branch(is_divided, atomic);
         let (region, words) = (RegionId::SHARED, words(code, ty, width));
         match op {
