@@ -48,6 +48,10 @@ pub struct Firmware {
     pub startup_objects: Vec<String>,
     /// Whether that code may mask or unmask interrupts.
     pub may_change_mask: bool,
+    /// Whether it may enable one in the NVIC or in SysTick. It then counts as one that may change the mask.
+    pub may_enable_interrupts: bool,
+    /// Whether it is known, and names nothing that calls the constructors.
+    pub may_skip_constructors: bool,
     /// A file in assembly that may have the vector table, and that cannot be assembled.
     pub unread_assembly: Option<String>,
     /// The number of high bits that a priority has in the NVIC, if it is known.

@@ -37,12 +37,13 @@ pub(super) fn vector_table(args: &InputArgs, units: &[Unit], remarks: &mut Remar
         if let [(_, own)] = &found[..] {
             // Unlike the image, the file tells an object from the section that begins with it.
             if own.reset == table.reset {
-                table.start.first_objects.clear();
+                table.start.suspected_objects.clear();
             }
-            table.start.data.clone_from(&own.start.data);
-            table.start.names.extend(
-                own.start.names.iter().filter(|&it| Some(it) != own.reset.as_ref()).cloned(),
-            );
+            let mut start = own.start.clone();
+            start
+                .names
+                .retain(|it| Some(it) != own.reset.as_ref() && !table.start.names.contains(it));
+            table.start.add(&start);
         }
         return table;
     }

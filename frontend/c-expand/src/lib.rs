@@ -21,6 +21,7 @@ pub mod copies;
 mod fixed_code;
 mod initialisers;
 pub mod places;
+pub mod scopes;
 mod sites;
 mod unsequenced;
 mod value;

@@ -273,7 +273,9 @@ impl<'a> FormatFlow<'a> {
         let is_overridden = declaration.has_linkage()
             && symbol.is_some_and(|definition| definition.span.file as usize != file);
         let is_terminated = length > literal.units.len() as u64;
-        let is_constant = qualifiers.constant && !qualifiers.volatile;
+        let is_constant = qualifiers.constant
+            && !qualifiers.volatile
+            && self.units[file].address_space(declaration) == c_sema::AddressSpace::Data;
         (is_constant && is_static && is_terminated && !is_overridden).then_some(literal)
     }
 

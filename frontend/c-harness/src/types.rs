@@ -159,8 +159,13 @@ impl<'a> Type<'a> {
     /// A declaration of `declarator` with this type, or the type name if that is empty. `None` if
     /// the type has no name, like a structure without a tag.
     pub(crate) fn declare(&self, declarator: &str) -> Option<String> {
-        let Qualifiers { constant, volatile, atomic } = self.qualifiers;
-        let words = [(constant, "const "), (volatile, "volatile "), (atomic, "_Atomic ")];
+        let Qualifiers { constant, volatile, atomic, flash } = self.qualifiers;
+        let words = [
+            (constant, "const "),
+            (volatile, "volatile "),
+            (atomic, "_Atomic "),
+            (flash, "__flash "),
+        ];
         let qualifiers: String =
             words.iter().filter(|(is_set, _)| *is_set).map(|(_, word)| *word).collect();
         if let Some(name) = &self.name {

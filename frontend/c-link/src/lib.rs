@@ -112,6 +112,13 @@ fn declares(ast: &ast::Ast<'_>, source: &Source, name: &str) -> bool {
     ast.declares_function(name) || ast.annotations.values().flatten().any(is_label)
 }
 
+/// Whether one of some units has a definition of a function.
+fn defines(asts: &[ast::Ast<'_>], name: &str) -> bool {
+    asts.iter().flat_map(|ast| &ast.items).any(|item| {
+        matches!(item, ast::Item::Function { declarator, .. } if declarator.name().is_some_and(|(own, _)| own == name))
+    })
+}
+
 /// Makes constructors of the functions that start-up code in assembly calls.
 fn add_startup_calls<'a>(asts: &mut [ast::Ast<'a>], sources: &[Source], options: &'a Options) {
     let calls_main = |ast: &ast::Ast<'_>| {
@@ -119,10 +126,7 @@ fn add_startup_calls<'a>(asts: &mut [ast::Ast<'a>], sources: &[Source], options:
     };
     let Firmware { reset, startup_calls, .. } = &options.firmware;
     let may_be_in_c = match reset {
-        Some(reset) => asts.iter().flat_map(|ast| &ast.items).any(|item| {
-            matches!(item, ast::Item::Function { declarator, .. }
-                if declarator.name().is_some_and(|(name, _)| name == reset))
-        }),
+        Some(reset) => defines(asts, reset),
         None => startup_calls.iter().all(|name| name == SYSTEM_INIT),
     };
     // A reset handler in a vector table in C is analysed as it is.
@@ -131,11 +135,22 @@ fn add_startup_calls<'a>(asts: &mut [ast::Ast<'a>], sources: &[Source], options:
     if options.entry != "main" || is_in_c() {
         return;
     }
-    let names = startup_calls.iter();
-    for (priority, name) in (0..).zip(names.filter(|name| !c_libc::names::is_function(name))) {
+    let is_own = |name: &&String| !c_libc::names::is_function(name) || defines(asts, name);
+    let names = Vec::from_iter(startup_calls.iter().filter(is_own));
+    for (priority, name) in (0..).zip(names) {
         for (ast, source) in asts.iter_mut().zip(sources) {
-            if declares(ast, source, name) {
-                ast.hooks.push((name, Hook { at_exit: false, priority, is_in_section: false }));
+            let has_attribute =
+                ast.hooks.iter().any(|(own, hook)| own == name && !hook.is_named_by_startup);
+            if declares(ast, source, name) && !has_attribute {
+                ast.hooks.push((
+                    name,
+                    Hook {
+                        at_exit: false,
+                        priority,
+                        is_in_section: false,
+                        is_named_by_startup: true,
+                    },
+                ));
             }
         }
     }

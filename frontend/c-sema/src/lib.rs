@@ -78,3 +78,4 @@ pub mod types;
 pub mod undeclared;
 
 pub use model::{SemanticModel, UnitModel};
+pub use qualification::AddressSpace;

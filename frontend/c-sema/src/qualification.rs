@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The qualifiers of declared names and of expressions.
 
+use c_syntax::annotations::Annotation;
 use c_syntax::ast::{Binary, Expr, ExprRef, Qualifiers, Stmt, TypeSpec, Unary};
 
 use crate::analyser::Analyser;
 use crate::layout::{Member, Record};
 use crate::literals::is_unsigned_text;
-use crate::model::UnitModel;
+use crate::model::{Declaration, UnitModel};
 use crate::qualifiers::{Qualification, Rank};
 use crate::types::Type;
 
@@ -48,7 +49,36 @@ impl<'a> Analyser<'_, 'a> {
     }
 }
 
+/// The memory that has a static object. Only an AVR has more than one.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum AddressSpace {
+    /// The one that ordinary loads and stores access.
+    Data,
+    /// The program memory, as for `PROGMEM` and `__flash`.
+    Flash,
+    /// The EEPROM, as for `EEMEM`.
+    Eeprom,
+}
+
 impl UnitModel<'_> {
+    /// Where a declaration puts its object.
+    pub fn address_space(self, declaration: &Declaration<'_>) -> AddressSpace {
+        let is_avr = self.options().machine.architecture == cfa::Architecture::Avr;
+        for annotation in self.ast().annotations.get(&declaration.at).into_iter().flatten() {
+            match annotation {
+                Annotation::ProgramMemory => return AddressSpace::Flash,
+                Annotation::Section(name) if is_avr && name.starts_with(".progmem") => {
+                    return AddressSpace::Flash;
+                }
+                Annotation::Section(name) if is_avr && name.starts_with(".eeprom") => {
+                    return AddressSpace::Eeprom;
+                }
+                _ => {}
+            }
+        }
+        if declaration.qualification.top().flash { AddressSpace::Flash } else { AddressSpace::Data }
+    }
+
     /// The qualifiers of the type of an expression.
     pub fn qualification(self, at: ExprRef) -> Qualification {
         let at = self.chosen(at);

@@ -79,6 +79,7 @@ impl Qualification {
             constant: own.constant || more.constant,
             volatile: own.volatile || more.volatile,
             atomic: own.atomic || more.atomic,
+            flash: own.flash || more.flash,
         };
         self.with_only(all)
     }

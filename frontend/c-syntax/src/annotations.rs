@@ -59,6 +59,8 @@ pub struct Hook {
     pub priority: u64,
     /// Whether it is no function that is called, but code in one of the sections of the start-up code.
     pub is_in_section: bool,
+    /// Whether it has no attribute, but start-up code in assembly names it.
+    pub is_named_by_startup: bool,
 }
 
 impl Hook {
@@ -70,7 +72,7 @@ impl Hook {
             [digit @ b'7'..=b'9'] => u64::from(u16::MAX) + u64::from(*digit),
             _ => return None,
         };
-        Some(Self { at_exit: false, priority, is_in_section: true })
+        Some(Self { at_exit: false, priority, is_in_section: true, is_named_by_startup: false })
     }
 
     /// Whether it runs before the static objects have their values.
@@ -173,6 +175,7 @@ fn implicit_call(name: &str, rest: &str, end: usize) -> Option<Annotation> {
                     at_exit: name == "destructor",
                     priority,
                     is_in_section: false,
+                    is_named_by_startup: false,
                 })
             }),
         _ => return None,
@@ -298,7 +301,12 @@ mod tests {
         assert_eq!(links("int x __attribute__((aligned(weak) /* weak */));"), []);
         assert_eq!(
             links("__attribute__((constructor(101))) void f(void) {}"),
-            [Annotation::Hook(Hook { at_exit: false, priority: 101, is_in_section: false })]
+            [Annotation::Hook(Hook {
+                at_exit: false,
+                priority: 101,
+                is_in_section: false,
+                is_named_by_startup: false
+            })]
         );
         assert_eq!(
             links("#pragma weak f = g\n#pragma omp weak\n"),

@@ -149,6 +149,8 @@ pub struct Qualifiers {
     pub constant: bool,
     pub volatile: bool,
     pub atomic: bool,
+    /// `__flash`, the address space of the program memory of an AVR.
+    pub flash: bool,
 }
 
 /// The alignment that `aligned` or `_Alignas` requests.

@@ -6,8 +6,9 @@
 //! | [`constants`] | the few values that an address or a stored value may have |
 //! | [`dividers`] | the loads from which a divisor is computed |
 //! | [`processor`] | the addresses and meanings of the registers of a Cortex-M |
+//! | [`program_memory`] | the objects in the flash and the EEPROM of an AVR |
 //! | [`registers`] | the state of registers, and the code for an access to them |
-//! | [`startup`] | the functions that start-up code in assembly calls |
+//! | [`startup`] | what start-up code in assembly calls and writes |
 //! | [`two_wire`] | the status codes of the I2C device of an AVR |
 //! | [`direct_access`] | the objects whose addresses a device is given |
 //!
@@ -18,6 +19,7 @@ pub mod constants;
 pub mod direct_access;
 pub mod dividers;
 pub mod processor;
+pub mod program_memory;
 pub mod registers;
 pub mod startup;
 pub mod two_wire;
@@ -28,6 +30,9 @@ use cfa::{BinOp, ExprId, ExprKind, FuncId, HavocOrigin, Module, Op, PointerExpr}
 use cfa_analysis::CallGraph;
 use cfa_analysis::memory::{Carrier, Tainted, taint, taint_by_name};
 use rustc_hash::FxHashSet;
+
+/// The type of the variables that mask interrupts.
+pub const FLAG: cfa::IntTy = cfa::IntTy { bits: 8, signed: false };
 
 /// A smaller constant is rather a member of the structure at a null pointer. The RAM of an AVR begins here.
 const LEAST_ABSOLUTE: i128 = 0x60;

@@ -7,14 +7,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::firmware::{Firmware, SYSTEM_INIT};
+use cfa::firmware::{ProcessorState, SYSTEM_INIT};
 use cfa::objects::Filling;
 use cfa::{ExprId, ExprKind, FuncId, HavocOrigin, IntTy, Module, ObjectId, ObjectOp, Op};
-use cfa::{NodeId, RegionId, Role, Scope, VarId};
+use cfa::{NodeId, Options, RegionId, Role, Scope, VarId};
 use cfa_analysis::CallGraph;
 use cfa_builder::Builder;
 
-use crate::root;
+use crate::{FLAG, root};
 
 /// What may hold an address.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -108,27 +108,100 @@ impl Writes {
     }
 }
 
-/// Leaves unmodelled what is not known about the calls of such functions, and makes the start-up code's own `writes`
+/// What the front end has found of the names in the start-up code.
+#[derive(Clone, Default)]
+pub struct Startup {
+    /// The functions that it names, each with that name, in the order of their calls.
+    pub calls: Vec<(FuncId, String)>,
+    /// The static objects that it names.
+    pub objects: Vec<ObjectId>,
+    /// The constructors and destructors, which it may not call.
+    pub constructors: BTreeSet<FuncId>,
+    /// Whether [`Startup::apply`] has let it change the masks of interrupts.
+    pub changes_masks: bool,
+}
+
+impl Startup {
+    /// Leaves unmodelled what is not known about that code. `state` has the variables for the state of the processor. What a reset
+    /// handler in C writes is analysed elsewhere. Returns what is assumed.
+    pub fn apply(
+        &mut self,
+        module: &mut Module,
+        state: &mut BTreeMap<ProcessorState, VarId>,
+        has_reset_in_c: bool,
+        options: &Options,
+    ) -> Option<String> {
+        if has_reset_in_c || options.firmware.may_skip_constructors {
+            for &func in &self.constructors {
+                if let Some(at) = first_call(module, func) {
+                    make_optional(module, at, &module.funcs[func.index()].name.clone());
+                }
+            }
+        }
+        if options.entry != "main" {
+            return None;
+        }
+        let mut writes = if has_reset_in_c { Vec::new() } else { writes_to(module, &self.objects) };
+        self.changes_masks = options.firmware.may_change_mask;
+        if self.changes_masks {
+            writes.extend(changes_of_masks(module, state));
+        }
+        // Each call may have other arguments.
+        for at in self.calls.iter().filter_map(|&(func, _)| first_call(module, func)) {
+            let arguments = module.graph.edges[at].op.operands().into_iter();
+            for var in arguments.flat_map(|it| module.exprs.vars(it)) {
+                let what = "an argument that the start-up code passes".into();
+                writes.push(Op::Havoc { var, origin: HavocOrigin::Unmodelled { what } });
+            }
+        }
+        loosen_calls(module, &self.calls, &writes)
+    }
+}
+
+/// The edge at which the entry function first calls a function. Constructors come before its own code.
+fn first_call(module: &Module, func: FuncId) -> Option<usize> {
+    module.graph.edges.iter().position(|edge| {
+        matches!(edge.op, Op::Call { callee, .. } if callee == func)
+            && module.graph.func(edge.src) == module.main
+    })
+}
+
+/// Operations that give unmodelled values to the masks of the processor.
+fn changes_of_masks(module: &mut Module, state: &mut BTreeMap<ProcessorState, VarId>) -> Vec<Op> {
+    let new_mask = || module.ghost("(masked)", FLAG, Scope::Global);
+    state.entry(ProcessorState::Mask).or_insert_with(new_mask);
+    let mut changes = Vec::new();
+    for (mask, bits) in [
+        (ProcessorState::Mask, 1),
+        (ProcessorState::FaultMask, 1),
+        (ProcessorState::BasePriority, 0xff),
+    ] {
+        let Some(&var) = state.get(&mask) else { continue };
+        let (what, any) =
+            ("whether the start-up code leaves interrupts masked".into(), module.read(var));
+        let bits = module.exprs.constant(module.exprs.ty(any), bits);
+        let value = module.exprs.binary(cfa::BinOp::BitAnd, any, bits);
+        changes.push(Op::Havoc { var, origin: HavocOrigin::Unmodelled { what } });
+        changes.push(Op::Assign { var, value });
+    }
+    changes
+}
+
+/// Leaves unmodelled what is not known about the calls of the `named` functions, and makes the start-up code's own `writes`
 /// wherever it runs. Returns what is assumed.
-pub fn loosen_calls(module: &mut Module, firmware: &Firmware, writes: &[Op]) -> Option<String> {
+fn loosen_calls(module: &mut Module, named: &[(FuncId, String)], writes: &[Op]) -> Option<String> {
     if !writes.is_empty() {
         let entry = module.funcs[module.main.index()].body.expect("it is the entry function").entry;
         Builder::at_nodes(module, BTreeMap::from([(entry, writes.to_vec())]));
     }
-    // Constructors come first in the entry function.
-    let first_call = |name: &String| {
-        module.graph.edges.iter().enumerate().find_map(|(at, edge)| match edge.op {
-            Op::Call { callee, .. } if module.graph.func(edge.src) == module.main => {
-                let is_it = *module.funcs[callee.index()].name == **name;
-                (is_it && !module.is_model(callee)).then_some((at, callee))
-            }
-            _ => None,
-        })
-    };
-    let calls = Vec::from_iter(firmware.startup_calls.iter().filter_map(first_call));
-    let name = |func: FuncId| module.funcs[func.index()].name.clone();
-    let names = Vec::from_iter(calls.iter().map(|&(_, func)| name(func)));
-    let is_certain = matches!(&names[..], [only] if &**only == SYSTEM_INIT);
+    let call =
+        |(func, name): &(FuncId, String)| Some((first_call(module, *func)?, (*func, name.clone())));
+    let (mut calls, mut names) = (Vec::new(), Vec::new());
+    for (at, (func, name)) in BTreeMap::from_iter(named.iter().filter_map(call)) {
+        calls.push((at, func));
+        names.push(name);
+    }
+    let is_certain = matches!(named, [(_, only)] if only == SYSTEM_INIT);
     let (&(first, _), &(last, _)) = calls.first().zip(calls.last())?;
     let start = module.graph.edges[first].src;
     for &(at, func) in &calls {
@@ -142,17 +215,22 @@ pub fn loosen_calls(module: &mut Module, firmware: &Firmware, writes: &[Op]) -> 
     for &(at, _) in calls.iter().filter(|_| !writes.is_empty()) {
         Builder::after(module, at, |code| emit_all(code, writes));
     }
-    let graph = CallGraph::of_module(module);
+    let (graph, is_pointer) = (CallGraph::of_module(module), module.pointer_variables());
     for (&(at, func), name) in calls.iter().zip(&names) {
         if !is_certain {
             make_optional(module, at, name);
         }
+        if module.funcs[func.index()].ret.is_some_and(|ret| is_pointer[ret.index()]) {
+            let what = format!("'{name}', which returns a pointer to the start-up code");
+            Builder::after(module, at, |code| code.refuse(&what));
+        }
         undo(module, at, &Writes::of(module, &graph, func), name);
     }
     Some(format!(
-        "the start-up code calls {} '{}' before the entry function, and no static object is read before it has its value",
+        "the start-up code calls {} '{}'{} before the entry function, and no static object is read before it has its value",
         if is_certain { "only" } else { "at most" },
-        names.join("', '")
+        names.join("', '"),
+        if is_certain { ", once," } else { "" }
     ))
 }
 
@@ -194,11 +272,18 @@ fn call_after_main(module: &mut Module, calls: &[(usize, FuncId)], writes: &[Op]
     }
 }
 
-/// Operations that give unmodelled values to the `objects` which the start-up code names.
-pub fn writes_to(module: &mut Module, objects: &[ObjectId]) -> Vec<Op> {
-    let mut writes = Vec::new();
-    for &id in objects {
-        if is_writable(module, id) {
+/// Operations that give unmodelled values to the `objects` which the start-up code names, and to those that their initial
+/// values lead to.
+fn writes_to(module: &mut Module, objects: &[ObjectId]) -> Vec<Op> {
+    if objects.is_empty() {
+        return Vec::new();
+    }
+    let (contents, mut writes) = (initial_contents(module), Vec::new());
+    let held = |holder| contents.get(&holder).into_iter().flatten().copied();
+    for holder in cfa::reachable(objects.iter().copied().map(Holder::Object), held) {
+        if let Holder::Object(id) = holder
+            && is_writable(module, id)
+        {
             let &cfa::Object { ref name, size, align, .. } = &module.objects[id.index()];
             let what = format!("what start-up code in assembly may write to '{name}'").into();
             let unit = if size % 4 == 0 && align % 4 == 0 { 4 } else { 1 };

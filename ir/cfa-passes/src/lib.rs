@@ -84,7 +84,7 @@ pub use cfa_analysis::memory::{Assumption, Escape};
 pub use cfa_orders::{Operand, Sequencing, UNSPECIFIED_ORDER, Unsequenced, is_shared};
 pub use cfa_shadow::{Local, Scopes};
 pub use cfa_termination::{Measure, Term};
-pub use firmware::{Interrupts, ProgramMemory, handlers_named};
+pub use firmware::{Interrupts, handlers_named};
 pub use frames::{BitField, Frame, FrameKind, FrameState, FrameTest, Frames, Permit};
 pub use linker_symbols::describe_undefined;
 pub use literals::{Literal, OVERLAP_OF_LITERALS};
@@ -112,7 +112,7 @@ pub struct Annotations {
     /// The symbols and sections of the linker.
     pub linker: Linker,
     /// What lies in the program memory of an AVR.
-    pub program_memory: ProgramMemory,
+    pub program_memory: cfa_devices::program_memory::ProgramMemory,
     /// For each access that a pass tests for device memory, the node before that test.
     device_tests: FxHashMap<usize, NodeId>,
     /// The edges that a pass has added for one step of the hardware. Each path through them ends with the last one.

@@ -154,15 +154,21 @@ impl Description {
             }
             firmware.symbols = Some(image.symbols);
         }
-        let Routine { names, data, first_objects, may_change_mask } =
+        let has_reset_in_c = self.table.reset.as_deref().is_some_and(&is_known);
+        let is_start_known = self.table.reset.is_some() || !self.table.start.names.is_empty();
+        let Routine { names, data, suspected_objects, may_change_mask, may_enable } =
             self.table.whole_start(is_known);
-        firmware.startup_objects = [&names[..], &data, &first_objects].concat();
+        firmware.may_skip_constructors =
+            is_start_known && names.iter().all(|it| it != vectors::RUNS_CONSTRUCTORS);
+        firmware.may_enable_interrupts = may_enable && !has_reset_in_c;
+        firmware.startup_objects = [&names[..], &data, &suspected_objects].concat();
+        firmware.startup_calls.retain(|it| !names.contains(it));
         if self.table.reset.is_some() {
             firmware.startup_calls.clear();
             firmware.vectors.clear();
         }
-        firmware.startup_calls = firmware.startup_calls.into_iter().chain(names).unique().collect();
-        firmware.may_change_mask = may_change_mask;
+        firmware.startup_calls.extend(names);
+        firmware.may_change_mask = may_change_mask || firmware.may_enable_interrupts;
         for handler in self.table.handlers {
             // Without the table, what is known about a name is better than nothing.
             let mut known = firmware.vectors.iter().chain(&core);

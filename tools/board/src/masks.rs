@@ -1,17 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The instructions by which start-up code may mask or unmask interrupts.
+//! The instructions by which start-up code may mask, unmask or enable interrupts.
 
 use object::Architecture;
 
-/// Whether some machine code has one. Data among it may hide the start of an instruction, so each halfword is tried.
-pub(crate) fn may_change_mask(architecture: Architecture, code: &[u8]) -> bool {
+use crate::vectors::Routine;
+
+/// Notes in a routine what its machine code has of them. Data among it may hide the start of an instruction, so each halfword is tried.
+pub(crate) fn note_masks(routine: &mut Routine, architecture: Architecture, code: &[u8]) {
     let halves = Vec::from_iter(code.as_chunks().0.iter().map(|&it| u16::from_le_bytes(it)));
     let mut all = (0..halves.len()).map(|at| &halves[at..]);
-    match architecture {
+    routine.may_enable |=
+        architecture == Architecture::Arm && all.clone().any(is_address_of_enable_bits);
+    routine.may_change_mask |= match architecture {
         Architecture::Arm => all.any(is_for_thumb),
         Architecture::Riscv32 | Architecture::Riscv64 => all.any(is_for_risc_v),
         // `sei`. Each start-up code of an AVR also clears the flag, as a reset does.
         Architecture::Avr => halves.contains(&0x9478),
+        _ => false,
+    };
+}
+
+/// The address of SysTick's control register, of the NVIC's ISER or of the start of their page, as a literal or in `movw` or `mov.w`.
+fn is_address_of_enable_bits(halves: &[u16]) -> bool {
+    // The bits that are left out select a register of the processor.
+    match *halves {
+        [0xe000 | 0xe010 | 0xe100..=0xe13f, 0xe000, ..] => true,
+        [0xf24e, second, ..] => matches!(second & 0xf0ff, 0 | 0x10 | 0x1000..=0x103f),
+        [0xf04f, second, ..] => second & 0xf0ff == 0x20e0,
         _ => false,
     }
 }

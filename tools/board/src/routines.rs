@@ -6,9 +6,12 @@ use std::ops::Range;
 
 use object::{Architecture, File, Object, ObjectSection, ObjectSymbol, SectionKind, SymbolKind};
 
-use crate::masks::may_change_mask;
+use crate::masks::note_masks;
 use crate::thumb::{Memory, Target};
 use crate::vectors::Routine;
+
+/// The sections that list constructors or destructors.
+const ARRAYS_OF_HOOKS: [&str; 3] = [".preinit_array", ".init_array", ".fini_array"];
 
 /// What a mapping symbol says about the bytes that follow it (Arm, *ELF for the Arm Architecture*, 2023, 5.5.5).
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -22,6 +25,8 @@ enum Mapping {
 pub(crate) struct Linked<'a> {
     /// The sections that have contents, each with whether it is writable.
     sections: Vec<(Memory<'a>, bool)>,
+    /// The addresses of those that list constructors or destructors.
+    arrays_of_hooks: BTreeSet<u64>,
     /// The best name for each address of code that has one.
     labels: BTreeMap<u64, &'a str>,
     /// The addresses of those that have the type of a function.
@@ -29,7 +34,7 @@ pub(crate) struct Linked<'a> {
     mappings: BTreeMap<u64, Mapping>,
     /// The addresses of all symbols.
     symbols: BTreeSet<u64>,
-    /// The objects with external linkage.
+    /// The static objects.
     objects: Vec<(Range<u64>, &'a str)>,
     /// The addresses of the global symbols without a size, such as the bounds of sections.
     bounds: BTreeSet<u64>,
@@ -45,6 +50,9 @@ impl<'a> Linked<'a> {
         for section in file.sections().filter(|it| it.kind() != SectionKind::UninitializedData) {
             let memory =
                 section.data().ok().map(|bytes| Memory { start: section.address(), bytes });
+            if section.name().is_ok_and(|name| ARRAYS_OF_HOOKS.contains(&name)) {
+                this.arrays_of_hooks.insert(section.address());
+            }
             this.sections.extend(memory.zip(is_writable(section.index())));
         }
         // A function is better than a mere label, and a weak name may be an alias that assembly gives to a default handler.
@@ -69,7 +77,7 @@ impl<'a> Linked<'a> {
                 SymbolKind::Unknown if !is_writable && !name.is_empty() => {
                     this.labels.entry(address & !1).or_insert(name);
                 }
-                SymbolKind::Data if symbol.is_global() => {
+                SymbolKind::Data => {
                     this.objects.push((address..address.saturating_add(symbol.size()), name));
                 }
                 _ => {}
@@ -117,9 +125,6 @@ impl<'a> Linked<'a> {
         // The names are listed in the order of the code.
         pending.reverse();
         while let Some(target) = pending.pop() {
-            if !seen.insert(target) {
-                continue;
-            }
             let next = match target {
                 Target::Code(to) if scanned.iter().any(|it: &Range<u64>| it.contains(&to)) => {
                     continue;
@@ -133,6 +138,11 @@ impl<'a> Linked<'a> {
                         routine.names.push((*name).into());
                         callees.push(to & !1);
                     }
+                    continue;
+                }
+                _ if !seen.insert(target) => continue,
+                Target::Stored(address) => {
+                    routine.suspected_objects.extend(self.object_at(address));
                     continue;
                 }
                 Target::Code(to) => self.scan_code(to, &mut routine, &mut scanned),
@@ -163,7 +173,7 @@ impl<'a> Linked<'a> {
         for piece in cuts.windows(2).map(|it| it[0]..it[1]) {
             // An instruction may be written as data.
             let bytes = memory.get(piece.clone()).unwrap_or_default();
-            routine.may_change_mask |= may_change_mask(Architecture::Arm, bytes);
+            note_masks(routine, Architecture::Arm, bytes);
             if !self.is_data(piece.start) {
                 targets.extend(memory.targets(piece));
             }
@@ -172,23 +182,29 @@ impl<'a> Linked<'a> {
         targets
     }
 
-    /// Adds the object at an address to a routine. If that holds constants, returns the words up to the next symbol.
-    fn scan_data(&self, address: u64, routine: &mut Routine) -> Vec<Target> {
+    /// The name of the object at an address.
+    fn object_at(&self, address: u64) -> Option<String> {
         let object = self.objects.iter().find(|(range, _)| range.contains(&address));
-        let name = object.map(|&(_, name)| name.to_owned());
-        if self.bounds.contains(&address) {
-            routine.first_objects.extend(name);
-        } else {
-            routine.names.extend(name);
-        }
-        let mut constant = self.sections.iter().filter(|&&(_, is_writable)| !is_writable);
-        let section = constant.find(|(it, _)| it.addresses().contains(&address));
-        let Some(&(memory, _)) =
-            section.filter(|_| self.is_data(address) && address.is_multiple_of(4))
-        else {
+        object.map(|&(_, name)| name.into())
+    }
+
+    /// Adds the object at an address to a routine. Returns the words of data from there up to the next symbol.
+    fn scan_data(&self, address: u64, routine: &mut Routine) -> Vec<Target> {
+        let is_bound = self.bounds.contains(&address);
+        let own = if is_bound { &mut routine.suspected_objects } else { &mut routine.names };
+        own.extend(self.object_at(address));
+        let section = self.sections.iter().find(|(it, _)| it.addresses().contains(&address));
+        let Some(&(memory, is_writable)) = section else { return Vec::new() };
+        if !address.is_multiple_of(4) || !is_writable && !self.is_data(address) {
             return Vec::new();
-        };
+        }
         let end = self.symbols.range(address + 1..).next().map_or(u64::MAX, |&it| it);
-        (address..end).step_by(4).map_while(|at| memory.word_at(at)).map(Target::Value).collect()
+        let words = (address..end).step_by(4).map_while(|at| memory.word_at(at));
+        if is_bound && is_writable && !self.arrays_of_hooks.contains(&memory.start) {
+            // The code most likely copies the section, and calls none of the functions in it.
+            routine.suspected_objects.extend(words.filter_map(|word| self.object_at(word)));
+            return Vec::new();
+        }
+        words.map(Target::Value).collect()
     }
 }

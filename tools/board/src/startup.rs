@@ -12,7 +12,7 @@ use object::{
 };
 
 use crate::image::MAX_VECTORS;
-use crate::masks::may_change_mask;
+use crate::masks::note_masks;
 use crate::thumb::SPIN;
 use crate::vectors::{Routine, VectorTable};
 
@@ -24,11 +24,9 @@ const ENTRY_POINTS: [&str; 3] = ["_start", "Reset_Handler", "reset_handler"];
 pub fn parse(objects: &[Vec<u8>], index: usize) -> Option<VectorTable> {
     let file = File::parse(&*objects[index]).ok()?;
     let (mut table, _) = whole_table(&file)?;
-    let Routine { mut names, data, may_change_mask, .. } = routine(&file);
-    names.retain(|name| table.handlers.iter().all(|it| it.name != *name));
-    table.start.names.extend(names);
-    table.start.data = data;
-    table.start.may_change_mask = may_change_mask;
+    let mut own = routine(&file);
+    own.names.retain(|name| table.handlers.iter().all(|it| it.name != *name));
+    table.start.add(&own);
     let others = objects.iter().enumerate().filter(|&(at, _)| at != index);
     for other in others.filter_map(|(_, data)| File::parse(&**data).ok()) {
         add_definitions(&mut table, &other);
@@ -50,14 +48,12 @@ pub fn without_table(objects: &[Vec<u8>]) -> VectorTable {
         if !matches!(file.architecture(), Arm | Avr | Riscv32 | Riscv64) {
             continue;
         }
-        let Routine { names, data, may_change_mask, .. } = routine(&file);
+        let own = routine(&file);
         let is_entry = |symbol: Symbol<'_, '_>| {
             !symbol.is_undefined() && symbol.name().is_ok_and(|name| ENTRY_POINTS.contains(&name))
         };
-        if names.iter().any(|name| name == "main") || file.symbols().any(is_entry) {
-            table.start.names.extend(names);
-            table.start.data.extend(data);
-            table.start.may_change_mask |= may_change_mask;
+        if own.names.iter().any(|name| name == "main") || file.symbols().any(is_entry) {
+            table.start.add(&own);
         }
         if let Some((own, _)) = whole_table(&file) {
             let unnumbered = |it: Handler| Handler { irq: None, origin: Origin::Named, ..it };
@@ -187,7 +183,7 @@ fn routine(file: &File<'_>) -> Routine {
         if section.kind() == SectionKind::Text {
             routine.names.extend(names_in(file, &section));
             let code = section.data().unwrap_or_default();
-            routine.may_change_mask |= may_change_mask(file.architecture(), code);
+            note_masks(&mut routine, file.architecture(), code);
         } else {
             routine.data.extend(names_in(file, &section));
         }

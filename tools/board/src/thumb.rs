@@ -30,6 +30,8 @@ enum Instruction {
     Branch(u64),
     /// `bx`, or `pop` with the program counter.
     Return,
+    /// `str`, `strb` or `strh` with this constant offset.
+    Store(u64),
     /// `it`.
     IfThen,
     /// `nop`, or the zeros between two sections of object files.
@@ -44,6 +46,8 @@ pub(crate) enum Target {
     Code(u64),
     /// A number that it loads, which may be any address.
     Value(u64),
+    /// The sum of such a number and the offset of one of its stores.
+    Stored(u64),
 }
 
 /// The contents of a section.
@@ -92,6 +96,15 @@ impl<'a> Memory<'a> {
                 _ => {}
             }
         }
+        for value in targets.clone() {
+            for &instruction in &instructions {
+                if let (Target::Value(base), Instruction::Store(offset @ 1..)) =
+                    (value, instruction)
+                {
+                    targets.push(Target::Stored(base.wrapping_add(offset)));
+                }
+            }
+        }
         let mut backwards = instructions.iter().rev().skip_while(|&&it| it == Instruction::Padding);
         let ends = matches!(backwards.next(), Some(Instruction::Branch(_) | Instruction::Return));
         if !ends || backwards.take(MAX_CONDITIONAL).any(|&it| it == Instruction::IfThen) {
@@ -123,6 +136,9 @@ fn narrow(half: u64, counter: u64) -> Instruction {
     match half {
         0x4800..=0x4fff => Instruction::LoadLiteral(in_pool),
         0xa000..=0xa7ff => Instruction::Address(in_pool),
+        0x6000..=0x67ff => Instruction::Store(4 * (half >> 6 & 0x1f)),
+        0x7000..=0x77ff => Instruction::Store(half >> 6 & 0x1f),
+        0x8000..=0x87ff => Instruction::Store(2 * (half >> 6 & 0x1f)),
         0xd000..=0xddff => Instruction::Call(displaced(counter, (half & 0xff) << 1, 9)),
         0xe000..=0xe7ff => Instruction::Branch(displaced(counter, (half & 0x7ff) << 1, 12)),
         // `cbz` and `cbnz`.
@@ -148,6 +164,12 @@ fn wide(first: u64, second: u64, counter: u64) -> Instruction {
         (0xf000..=0xf7ff, 0x8000..) => wide_branch(first, second, counter),
         (0xf8df, _) => Instruction::LoadLiteral(pool + (second & 0xfff)),
         (0xf85f, _) => Instruction::LoadLiteral(pool.wrapping_sub(second & 0xfff)),
+        (0xf880..=0xf88f | 0xf8a0..=0xf8af | 0xf8c0..=0xf8cf, _) => {
+            Instruction::Store(second & 0xfff)
+        }
+        (0xf800..=0xf80f | 0xf820..=0xf82f | 0xf840..=0xf84f, _) if second & 0xe00 == 0xc00 => {
+            Instruction::Store((second & 0xff).wrapping_neg())
+        }
         (0xe9df, _) => Instruction::Address(pool + 4 * (second & 0xff)),
         (0xe95f, _) => Instruction::Address(pool.wrapping_sub(4 * (second & 0xff))),
         (0xf20f | 0xf60f, _) => Instruction::Address(pool + immediate),

@@ -3,7 +3,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::firmware::Handler;
+use cfa::firmware::{Handler, SYSTEM_INIT};
+
+/// The function of the C library that calls the constructors.
+pub(crate) const RUNS_CONSTRUCTORS: &str = "__libc_init_array";
 
 /// What is known about the code that the hardware runs.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -27,29 +30,55 @@ pub struct Routine {
     pub names: Vec<String>,
     /// The names in the tables of data of its file. The functions among those count as handlers.
     pub data: Vec<String>,
-    /// The objects at the start of a section, if it loads that address. In a linked file, a use of such an object cannot be told
+    /// The objects that only a linked file suggests it may write. One is the first of a section, whose use cannot be told
     /// from that of the section.
-    pub first_objects: Vec<String>,
+    pub suspected_objects: Vec<String>,
     /// Whether it has an instruction that may mask or unmask interrupts.
     pub may_change_mask: bool,
+    /// Whether it has the address of a register that enables interrupts.
+    pub may_enable: bool,
+}
+
+impl Routine {
+    /// Adds all that another piece of code does.
+    pub fn add(&mut self, other: &Self) {
+        self.names.extend_from_slice(&other.names);
+        self.data.extend_from_slice(&other.data);
+        self.suspected_objects.extend_from_slice(&other.suspected_objects);
+        self.may_change_mask |= other.may_change_mask;
+        self.may_enable |= other.may_enable;
+    }
+}
+
+/// The functions of the program that a function of newlib or picolibc may call, as far as start-up code uses those.
+fn called_by_library(name: &str) -> &'static [&'static str] {
+    match name {
+        "_start" | "_mainCRTStartup" => {
+            &["hardware_init_hook", "software_init_hook", "__libc_init_array", "exit"]
+        }
+        RUNS_CONSTRUCTORS => &["_init"],
+        "exit" => &["_fini", "_exit"],
+        _ => &[],
+    }
 }
 
 impl VectorTable {
     /// All the start-up code as one routine, which does not name `main`. It includes the functions that are not `known` in C.
+    /// Only `SystemInit` is listed as often as it is named.
     pub(crate) fn whole_start(&self, is_known: impl Fn(&str) -> bool) -> Routine {
         let mut whole = Routine { names: Vec::new(), ..self.start.clone() };
-        let mut pending = Vec::from_iter(self.start.names.iter().rev());
+        let mut pending = Vec::from_iter(self.start.names.iter().rev().map(String::as_str));
         let mut seen = BTreeSet::from(["main"]);
         while let Some(name) = pending.pop() {
             if !seen.insert(name) {
+                whole.names.extend((name == SYSTEM_INIT).then(|| name.into()));
                 continue;
             }
-            whole.names.push(name.clone());
+            whole.names.push(name.into());
+            pending.extend(called_by_library(name).iter().rev());
             if let Some(routine) = self.routines.get(name).filter(|_| !is_known(name)) {
-                whole.may_change_mask |= routine.may_change_mask;
-                whole.data.extend_from_slice(&routine.data);
-                whole.first_objects.extend_from_slice(&routine.first_objects);
-                pending.extend(routine.names.iter().rev());
+                whole.add(&Routine { names: Vec::new(), ..routine.clone() });
+                pending.extend(routine.names.iter().rev().map(String::as_str));
             }
         }
         whole

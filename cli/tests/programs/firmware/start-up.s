@@ -34,6 +34,10 @@ Reset_Handler:
 #ifdef MASKS
   cpsid i
 #endif
+#ifdef ENABLES
+  ldr r0, =0xe000e100
+  str r1, [r0]
+#endif
 #ifdef SETS_MODE
   ldr r0, =boot_mode
   str r1, [r0]

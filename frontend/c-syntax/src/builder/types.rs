@@ -70,6 +70,7 @@ impl<'a> Builder<'a, '_> {
             constant: has("const") || has("constexpr"),
             volatile: has("volatile"),
             atomic: has("_Atomic"),
+            flash: qualifier_nodes(node).any(|word| self.name(word) == "__flash"),
         }
     }
 

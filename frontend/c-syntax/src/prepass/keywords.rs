@@ -97,8 +97,9 @@ impl Scanner<'_> {
             // Unlike the grammar's, GNU's operator accepts expressions.
             b"__alignof__" | b"__alignof" | b"_Alignof" | b"alignof" | b"_Countof" | b"_Maxof"
             | b"_Minof" => self.overwrite(start, end, b"sizeof"),
-            // A pointer to AVR's program memory has the usual size, and the compiler chooses its loads.
-            b"__flash" | b"__extension__" | b"__restrict" | b"__restrict__" | b"restrict" => {
+            // What is in the program memory of an AVR is constant. The syntax tree takes the name from the source.
+            b"__flash" => self.overwrite(start, end, b"const"),
+            b"__extension__" | b"__restrict" | b"__restrict__" | b"restrict" => {
                 self.blank(start, end);
                 return Ok(());
             }

@@ -4,6 +4,7 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
+use c_expand::scopes::{Alive, Declarations};
 use cfa::ids::{ExprId, FuncId, NodeId, VarId};
 use rustc_hash::FxHashMap;
 
@@ -17,9 +18,6 @@ pub(super) struct Label {
     /// The variables alive at the label, once it is defined.
     pub(super) defined: Option<Alive>,
 }
-
-/// The set of locals in scope, as an index into [`Cx::declarations`]; 0 if empty.
-pub(super) type Alive = u32;
 
 #[derive(Default)]
 pub(super) struct Switch {
@@ -66,8 +64,7 @@ pub(super) struct Cx<'a> {
     pub(super) continues: Vec<NodeId>,
     pub(super) switches: Vec<Switch>,
     pub(super) temporaries: u32,
-    /// A parent-pointer tree of declarations: predecessor in scope, depth and lifetime start.
-    pub(super) declarations: Vec<(Alive, u32, Rc<LifetimeStart>)>,
+    pub(super) declarations: Declarations<Rc<LifetimeStart>>,
     pub(super) alive: Alive,
     pub(super) cleanups: Vec<super::implicit_calls::Cleanup>,
     /// Pending gotos: source node, target label, locals in scope.
@@ -102,35 +99,12 @@ impl Cx<'_> {
             continues: Vec::new(),
             switches: Vec::new(),
             temporaries: 0,
-            declarations: vec![(0, 0, LifetimeStart::Nothing.into())],
-            alive: 0,
+            declarations: Declarations::default(),
+            alive: Alive::NONE,
             cleanups: Vec::new(),
             gotos: Vec::new(),
             label_addresses: Vec::new(),
             computed_gotos: Vec::new(),
         }
-    }
-
-    /// Adds an object to the locals in scope.
-    pub(super) fn declared(&mut self, lifetime: LifetimeStart) -> Alive {
-        let depth = self.declarations[self.alive as usize].1 + 1;
-        self.declarations.push((self.alive, depth, lifetime.into()));
-        u32::try_from(self.declarations.len() - 1).expect("fewer declarations than bytes")
-    }
-
-    /// The objects whose declarations a jump bypasses while entering their scope.
-    pub(super) fn bypassed(&self, mut from: Alive, mut to: Alive) -> Vec<Rc<LifetimeStart>> {
-        let mut found = Vec::new();
-        while from != to {
-            let ((from_up, from_depth, _), (to_up, to_depth, lifetime)) =
-                (&self.declarations[from as usize], &self.declarations[to as usize]);
-            if from_depth > to_depth {
-                from = *from_up;
-            } else {
-                found.push(lifetime.clone());
-                to = *to_up;
-            }
-        }
-        found
     }
 }

@@ -102,7 +102,7 @@ impl<'a> Lower<'a> {
         let (name, is_constant) = (declaration.name, declaration.qualification.top().constant);
         let init = if is_extern { None } else { declaration.initialiser };
         self.note_thread_local(declaration.at, binding);
-        self.note_placement(declaration.at, binding);
+        self.note_placement(declaration, binding);
         if !is_extern {
             self.protect_constant(declaration, binding);
         }
@@ -244,7 +244,7 @@ impl<'a> Lower<'a> {
         // `int x = x;`: the new variable has no value yet.
         let filled = is_complete && init.is_some_and(|init| !self.unit().mentions(init, name));
         self.start_lifetime(&lifetime, filled, range);
-        self.cx.alive = self.cx.declared(lifetime);
+        self.cx.alive = self.cx.declarations.add(self.cx.alive, lifetime.into());
         match (binding, init) {
             (_, None) => {}
             (Binding::Var(var, ty), Some(init)) => {

@@ -2,6 +2,7 @@
 //! What the lowering records about interrupt and signal handlers; a pass lets them run.
 
 use c_libc::names::DELIVER_SIGNAL;
+use c_sema::AddressSpace;
 use c_sema::preanalysis::{accesses_hardware, names_in_sections, section_sizes};
 use c_syntax::annotations::Annotation;
 use cfa::firmware::Handler;
@@ -59,15 +60,20 @@ impl Lower<'_> {
         self.inits.push(Init { ops, rank: Rank::Explicit, span });
     }
 
-    /// Records what the attributes of a static object, which is declared at an offset, mean to the hardware.
-    pub(super) fn note_placement(&mut self, at: u32, binding: &Binding) {
+    /// Records what the attributes of a static object mean to the hardware.
+    pub(super) fn note_placement(
+        &mut self,
+        declaration: &c_sema::model::Declaration<'_>,
+        binding: &Binding,
+    ) {
         let &Binding::Place(Place::Memory(address), _) = binding else { return };
         let Some((object, _)) = self.exprs.as_address(address) else { return };
-        for annotation in self.ast().annotations.get(&at).into_iter().flatten() {
+        let space = self.unit().address_space(declaration);
+        let special = &mut self.annotations.program_memory;
+        special.objects.extend((space != AddressSpace::Data).then_some(object));
+        special.in_eeprom.extend((space == AddressSpace::Eeprom).then_some(object));
+        for annotation in self.ast().annotations.get(&declaration.at).into_iter().flatten() {
             match annotation {
-                Annotation::ProgramMemory => {
-                    _ = self.annotations.program_memory.objects.insert(object)
-                }
                 Annotation::Section(name) if is_vector_section(name) => {
                     self.annotations.interrupts.tables.push(object)
                 }

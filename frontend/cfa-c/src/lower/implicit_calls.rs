@@ -8,6 +8,7 @@ use crate::ast::{ExprRef, Range, Stmt};
 
 use super::assumptions::Assumption;
 use super::{Binding, Lower, Val};
+use crate::types::Type;
 
 /// A variable in scope that has a cleanup function.
 #[derive(Clone, Copy)]
@@ -106,6 +107,8 @@ impl<'a> Lower<'a> {
                     self.symbol_binding(self.symbols.key(file, name))
                     && let cfa::Function { body: Some(_), span, .. } = self.funcs[func.index()]
                     && span.file as usize == file
+                    && (!hook.is_named_by_startup
+                        || self.symbols.key(file, name) == self.symbols.external_key(name))
                     && !(hook.is_in_section && name == self.options.entry)
                 {
                     if hook.is_in_section
@@ -115,6 +118,12 @@ impl<'a> Lower<'a> {
                         self.refuse_at_start(format!("'{name}', which is in a section of the start-up code and is no naked function of AVR"), span);
                     }
                     self.annotations.linker.early.extend(hook.is_early().then_some(func));
+                    let startup = &mut self.annotations.interrupts.startup;
+                    if hook.is_named_by_startup {
+                        startup.calls.push((func, name.into()));
+                    } else if !hook.is_in_section {
+                        startup.constructors.insert(func);
+                    }
                     hooks.push((func, hook.priority, file, span.start));
                 }
             }
@@ -139,7 +148,12 @@ impl<'a> Lower<'a> {
             self.unsupported("a constructor in a program that calls its entry function", range);
         }
         for (func, ..) in hooks {
-            self.call_values(func, Vec::new(), range);
+            let what = "an argument that the start-up code passes".into();
+            let origin = cfa::HavocOrigin::Unmodelled { what };
+            let params = self.signatures[func.index()].params.clone();
+            let integers = params.iter().take_while(|ty| matches!(ty, Type::Int(_)));
+            let values = integers.map(|ty| self.havoc(origin.clone(), ty, range)).collect();
+            self.call_values(func, values, range);
         }
     }
 }

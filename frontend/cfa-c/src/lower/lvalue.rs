@@ -38,11 +38,13 @@ pub(super) struct Lvalue {
     pub(super) is_input: bool,
     /// Whether no handler can interrupt an access or update, which they otherwise could.
     pub(super) is_atomic: bool,
+    /// Whether it has the qualifier `__flash`.
+    pub(super) is_in_flash: bool,
 }
 
 impl Lvalue {
     pub(super) fn new(place: Place, ty: Type) -> Self {
-        Lvalue { place, ty, bits: None, is_input: false, is_atomic: false }
+        Lvalue { place, ty, bits: None, is_input: false, is_atomic: false, is_in_flash: false }
     }
 
     fn unmodelled(why: impl Into<Rc<str>>, ty: Type) -> Self {
@@ -57,6 +59,8 @@ impl<'a> Lower<'a> {
         lvalue.is_input = self.is_volatile_input(at)
             && !matches!(lvalue.place, Place::Memory(address) if self.exprs.as_const(address).is_some());
         lvalue.is_atomic = self.preemptible && self.unit().qualification(at).top().atomic;
+        lvalue.is_in_flash = self.machine.architecture == cfa::Architecture::Avr
+            && self.unit().qualification(at).top().flash;
         if let Place::Memory(address) = lvalue.place
             && !self.options.firmware.device_memory.is_empty()
             && self.unit().qualification(at).top().volatile
@@ -320,6 +324,8 @@ impl<'a> Lower<'a> {
                 let begin = self.begin_atomic(&lvalue, range);
                 let expr = self.load(&place, storage, ty.format(), range);
                 self.end_atomic(&lvalue, begin, range);
+                let loaded = self.exprs.converted_var(expr).filter(|_| lvalue.is_in_flash);
+                self.annotations.program_memory.loads.extend(loaded);
                 let value =
                     if is_input { self.havoc(VOLATILE, &ty, range) } else { Val::Int(expr, ty) };
                 c_arith::without_padding(&mut self.exprs, value)

@@ -85,7 +85,8 @@ use crate::layout::Record;
 use crate::symbols::{SymbolKey, Symbols};
 use crate::types::{FunctionType, Type};
 
-use context::{Alive, Block, Cx, Label, Switch};
+use c_expand::scopes::Alive;
+use context::{Block, Cx, Label, Switch};
 use lvalue::{Place, Slot};
 use object::Memory;
 

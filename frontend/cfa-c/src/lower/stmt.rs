@@ -356,7 +356,7 @@ impl<'a> Lower<'a> {
             // The rest of a `goto` does not belong to the loop statements that it leaves.
             self.emit(Op::Skip, range);
         }
-        for lifetime in self.cx.bypassed(alive, alive_there) {
+        for lifetime in self.cx.declarations.bypassed(alive, alive_there) {
             self.start_lifetime(&lifetime, false, range);
         }
         self.edge(self.cur, to, Op::Skip, range);

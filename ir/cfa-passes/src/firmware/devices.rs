@@ -267,10 +267,8 @@ fn overwrite_loads(
     let affected = |op: &Op| {
         let &Op::Load { var, addr, .. } = op else { return None };
         let (objects, has_others) = sources(&survey.module, &provenance, addr);
-        let is_misplaced = match flash.loads.contains(&var) {
-            true => has_others || objects.is_empty() || !objects.is_subset(&flash.objects),
-            false => !objects.is_disjoint(&flash.objects),
-        };
+        let is_misplaced = objects.iter().any(|&object| !flash.can_read(var, object))
+            || flash.loads.contains(&var) && (has_others || objects.is_empty());
         let is_allocated = has_others && given.has_allocated;
         (is_misplaced || is_allocated || !objects.is_disjoint(&written)).then_some((
             objects,
@@ -317,6 +315,7 @@ fn overwrite_loads(
             let mut sources = Vec::new();
             for (object, is_its) in tests {
                 match flash.objects.contains(&object) {
+                    true if flash.loads.contains(&var) && !flash.can_read(var, object) => {}
                     true => is_in_flash = code.module.exprs.or(is_in_flash, is_its),
                     false => sources.push((Some(object), is_its)),
                 }

@@ -7,6 +7,7 @@ use cfa::firmware::{Bit, Firmware, Handler, Irq, MaskFunctions, Origin, Processo
 use cfa::{Architecture, BinOp, ExprId, FuncId, IntTy, Module, NodeId, Op, Scope, VarId};
 use cfa_analysis::CallGraph;
 use cfa_builder::Builder;
+pub(super) use cfa_devices::FLAG;
 use cfa_devices::register_stores;
 use cfa_devices::registers::{MaskBit, OnWrite, Registers};
 use itertools::Itertools;
@@ -17,8 +18,6 @@ use super::{Interrupts, refuse};
 use crate::Sites;
 use crate::threads::COMPETITION_SECTION;
 use cfa_devices::processor::{self, Uses};
-
-pub(super) const FLAG: IntTy = IntTy { bits: 8, signed: false };
 
 /// The functions that delimit an atomic operation in the library models.
 const LIBRARY_OPERATION: [&str; 2] = ["__begin_atomic", "__end_atomic"];
@@ -364,7 +363,7 @@ impl Masks {
         let mut set = Vec::from_iter(self.set_in_handlers(module).filter(|&var| is_cleared(var)));
         let mut state =
             format!("interrupts start {}masked", if set.is_empty() { "un" } else { "" });
-        if interrupts.has_unknown_mask {
+        if interrupts.startup.changes_masks {
             state = "interrupts start masked or not".into();
         }
         let running =

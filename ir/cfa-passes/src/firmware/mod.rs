@@ -35,7 +35,9 @@ use cfa::firmware::{Firmware, Handler, Irq, MaskFunctions, Origin, ProcessorStat
 use cfa::{Construct, FuncId, Module, NodeId, ObjectId, Op, Options, VarId};
 use cfa_analysis::CallGraph;
 use cfa_devices::processor::{self, Served, Uses, Watch};
+use cfa_devices::program_memory::ProgramMemory;
 use cfa_devices::registers::{Registers, Tracked, Unmodelled};
+use cfa_devices::startup::Startup;
 use cfa_devices::two_wire::TwoWire;
 use cfa_tasks::Tasks;
 use itertools::Itertools;
@@ -60,10 +62,8 @@ pub struct Interrupts {
     is_reset: bool,
     /// Whether the program calls no function without a body, which might set a priority.
     has_all_code: bool,
-    /// Whether start-up code in assembly may mask or unmask interrupts.
-    has_unknown_mask: bool,
-    /// The static objects that start-up code in assembly names.
-    pub named_by_startup: Vec<ObjectId>,
+    /// What the start-up code may do.
+    pub startup: Startup,
     /// The vector tables.
     pub tables: Vec<ObjectId>,
     /// The functions in those, and in other objects that have a section.
@@ -86,15 +86,6 @@ pub fn handlers_named(firmware: &Firmware, name: &str) -> Vec<Handler> {
     let known =
         [named(&firmware.handlers), named(&firmware.vectors)].into_iter().find(|it| !it.is_empty());
     known.unwrap_or_else(|| vec![Handler { name: name.into(), ..Handler::default() }])
-}
-
-/// What a program keeps in the program memory of an AVR, whose addresses mean other bytes to an ordinary load.
-#[derive(Clone, Default)]
-pub struct ProgramMemory {
-    /// The objects.
-    pub objects: BTreeSet<ObjectId>,
-    /// The variables that are loaded from there.
-    pub loads: BTreeSet<VarId>,
 }
 
 /// The state between the two parts of the transformation.
@@ -190,18 +181,10 @@ pub(crate) fn add_hardware<'j>(
             Builder::at_startup(module, vec![Op::Assign { var, value }]);
         }
     }
-    let mut assumptions = None;
-    if options.entry == "main" {
-        let mut writes = Vec::new();
-        // A reset handler in a vector table in C has been looked at above.
-        if reset.is_none_or(|it| module.funcs[it.index()].body.is_none()) {
-            writes = cfa_devices::startup::writes_to(module, &interrupts.named_by_startup);
-        }
-        if options.firmware.may_change_mask {
-            writes.extend(changes_of_masks(module, interrupts));
-        }
-        assumptions = cfa_devices::startup::loosen_calls(module, &options.firmware, &writes);
-    }
+    let has_reset_in_c = reset.is_some_and(|it| module.funcs[it.index()].body.is_some());
+    let assumptions =
+        interrupts.startup.apply(module, &mut interrupts.state, has_reset_in_c, options);
+    interrupts.is_reset &= !options.firmware.may_enable_interrupts || options.entry != "main";
     let uses = Uses::of(module, &interrupts.handlers, &annotations.volatile);
     let mut hardware = Hardware::default();
     hardware.assumptions.extend(find_systick(interrupts, &uses));
@@ -227,27 +210,6 @@ pub(crate) fn add_hardware<'j>(
     }
     hardware.watch.follow_aliases(&hardware.registers);
     hardware
-}
-
-/// Operations that give unmodelled values to the masks of the processor, as start-up code in assembly may.
-fn changes_of_masks(module: &mut Module, interrupts: &mut Interrupts) -> Vec<Op> {
-    interrupts.has_unknown_mask = true;
-    let new_mask = || module.ghost("(masked)", masks::FLAG, cfa::Scope::Global);
-    interrupts.state.entry(ProcessorState::Mask).or_insert_with(new_mask);
-    let mut changes = Vec::new();
-    for (state, bits) in [
-        (ProcessorState::Mask, 1),
-        (ProcessorState::FaultMask, 1),
-        (ProcessorState::BasePriority, 0xff),
-    ] {
-        let Some(&var) = interrupts.state.get(&state) else { continue };
-        let what = "whether the start-up code leaves interrupts masked".into();
-        let (any, bits) = (module.read(var), module.exprs.constant(masks::FLAG, bits));
-        let value = module.exprs.binary(cfa::BinOp::BitAnd, any, bits);
-        changes.push(Op::Havoc { var, origin: cfa::HavocOrigin::Unmodelled { what } });
-        changes.push(Op::Assign { var, value });
-    }
-    changes
 }
 
 /// The registers that are described. Those that keep a value get a variable, and so do those that are expected to and
@@ -448,7 +410,7 @@ pub(crate) fn interleave(
     let Interrupts { vectors, .. } = &annotations.interrupts;
     let has_other_reset = options.firmware.reset.as_ref().is_some_and(|it| *it != options.entry);
     if has_other_reset && vectors.is_empty() {
-        assumptions.push("start-up code in assembly sets no variable that it does not name".into());
+        assumptions.push("start-up code in assembly writes only to the variables that it names, and to what their initial values point to".into());
     } else if !vectors.is_empty() && !vectors.contains(&module.main) {
         assumptions.push(
             "the start-up code only initialises static objects, and calls the entry function once"
@@ -468,7 +430,7 @@ pub(crate) fn interleave(
             assumptions.push("no interrupt handler runs; --interrupt names one".into());
         }
     }
-    let ProgramMemory { objects, loads } = &annotations.program_memory;
+    let ProgramMemory { objects, loads, .. } = &annotations.program_memory;
     if !module.device_memory.is_empty() || !objects.is_empty() || !loads.is_empty() {
         assumptions.extend(devices::redirect(module, annotations, registers, watch, options)?);
     }

@@ -1,0 +1,7 @@
+// expect: UNKNOWN
+// run: --target arm-none-eabi --timelimit 2s
+// output: whether the static objects get their values after 'SystemInit'
+static int mode = 9, speeds[2];
+void by_default(void) { mode = 0; }
+void SystemInit(void) __attribute__((weak, alias("by_default")));
+int main(void) { return speeds[mode]; }

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The local objects that are in scope at each point of a function.
+//!
+//! ```
+//! use c_expand::scopes::{Alive, Declarations};
+//!
+//! // goto inside; { int buffer[4]; inside: ; }
+//! let mut declarations = Declarations::default();
+//! let inside = declarations.add(Alive::NONE, "buffer");
+//! assert_eq!(declarations.bypassed(Alive::NONE, inside), ["buffer"]);
+//! ```
+
+/// The set of the local objects in scope, as the last of their declarations.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Alive(Option<usize>);
+
+impl Alive {
+    /// The empty set.
+    pub const NONE: Self = Self(None);
+}
+
+/// The declarations of a function, each with the set that was in scope before it.
+pub struct Declarations<T>(Vec<(Alive, T)>);
+
+impl<T> Default for Declarations<T> {
+    fn default() -> Self {
+        Self(Vec::new())
+    }
+}
+
+impl<T: Clone> Declarations<T> {
+    /// The set with one more object.
+    pub fn add(&mut self, before: Alive, object: T) -> Alive {
+        self.0.push((before, object));
+        Alive(Some(self.0.len() - 1))
+    }
+
+    /// The objects whose declarations a jump bypasses while entering their scope, the innermost first.
+    pub fn bypassed(&self, mut from: Alive, mut to: Alive) -> Vec<T> {
+        let mut found = Vec::new();
+        // Each declaration comes after those that are in scope at it, so the later one is in only one of the sets.
+        while let Some(index) = from.0.max(to.0).filter(|_| from != to) {
+            let (before, object) = &self.0[index];
+            if from.0 == Some(index) {
+                from = *before;
+            } else {
+                found.push(object.clone());
+                to = *before;
+            }
+        }
+        found
+    }
+}

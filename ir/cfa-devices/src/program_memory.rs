@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The address spaces of an AVR other than its data memory. To an ordinary load, their addresses mean other bytes.
+
+use std::collections::BTreeSet;
+
+use cfa::{ObjectId, VarId};
+
+/// What a program keeps in them, and how it reads that.
+#[derive(Clone, Default)]
+pub struct ProgramMemory {
+    /// The objects in the flash or in the EEPROM.
+    pub objects: BTreeSet<ObjectId>,
+    /// Those in the EEPROM, which no load reads.
+    pub in_eeprom: BTreeSet<ObjectId>,
+    /// The variables that are loaded from the flash.
+    pub loads: BTreeSet<VarId>,
+}
+
+impl ProgramMemory {
+    /// Whether the load of a variable reads the address space that has an object.
+    pub fn can_read(&self, var: VarId, object: ObjectId) -> bool {
+        self.loads.contains(&var) == self.objects.contains(&object)
+            && !self.in_eeprom.contains(&object)
+    }
+}
