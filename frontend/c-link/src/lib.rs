@@ -139,9 +139,7 @@ fn add_startup_calls<'a>(asts: &mut [ast::Ast<'a>], sources: &[Source], options:
     let names = Vec::from_iter(startup_calls.iter().filter(is_own));
     for (priority, name) in (0..).zip(names) {
         for (ast, source) in asts.iter_mut().zip(sources) {
-            let has_attribute =
-                ast.hooks.iter().any(|(own, hook)| own == name && !hook.is_named_by_startup);
-            if declares(ast, source, name) && !has_attribute {
+            if declares(ast, source, name) {
                 ast.hooks.push((
                     name,
                     Hook {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The functions that start-up code in assembly calls before `main`, as CMSIS calls `SystemInit`.
+//! What start-up code in assembly does: the functions that it calls before `main`, as CMSIS calls `SystemInit`, and the objects
+//! and masks that it writes.
 //!
-//! The front end calls them like constructors. But some vendors call them before the static objects get their initial values,
+//! The front end calls the functions like constructors. But some vendors call them before the static objects get their initial values,
 //! and so undo what they write to those. And of any other function than `SystemInit` it is only known that the start-up
 //! code names it: it may be called any number of times, also after `main`. The code here allows for all that.
 
@@ -111,7 +112,7 @@ impl Writes {
 /// What the front end has found of the names in the start-up code.
 #[derive(Clone, Default)]
 pub struct Startup {
-    /// The functions that it names, each with that name, in the order of their calls.
+    /// The functions that it names, each with that name.
     pub calls: Vec<(FuncId, String)>,
     /// The static objects that it names.
     pub objects: Vec<ObjectId>,
@@ -154,7 +155,7 @@ impl Startup {
                 writes.push(Op::Havoc { var, origin: HavocOrigin::Unmodelled { what } });
             }
         }
-        loosen_calls(module, &self.calls, &writes)
+        loosen_calls(module, self, &writes)
     }
 }
 
@@ -187,9 +188,9 @@ fn changes_of_masks(module: &mut Module, state: &mut BTreeMap<ProcessorState, Va
     changes
 }
 
-/// Leaves unmodelled what is not known about the calls of the `named` functions, and makes the start-up code's own `writes`
+/// Leaves unmodelled what is not known about the calls that the `startup` code makes, and makes its own `writes`
 /// wherever it runs. Returns what is assumed.
-fn loosen_calls(module: &mut Module, named: &[(FuncId, String)], writes: &[Op]) -> Option<String> {
+fn loosen_calls(module: &mut Module, startup: &Startup, writes: &[Op]) -> Option<String> {
     if !writes.is_empty() {
         let entry = module.funcs[module.main.index()].body.expect("it is the entry function").entry;
         Builder::at_nodes(module, BTreeMap::from([(entry, writes.to_vec())]));
@@ -197,11 +198,12 @@ fn loosen_calls(module: &mut Module, named: &[(FuncId, String)], writes: &[Op]) 
     let call =
         |(func, name): &(FuncId, String)| Some((first_call(module, *func)?, (*func, name.clone())));
     let (mut calls, mut names) = (Vec::new(), Vec::new());
-    for (at, (func, name)) in BTreeMap::from_iter(named.iter().filter_map(call)) {
+    for (at, (func, name)) in BTreeMap::from_iter(startup.calls.iter().filter_map(call)) {
         calls.push((at, func));
         names.push(name);
     }
-    let is_certain = matches!(named, [(_, only)] if only == SYSTEM_INIT);
+    let is_certain = matches!(&startup.calls[..], [(func, only)]
+        if only == SYSTEM_INIT && !startup.constructors.contains(func));
     let (&(first, _), &(last, _)) = calls.first().zip(calls.last())?;
     let start = module.graph.edges[first].src;
     for &(at, func) in &calls {
