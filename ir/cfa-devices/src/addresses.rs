@@ -101,20 +101,24 @@ impl Origins {
 
 /// The bytes of an object that a load or a store accesses.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Member {
+pub(crate) struct Member {
     /// Their offset, if that is constant.
-    offset: Option<i128>,
+    pub(crate) offset: Option<i128>,
     bytes: i128,
     /// Whether the access is a step of a copy, which converts nothing.
     is_copy: bool,
 }
 
 impl Member {
+    /// Whether two members of one object may share a byte.
+    pub(crate) fn may_overlap(self, other: Self) -> bool {
+        let offsets = self.offset.zip(other.offset);
+        offsets.is_none_or(|(own, its)| own < its + other.bytes && its < own + self.bytes)
+    }
+
     /// What a load of this member gets from a store to another one.
     fn read(self, stored: Self, value: &Origins) -> Origins {
-        if let (Some(own), Some(other)) = (self.offset, stored.offset)
-            && (own >= other + stored.bytes || other >= own + self.bytes)
-        {
+        if !self.may_overlap(stored) {
             return Origins::default();
         }
         if self.is_copy {
@@ -319,7 +323,13 @@ impl<'m> Addresses<'m> {
         !value.is_empty() && self.variables.entry(var).or_default().join(value)
     }
 
-    fn members_at(&self, address: ExprId, bits: u32, is_copy: bool) -> Vec<(usize, Member)> {
+    /// The abstract objects that an access of so many bits may go to, each with the member.
+    pub(crate) fn members_at(
+        &self,
+        address: ExprId,
+        bits: u32,
+        is_copy: bool,
+    ) -> Vec<(usize, Member)> {
         let pointer = self.provenance.value(self.module, address);
         let offset = if let Offset::Constant(it) = pointer.offset { Some(it) } else { None };
         let member = Member { offset, bytes: (bits / 8).into(), is_copy };

@@ -12,26 +12,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::objects::Check;
 use cfa::{Fault, Module, ObjectOp, Op};
-use cfa_analysis::memory::{Carrier, Offset, Provenance, Tainted, sources};
+use cfa_analysis::memory::{Carrier, Tainted, sources};
 
-/// The bytes that a load or a store accesses in an abstract object.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Member {
-    /// Their offset, if that is constant.
-    offset: Option<i128>,
-    bytes: i128,
-}
+use crate::addresses::{Addresses, Member};
 
-impl Member {
-    fn may_overlap(self, other: Self) -> bool {
-        let offsets = self.offset.zip(other.offset);
-        offsets.is_none_or(|(own, its)| own < its + other.bytes && its < own + self.bytes)
-    }
-}
-
-/// What flows into a divisor. `module` has regions. A flow through an array in a function that does not divide is left
+/// What flows into a divisor. `module` is that of the `addresses`. A flow through an array in a function that does not divide is left
 /// out, since that rather holds data.
-pub fn divisor_sources(module: &Module, provenance: &Provenance) -> Tainted {
+pub fn divisor_sources(module: &Module, addresses: &Addresses<'_>) -> Tainted {
     let edges = module.reachable_edges();
     let (mut divisors, mut dividing) = (Vec::new(), BTreeSet::new());
     for &at in &edges {
@@ -45,21 +32,15 @@ pub fn divisor_sources(module: &Module, provenance: &Provenance) -> Tainted {
     if divisors.is_empty() {
         return Tainted::default();
     }
-    // The indices into `Provenance::objects` of what an edge may access, each with the member.
     let members = |at: usize| -> Vec<(usize, Member)> {
         let (address, ty) = match module.graph.edges[at].op {
             Op::Load { var, addr, .. } => (addr, module.vars[var.index()].ty),
             Op::Store { addr, value, .. } => (addr, module.exprs.ty(value)),
             _ => return Vec::new(),
         };
-        let pointer = provenance.value(module, address);
-        let offset = match pointer.offset {
-            Offset::Constant(offset) => Some(offset),
-            _ if dividing.contains(&module.func_of(at)) => None,
-            _ => return Vec::new(),
-        };
-        let member = Member { offset, bytes: (ty.bits / 8).into() };
-        pointer.objects().map(|object| (object, member)).collect()
+        let mut all = addresses.members_at(address, ty.bits, false);
+        all.retain(|(_, it)| it.offset.is_some() || dividing.contains(&module.func_of(at)));
+        all
     };
     let is_store = |at: usize| matches!(module.graph.edges[at].op, Op::Store { .. });
     let stored = edges.iter().copied().filter(|&at| is_store(at)).flat_map(members);

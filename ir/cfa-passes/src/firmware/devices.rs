@@ -109,7 +109,7 @@ pub(super) fn redirect(
         && matches!(module.machine.architecture, Architecture::Arm | Architecture::RiscV);
     let mut devices = Devices {
         divisors: if has_dividers {
-            divisor_sources(&survey.module, &provenance)
+            divisor_sources(&survey.module, &addresses)
         } else {
             Tainted::default()
         },
