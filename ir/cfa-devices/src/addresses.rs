@@ -103,7 +103,7 @@ impl Origins {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Member {
     /// Their offset, if that is constant.
-    pub(crate) offset: Option<i128>,
+    offset: Option<i128>,
     bytes: i128,
     /// Whether the access is a step of a copy, which converts nothing.
     is_copy: bool,

@@ -16,17 +16,15 @@ use cfa_analysis::memory::{Carrier, Tainted, sources};
 
 use crate::addresses::{Addresses, Member};
 
-/// What flows into a divisor. `module` is that of the `addresses`. A flow through an array in a function that does not divide is left
-/// out, since that rather holds data.
+/// What flows into a divisor, or into a branch of a function that may set it to 0, as the `default` of a `switch` on a register
+/// does. `module` is that of the `addresses`.
 pub fn divisor_sources(module: &Module, addresses: &Addresses<'_>) -> Tainted {
-    let edges = module.reachable_edges();
-    let (mut divisors, mut dividing) = (Vec::new(), BTreeSet::new());
+    let (edges, mut divisors) = (module.reachable_edges(), Vec::new());
     for &at in &edges {
         if let Some(&ObjectOp::Check(Check::Guard { fault: Fault::DivisionByZero, cond, .. })) =
             module.graph.edges[at].op.as_object()
         {
             divisors.push(Carrier::Expr(cond));
-            dividing.insert(module.func_of(at));
         }
     }
     if divisors.is_empty() {
@@ -38,9 +36,7 @@ pub fn divisor_sources(module: &Module, addresses: &Addresses<'_>) -> Tainted {
             Op::Store { addr, value, .. } => (addr, module.exprs.ty(value)),
             _ => return Vec::new(),
         };
-        let mut all = addresses.members_at(address, ty.bits, false);
-        all.retain(|(_, it)| it.offset.is_some() || dividing.contains(&module.func_of(at)));
-        all
+        addresses.members_at(address, ty.bits, false)
     };
     let is_store = |at: usize| matches!(module.graph.edges[at].op, Op::Store { .. });
     let stored = edges.iter().copied().filter(|&at| is_store(at)).flat_map(members);
@@ -48,7 +44,7 @@ pub fn divisor_sources(module: &Module, addresses: &Addresses<'_>) -> Tainted {
     for (number, (object, member)) in BTreeSet::from_iter(stored).into_iter().enumerate() {
         cells.entry(object).or_default().insert(member, Carrier::Cell(number));
     }
-    sources(module, &edges, divisors, |at| {
+    let cells_at = |at: usize| {
         let mut own = Vec::new();
         for (object, member) in members(at) {
             if is_store(at) {
@@ -60,5 +56,23 @@ pub fn divisor_sources(module: &Module, addresses: &Addresses<'_>) -> Tainted {
             }
         }
         own
-    })
+    };
+    let by_value = sources(module, &edges, divisors.clone(), cells_at);
+    let (startup, is_zero) = (module.startup_edges(), |id| module.exprs.as_const(id) == Some(0));
+    let clears = |&at: &usize| match module.graph.edges[at].op {
+        _ if startup.binary_search(&at).is_ok() => false,
+        Op::Assign { var, value } => is_zero(value) && by_value.contains(&Carrier::Var(var)),
+        Op::Store { value, .. } => {
+            is_zero(value) && cells_at(at).iter().any(|it| by_value.contains(it))
+        }
+        _ => false,
+    };
+    let clearing =
+        BTreeSet::from_iter(edges.iter().copied().filter(clears).map(|at| module.func_of(at)));
+    for &at in edges.iter().filter(|&&at| clearing.contains(&module.func_of(at))) {
+        if let Op::Assume { cond, .. } = module.graph.edges[at].op {
+            divisors.push(Carrier::Expr(cond));
+        }
+    }
+    sources(module, &edges, divisors, cells_at)
 }

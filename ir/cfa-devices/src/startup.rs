@@ -116,8 +116,10 @@ pub struct Startup {
     pub calls: Vec<(FuncId, String)>,
     /// The static objects that it names.
     pub objects: Vec<ObjectId>,
-    /// The constructors and destructors, which it may not call.
+    /// The constructors, which it may not call.
     pub constructors: BTreeSet<FuncId>,
+    /// The destructors, which it may not call either.
+    pub destructors: BTreeSet<FuncId>,
     /// Whether [`Startup::apply`] has let it change the masks of interrupts.
     pub changes_masks: bool,
 }
@@ -136,6 +138,18 @@ impl Startup {
             for &func in &self.constructors {
                 if let Some(at) = first_call(module, func) {
                     make_optional(module, at, &module.funcs[func.index()].name.clone());
+                }
+            }
+        }
+        if has_reset_in_c
+            || options.firmware.may_skip_constructors
+            || options.firmware.reset.is_some()
+        {
+            for at in 0..module.graph.edges.len() {
+                if let Op::Call { callee, .. } = module.graph.edges[at].op
+                    && self.destructors.contains(&callee)
+                {
+                    make_optional(module, at, &module.funcs[callee.index()].name.clone());
                 }
             }
         }

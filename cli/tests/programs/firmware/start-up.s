@@ -34,6 +34,9 @@ Reset_Handler:
 #ifdef MASKS
   cpsid i
 #endif
+#ifdef CONSTRUCTS
+  bl __libc_init_array
+#endif
 #ifdef ENABLES
   ldr r0, =0xe000e100
   str r1, [r0]

@@ -121,6 +121,8 @@ impl<'a> Lower<'a> {
                     let startup = &mut self.annotations.interrupts.startup;
                     if hook.is_named_by_startup {
                         startup.calls.push((func, name.into()));
+                    } else if at_exit {
+                        startup.destructors.insert(func);
                     } else if !hook.is_in_section {
                         startup.constructors.insert(func);
                     }
