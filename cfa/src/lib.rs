@@ -11,18 +11,20 @@
 //! ```
 //!
 //! - IR: [`ir`], [`ids`], [`exprs`], `program`, `step`, `table`; [`verify`] checks its invariants.
-//! - The module of a program: [`objects`], `derivation`.
+//! - The module of a program: [`objects`], [`addresses`], `derivation`.
 //! - Semantics: [`mod@eval`], `machine_model`, `libc`, [`assertions`], [`checks`], [`property`],
 //!   [`firmware`], [`threads`].
 //! - Analyses: [`loops`], [`liveness`], [`postdominators`], `reachability`, `scc`, `relevance`.
-//! - Transformations: [`builder`], `rewrite`, `slice`, `path_program`, `summarized`.
-//! - Source mapping: [`location`], [`encoding`], [`names`], [`sites`], [`cexpr`], [`dump`].
+//! - Transformations: [`builder`], [`cursor`], `rewrite`, `slice`, `path_program`, `summarized`.
+//! - Source mapping: [`location`], [`encoding`], [`names`], [`lvalues`], [`sites`], [`cexpr`], [`dump`].
 
+pub mod addresses;
 pub mod assertions;
 pub mod builder;
 pub mod cexpr;
 pub mod checks;
 mod construct;
+pub mod cursor;
 mod derivation;
 pub mod dump;
 pub mod encoding;
@@ -36,6 +38,7 @@ mod libc;
 pub mod liveness;
 pub mod location;
 pub mod loops;
+pub mod lvalues;
 mod machine_model;
 mod marks;
 pub mod names;

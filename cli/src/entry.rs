@@ -6,9 +6,9 @@ use std::path::Path;
 use std::sync::Arc;
 
 use c_harness::{Bounds, FUZZ_TARGET, Harness, Trees};
-use c_link::{Kept, Linked};
 use c_sema::substitution::Decisions;
 use cfa::{Options, Program, Source};
+use cfa_c::link::{Kept, Linked};
 use cpa_core::Counterexample;
 use report::inputs::{Input as RunInput, Origin, inputs};
 
@@ -130,7 +130,7 @@ impl<'a> Entry<'a> {
                 .map_err(|error| error.locate(source, true))?;
         }
         let (sources, options) = (&*sources, &options);
-        let linked = c_link::link(sources, options, asts, kept)?;
+        let linked = cfa_c::link::link(sources, options, asts, kept)?;
         let linkable = Linkable { input, sources, options, assumptions, decisions, linked };
         if !proceed(&linkable) {
             return Ok(None);

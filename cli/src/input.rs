@@ -23,7 +23,6 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
-use c_link::Kept;
 use c_sema::substitution::{Decisions, Selector, Substitutions};
 use c_syntax::ast::Ast;
 use c_syntax::check_pragmas::CheckPragmas;
@@ -35,6 +34,7 @@ use cfa::{
     Allocation, Category, Fault, NodeId, Options, Program, Property, Source, UndefinedFunctions,
 };
 use cfa_c::LoadError;
+use cfa_c::link::Kept;
 use report::summary::Summary;
 use report::verdict::VerdictLine;
 use verifier::Config;
@@ -312,7 +312,7 @@ impl Input {
         mut then: impl FnMut(Parsed<'_>) -> Result<T, Failure>,
     ) -> Result<T, Failure> {
         let mut attempt = |skipped: &[Skipped]| {
-            let mut asts = c_link::parse(sources, options, skipped)?;
+            let mut asts = cfa_c::link::parse(sources, options, skipped)?;
             for (ast, unit) in asts.iter_mut().zip(&self.units) {
                 if unit.compiler.has_common_symbols(options.dialect) {
                     c_sema::symbols::make_common(ast);
@@ -339,7 +339,7 @@ impl Input {
             return attempt(unused);
         }
         let roots = [c_harness::FUZZ_TARGET, c_harness::FUZZ_INITIALISER];
-        attempt(&c_link::with_unused_bodies(sources, options, &roots, unused)?)
+        attempt(&cfa_c::link::with_unused_bodies(sources, options, &roots, unused)?)
             .or_else(|_| attempt(unused))
     }
 
@@ -360,7 +360,12 @@ impl Input {
             &options,
             Kept::Reachable,
             |Parsed { sources, asts, options, .. }| {
-                Ok(Arc::new(cfa_c::lower(c_link::link(sources, &options, asts, Kept::Reachable)?)?))
+                Ok(Arc::new(cfa_c::lower(cfa_c::link::link(
+                    sources,
+                    &options,
+                    asts,
+                    Kept::Reachable,
+                )?)?))
             },
         )
     }
@@ -410,7 +415,7 @@ impl Input {
 
     /// The answer to `--list-contracts`.
     pub(crate) fn enforceable(&self) -> Result<Vec<String>, Failure> {
-        let asts = c_link::parse(&self.sources, &self.options, &[])?;
+        let asts = cfa_c::link::parse(&self.sources, &self.options, &[])?;
         Ok(c_contracts::enforceable(&self.sources, &asts, &self.options)?)
     }
 

@@ -6,10 +6,10 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
-use c_link::Kept;
 use c_sema::substitution::Decisions;
 use cfa::{Program, Property, SummarizedCfa};
 use cfa_analysis::Blocks;
+use cfa_c::link::Kept;
 use cpa_core::{CancelToken, Check, Metric, Outcome, Reason, Statistics, Stop, Verdict};
 use report::summary::Summary;
 use report::verdict::VerdictLine;

@@ -10,9 +10,9 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
 
 use cfa::{EdgeId, HavocOrigin, IntTy, NodeId, Op, Program};
+use cfa_analysis::outline::Name;
 use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage};
 use cfa_interp::{PossibleViolation, replay};
-use cfa_outline::Name;
 use cpa_core::{Counterexample, Cx, Stop};
 use serde::{Deserialize, Serialize};
 

@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use algo_absint::PassResult;
 use cfa::{FuncId, NodeId, Program};
-use cfa_outline::{Correspondence, Name, Namer, Outline};
+use cfa_analysis::outline::{Correspondence, Name, Namer, Outline};
 use cpa_core::{Check, CheckId, Facts, Outcome, Reason, Verdict};
 use cpa_heap::{FixpointStore, SavedFixpoint};
 use serde::{Deserialize, Serialize};

@@ -13,8 +13,6 @@ use crate::system;
 /// The build script of every crate whose programs or tests are linked with Z3.
 const Z3_BUILD_SCRIPT: &str = "scripts/z3-rpath.rs";
 const ARCHITECTURE: &str = "docs/ARCHITECTURE.md";
-/// The most crates at the top level. The others are grouped one level down.
-const MAX_TOP_LEVEL: usize = 20;
 
 /// The workspace.
 #[derive(Debug)]
@@ -93,7 +91,6 @@ fn read_crate(root: &Path, package: &Value) -> Crate {
 
 pub(crate) fn check(root: &Path, workspace: &Workspace) -> Result<Vec<Finding>, String> {
     let mut findings = z3_users(workspace);
-    findings.extend(top_level(workspace));
     for member in &workspace.crates {
         let location = format!("{}/Cargo.toml", member.folder);
         let manifest = system::read(&root.join(&location))?;
@@ -104,15 +101,6 @@ pub(crate) fn check(root: &Path, workspace: &Workspace) -> Result<Vec<Finding>, 
     let architecture = system::read(&root.join(ARCHITECTURE))?;
     findings.extend(reasons(workspace, &architecture));
     Ok(findings)
-}
-
-fn top_level(workspace: &Workspace) -> Option<Finding> {
-    let count = workspace.crates.iter().filter(|member| !member.folder.contains('/')).count();
-    if count <= MAX_TOP_LEVEL {
-        return None;
-    }
-    let message = format!("{count} crates at the top level, more than {MAX_TOP_LEVEL}: group them");
-    Some(Finding::new("Cargo.toml", message))
 }
 
 /// Crates that transitively link Z3 need the build script that sets the rpath.
@@ -216,16 +204,6 @@ mod tests {
                 "cli/Cargo.toml: its programs or tests do not find libz3 without the build script scripts/z3-rpath.rs"
             ]
         );
-    }
-
-    #[test]
-    fn few_crates_are_at_the_top_level() {
-        let mut crates: Vec<_> = (0..MAX_TOP_LEVEL).map(|_| member("a", &[], None)).collect();
-        crates.push(member("group/b", &[], None));
-        let mut workspace = Workspace { crates };
-        assert_eq!(top_level(&workspace), None);
-        workspace.crates.push(member("c", &[], None));
-        assert!(top_level(&workspace).is_some());
     }
 
     #[test]

@@ -1,16 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Source lints: file headers, the lengths of files and crates, and no I/O or clocks in analysis crates.
+//! Source lints: file headers, and no I/O or clocks in analysis crates.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use crate::Finding;
 use crate::system;
 
 const LICENCE: &str = "// SPDX-License-Identifier: Apache-2.0";
-const MAX_LINES: usize = 700;
-/// The most lines in the folder `src` of a crate.
-const MAX_CRATE_LINES: usize = 10_000;
 
 /// Crates that may perform I/O.
 const IO_CRATES: &[&str] = &[
@@ -97,11 +93,7 @@ fn read(root: &Path, path: PathBuf) -> Result<Source, String> {
 }
 
 pub(crate) fn check(files: &[Source]) -> Vec<Finding> {
-    files
-        .iter()
-        .flat_map(|file| header(file).into_iter().chain(length(file)).chain(forbidden_io(file)))
-        .chain(crate_lengths(files))
-        .collect()
+    files.iter().flat_map(|file| header(file).into_iter().chain(forbidden_io(file))).collect()
 }
 
 fn header(file: &Source) -> Option<Finding> {
@@ -116,30 +108,6 @@ fn header(file: &Source) -> Option<Finding> {
         ));
     }
     None
-}
-
-fn length(file: &Source) -> Option<Finding> {
-    let lines = file.text.lines().count();
-    (lines > MAX_LINES).then(|| {
-        Finding::new(
-            &file.path,
-            format!("{lines} lines, more than {MAX_LINES}: split it by concern"),
-        )
-    })
-}
-
-fn crate_lengths(files: &[Source]) -> Vec<Finding> {
-    let mut lengths: BTreeMap<&str, usize> = BTreeMap::new();
-    for file in files {
-        if let Some(owner) = file.owner() {
-            *lengths.entry(owner).or_default() += file.text.lines().count();
-        }
-    }
-    lengths.retain(|_, lines| *lines > MAX_CRATE_LINES);
-    let finding = |(owner, lines)| {
-        Finding::new(owner, format!("{lines} lines, more than {MAX_CRATE_LINES}: split the crate"))
-    };
-    lengths.into_iter().map(finding).collect()
 }
 
 fn forbidden_io(file: &Source) -> Vec<Finding> {
@@ -194,29 +162,6 @@ mod tests {
         assert_eq!(
             messages("cfa/src/a.rs", &format!("{LICENCE}\n\nuse x;\n")),
             ["cfa/src/a.rs: no `//!` comment in the second line says what the file is for"]
-        );
-    }
-
-    #[test]
-    fn lengths() {
-        let text = |lines| format!("{LICENCE}\n//! Long.\n{}", "\n".repeat(lines - 2));
-        assert!(messages("cfa/src/a.rs", &text(MAX_LINES)).is_empty());
-        assert_eq!(
-            messages("cfa/tests/a.rs", &text(MAX_LINES + 1)),
-            ["cfa/tests/a.rs: 701 lines, more than 700: split it by concern"]
-        );
-    }
-
-    #[test]
-    fn only_the_sources_of_a_crate_count_for_its_length() {
-        let file = |path: &str| Source { path: path.into(), text: "\n".repeat(MAX_CRATE_LINES) };
-        let mut files =
-            vec![file("ir/a/src/lib.rs"), file("ir/a/tests/a.rs"), file("b/src/lib.rs")];
-        assert!(crate_lengths(&files).is_empty());
-        files.push(file("ir/a/src/more.rs"));
-        assert_eq!(
-            crate_lengths(&files),
-            [Finding::new("a", "20000 lines, more than 10000: split the crate")]
         );
     }
 

@@ -2,9 +2,9 @@
 //! Puts the model of a real-time kernel in place of the one that a program starts.
 
 use c_compiler::Mode;
-use c_link::Kept;
 use c_syntax::lazy_parsing::Skipped;
 use cfa::{Architecture, Source};
+use cfa_c::link::Kept;
 
 use super::{Input, Parsed, Unit};
 
@@ -21,7 +21,7 @@ impl Input {
             return;
         }
         let find = |Parsed { sources, asts, options, .. }: Parsed<'_>| {
-            Ok(c_rtos::find(&c_link::link(sources, &options, asts, Kept::Reachable)?))
+            Ok(c_rtos::find(&cfa_c::link::link(sources, &options, asts, Kept::Reachable)?))
         };
         let Ok(Some(mut model)) =
             self.with_trees(&self.sources, &self.unused, &self.options, Kept::Reachable, find)

@@ -5,7 +5,7 @@
 //! Set Manual*, volume I, 2019, sections 2.6 and 9.1; and the *AVR Instruction Set Manual*, 2021.
 
 use crate::template::Statement;
-use c_arith::{BitFunction, Digit, End};
+use c_expand::arith::{BitFunction, Digit, End};
 use cfa::{Architecture, BinOp, IntTy};
 
 /// How a value is written to a special register.

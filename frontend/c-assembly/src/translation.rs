@@ -41,7 +41,7 @@ enum Register {
 enum Instruction<'t> {
     Nothing,
     Move(Register, &'t str),
-    Bits(c_arith::BitFunction, Register, &'t str),
+    Bits(c_expand::arith::BitFunction, Register, &'t str),
     Arithmetic(BinOp, Register, [&'t str; 2]),
     Load {
         ty: IntTy,
@@ -490,8 +490,8 @@ impl<H: Host> Machine<'_, H> {
             Instruction::Bits(function, ref to, from) => {
                 let ty = Type::Int(word);
                 let value = self.integer(from, word).map(|value| Val::Int(value, ty.clone()));
-                let value =
-                    value.map(|it| c_arith::bit_function(self.out, function, it, word, &ty));
+                let value = value
+                    .map(|it| c_expand::arith::bit_function(self.out, function, it, word, &ty));
                 self.set(to, value);
             }
             Instruction::Arithmetic(op, ref to, [left, right]) => {

@@ -16,6 +16,7 @@
 //! }
 //! ```
 
+pub mod arith;
 mod assumptions;
 pub mod copies;
 mod fixed_code;

@@ -2,8 +2,8 @@
 //! The type-generic bit builtins of gcc 14 and clang 19, clang's rotations and reversals, and the
 //! functions of `<stdbit.h>`.
 
-use c_arith::{BitFunction, Digit, End, bit_function};
 use c_expand::Val;
+use c_expand::arith::{BitFunction, Digit, End, bit_function};
 use c_sema::types::{Type, int};
 use c_syntax::ast::Expr;
 use cfa::{BinOp, CmpOp, Compiler, ExprId, Fault, HavocOrigin, IntTy, MachineModel, Operands};

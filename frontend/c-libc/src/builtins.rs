@@ -22,18 +22,20 @@ const OF_OPERAND_TYPE: &str = "pabs padd palignr pand pavg pblend pclmul pcmpeq 
 pub(crate) fn builtin(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     let Call { name, args, .. } = *call;
     let result = match (name.strip_prefix("__builtin_")?, args) {
-        ("infl" | "huge_vall", []) => Some(c_arith::extended_constant(out, INFINITY)),
+        ("infl" | "huge_vall", []) => Some(c_expand::arith::extended_constant(out, INFINITY)),
         ("nanl", [payload]) if matches!(call.ast.expr(*payload), Expr::Str("\"\"")) => {
-            Some(c_arith::extended_constant(out, INFINITY | QUIET))
+            Some(c_expand::arith::extended_constant(out, INFINITY | QUIET))
         }
         ("complex", [_, _]) => {
             let values = out.values(&[]);
             let element = Some(values[0].ty()).filter(Type::is_float);
-            element.map(|ty| c_arith::value_of_elements(out, values, &Type::Complex(ty.into())))
+            element.map(|ty| {
+                c_expand::arith::value_of_elements(out, values, &Type::Complex(ty.into()))
+            })
         }
         ("shuffle", _) => {
             let values = out.values(&[]);
-            c_arith::shuffle(out, values)
+            c_expand::arith::shuffle(out, values)
         }
         (other, _) if other.starts_with("ia32_") => return vector_instruction(out, call),
         _ => return None,

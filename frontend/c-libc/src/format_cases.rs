@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! A case split on the literals that a format may be.
 //!
-//! If `c-formats` finds three literals, and the first two take the same arguments, the code is
+//! If `c_libc::format_flow` finds three literals, and the first two take the same arguments, the code is
 //!
 //! ```c
 //! if (format == "no %s" || format == "bad %s") { /* as for "%s" */ }
@@ -13,7 +13,7 @@
 //! compared through a ghost variable: what matters is which literal it is derived from, and not
 //! whether literals share their storage.
 
-use c_formats::{Literal, PossibleFormats};
+use crate::format_flow::{Literal, PossibleFormats};
 use c_sema::types::Type;
 use cfa::{CmpOp, ExprId, NodeId};
 

@@ -5,9 +5,9 @@
 //! those of the call or of a `va_list`. Any other format with a conversion is an unchecked call, which
 //! may store a count through each pointer among the arguments.
 
+use crate::format_flow::Literal;
 use c_expand::Val;
 use c_expand::variadic::{self, Mismatch};
-use c_formats::Literal;
 use c_sema::types::{Type, int};
 use c_syntax::ast::{Expr, ExprRef};
 use c_syntax::strings;

@@ -34,8 +34,9 @@
 //! | `callbacks`, `exits` | calls of the program by the library, also when the process ends |
 //! | `heap`, `intrinsics` | `malloc` and its relatives; what models in C cannot express |
 //! | `printf`, `scanf`, `sscanf`, `format` | formatted output and input |
-//! | `format_cases`, `translations` | formats that are not literals; `gettext` |
+//! | `format_flow`, `format_cases`, `translations` | formats that are not literals; `gettext` |
 //! | `math`, `builtins`, `bits`, `overflow`, `atomic` | `<math.h>`, `<stdbit.h>` and type-generic builtins |
+//! | [`cprover`] | the built-in functions of CBMC |
 //! | `preconditions`, `format_checks`, `members` | checks of arguments |
 
 mod aliases;
@@ -45,6 +46,7 @@ mod builtins;
 mod callbacks;
 mod caller;
 mod conditions;
+pub mod cprover;
 mod declared;
 mod drafts;
 mod entries;
@@ -53,6 +55,7 @@ mod exits;
 mod format;
 mod format_cases;
 mod format_checks;
+mod format_flow;
 mod getopt;
 mod heap;
 mod hooks;
@@ -81,9 +84,9 @@ mod undefined;
 
 use c_expand::Val;
 
+pub use crate::format_flow::{FormatFlow, Literal, PossibleFormats};
 pub use aliases::{aliased_type, has_same_representation};
 pub use atomic::atomic;
-pub use c_formats::{FormatFlow, Literal, PossibleFormats};
 pub use c_syntax::usage::{Usage, usages};
 pub use callbacks::call_back;
 pub use caller::{Call, Caller};

@@ -4,8 +4,8 @@
 //!
 //! Floating-point exceptions are not modelled.
 
-use c_arith::in_format;
 use c_expand::Val;
+use c_expand::arith::in_format;
 use c_sema::types::{Type, double_format, int};
 use c_syntax::ast::{Binary, Expr};
 use cfa::{BinOp, CmpOp, ExprId, FloatFn, FloatOp, FloatTy, IntTy, MachineModel, Op};
@@ -147,7 +147,7 @@ pub(crate) fn math(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
         _ => "signbit",
     };
     match math {
-        Math::Predicate(_) => c_arith::narrow_for_predicate(out, &mut values),
+        Math::Predicate(_) => c_expand::arith::narrow_for_predicate(out, &mut values),
         Math::Number(_, format) | Math::ToInteger(_, format, _) => {
             for value in values.iter_mut().filter(|value| value.is_multiword()) {
                 *value = out.convert(value.clone(), &Type::of_format(format, out.machine()));
@@ -228,7 +228,7 @@ fn math_value(out: &mut impl Caller, call: &Call<'_>, math: Math, values: Vec<Va
             let value = values.into_iter().next()?;
             let expr = in_format(out, value, format);
             let expr = match function {
-                FloatFn::RoundEven => c_arith::rint(out, expr, format),
+                FloatFn::RoundEven => c_expand::arith::rint(out, expr, format),
                 _ => out.exprs().float_fn(function, format, expr),
             };
             let ty = int(if bits == 0 { out.machine().long_bits } else { bits }, true);
@@ -264,9 +264,9 @@ fn number(out: &mut impl Caller, function: &str, format: FloatTy, args: &[ExprId
     match function {
         "sqrt" => {
             let root = out.exprs().float_fn(FloatFn::Sqrt, format, x);
-            c_arith::if_nearest(out, function, root)
+            c_expand::arith::if_nearest(out, function, root)
         }
-        "rint" | "nearbyint" => c_arith::rint(out, x, format),
+        "rint" | "nearbyint" => c_expand::arith::rint(out, x, format),
         "fabs" => magnitude(out, x, format),
         "copysign" => {
             let sign = sign_bit(out, format);
@@ -279,7 +279,7 @@ fn number(out: &mut impl Caller, function: &str, format: FloatTy, args: &[ExprId
             let below = out.exprs().float_cmp(CmpOp::Le, format, x, args[1]);
             let zero = out.exprs().constant(format.bits(), 0);
             let difference = out.exprs().float(FloatOp::Sub, format, x, args[1]);
-            let difference = c_arith::if_nearest(out, function, difference);
+            let difference = c_expand::arith::if_nearest(out, function, difference);
             out.exprs().ite(below, zero, difference)
         }
         "fmin" | "fmax" => extremum(out, function == "fmin", format, x, args[1]),

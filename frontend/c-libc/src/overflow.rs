@@ -2,8 +2,8 @@
 //! The `__builtin_*_overflow` family, which stores a wrapped result and returns whether it
 //! overflowed. The `_p` forms store nothing and take the type from their third argument.
 
-use c_arith::overflowing;
 use c_expand::Val;
+use c_expand::arith::overflowing;
 use c_sema::types::Type;
 use c_syntax::ast::Expr;
 use cfa::{BinOp, IntTy, MachineModel};

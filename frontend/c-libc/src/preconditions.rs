@@ -4,8 +4,8 @@
 //! They come from the entry of a function, unless its model only computes on its arguments. Such a
 //! model makes the accesses itself, and [`requirements`] adds what those do not show.
 
+use crate::format_flow::format_of;
 use c_expand::Val;
-use c_formats::format_of;
 use c_sema::types::{Type, int};
 use c_spec::{Clause, Extent};
 use c_syntax::ast::ExprRef;
@@ -207,7 +207,7 @@ fn require(
             let cond = out.exprs().outside(first()?, *CHARACTERS.start(), *CHARACTERS.end());
             out.guard(Fault::Precondition, cond, Operands::Value(first()?));
         }
-        Negatable => c_arith::check_negation(out, first()?),
+        Negatable => c_expand::arith::check_negation(out, first()?),
         NonZero => {
             let (cond, operands) = (out.exprs().not(first()?), Operands::Value(first()?));
             out.guard(Fault::Precondition, cond, operands);
@@ -217,7 +217,7 @@ fn require(
 }
 
 pub(crate) fn saturating_product(out: &mut impl Caller, a: ExprId, b: ExprId) -> ExprId {
-    let overflows = c_arith::overflows(out.exprs(), BinOp::Mul, a, b);
+    let overflows = c_expand::arith::overflows(out.exprs(), BinOp::Mul, a, b);
     let most = out.size(-1);
     let product = out.exprs().binary(BinOp::Mul, a, b);
     out.exprs().ite(overflows, most, product)

@@ -5,9 +5,9 @@
 //! Output to a stream is only counted, and only if the program uses the count. Output to a buffer is
 //! also interpreted for each literal that a format may be (`format_cases`).
 
+use crate::format_flow::format_of;
 use c_expand::Val;
 use c_expand::variadic::{self, Mismatch};
-use c_formats::format_of;
 use c_sema::types::{Type, int};
 use cfa::{BinOp, CmpOp, ExprId, Fault, IntTy, MachineModel, Op};
 

@@ -10,7 +10,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
-use c_formats::{TRANSLATING, message_arguments};
+use crate::format_flow::{TRANSLATING, message_arguments};
 use c_sema::SemanticModel;
 use c_sema::symbols::Symbols;
 use c_sema::types::{FunctionType, Type};

@@ -4,8 +4,8 @@
 //! In the locale "C" they return the message itself. In a program that may select another locale, the
 //! result may also be any other string. As a format, it is assumed to take the same arguments.
 
+use crate::format_flow::message_arguments;
 use c_expand::{Assumption, Val};
-use c_formats::message_arguments;
 use c_sema::types::Type;
 use cfa::{ExprId, Fault, Op, VarId};
 

@@ -12,11 +12,12 @@
 //! The resulting [`Program`] satisfies the invariants of [`cfa::ir`], which debug builds check.
 //! Parsing is in [`c_syntax`], semantic analysis in [`c_sema`], the library in [`c_libc`].
 //!
-//! [`load`] consists of [`c_link::parse`], [`c_link::link`] and [`lower()`].
+//! [`load`] consists of [`crate::link::parse`], [`crate::link::link`] and [`lower()`].
 
+pub mod link;
 mod lower;
 
-use c_link::{Kept, Linked, link, parse, with_unused_bodies};
+use crate::link::{Kept, Linked, link, parse, with_unused_bodies};
 use c_sema::{SemanticModel, layout, literals, symbols, types};
 use c_syntax::{ast, error};
 use cfa::{Options, Program, Source, verify};

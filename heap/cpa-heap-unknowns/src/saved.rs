@@ -6,7 +6,7 @@
 //! text of the program, such as the kind of a class or the first values of a field, is computed anew.
 
 use cfa::EdgeId;
-use cfa_outline::Correspondence;
+use cfa_analysis::outline::Correspondence;
 use cpa_core::domain::Unit;
 use cpa_heap_values::flags::{FieldId, FlagVector};
 use cpa_heap_values::hull::Hull;

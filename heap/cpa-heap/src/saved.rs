@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 use cfa::{Derivation, Program};
-use cfa_outline::Correspondence;
+use cfa_analysis::outline::Correspondence;
 use cpa_core::domain::Unit;
 use cpa_heap_unknowns::{Heap, Restoration, SavedHeap};
 use cpa_heap_values::flags::{Changes, FlagVector};

@@ -16,6 +16,7 @@
 //! - [`ModRef`], [`Effects`]: the variables and regions that code may read and write.
 //! - [`memory`]: points-to sets, regions, and dependence on the placement of objects.
 //! - [`Interference`]: the storage that code outside the graph cannot change.
+//! - [`outline`]: names for the parts of a program that survive an edit.
 //! - [`Blocks`]: the functions and loops that block-abstraction memoization summarises.
 
 mod blocks;
@@ -23,6 +24,7 @@ mod call_graph;
 mod interference;
 pub mod memory;
 mod mod_ref;
+pub mod outline;
 
 pub use blocks::{Block, BlockKind, Blocks, Partitioning};
 pub use call_graph::CallGraph;

@@ -12,7 +12,7 @@ use cfa::{
 };
 use rustc_hash::FxHashSet;
 
-use cfa_builder::Builder;
+use cfa::cursor::Builder;
 
 /// Linux's `MAX_ARG_STRLEN`, which includes the terminator.
 const MAX_SIZE: i128 = 1 << 17;

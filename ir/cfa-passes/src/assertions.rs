@@ -7,7 +7,7 @@ use cfa::{Module, NodeId, Op, Span};
 use rustc_hash::FxHashSet;
 
 use crate::Sites;
-use cfa_builder::Builder;
+use cfa::cursor::Builder;
 
 /// The failure of an assertion, after which an execution ends.
 #[derive(Clone, Copy)]

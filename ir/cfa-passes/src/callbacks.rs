@@ -28,7 +28,7 @@ use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::{Annotations, copies};
-use cfa_builder::Builder;
+use cfa::cursor::Builder;
 
 /// The most hooks that an assumption lists.
 const MAX_NAMES: usize = 8;

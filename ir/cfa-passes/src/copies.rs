@@ -3,13 +3,13 @@
 
 use std::ops::Range;
 
+use crate::orders::Expansions;
 use cfa::objects::CopyShape;
 use cfa::{
     BinOp, CmpOp, ExprId, Filling, HavocOrigin, IntTy, Module, ObjectOp, Op, Region, RegionId,
 };
-use cfa_orders::Expansions;
 
-use cfa_builder::Builder;
+use cfa::cursor::Builder;
 
 /// The most iterations that are unrolled.
 const MAX_UNROLLED: i128 = 64;

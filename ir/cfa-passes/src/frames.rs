@@ -16,7 +16,7 @@ use itertools::Itertools;
 
 use crate::iteration::Plans;
 use crate::{Annotations, Sites};
-use cfa_builder::Builder;
+use cfa::cursor::Builder;
 
 /// The frame conditions of a module, and the writes that are compared with them.
 #[derive(Clone)]

@@ -16,7 +16,7 @@
 //! |---|---|
 //! | `undefined_variables` | lets undefined functions write the variables that no file defines; the front end runs it |
 //! | `iteration`, `frames` | replace each loop with a contract by one arbitrary iteration; compare writes with frame conditions |
-//! | [`cfa_floats::fast_math`] | leaves the results of floating-point operations open, if the compiler may change them |
+//! | [`crate::floats::fast_math`] | leaves the results of floating-point operations open, if the compiler may change them |
 //! | `arguments` | creates the strings of `argv` |
 //! | `assertions` | keeps the code after an assertion of a false constant |
 //! | `callbacks` | lets undefined functions call those that they find in memory; keeps the others that only code outside the program may call; lets a client call those of a library |
@@ -33,28 +33,29 @@
 //! | `stubs` | generates the writes of undefined functions. Counterexamples are replayed on the graph at this point |
 //! | `placement` | over-approximates what depends on the addresses of objects |
 //! | `regions` | assigns regions and removes dead stores |
-//! | [`cfa_orders`] | encodes unspecified evaluation orders |
+//! | [`crate::orders`] | encodes unspecified evaluation orders |
 //! | `literals` | lets pointers into literals that may overlap compare equal |
 //! | `linker_symbols` | makes the uses of undefined objects unsupported that only a linker gives a meaning |
-//! | [`cfa_floats::nans`] | makes the observed bits of NaNs nondeterministic |
-//! | [`cfa_shadow`], `guards` | add shadow state, and expand checks into branches. The program keeps the module before them |
+//! | [`crate::floats::nans`] | makes the observed bits of NaNs nondeterministic |
+//! | [`cfa_flatten::shadow`], `guards` | add shadow state, and expand checks into branches. The program keeps the module before them |
 //! | `addresses` | places objects, and turns pointers into integers |
 
-mod addresses;
 mod arguments;
 mod assertions;
 mod byte_order;
 mod callbacks;
 mod copies;
 mod firmware;
+pub mod floats;
 mod frames;
-mod guards;
+mod havoc;
 pub mod iteration;
 mod lifetimes;
 mod linker_symbols;
 mod literals;
 mod long_jumps;
 mod lowered;
+mod orders;
 mod overflows;
 mod placement;
 mod regions;
@@ -75,14 +76,15 @@ use cfa::{
     Region, Span, VarId,
 };
 use cfa_analysis::memory::{self, Environment};
+use cfa_flatten::{addresses, guards};
 use rustc_hash::{FxHashMap, FxHashSet};
 
+pub use crate::orders::{Operand, Sequencing, UNSPECIFIED_ORDER, Unsequenced, is_shared};
 pub use assertions::Failure;
 pub use callbacks::{AssumedCall, Callbacks, Effects, OpaqueCall};
 pub use cfa::objects::Sites;
 pub use cfa_analysis::memory::{Assumption, Escape};
-pub use cfa_orders::{Operand, Sequencing, UNSPECIFIED_ORDER, Unsequenced, is_shared};
-pub use cfa_shadow::{Local, Scopes};
+pub use cfa_flatten::shadow::{Local, Scopes};
 pub use cfa_termination::{Measure, Term};
 pub use firmware::{Interrupts, handlers_named};
 pub use frames::{BitField, Frame, FrameKind, FrameState, FrameTest, Frames, Permit};
@@ -112,7 +114,7 @@ pub struct Annotations {
     /// The symbols and sections of the linker.
     pub linker: Linker,
     /// What lies in the program memory of an AVR.
-    pub program_memory: cfa_devices::program_memory::ProgramMemory,
+    pub program_memory: cfa_firmware::devices::program_memory::ProgramMemory,
     /// For each access that a pass tests for device memory, the node before that test.
     device_tests: FxHashMap<usize, NodeId>,
     /// The edges that a pass has added for one step of the hardware. Each path through them ends with the last one.
@@ -138,7 +140,7 @@ pub struct Annotations {
     /// The failures of assertions that end an execution.
     pub failures: Vec<Failure>,
     /// The lvalues.
-    pub lvalues: cfa_shadow::Lvalues,
+    pub lvalues: cfa::lvalues::Lvalues,
     /// The accesses to bit-fields, if the program has threads.
     pub bit_fields: Vec<BitFieldAccess>,
     /// The library models whose accesses are covered by checks at their calls.
@@ -213,7 +215,7 @@ fn run(
     let strings = annotations.argument_strings.map(|at| arguments::create_strings(&mut module, at));
     let mut assumptions = Vec::from_iter(strings);
     if options.has_fast_math {
-        assumptions.extend(cfa_floats::fast_math::havoc_results(&mut module));
+        assumptions.extend(crate::floats::fast_math::havoc_results(&mut module));
     }
     assertions::keep_continuations(&mut module, &annotations.failures, &sites);
     assumptions.extend(callbacks::add(&mut module, &mut annotations, options));
@@ -228,7 +230,7 @@ fn run(
     assumptions.extend(sections.assumptions.iter().cloned());
     let hardware =
         firmware::add_hardware(&mut module, &mut annotations, &mut sites, jumps.as_mut(), options);
-    addresses::place(&mut module);
+    cfa::addresses::place(&mut module);
     let asks_liveness = |edge: &cfa::Edge| {
         matches!(edge.op.as_object(), Some(ObjectOp::Query { query: Query::Accessible { .. }, .. }))
     };
@@ -330,7 +332,7 @@ fn flatten(
     let scratch =
         regions::guard_unknown_accesses(&mut module, &partition.unknown, &annotations.public);
     let sequencing = &annotations.sequencing;
-    let assumed = cfa_orders::resolve(
+    let assumed = crate::orders::resolve(
         &mut module,
         sequencing,
         &mut sites,
@@ -347,7 +349,7 @@ fn flatten(
     }
     literals::over_approximate(&mut module, &annotations.literals, &partition);
     linker_symbols::confine(&mut module, &annotations.undefined, &partition, &valid);
-    cfa_floats::nans::havoc_observed(&mut module, &partition.regions);
+    crate::floats::nans::havoc_observed(&mut module, &partition.regions);
     let mut uninstrumented = module.clone();
     for (at, original) in block_ops {
         let edge = &mut uninstrumented.graph.edges[at];
@@ -355,9 +357,9 @@ fn flatten(
     }
     regions::bypass_guards(&mut uninstrumented, &scratch);
     let Annotations { scopes, lvalues, prechecked, .. } = annotations;
-    let mut instrumentation = cfa_shadow::instrument(
+    let mut instrumentation = cfa_flatten::shadow::instrument(
         &mut module,
-        cfa_shadow::Annotations { scopes, lvalues, prechecked },
+        cfa_flatten::shadow::Annotations { scopes, lvalues, prechecked },
         options,
         &mut partition,
         &valid,

@@ -9,12 +9,12 @@ use cfa::{
     AllocKind, ExprId, FuncId, Module, ObjectId, ObjectOp, Op, Options, RegionId, Scope, Span,
     VarId,
 };
-use cfa_shadow::{Local, Scopes};
+use cfa_flatten::shadow::{Local, Scopes};
 use rustc_hash::FxHashMap;
 
 use crate::survey::Survey;
 use crate::{Annotations, NeedsExternalsInMemory, copies};
-use cfa_builder::Builder;
+use cfa::cursor::Builder;
 
 /// The declared locals whose addresses may outlive them, in ascending order.
 pub(crate) fn escaping_objects(
@@ -26,11 +26,11 @@ pub(crate) fn escaping_objects(
         return Ok(Vec::new());
     }
     let Survey { mut module, partition, .. } = Survey::new(module, annotations, options)?;
-    if !cfa_shadow::needs_instrumentation(&module, &partition, options) {
+    if !cfa_flatten::shadow::needs_instrumentation(&module, &partition, options) {
         return Ok(Vec::new());
     }
     copies::expand_prefixes(&mut module, &partition.regions);
-    Ok(cfa_shadow::escaping_objects(&mut module, &annotations.scopes, &partition))
+    Ok(cfa_flatten::shadow::escaping_objects(&mut module, &annotations.scopes, &partition))
 }
 
 /// Inserts an [`ObjectOp::StorageDead`] after each of the `candidates` among the edges that leaves

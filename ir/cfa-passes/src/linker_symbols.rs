@@ -15,7 +15,7 @@ use cfa::{
 use cfa_analysis::memory::{Offset, Partition, Pointer, Provenance};
 use rustc_hash::FxHashSet;
 
-use cfa_builder::Builder;
+use cfa::cursor::Builder;
 
 /// The size in bytes up to which an object is taken for a scalar.
 const SCALAR_BYTES: u64 = 8;

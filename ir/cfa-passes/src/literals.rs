@@ -6,9 +6,9 @@
 
 use std::collections::BTreeMap;
 
+use crate::havoc::{Rewrite, rewrite_with_havocs};
 use cfa::{CmpOp, ExprId, ExprKind, HavocOrigin, Module, ObjectId, ObjectOp, Op};
 use cfa_analysis::memory::{Offset, Partition, Pointer, Provenance};
-use cfa_builder::havoc::{Rewrite, rewrite_with_havocs};
 use rustc_hash::FxHashMap;
 
 /// What a counterexample that compares such pointers depends on.

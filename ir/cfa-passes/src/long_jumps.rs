@@ -24,7 +24,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::Annotations;
 use crate::callbacks::refused_calls;
-use cfa_builder::Builder;
+use cfa::cursor::Builder;
 
 /// The type of the numbers of activations, which never wrap around.
 const ACTIVATION: IntTy = IntTy { bits: 64, signed: false };

@@ -9,7 +9,7 @@ use cfa::{
 use cfa_analysis::memory::{Partition, UnknownAccess};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use cfa_builder::Builder;
+use cfa::cursor::Builder;
 
 /// Bound the size of the guard of an access. Omitting objects only rejects more counterexamples.
 const MAX_INTERVALS: usize = 32;

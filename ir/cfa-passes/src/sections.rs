@@ -11,6 +11,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use cfa::cursor::Builder;
 use cfa::firmware::{Contents, Position, Section};
 use cfa::objects::{Check, Query};
 use cfa::{
@@ -18,7 +19,6 @@ use cfa::{
     Op, Options, RegionId, Scope, VarId,
 };
 use cfa_analysis::CallGraph;
-use cfa_builder::Builder;
 use itertools::Itertools;
 
 use crate::survey::Survey;

@@ -14,7 +14,7 @@ use cfa_analysis::memory::{Callback, Escape, Partition, Reach, Targets};
 
 use crate::copies::{Cell, for_each_cell};
 use crate::frames::FrameState;
-use cfa_builder::Builder;
+use cfa::cursor::Builder;
 
 /// A function whose body performs the side effects of code that is not analysed.
 #[derive(Clone)]

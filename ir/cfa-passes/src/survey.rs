@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //! A points-to analysis ahead of the other passes, which tells what each edge accesses.
 
+use crate::orders::Expansions;
+use cfa::cursor::Builder;
 use cfa::{ExprId, ExprKind, Module, ObjectOp, Op, Options, PointerExpr, Scope};
 use cfa_analysis::memory::{self, Partition, Pointer, Provenance, Tag};
-use cfa_builder::Builder;
-use cfa_orders::Expansions;
 use rustc_hash::FxHashSet;
 
 use crate::copies;

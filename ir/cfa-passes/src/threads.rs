@@ -10,7 +10,7 @@ use cfa::{ExprId, Fault, FuncId, IntTy, Module, ObjectOp, Op, Operands, Scope, V
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::{Annotations, Sites};
-use cfa_builder::Builder;
+use cfa::cursor::Builder;
 
 /// The functions of SV-COMP that begin and end an atomic section.
 pub(crate) const COMPETITION_SECTION: [&str; 2] =
@@ -95,7 +95,7 @@ pub(crate) fn mark_accesses(module: &mut Module, annotations: &Annotations) {
         Builder::before(module, at, |code| {
             code.emit(Op::Assign { var, value });
             for access in accesses {
-                let span = cfa_shadow::lvalue_span(&annotations.lvalues, outer, access.address);
+                let span = cfa::lvalues::lvalue_span(&annotations.lvalues, outer, access.address);
                 let (fault, operands) = (Fault::DataRace, Operands::Shared(access));
                 code.emit(Check::Guard { fault, span, cond, operands, is_fatal: false }.into());
             }

@@ -14,7 +14,7 @@ use cfa_analysis::memory::Escape;
 
 use crate::callbacks::new_function;
 use crate::{Annotations, Stub, StubArgument};
-use cfa_builder::Builder;
+use cfa::cursor::Builder;
 
 /// The variables that no file defines, and the calls that may change them.
 #[derive(Clone, Default)]

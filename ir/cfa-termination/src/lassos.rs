@@ -18,7 +18,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::cycles::{Cycle, Shape};
 use crate::{Arguments, Overview, callees_of, substituted};
-use cfa_builder::Builder;
+use cfa::cursor::Builder;
 
 const COUNTER: IntTy = IntTy { bits: 64, signed: false };
 /// No execution that goes around a cycle so often ends in anyone's lifetime.

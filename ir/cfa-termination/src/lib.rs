@@ -9,7 +9,7 @@
 //!
 //! The guard of the check fails if the state repeats (`lassos`), or after 2^63 iterations. So any engine may refute
 //! or prove it. Abstract interpretation proves it by the probes of a ranking function instead (`rankings`, `mutual`).
-//! A clause `decreases` is one more guess (`stated`). A loop that merely counts needs no probe ([`cfa_counters`]).
+//! A clause `decreases` is one more guess (`stated`). A loop that merely counts needs no probe ([`crate::counters`]).
 //!
 //! ```
 //! let text = "unsigned input(void); int main(void) { for (unsigned left = input(); left > 1;) left /= 2; }";
@@ -21,6 +21,7 @@
 //! # Ok::<(), cfa_c::LoadError>(())
 //! ```
 
+pub mod counters;
 mod cycles;
 mod lassos;
 mod mutual;
@@ -30,10 +31,10 @@ mod waits;
 
 use std::collections::BTreeMap;
 
+use crate::counters::{Loop, Place};
 use cfa::termination::{CycleId, Cycles, Direction, POLL, Ranking};
 use cfa::{ExprId, Exprs, FuncId, FunctionRole, Module, ObjectOp, Op, Options, Scope, VarId};
 use cfa_analysis::CallGraph;
-use cfa_counters::{Loop, Place};
 use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -42,7 +43,7 @@ use crate::lassos::{Counters, Lasso, State};
 use crate::mutual::{Group, Member};
 use crate::rankings::{Candidate, Probes};
 pub use crate::stated::{Measure, Term};
-use cfa_builder::Builder;
+use cfa::cursor::Builder;
 
 /// What is assumed about the code whose cycles get no check.
 const RETURNS: &str = "the functions of the C library return, and so do those without a body";
@@ -52,7 +53,7 @@ const ACCESSES: &str = "no loop goes on for ever with a pointer that has left it
 /// What the pass must know about the source of a module.
 pub struct Annotations<'a> {
     /// The lvalues, whose text names a quantity.
-    pub lvalues: &'a cfa_shadow::Lvalues,
+    pub lvalues: &'a cfa::lvalues::Lvalues,
     /// The functions that stand for code without a body.
     pub stubs: FxHashSet<FuncId>,
     /// The clauses `decreases`.

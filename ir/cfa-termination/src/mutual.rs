@@ -19,7 +19,7 @@ use itertools::{Itertools, iproduct};
 use crate::Arguments;
 use crate::cycles::{Cycle, Shape};
 use crate::rankings::{Candidate, DIRECTIONS, Progress, emit_probe};
-use cfa_builder::Builder;
+use cfa::cursor::Builder;
 
 /// The most quantities that are tried for one group of functions.
 const MAX_QUANTITIES: usize = 4;

@@ -6,13 +6,13 @@
 use std::ops::Range;
 use std::rc::Rc;
 
+use crate::counters::{Counter, Place};
 use cfa::objects::{Check, Query};
 use cfa::termination::{CycleId, Direction, ProbeId, Quantity, Ranking};
 use cfa::{
     BinOp, CmpOp, ExprId, ExprKind, Exprs, Fault, IntTy, Module, Op, Operands, RegionId, Scope,
     Span, VarId,
 };
-use cfa_counters::{Counter, Place};
 use itertools::{Itertools, iproduct};
 use rustc_hash::FxHashSet;
 
@@ -21,7 +21,7 @@ use crate::cycles::{Cycle, Shape};
 use crate::lassos::State;
 use crate::stated::Code;
 use crate::{Arguments, Overview, arguments_of, substituted};
-use cfa_builder::Builder;
+use cfa::cursor::Builder;
 
 /// The most variables, objects and differences that are tried for one cycle.
 const MAX_VARIABLES: usize = 6;
@@ -261,7 +261,7 @@ fn cells(
         if data.float.is_none() {
             let is_pointer = overview.is_pointer[var.index()];
             let cell = Counter { place: Place::Memory(addr), ty: data.ty, is_pointer };
-            found.push((cell, cfa_shadow::lvalue_span(annotations.lvalues, span, addr)));
+            found.push((cell, cfa::lvalues::lvalue_span(annotations.lvalues, span, addr)));
         }
     }
     for (callee, call) in in_callees.into_iter().unique_by(|&(callee, _)| callee) {

@@ -436,7 +436,7 @@ impl<C: Caller> Expansion<'_, '_, C> {
             return exact;
         }
         let (overflows, most) =
-            (c_arith::overflows(exprs, op, left, right), exprs.constant(WIDE, WIDE.max()));
+            (c_expand::arith::overflows(exprs, op, left, right), exprs.constant(WIDE, WIDE.max()));
         exprs.ite(overflows, most, exact)
     }
 

@@ -56,7 +56,7 @@ impl Lower<'_> {
         };
         let (mut value, ty) = (self.value(value), self.cx.ret.clone());
         if ty.is_multiword() {
-            c_arith::check_conversion(&mut self.emitter(range), &value, &ty);
+            c_expand::arith::check_conversion(&mut self.emitter(range), &value, &ty);
             value = self.convert(value, &ty, range);
         }
         match (self.clean_up_function(value, range), result) {

@@ -156,7 +156,7 @@ impl Lower<'_> {
                     (&value, &ty, &target.bits)
                     && let Some(format) = from.format()
                 {
-                    c_arith::check_truncation(
+                    c_expand::arith::check_truncation(
                         &mut self.emitter(range),
                         *value,
                         format,

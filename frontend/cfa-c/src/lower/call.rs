@@ -255,7 +255,7 @@ impl<'a> Lower<'a> {
                 && ty.storage(self.machine).is_some()
             {
                 let arg_range = self.expr_range(*arg);
-                c_arith::check_conversion(&mut self.emitter(arg_range), &value, ty);
+                c_expand::arith::check_conversion(&mut self.emitter(arg_range), &value, ty);
                 value = self.convert(value, ty, arg_range);
             }
             values.push(value);

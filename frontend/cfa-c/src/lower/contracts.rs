@@ -2,7 +2,7 @@
 //! The intrinsics that `c-contracts` generates, and the checks of frame conditions.
 //!
 //! The frames themselves are added by a pass (`ir/cfa-passes/src/frames.rs`). Loops are in `loop_contracts`,
-//! and the intrinsics that need only the values of their arguments are in `c-cprover`.
+//! and the intrinsics that need only the values of their arguments are in `c_libc::cprover`.
 //!
 //! | Intrinsic, with the prefix `__cpa_` | Effect |
 //! |---|---|
@@ -153,7 +153,7 @@ impl<'a> Lower<'a> {
                 let callee = text(callee)?;
                 let plain = cfa::plain_name(&callee);
                 let (exits, jumps) =
-                    (c_cprover::may_run_exit_handlers(plain), LONGJMP.contains(&plain));
+                    (c_libc::cprover::may_run_exit_handlers(plain), LONGJMP.contains(&plain));
                 let is_unknown = !exits
                     && !jumps
                     && self.links.is_noreturn(&callee)
@@ -164,7 +164,7 @@ impl<'a> Lower<'a> {
                 if jumps || is_unknown {
                     self.refuse_replaced_jump(range);
                 }
-                if c_cprover::may_run_signal_handlers(plain) || is_unknown {
+                if c_libc::cprover::may_run_signal_handlers(plain) || is_unknown {
                     self.refuse_replaced_signal(range);
                 }
             }
@@ -173,7 +173,7 @@ impl<'a> Lower<'a> {
                 return Some(self.constant(has_any.into(), Type::int(self.machine)));
             }
             ("is_foreign", &[callee]) => {
-                let is_foreign = c_cprover::is_foreign(&text(callee)?);
+                let is_foreign = c_libc::cprover::is_foreign(&text(callee)?);
                 return Some(self.constant(is_foreign.into(), Type::int(self.machine)));
             }
             ("may_call_any", []) => {
@@ -195,7 +195,7 @@ impl<'a> Lower<'a> {
             ("unsupported", &[what]) => self.unsupported(text(what)?, range),
             _ => {
                 let (mut out, call) = self.library_call(call);
-                return c_cprover::contract_intrinsic(&mut out, name, &call);
+                return c_libc::cprover::contract_intrinsic(&mut out, name, &call);
             }
         }
         Some(Val::Void)

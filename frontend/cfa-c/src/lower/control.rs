@@ -89,11 +89,11 @@ impl<'a> Lower<'a> {
     pub(super) fn condition(&mut self, mut value: Val, range: Range) -> ExprId {
         if value.is_multiword() {
             let zero = self.constant(0, Type::int(self.machine));
-            value = c_arith::arithmetic(&mut self.emitter(range), Binary::Ne, value, zero);
+            value = c_expand::arith::arithmetic(&mut self.emitter(range), Binary::Ne, value, zero);
         }
         let (expr, ty) = self.integer(value, range);
         match ty.format() {
-            Some(format) => c_arith::float_truth(&mut self.emitter(range), expr, format),
+            Some(format) => c_expand::arith::float_truth(&mut self.emitter(range), expr, format),
             None => expr,
         }
     }

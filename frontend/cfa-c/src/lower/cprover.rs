@@ -27,7 +27,7 @@ impl<'a> Lower<'a> {
             }
             _ => {
                 let (mut out, call) = self.library_call(call);
-                c_cprover::built_in(&mut out, name, &call)
+                c_libc::cprover::built_in(&mut out, name, &call)
             }
         }
     }

@@ -59,7 +59,7 @@ impl<'a> Lower<'a> {
             Val::Int(value, Type::Int(_) | Type::Bool) => value,
             _ => return self.unsupported("array length of this type", range),
         };
-        c_arith::check_array_length(&mut self.emitter(range), value, element);
+        c_expand::arith::check_array_length(&mut self.emitter(range), value, element);
         let value = self.exprs.cast(value, self.machine.size_type());
         let saved = self.saved(value, range);
         self.cx.lengths.insert(length, saved);

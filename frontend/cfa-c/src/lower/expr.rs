@@ -39,7 +39,7 @@ impl<'a> Lower<'a> {
         let range = self.expr_range(at);
         match self.ast().expr(at) {
             Expr::Number(text) => match literals::number(text, self.machine) {
-                Some(number) => c_arith::numeric_literal(&mut self.emitter(range), number),
+                Some(number) => c_expand::arith::numeric_literal(&mut self.emitter(range), number),
                 None => self.unsupported_value(format!("the number '{text}'"), range),
             },
             Expr::Char(text) => match literals::character(text, self.machine) {
@@ -72,7 +72,7 @@ impl<'a> Lower<'a> {
             Expr::Cast(_, arg) => {
                 let to = self.written_type(at);
                 let value = self.value(*arg);
-                c_arith::check_cast(&mut self.emitter(range), &value, &to);
+                c_expand::arith::check_cast(&mut self.emitter(range), &value, &to);
                 let result = self.cast(value, &to, range);
                 if let Val::Int(pointer, _) = result {
                     self.fixed_code.note(pointer, &to, &self.exprs, self.options);
@@ -262,7 +262,7 @@ impl<'a> Lower<'a> {
 
     pub(super) fn read(&mut self, var: VarId, ty: &Type) -> Val {
         let bits = self.exprs.var(var, self.vars[var.index()].ty);
-        c_arith::without_padding(&mut self.exprs, Val::Int(bits, ty.clone()))
+        c_expand::arith::without_padding(&mut self.exprs, Val::Int(bits, ty.clone()))
     }
 
     fn identifier(&mut self, at: ExprRef, name: &str, range: Range) -> Val {
@@ -305,7 +305,7 @@ impl<'a> Lower<'a> {
                     let index = self.value(*index);
                     match at.place {
                         Place::Memory(addr) => {
-                            let addr = c_arith::element(
+                            let addr = c_expand::arith::element(
                                 &mut self.emitter(range),
                                 addr,
                                 index,
@@ -358,7 +358,7 @@ impl<'a> Lower<'a> {
     /// Conversion as if by assignment or cast.
     pub(super) fn convert(&mut self, value: Val, to: &Type, range: Range) -> Val {
         let is_number = !matches!(value.ty(), Type::Pointer(_));
-        let mut result = c_arith::conversion(&mut self.emitter(range), value, to);
+        let mut result = c_expand::arith::conversion(&mut self.emitter(range), value, to);
         if is_number && let Val::Int(pointer, Type::Pointer(_)) = &mut result {
             // `(void *)(uintptr_t)p` only drops qualifiers, and lets nothing know the number.
             match self.exprs.get(*pointer).kind {
@@ -489,7 +489,7 @@ impl<'a> Lower<'a> {
 
             Unary::Plus | Unary::Neg | Unary::BitNot => {
                 let value = self.value(arg);
-                c_arith::unary_arithmetic(&mut self.emitter(range), op, value)
+                c_expand::arith::unary_arithmetic(&mut self.emitter(range), op, value)
             }
             Unary::Deref => {
                 self.mark_use(at, super::checks::Use::Read);

@@ -85,7 +85,7 @@ impl<'a> Lower<'a> {
                 let value = self.value(*arg);
                 match value {
                     Val::Int(expr, Type::Pointer(inner)) => {
-                        c_arith::check_alignment(&mut self.emitter(range), expr, &inner);
+                        c_expand::arith::check_alignment(&mut self.emitter(range), expr, &inner);
                         Lvalue::new(Place::Memory(expr), (*inner).clone())
                     }
                     Val::Opaque(Type::Pointer(inner), why) => {
@@ -106,7 +106,7 @@ impl<'a> Lower<'a> {
                 let mut pending = [self.subscripted(first, self.expr_range(*array))];
                 let (length, second) = (self.array_length(*array), *index);
                 let index = self.sequence(begin, &mut pending, second, range);
-                let index = c_arith::saturated(&mut self.emitter(range), index);
+                let index = c_expand::arith::saturated(&mut self.emitter(range), index);
                 let length = length.or_else(|| self.array_length(second));
                 let [array] = pending;
                 let (array, index) =
@@ -115,9 +115,13 @@ impl<'a> Lower<'a> {
                     Val::Int(base, Type::Pointer(element)) => {
                         self.check_subscript(&index, length, &element, range);
                         if checks_alignment {
-                            c_arith::check_alignment(&mut self.emitter(range), base, &element);
+                            c_expand::arith::check_alignment(
+                                &mut self.emitter(range),
+                                base,
+                                &element,
+                            );
                         }
-                        let addr = c_arith::element(
+                        let addr = c_expand::arith::element(
                             &mut self.emitter(range),
                             base,
                             index,
@@ -142,7 +146,11 @@ impl<'a> Lower<'a> {
                     }
                     match self.value(*object) {
                         Val::Int(expr, Type::Pointer(inner)) => {
-                            c_arith::check_alignment(&mut self.emitter(range), expr, &inner);
+                            c_expand::arith::check_alignment(
+                                &mut self.emitter(range),
+                                expr,
+                                &inner,
+                            );
                             Lvalue::new(Place::Memory(expr), (*inner).clone())
                         }
                         Val::Opaque(Type::Pointer(inner), why) => {
@@ -328,7 +336,7 @@ impl<'a> Lower<'a> {
                 self.annotations.program_memory.loads.extend(loaded);
                 let value =
                     if is_input { self.havoc(VOLATILE, &ty, range) } else { Val::Int(expr, ty) };
-                c_arith::without_padding(&mut self.exprs, value)
+                c_expand::arith::without_padding(&mut self.exprs, value)
             }
             (Type::Array(..) | Type::Vla(..) | Type::Function(_), Place::Memory(addr), ..) => {
                 self.note_decay(&ty, range);
@@ -398,7 +406,7 @@ impl<'a> Lower<'a> {
             return Val::Int(value, lvalue.ty.clone());
         };
         let field = IntTy { bits: bits.width, ..storage };
-        c_arith::check_narrowing(&mut self.emitter(range), value, field);
+        c_expand::arith::check_narrowing(&mut self.emitter(range), value, field);
         let overwritten = self.is_overwritten(value, &lvalue.place);
         let first = self.graph.edges.len();
         let old = places::load_unit(&mut self.emitter(range), &lvalue.place, bits);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The storage of `__int128`, `long double`, complex numbers and vectors, whose operators are in
-//! [`c_arith`]. They are stored and passed like structures of their words, and a value is a
+//! [`c_expand::arith`]. They are stored and passed like structures of their words, and a value is a
 //! [`Val::Aggregate`].
 
 use c_expand::words;
@@ -29,7 +29,7 @@ impl Lower<'_> {
 
     /// The words of a value after conversion as if by assignment.
     pub(super) fn assigned_words(&mut self, value: Val, to: &Type, range: Range) -> Vec<ExprId> {
-        c_arith::check_conversion(&mut self.emitter(range), &value, to);
+        c_expand::arith::check_conversion(&mut self.emitter(range), &value, to);
         let value = self.convert(value, to, range);
         self.words(value, range)
     }
@@ -75,7 +75,7 @@ impl Lower<'_> {
             Val::Aggregate(place, Type::Vector(element, count)) => {
                 self.rvalue(Lvalue::new(place, Type::Array(element, Some(count))), range)
             }
-            value => c_arith::saturated(&mut self.emitter(range), value),
+            value => c_expand::arith::saturated(&mut self.emitter(range), value),
         }
     }
 

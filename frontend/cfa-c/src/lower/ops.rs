@@ -46,7 +46,7 @@ impl<'a> Lower<'a> {
     /// An arithmetic, bit, shift or comparison operator, without its checks.
     pub(super) fn arithmetic(&mut self, op: Binary, left: Val, right: Val, range: Range) -> Val {
         if let Some(equal) =
-            c_cprover::compare_structures(&mut self.emitter(range), op, &left, &right)
+            c_libc::cprover::compare_structures(&mut self.emitter(range), op, &left, &right)
         {
             return equal;
         }
@@ -59,7 +59,7 @@ impl<'a> Lower<'a> {
             let truth = self.havoc(origin, &Type::Bool, range);
             return self.convert(truth, &Type::int(self.machine), range);
         }
-        c_arith::scalar_operator(&mut self.emitter(range), op, left, right)
+        c_expand::arith::scalar_operator(&mut self.emitter(range), op, left, right)
     }
 
     /// Why constant pointers to different objects may compare equal: one is past the end of its object

@@ -45,7 +45,7 @@ impl<'a> Lower<'a> {
                 let ty = self.written_type(*ty);
                 let value = variadic::next_argument(&mut self.emitter(range), &list, &ty);
                 self.inlined.lists_read.push(self.graph.edges.len());
-                Some(c_arith::without_padding(&mut self.exprs, value))
+                Some(c_expand::arith::without_padding(&mut self.exprs, value))
             }
             _ => None,
         }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use algo_absint::{Analyser, Precision, UNITS};
-use cfa_outline::{Correspondence, Outline};
+use cfa_analysis::outline::{Correspondence, Outline};
 use cpa_core::Cx;
 use cpa_heap::{FixpointStore, HeapDomain};
 

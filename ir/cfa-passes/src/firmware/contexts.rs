@@ -24,7 +24,7 @@ use super::masks::{FLAG, Masks};
 use super::nesting::{INNER, OUTER};
 use crate::long_jumps::Expansion;
 use crate::{Annotations, Local, Operand, Sites, Unsequenced};
-use cfa_builder::Builder;
+use cfa::cursor::Builder;
 
 /// The code that runs at one priority.
 #[derive(Default)]

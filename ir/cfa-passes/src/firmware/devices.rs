@@ -8,18 +8,18 @@
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
+use cfa::cursor::Builder;
 use cfa::objects::{Check, Query};
 use cfa::{
     Architecture, BinOp, ExprId, ExprKind, Fault, HavocOrigin, MARGIN, Module, ObjectId, ObjectOp,
     Op, Operands, Options, Span,
 };
 use cfa_analysis::memory::{Carrier, Provenance, Tainted};
-use cfa_builder::Builder;
-use cfa_devices::constants::Constants;
-use cfa_devices::direct_access::{self, Addresses, Given};
-use cfa_devices::dividers::divisor_sources;
-use cfa_devices::registers::{Registers, lies_in};
-use cfa_devices::{
+use cfa_firmware::devices::constants::Constants;
+use cfa_firmware::devices::direct_access::{self, Addresses, Given};
+use cfa_firmware::devices::dividers::divisor_sources;
+use cfa_firmware::devices::registers::{Registers, lies_in};
+use cfa_firmware::devices::{
     absolute_pointers, device_pointers, is_device_constant, made_from_constants, root,
 };
 use rustc_hash::FxHashSet;
@@ -27,7 +27,7 @@ use rustc_hash::FxHashSet;
 use super::vectors::object_in;
 use crate::survey::Survey;
 use crate::{Annotations, NeedsExternalsInMemory};
-use cfa_devices::processor::{SYSTEM_CONTROL_SPACE, VTOR, Watch};
+use cfa_firmware::devices::processor::{SYSTEM_CONTROL_SPACE, VTOR, Watch};
 
 /// The addresses of SPL and SPH.
 const AVR_STACK_POINTER: RangeInclusive<i128> = 0x5d..=0x5e;
@@ -145,7 +145,7 @@ pub(super) fn redirect(
                 false => (registers, watch),
             };
             annotations.device_tests.insert(at, module.graph.edges[at].src);
-            cfa_devices::note_access(module, at);
+            cfa_firmware::devices::note_access(module, at);
             redirect_access(
                 module,
                 at,
@@ -163,7 +163,7 @@ pub(super) fn redirect(
     if is_given || !objects.objects.is_empty() || !objects.loads.is_empty() {
         overwrite_loads(module, annotations, &given, options)?;
     }
-    cfa_devices::note_calling_models(module);
+    cfa_firmware::devices::note_calling_models(module);
     let may_have_dma = !module.device_memory.is_empty() && !options.firmware.lacks_dma;
     Ok(may_have_dma.then(|| direct_access::ASSUMPTION.into()))
 }
@@ -288,7 +288,7 @@ fn overwrite_loads(
     };
     for (at, surveyed) in survey.select(module, annotations, is_affected, reads_special) {
         let Op::Load { var, addr, .. } = module.graph.edges[at].op else { continue };
-        cfa_devices::note_access(module, at);
+        cfa_firmware::devices::note_access(module, at);
         let (objects, is_misplaced, is_allocated) =
             affected(&survey.module.graph.edges[surveyed].op).expect("it is selected");
         if flash.loads.contains(&var)

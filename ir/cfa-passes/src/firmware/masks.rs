@@ -3,13 +3,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use cfa::cursor::Builder;
 use cfa::firmware::{Bit, Firmware, Handler, Irq, MaskFunctions, Origin, ProcessorState};
 use cfa::{Architecture, BinOp, ExprId, FuncId, IntTy, Module, NodeId, Op, Scope, VarId};
 use cfa_analysis::CallGraph;
-use cfa_builder::Builder;
-pub(super) use cfa_devices::FLAG;
-use cfa_devices::register_stores;
-use cfa_devices::registers::{MaskBit, OnWrite, Registers};
+pub(super) use cfa_firmware::devices::FLAG;
+use cfa_firmware::devices::register_stores;
+use cfa_firmware::devices::registers::{MaskBit, OnWrite, Registers};
 use itertools::Itertools;
 
 use super::contexts::Context;
@@ -17,7 +17,7 @@ use super::priorities::Priorities;
 use super::{Interrupts, refuse};
 use crate::Sites;
 use crate::threads::COMPETITION_SECTION;
-use cfa_devices::processor::{self, Uses};
+use cfa_firmware::devices::processor::{self, Uses};
 
 /// The functions that delimit an atomic operation in the library models.
 const LIBRARY_OPERATION: [&str; 2] = ["__begin_atomic", "__end_atomic"];

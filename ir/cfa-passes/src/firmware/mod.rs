@@ -34,12 +34,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use cfa::firmware::{Firmware, Handler, Irq, MaskFunctions, Origin, ProcessorState};
 use cfa::{Construct, FuncId, Module, NodeId, ObjectId, Op, Options, VarId};
 use cfa_analysis::CallGraph;
-use cfa_devices::processor::{self, Served, Uses, Watch};
-use cfa_devices::program_memory::ProgramMemory;
-use cfa_devices::registers::{Registers, Tracked, Unmodelled};
-use cfa_devices::startup::Startup;
-use cfa_devices::two_wire::TwoWire;
-use cfa_tasks::Tasks;
+use cfa_firmware::devices::processor::{self, Served, Uses, Watch};
+use cfa_firmware::devices::program_memory::ProgramMemory;
+use cfa_firmware::devices::registers::{Registers, Tracked, Unmodelled};
+use cfa_firmware::devices::startup::Startup;
+use cfa_firmware::devices::two_wire::TwoWire;
+use cfa_firmware::tasks::Tasks;
 use itertools::Itertools;
 use rustc_hash::FxHashMap;
 
@@ -47,8 +47,8 @@ use self::contexts::Context;
 use self::masks::Masks;
 use self::nesting::Nesting;
 use crate::long_jumps::Expansion;
-use crate::{Annotations, NeedsExternalsInMemory, Sites, addresses, callbacks};
-use cfa_builder::Builder;
+use crate::{Annotations, NeedsExternalsInMemory, Sites, callbacks};
+use cfa::cursor::Builder;
 
 /// What the front end knows about handlers. Each variable that they may share with other code must
 /// be an object, so that its accesses are loads and stores.
@@ -141,7 +141,7 @@ pub(crate) fn add_hardware<'j>(
     let (first_variable, kernel) =
         (VarId::new(module.vars.len()), options.firmware.kernel.as_ref());
     if let Some(kernel) = kernel {
-        cfa_tasks::refuse_kernel_code(
+        cfa_firmware::tasks::refuse_kernel_code(
             module,
             kernel,
             sites.calls.iter().map(|(name, node, _)| (&**name, *node)),
@@ -321,7 +321,7 @@ fn add_masks(
         refuse(module, "loop abstraction in a program with interrupt or signal handlers", place);
         return None;
     }
-    if module.has_kernel && handlers.len() > cfa_tasks::MAX_HANDLERS {
+    if module.has_kernel && handlers.len() > cfa_firmware::tasks::MAX_HANDLERS {
         refuse(module, "so many interrupt handlers beside tasks", place);
         return None;
     }
@@ -370,7 +370,7 @@ fn add_handlers<'j>(
         Some(_) => handlers.len(),
         None => BTreeSet::from_iter(handlers.iter().map(|(_, handler)| handler.urgency())).len(),
     };
-    if !addresses::have_room(module, levels + if is_reentrant { nesting::INNER } else { 0 }) {
+    if !cfa::addresses::have_room(module, levels + if is_reentrant { nesting::INNER } else { 0 }) {
         refuse(module, "handlers whose local objects exceed the address space", place);
         return None;
     }
@@ -418,7 +418,7 @@ pub(crate) fn interleave(
         );
     }
     if !module.device_memory.is_empty() {
-        if addresses::overlap_devices(module) {
+        if cfa::addresses::overlap_devices(module) {
             let span = module.funcs[module.main.index()].span;
             refuse(
                 module,

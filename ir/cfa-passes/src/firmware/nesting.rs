@@ -12,7 +12,7 @@ use cfa_analysis::CallGraph;
 
 use super::contexts::Context;
 use super::preemption::atomic_bits;
-use cfa_builder::Builder;
+use cfa::cursor::Builder;
 
 /// The indices of the two contexts, in a program with such handlers.
 pub(super) const OUTER: usize = 1;

@@ -23,7 +23,7 @@ use super::nesting::{self, INNER};
 use super::{Interrupts, Preemption};
 use crate::survey::Survey;
 use crate::{Annotations, NeedsExternalsInMemory};
-use cfa_builder::Builder;
+use cfa::cursor::Builder;
 
 /// The width of the widest access that takes one instruction.
 pub(super) fn atomic_bits(module: &Module) -> u32 {
@@ -338,7 +338,7 @@ fn named_object(module: &Module, at: usize) -> Option<ObjectId> {
     let (Op::Load { addr, .. } | Op::Store { addr, .. }) = module.graph.edges[at].op else {
         return None;
     };
-    Some(module.exprs.as_address(cfa_devices::root(module, addr))?.0)
+    Some(module.exprs.as_address(cfa_firmware::devices::root(module, addr))?.0)
 }
 
 /// Whether `writer` writes something that `other` accesses. An unsupported construct may write all.
@@ -367,7 +367,7 @@ fn access_bits(module: &Module, at: usize, interrupts: &Interrupts) -> u32 {
     // The compiler knows the alignment of a declared object.
     let alignment = match module.exprs.as_address(addr) {
         Some((object, offset)) => module.objects[object.index()].align | offset as u64,
-        None => packed.unwrap_or(0) | cfa_devices::displacement(module, addr) as u64,
+        None => packed.unwrap_or(0) | cfa_firmware::devices::displacement(module, addr) as u64,
     };
     8 << (alignment | u64::from(widest / 8)).trailing_zeros()
 }

@@ -5,15 +5,15 @@
 //! So a handler *may* run if its priority is less than the current one. It *certainly* does if that also holds for the
 //! bits that count on every processor, and only then may a counterexample rely on it.
 
+use cfa::cursor::Builder;
 use cfa::firmware::{Firmware, ProcessorState, Register};
 use cfa::{BinOp, CmpOp, IntTy, Module, Op, Scope, VarId};
-use cfa_builder::Builder;
-use cfa_devices::registers::{Registers, Tracked};
-use cfa_tasks::Condition;
+use cfa_firmware::devices::registers::{Registers, Tracked};
+use cfa_firmware::tasks::Condition;
 
 use super::Interrupts;
 use super::masks::FLAG;
-use cfa_devices::processor::{self, Uses};
+use cfa_firmware::devices::processor::{self, Uses};
 
 /// The variables. Those of handlers are in the order of [`Interrupts::handlers`].
 pub(super) struct Priorities {

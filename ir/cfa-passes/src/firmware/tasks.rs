@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Describes the masks and priorities of the handlers to `cfa-tasks`, in a program with a real-time kernel.
+//! Describes the masks and priorities of the handlers to `cfa_firmware::tasks`, in a program with a real-time kernel.
 
 use cfa::firmware::{Handler, Irq, ProcessorState};
 use cfa::{BinOp, Module, Op, VarId};
-use cfa_tasks::{Condition, Processor, Tasks};
+use cfa_firmware::tasks::{Condition, Processor, Tasks};
 
 use super::Interrupts;
 use super::masks::{FLAG, Masks};
@@ -39,7 +39,7 @@ pub(super) fn add(
             }
         }
         let others = 0..interrupts.handlers.len();
-        handlers.push(cfa_tasks::Handler {
+        handlers.push(cfa_firmware::tasks::Handler {
             func: *func,
             irq: handler.irq,
             is_admitted,

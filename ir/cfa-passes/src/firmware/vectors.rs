@@ -149,7 +149,7 @@ pub(super) fn forget_movable_numbers(module: &Module, annotations: &mut Annotati
     }
     let (startup, mut values, mut writes_table) = (module.startup_edges(), Vec::new(), false);
     let is_in_table = |address| {
-        let object = module.exprs.as_address(cfa_devices::root(module, address));
+        let object = module.exprs.as_address(cfa_firmware::devices::root(module, address));
         object.is_some_and(|(object, _)| interrupts.tables.contains(&object))
     };
     for (at, edge) in module.graph.edges.iter().enumerate() {
@@ -265,7 +265,7 @@ fn written_global<'m>(module: &'m Module, functions: &BTreeSet<FuncId>) -> Optio
             return None;
         }
         if let Op::Store { addr, .. } = edge.op {
-            let (object, _) = module.exprs.as_address(cfa_devices::root(module, addr))?;
+            let (object, _) = module.exprs.as_address(cfa_firmware::devices::root(module, addr))?;
             let object = &module.objects[object.index()];
             return (object.scope == Scope::Global).then_some(&*object.name);
         }

@@ -20,7 +20,7 @@ use super::targets::load_if;
 use super::targets::value_of;
 use super::{Base, LoopContract, NaturalLoop, Writes, entering, lazy_havoc};
 use crate::{FrameState, FrameTest, Frames, Lowered, Permit, Sites, frames};
-use cfa_builder::Builder;
+use cfa::cursor::Builder;
 
 const COUNT: IntTy = IntTy { bits: 64, signed: false };
 

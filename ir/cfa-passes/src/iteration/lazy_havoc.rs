@@ -8,7 +8,7 @@ use cfa::objects::Query;
 use cfa::{BinOp, CmpOp, ExprId, Module, ObjectOp, Op, Role, Scope, VarId};
 
 use super::targets::havoc_variable;
-use cfa_builder::Builder;
+use cfa::cursor::Builder;
 
 /// The start and the end of the hull of all ranges that one havoc has covered.
 type Hull = [VarId; 2];

@@ -48,7 +48,7 @@ pub use self::writes::{Access, Base, Hints, Pointer, Restricted, Write, Writes, 
 use crate::Sites;
 use crate::frames::{Frame, FrameKind, Frames, Slots};
 use crate::long_jumps::LongJumps;
-use cfa_builder::Builder;
+use cfa::cursor::Builder;
 
 /// More elements of one array that have constant indices become one target.
 const MAX_ELEMENTS: usize = 8;

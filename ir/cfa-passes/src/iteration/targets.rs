@@ -7,7 +7,7 @@ use cfa::{AllocKind, CmpOp, ExprId, HavocOrigin, IntTy, ObjectOp, Op, RegionId, 
 
 use super::writes::{Access, Base, Restricted, Width};
 use crate::frames::Permit;
-use cfa_builder::Builder;
+use cfa::cursor::Builder;
 
 /// A range of memory that a loop may write. Its expressions keep their values in the loop.
 #[derive(Clone)]

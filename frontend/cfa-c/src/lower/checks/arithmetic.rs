@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The operators and conversions of the source with their guards, which [`c_arith`] states.
+//! The operators and conversions of the source with their guards, which [`c_expand::arith`] states.
 
 use cfa::{ExprId, Fault, Operands};
 
@@ -17,21 +17,28 @@ impl Lower<'_> {
         range: Range,
     ) -> Val {
         let operands = [left.clone(), right.clone()];
-        if let Some(any) = c_arith::typeless_operator(&mut self.emitter(range), op, &operands) {
+        if let Some(any) =
+            c_expand::arith::typeless_operator(&mut self.emitter(range), op, &operands)
+        {
             return any;
         }
         let result = self.guarded_operator(op, left, right, range);
-        c_arith::check_float_result(&mut self.emitter(range), &operands, &result);
+        c_expand::arith::check_float_result(&mut self.emitter(range), &operands, &result);
         result
     }
 
     /// An operator, with the guards on its operands.
     fn guarded_operator(&mut self, op: Binary, left: Val, right: Val, range: Range) -> Val {
         if left.is_bit_precise() || right.is_bit_precise() {
-            return c_arith::bit_precise_arithmetic(&mut self.emitter(range), op, left, right);
+            return c_expand::arith::bit_precise_arithmetic(
+                &mut self.emitter(range),
+                op,
+                left,
+                right,
+            );
         }
         if left.is_multiword() || right.is_multiword() {
-            return c_arith::arithmetic(&mut self.emitter(range), op, left, right);
+            return c_expand::arith::arithmetic(&mut self.emitter(range), op, left, right);
         }
         if let (&Val::Int(left, Type::Pointer(_)), &Val::Int(right, Type::Pointer(_))) =
             (&left, &right)
@@ -45,7 +52,7 @@ impl Lower<'_> {
                     Val::Int(_, Type::Int(_) | Type::Bool),
                 ) => {
                     let [a, b] = [&left, &right].map(|value| self.promoted(value.clone(), range));
-                    c_arith::check_operator(&mut self.emitter(range), op, a, b);
+                    c_expand::arith::check_operator(&mut self.emitter(range), op, a, b);
                 }
                 (&Val::Int(left, Type::Pointer(_)), &Val::Int(right, Type::Pointer(_))) => {
                     self.check_relation(op, [left, right], range)
@@ -85,7 +92,7 @@ impl Lower<'_> {
         to: &Type,
         range: Range,
     ) -> ExprId {
-        c_arith::check_conversion(&mut self.emitter(range), &value, to);
+        c_expand::arith::check_conversion(&mut self.emitter(range), &value, to);
         let result = self.convert_int(value, to, range);
         self.fixed_code.note(result, to, &self.exprs, self.options);
         result

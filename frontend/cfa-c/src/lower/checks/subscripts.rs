@@ -87,7 +87,7 @@ impl Lower<'_> {
         let (Some(length), &Val::Int(index, Type::Int(_) | Type::Bool)) = (length, index) else {
             return self.check_scaling(index, of, range);
         };
-        c_arith::check_index(&mut self.emitter(range), index, length, usage.fault());
+        c_expand::arith::check_index(&mut self.emitter(range), index, length, usage.fault());
     }
 
     /// Guards `array + index` like a subscript, if the sum is dereferenced.
@@ -108,6 +108,6 @@ impl Lower<'_> {
     /// Guards against a byte offset that wraps around, and so may seem to be in bounds.
     pub(super) fn check_scaling(&mut self, index: &Val, of: &Type, range: Range) {
         let fault = self.checks.uses.get(&self.span(range)).unwrap_or(&Use::Address).fault();
-        c_arith::check_scaling(&mut self.emitter(range), index, of, fault);
+        c_expand::arith::check_scaling(&mut self.emitter(range), index, of, fault);
     }
 }

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The source text of the lvalues that loads and stores access.
+
+use std::collections::BTreeMap;
+
+use rustc_hash::FxHashMap;
+
+use crate::{ExprId, Span};
+
+/// The lvalues that have each address: their ends by file and start.
+pub type Lvalues = FxHashMap<ExprId, BTreeMap<(u32, u32), u32>>;
+
+/// The lvalue that an edge with the span `outer` accesses: the first one in there that has the address.
+pub fn lvalue_span(lvalues: &Lvalues, outer: Span, address: ExprId) -> Span {
+    let within = (outer.file, outer.start)..(outer.file, outer.end);
+    let first = lvalues.get(&address).and_then(|all| all.range(within).next());
+    first.map_or(outer, |(&(file, start), &end)| Span { file, start, end: end.min(outer.end) })
+}

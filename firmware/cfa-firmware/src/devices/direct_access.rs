@@ -1,0 +1,271 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The objects whose addresses a device is given, as for DMA.
+//!
+//! ```c
+//! DMA->DESTINATION = (uint32_t)frame;   // from here on, each read of `frame` is an input
+//! ```
+//!
+//! So are the reads of the objects whose addresses are stored in `frame`, as in a descriptor. Where it is not certain that
+//! an object is given, as after a part of its address, its reads are not modelled. A function that is given is not supported.
+//!
+//! Data that is only suspected to have bytes of an address gives nothing. Its store gets a check, which only an
+//! analysis of the exposed objects can prove.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::iter::once;
+
+use cfa::cursor::Builder;
+use cfa::firmware::External;
+use cfa::objects::{Check, Query};
+use cfa::{ExprId, Fault, HavocOrigin, IntTy, Module, ObjectId, Op, Operands, Scope, VarId};
+
+pub use crate::devices::addresses::Addresses;
+use crate::devices::addresses::{Found, Objects};
+
+/// The most objects that one store is compared with.
+const MAX_CANDIDATES: usize = 16;
+
+/// What is assumed about the devices.
+pub const ASSUMPTION: &str = "a device writes only to objects of whose addresses it is given something, and may do so at any time";
+
+/// What an abstract object is to a device.
+enum Target {
+    Writable(ObjectId),
+    Allocated,
+    /// A function, or a constant that is not `volatile`.
+    ReadOnly,
+}
+
+fn target(module: &Module, addresses: &Addresses<'_>, object: usize) -> Target {
+    match addresses.provenance.objects[object].declared {
+        None => Target::Allocated,
+        Some(_) if addresses.functions.contains(object) => Target::ReadOnly,
+        Some(id) if module.objects[id.index()].constant && !addresses.volatile.contains(object) => {
+            Target::ReadOnly
+        }
+        Some(id) => Target::Writable(id),
+    }
+}
+
+/// The flags of the objects that devices may be given.
+#[derive(Default)]
+pub struct Given {
+    /// For each object, the variable that is 1 once it has certainly been given.
+    certain: BTreeMap<ObjectId, VarId>,
+    /// The variable that is 1 once one of the `doubtful` objects may have been given.
+    doubt: Option<VarId>,
+    doubtful: BTreeSet<ObjectId>,
+    /// Whether allocated objects are among those.
+    pub has_allocated: bool,
+    /// The edges of each piece of code that sets several flags. A store does that at once.
+    pub steps: Vec<std::ops::RangeInclusive<usize>>,
+    /// Whether [`Fault::UncheckedOutput`] is selected. Otherwise each suspect counts as given in part.
+    reports_suspects: bool,
+    /// The first store with such a guard. All are one check at its place, since the same fact proves them.
+    first_suspect: Option<cfa::Span>,
+}
+
+impl Given {
+    /// Those of a program that has given nothing yet, and is checked for some `faults`.
+    pub fn new(faults: &cfa::Faults) -> Self {
+        Self { reports_suspects: faults.contains(&Fault::UncheckedOutput), ..Self::default() }
+    }
+
+    /// The declared objects that may be given.
+    pub fn objects(&self) -> BTreeSet<ObjectId> {
+        self.certain.keys().chain(&self.doubtful).copied().collect()
+    }
+
+    /// The variables of the flags.
+    pub fn flags(&self) -> BTreeSet<VarId> {
+        self.certain.values().copied().chain(self.doubt).collect()
+    }
+
+    /// Emits the code for a value that is stored to a device. It is `known` in the module of `addresses`. A register
+    /// that `is_for_code` takes the address of a table of functions.
+    pub fn give(
+        &mut self,
+        code: &mut Builder<'_>,
+        addresses: &Addresses<'_>,
+        [value, known]: [ExprId; 2],
+        is_for_code: bool,
+    ) {
+        let mut origins = addresses.of(known);
+        if code.module.exprs.ty(value).bits < code.module.machine.pointer_bits {
+            origins = origins.as_parts();
+        }
+        if self.reports_suspects && !is_for_code {
+            origins.suspect_code_among_data(&addresses.functions);
+        }
+        let within = addresses.suspects_within(&(&origins.all() | &origins.suspects));
+        origins.suspects.union_with(&within);
+        if !self.reports_suspects {
+            origins.parts.union_with(&origins.suspects);
+        } else if !origins.suspects.is_clear() {
+            let (fault, cond) = (Fault::UncheckedOutput, code.module.exprs.truth_const(true));
+            let (span, operands) =
+                (*self.first_suspect.get_or_insert(code.span), Operands::Value(value));
+            code.emit(Check::Guard { fault, span, cond, operands, is_fatal: false }.into());
+        }
+        if !origins.parts.is_disjoint(&addresses.functions) {
+            code.refuse("a part of the address of code that is given to a device");
+        }
+        self.in_one_step(code, |this, code| {
+            let found = addresses.closure(Vec::from_iter(origins.parts.ones()).into_iter());
+            this.set_flags(code, addresses, &Found { certain: Objects::new(), ..found });
+        });
+        let whole = origins.whole();
+        if whole.is_clear() {
+            return;
+        }
+        // Most values are plain numbers, and get past all tests by this one.
+        let other = code.module.exprs.cast(value, code.module.machine.size_type());
+        let has_object = code.query(Query::SameObject { other }, other);
+        code.when(has_object, |code| {
+            self.in_one_step(code, |this, code| {
+                this.give_whole(code, addresses, value, &whole, is_for_code)
+            });
+        });
+    }
+
+    /// Emits code that no handler interrupts.
+    fn in_one_step(
+        &mut self,
+        code: &mut Builder<'_>,
+        build: impl FnOnce(&mut Self, &mut Builder<'_>),
+    ) {
+        let first = code.module.graph.edges.len();
+        build(self, code);
+        if code.module.graph.edges.len() > first + 1 {
+            code.emit(Op::Skip);
+            self.steps.push(first..=code.module.graph.edges.len() - 1);
+        }
+    }
+
+    /// Emits the code for a value that has one of some `objects`.
+    fn give_whole(
+        &mut self,
+        code: &mut Builder<'_>,
+        addresses: &Addresses<'_>,
+        value: ExprId,
+        objects: &Objects,
+        is_for_code: bool,
+    ) {
+        let (mut candidates, mut vague) = (Vec::new(), Vec::new());
+        for object in objects.ones() {
+            let is_code = |it| addresses.functions.contains(it);
+            let has_code = is_code(object)
+                || is_for_code && addresses.closure(once(object)).possible.ones().any(is_code);
+            match addresses.provenance.objects[object].declared {
+                Some(id) if has_code => {
+                    let is_it = may_point_to(code, value, id);
+                    code.when(is_it, |code| {
+                        code.refuse("the address of code that is given to a device")
+                    });
+                }
+                Some(id) if can_name(code, id) => candidates.push((object, id)),
+                _ => vague.push(object),
+            }
+        }
+        if candidates.len() > MAX_CANDIDATES {
+            vague.extend(candidates.drain(..).map(|(object, _)| object));
+        }
+        for (object, id) in candidates {
+            let is_it = code.points_to(value, id);
+            code.when(is_it, |code| {
+                self.set_flags(code, addresses, &addresses.closure(once(object)))
+            });
+        }
+        let found = Found { certain: Objects::new(), ..addresses.closure(vague.into_iter()) };
+        self.set_flags(code, addresses, &found);
+    }
+
+    /// Emits the code that notes some objects as given, each certainly or perhaps.
+    fn set_flags(&mut self, code: &mut Builder<'_>, addresses: &Addresses<'_>, found: &Found) {
+        let mut flags = BTreeSet::new();
+        for object in found.possible.ones() {
+            match target(code.module, addresses, object) {
+                Target::ReadOnly => continue,
+                Target::Writable(id) if found.certain.contains(object) => {
+                    let name = format!("(given {})", code.module.objects[id.index()].name);
+                    flags.insert(
+                        *self.certain.entry(id).or_insert_with(|| new_flag(code.module, &name)),
+                    );
+                    continue;
+                }
+                Target::Writable(id) => _ = self.doubtful.insert(id),
+                Target::Allocated => self.has_allocated = true,
+            }
+            flags.insert(
+                *self.doubt.get_or_insert_with(|| new_flag(code.module, "(perhaps given)")),
+            );
+        }
+        let value = code.module.exprs.constant(IntTy::INT, 1);
+        flags.into_iter().for_each(|var| code.emit(Op::Assign { var, value }));
+    }
+
+    /// Emits the code that follows a load into `var`. `sources` has the declared objects that it may have read, and `None` for the
+    /// allocated ones, each with the result of [`may_point_to`].
+    pub fn overwrite(
+        &self,
+        code: &mut Builder<'_>,
+        var: VarId,
+        sources: &[(Option<ObjectId>, ExprId)],
+    ) {
+        // A device that writes a pointer follows a protocol.
+        let loaded = code.module.read(var);
+        let is_pointer = code.module.pointers.contains(&loaded);
+        let never = code.module.exprs.truth_const(false);
+        let (mut is_input, mut is_unmodelled, mut is_doubtful) = (never, never, never);
+        for &(object, is_its) in sources {
+            if object.is_none_or(|it| self.doubtful.contains(&it)) {
+                is_doubtful = code.module.exprs.or(is_doubtful, is_its);
+            }
+            let Some((object, &flag)) = object.and_then(|it| self.certain.get_key_value(&it))
+            else {
+                continue;
+            };
+            let case = if is_pointer || !can_name(code, *object) {
+                &mut is_unmodelled
+            } else {
+                &mut is_input
+            };
+            let flag = code.module.read(flag);
+            let is_given = code.module.exprs.and(is_its, flag);
+            *case = code.module.exprs.or(*case, is_given);
+        }
+        if let Some(flag) = self.doubt.map(|it| code.module.read(it)) {
+            let is_given = code.module.exprs.and(is_doubtful, flag);
+            is_unmodelled = code.module.exprs.or(is_unmodelled, is_given);
+        }
+        let what = "what a device may write to memory, as by DMA".into();
+        let input = HavocOrigin::External(External::DirectAccess);
+        for (cond, origin) in [(is_unmodelled, HavocOrigin::Unmodelled { what }), (is_input, input)]
+        {
+            code.when(cond, |code| code.emit(Op::Havoc { var, origin }));
+        }
+    }
+}
+
+/// Whether the current function can compare a pointer with an object. The locals of other functions have no address in it.
+fn can_name(code: &Builder<'_>, object: ObjectId) -> bool {
+    let own = Scope::Local(code.module.graph.func(code.current));
+    [Scope::Global, own].contains(&code.module.objects[object.index()].scope)
+}
+
+/// A condition that holds if a pointer has a declared object. It is exact unless that is a local of another function.
+pub fn may_point_to(code: &mut Builder<'_>, pointer: ExprId, object: ObjectId) -> ExprId {
+    if can_name(code, object) {
+        code.points_to(pointer, object)
+    } else {
+        code.module.exprs.truth_const(true)
+    }
+}
+
+/// A global variable that starts as 0.
+fn new_flag(module: &mut Module, name: &str) -> VarId {
+    let (var, value) =
+        (module.ghost(name, IntTy::INT, Scope::Global), module.exprs.constant(IntTy::INT, 0));
+    Builder::at_startup(module, vec![Op::Assign { var, value }]);
+    var
+}

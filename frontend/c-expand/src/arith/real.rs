@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Operations that need `softfloat`: those on `long double`, conversions of 128-bit integers, and
+//! everything that rounds in a program that uses `fesetround`.
+
+use crate::{Emitter, Val};
+use c_sema::types::Type;
+use c_syntax::ast::Binary;
+use cfa::{CmpOp, ExprId, Fault, FloatFn, FloatOp, FloatTy, HavocOrigin, IntTy};
+
+use crate::arith::circuit::circuit;
+use crate::arith::operators::relation;
+use crate::arith::pair::{Exact, Pair};
+use crate::arith::softfloat::{DOWNWARD, Float, Format, TO_NEAREST, TOWARD_ZERO, UPWARD};
+
+/// Whether an operator depends on the rounding mode.
+pub(crate) fn rounds_dynamically(out: &mut impl Emitter, operands: &[ExprId]) -> bool {
+    out.rounding_mode().is_some()
+        && (operands.iter().any(|word| out.exprs().as_const(*word).is_none())
+            || !out.folds_constants())
+}
+
+/// The rounding mode of an operator.
+fn mode_for(out: &mut impl Emitter, operands: &[ExprId]) -> ExprId {
+    match out.rounding_mode() {
+        Some(mode) if rounds_dynamically(out, operands) => out.saved(mode),
+        _ => out.exprs().constant(IntTy::INT, TO_NEAREST.into()),
+    }
+}
+
+/// Rounds to an integral value in the current mode.
+pub fn rint(out: &mut impl Emitter, x: ExprId, format: FloatTy) -> ExprId {
+    let mut result = out.exprs().float_fn(FloatFn::RoundEven, format, x);
+    if let Some(mode) = out.rounding_mode() {
+        let mode = out.saved(mode);
+        for (code, function) in
+            [(DOWNWARD, FloatFn::Floor), (UPWARD, FloatFn::Ceil), (TOWARD_ZERO, FloatFn::Trunc)]
+        {
+            let code = out.exprs().constant(IntTy::INT, code.into());
+            let applies = out.exprs().cmp(CmpOp::Eq, mode, code);
+            let rounded = out.exprs().float_fn(function, format, x);
+            result = out.exprs().ite(applies, rounded, result);
+        }
+    }
+    result
+}
+
+/// The result of a function that is modelled only for rounding to nearest.
+pub fn if_nearest(out: &mut impl Emitter, name: &str, result: ExprId) -> ExprId {
+    let Some(mode) = out.rounding_mode() else { return result };
+    let what = format!("result of '{name}' with directed rounding").into();
+    out.havoc_if(mode, result, HavocOrigin::Unmodelled { what })
+}
+
+/// An operator in a real floating type; `None` for integer-only operators.
+pub(crate) fn soft_arithmetic(
+    out: &mut impl Emitter,
+    op: Binary,
+    operands: [Val; 2],
+    ty: &Type,
+) -> Option<Val> {
+    let (format, operands) = (Format::of(ty), operands.map(|value| out.assigned_words(value, ty)));
+    if op.is_comparison() {
+        let holds = circuit(out, |circuit| {
+            let [a, b] = operands.map(|words| Float::unpack(circuit, &words, format));
+            relation(op, a, b, Float::compare).id
+        });
+        return Some(out.int_value(holds));
+    }
+    let op = float_operator(op)?;
+    let mode = mode_for(out, &operands.concat());
+    let words = circuit(out, |circuit| {
+        let [a, b] = operands.map(|words| Float::unpack(circuit, &words, format));
+        let mode = circuit.input(mode);
+        a.apply(op, b, mode).round(format, mode)
+    });
+    Some(out.value_of_words(&words, ty))
+}
+
+/// Converts between real types; the target is not `_Bool`.
+pub(crate) fn convert_real(out: &mut impl Emitter, value: Val, to: &Type) -> Val {
+    let (from, words) = (value.ty(), out.words(value));
+    let mode = mode_for(out, if to.is_float() { &words } else { &[] });
+    let words = circuit(out, |circuit| {
+        let number = match (from.integer(), to.integer()) {
+            (Some(from), Some(_)) => return Pair::input(circuit, &words, from.signed).words(),
+            (Some(from), None) => Float::of_integer(Exact::input(circuit, &words, from.signed)),
+            (None, _) => Float::unpack(circuit, &words, Format::of(&from)),
+        };
+        let Some(to) = to.integer() else {
+            return number.round(Format::of(to), circuit.input(mode));
+        };
+        let exact = number.truncated();
+        let invalid = exact.exceeds(to);
+        circuit.guard(Fault::FloatToInteger, || invalid);
+        exact.wrapped().undefined_if(invalid, "out-of-range conversion to an integer").words()
+    });
+    out.value_of_words(&words, to)
+}
+
+/// Replaces the `long double` operands of a classification or comparison macro by `double`s of
+/// the same class and sign, or in the same order.
+pub fn narrow_for_predicate(out: &mut impl Emitter, values: &mut [Val]) {
+    let (extended, double) =
+        (Type::long_double(out.machine()), Type::of_format(FloatTy::F64, out.machine()));
+    if !extended.is_multiword() || values.iter().all(|value| value.ty() != extended) {
+        return;
+    }
+    let first = if values.len() == 2 { 0 } else { values.len() - 1 };
+    let operands: Vec<_> =
+        values[first..].iter().map(|value| out.assigned_words(value.clone(), &extended)).collect();
+    let [one, infinity, nan] = [1.0, f64::INFINITY, f64::NAN.abs()].map(f64::to_bits);
+    let words = circuit(out, |circuit| {
+        let x = Float::unpack(circuit, &operands[0], Format::EXTENDED);
+        let (negative, magnitude) = if let Some(other) = operands.get(1) {
+            let y = Float::unpack(circuit, other, Format::EXTENDED);
+            let (less, equal) = x.compare(y);
+            (less, (x.nan | y.nan).select(nan, equal.select(0, one)))
+        } else {
+            let finite = x.significand.high.top_bit().select(one, x.significand.any().word());
+            (x.negative, x.nan.select(nan, x.infinite.select(infinity, finite)))
+        };
+        [(magnitude | negative.select(1 << 63, 0)).id, circuit.word(0).id]
+    });
+    for (value, word) in values[first..].iter_mut().zip(words) {
+        *value = Val::Int(word, double.clone());
+    }
+}
+
+/// The floating-point operation of an arithmetic operator.
+pub(crate) fn float_operator(op: Binary) -> Option<FloatOp> {
+    match op {
+        Binary::Add => Some(FloatOp::Add),
+        Binary::Sub => Some(FloatOp::Sub),
+        Binary::Mul => Some(FloatOp::Mul),
+        Binary::Div => Some(FloatOp::Div),
+        _ => None,
+    }
+}

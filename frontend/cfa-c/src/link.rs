@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Parses the translation units of a program and links them, before any type is known.
+//!
+//! ```
+//! let unit = |name: &str, text: &str| cfa::Source { name: name.into(), text: text.into() };
+//! let sources = [
+//!     unit("main.c", "int twice(int); int main(void) { return twice(21); }"),
+//!     unit("twice.c", "int twice(int x) { return 2 * x; }"),
+//! ];
+//! let options = cfa::Options::default();
+//! let trees = cfa_c::link::parse(&sources, &options, &[])?;
+//! let linked = cfa_c::link::link(&sources, &options, trees, cfa_c::link::Kept::Reachable)?;
+//! assert_eq!(linked.asts.len(), 2);
+//! # Ok::<(), c_syntax::error::LoadError>(())
+//! ```
+//!
+//! Between [`parse`] and [`link`], a caller may change the trees, as for stubs and harnesses.
+
+use c_sema::preanalysis::has_vector_table;
+use c_sema::{reachability, symbols};
+use c_syntax::annotations::{Annotation, Hook};
+use c_syntax::ast;
+use c_syntax::error::LoadError;
+use c_syntax::lazy_parsing::{self, Skipped};
+use cfa::firmware::{Firmware, SYSTEM_INIT};
+use cfa::{Options, Source};
+
+/// What is `skipped` of each source, and a guess at the function bodies that neither the entry function
+/// nor one of `roots` reaches. If [`link`] fails without them, they must be parsed after all.
+///
+/// # Errors
+///
+/// A file has 2 GiB or more.
+pub fn with_unused_bodies(
+    sources: &[Source],
+    options: &Options,
+    roots: &[&str],
+    skipped: &[Skipped],
+) -> Result<Vec<Skipped>, LoadError> {
+    check_lengths(sources)?;
+    let mut all: Vec<&str> = c_libc::imports().collect();
+    all.push(&options.entry);
+    all.extend(roots);
+    all.extend(options.firmware.startup_calls.iter().map(String::as_str));
+    all.extend(
+        options
+            .firmware
+            .handlers
+            .iter()
+            .chain(&options.firmware.vectors)
+            .map(|handler| &*handler.name),
+    );
+    let mut skipped = skipped.to_vec();
+    skipped.resize(sources.len(), Skipped::default());
+    lazy_parsing::skip_unused_bodies(sources, &all, options.cores, &mut skipped);
+    Ok(skipped)
+}
+
+fn check_lengths(sources: &[Source]) -> Result<(), LoadError> {
+    let long = sources.iter().find(|source| source.text.len() >= 1 << 31);
+    long.map_or(Ok(()), |source| Err(LoadError::TooLong(source.name.clone())))
+}
+
+/// The syntax trees of the sources, without what is `skipped` of each.
+///
+/// # Errors
+///
+/// A syntax error outside function bodies; [`link`] reports the others.
+pub fn parse<'a>(
+    sources: &'a [Source],
+    options: &'a Options,
+    skipped: &[Skipped],
+) -> Result<Vec<ast::Ast<'a>>, LoadError> {
+    check_lengths(sources)?;
+    let parse_unit = |file: usize| {
+        let source = &sources[file];
+        let mut ast = c_syntax::parse_with_recovery(
+            &source.text,
+            skipped.get(file).cloned().unwrap_or_default(),
+        )
+        .map_err(|error| error.locate(source, options.line_markers))?;
+        ast.check_pragmas = c_syntax::check_pragmas::CheckPragmas::of(&source.text)
+            .map_err(|error| error.locate(source, options.line_markers))?;
+        c_libc::forget_inline_copies(&mut ast, &source.text);
+        ast.handlers.extend(options.firmware.handlers.iter().map(|it| (&*it.name, false)));
+        let vectors = options.firmware.vectors.iter().map(|it| &*it.name);
+        let declared = Vec::from_iter(vectors.filter(|name| declares(&ast, source, name)));
+        ast.handlers.extend(declared.into_iter().map(|name| (name, false)));
+        // Only a program without an operating system has a vector table. Any may find a section by `__start_NAME`.
+        let has_bounds =
+            |it: &Annotation| matches!(it, Annotation::Section(name) if !name.contains('.'));
+        if options.machine.has_glibc()
+            && options.firmware.device_memory.is_empty()
+            && !ast.annotations.values().flatten().any(has_bounds)
+        {
+            ast.in_sections.clear();
+        }
+        Ok(ast)
+    };
+    let parsed = c_syntax::parallel::map(options.cores, sources.len(), parse_unit);
+    let mut asts = parsed.into_iter().collect::<Result<Vec<_>, _>>()?;
+    add_startup_calls(&mut asts, sources, options);
+    Ok(asts)
+}
+
+/// Whether a unit declares a function with a name, or gives that to a symbol by an assembler label.
+fn declares(ast: &ast::Ast<'_>, source: &Source, name: &str) -> bool {
+    let is_label = |annotation: &Annotation| {
+        matches!(*annotation, Annotation::Label((start, end))
+            if source.text[start as usize..end as usize] == *name)
+    };
+    ast.declares_function(name) || ast.annotations.values().flatten().any(is_label)
+}
+
+/// Whether one of some units has a definition of a function.
+fn defines(asts: &[ast::Ast<'_>], name: &str) -> bool {
+    asts.iter().flat_map(|ast| &ast.items).any(|item| {
+        matches!(item, ast::Item::Function { declarator, .. } if declarator.name().is_some_and(|(own, _)| own == name))
+    })
+}
+
+/// Makes constructors of the functions that start-up code in assembly calls.
+fn add_startup_calls<'a>(asts: &mut [ast::Ast<'a>], sources: &[Source], options: &'a Options) {
+    let calls_main = |ast: &ast::Ast<'_>| {
+        ast.exprs.iter().any(|(expr, _)| matches!(expr, ast::Expr::Ident("main")))
+    };
+    let Firmware { reset, startup_calls, .. } = &options.firmware;
+    let may_be_in_c = match reset {
+        Some(reset) => defines(asts, reset),
+        None => startup_calls.iter().all(|name| name == SYSTEM_INIT),
+    };
+    // A reset handler in a vector table in C is analysed as it is.
+    let is_in_c =
+        || may_be_in_c && asts.iter().any(has_vector_table) && asts.iter().any(calls_main);
+    if options.entry != "main" || is_in_c() {
+        return;
+    }
+    let is_own = |name: &&String| !c_libc::names::is_function(name) || defines(asts, name);
+    let names = Vec::from_iter(startup_calls.iter().filter(is_own));
+    for (priority, name) in (0..).zip(names) {
+        for (ast, source) in asts.iter_mut().zip(sources) {
+            if declares(ast, source, name) {
+                ast.hooks.push((
+                    name,
+                    Hook {
+                        at_exit: false,
+                        priority,
+                        is_in_section: false,
+                        is_named_by_startup: true,
+                    },
+                ));
+            }
+        }
+    }
+}
+
+/// The definitions that are linked.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Kept {
+    /// All of them.
+    All,
+    /// Those that the entry function, constructors, destructors and interrupt handlers can reach by
+    /// a call or an address.
+    Reachable,
+}
+
+/// Translation units whose symbols are resolved.
+pub struct Linked<'a> {
+    /// The preprocessed units, in link order.
+    pub sources: &'a [Source],
+    /// The options with which they were read.
+    pub options: &'a Options,
+    /// The tree of each source, without the definitions that are not kept.
+    pub asts: Vec<ast::Ast<'a>>,
+    /// The definition of each symbol.
+    pub symbols: symbols::Symbols<'a>,
+    /// For each source, the bodies of the functions that are not kept.
+    removed: Vec<Vec<ast::Range>>,
+}
+
+/// Resolves the symbols of the trees of the sources.
+///
+/// # Errors
+///
+/// Syntax errors in the bodies that are kept, conflicting symbols, and a missing entry function.
+pub fn link<'a>(
+    sources: &'a [Source],
+    options: &'a Options,
+    mut asts: Vec<ast::Ast<'a>>,
+    kept: Kept,
+) -> Result<Linked<'a>, LoadError> {
+    let symbols = symbols::Symbols::resolve(sources, &asts, options);
+    let removed = match (&symbols, kept) {
+        (Ok(symbols), Kept::Reachable) => {
+            let roots = Vec::from_iter(c_libc::imports());
+            // The model of a kernel calls the intrinsics of the library.
+            let model = options.firmware.kernel.as_ref().and(sources.last());
+            let is_intrinsic = |name: &str| {
+                name.starts_with("__")
+                    && model.is_some_and(|it| it.text.contains(&format!("{name}(")))
+            };
+            let may_name_program =
+                |name: &str| c_libc::may_name_program(name, options) && !is_intrinsic(name);
+            reachability::prune(&mut asts, symbols, &roots, may_name_program)
+        }
+        _ => vec![Vec::new(); asts.len()],
+    };
+    for (source, ast) in sources.iter().zip(&asts) {
+        if let Some(error) = ast.errors.first() {
+            return Err(error.clone().locate(source, options.line_markers));
+        }
+    }
+    Ok(Linked { sources, options, asts, symbols: symbols?, removed })
+}
+
+impl Linked<'_> {
+    /// The code that is left out.
+    pub fn unreachable_code(&self) -> reachability::UnreachableCode {
+        reachability::UnreachableCode::new(&self.asts, &self.symbols, self.removed.clone())
+    }
+}

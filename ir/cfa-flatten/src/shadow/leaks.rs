@@ -1,0 +1,287 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Leak checks. A leaked object stays leaked, so it suffices to look where executions end and in
+//! loops that have no exit. A counter of live objects lets any analysis prove that there are none, or
+//! that variables point to all of them.
+
+use std::collections::BTreeSet;
+
+use cfa::objects::Check;
+use cfa::{
+    AllocKind, BinOp, CmpOp, ExprId, Fault, FuncId, HavocOrigin, Op, Operands, Roots, Scope, VarId,
+};
+use cfa_analysis::memory::Tag;
+use rustc_hash::FxHashSet;
+
+use super::Instrumenter;
+use super::state::{Field, TAG};
+
+/// The most root variables whose objects are counted.
+const MAX_COUNTED: usize = 8;
+
+/// A place at which leaks are checked.
+struct Site {
+    /// The edge before which that happens.
+    edge: usize,
+    roots: Roots,
+    /// Whether the execution continues, in a loop without an exit.
+    is_loop: bool,
+}
+
+/// A variable that may point to a heap object.
+struct Root {
+    var: VarId,
+    /// For a local, the global that holds its object during calls that may end the process.
+    mirror: Option<VarId>,
+}
+
+impl Instrumenter<'_> {
+    pub(super) fn guard_leaks(&mut self) {
+        let allocates =
+            |&at: &usize| matches!(self.op(at), Op::Alloc { kind: AllocKind::Heap, .. });
+        let is_wanted = self.has(Fault::MemoryLeak) || self.has(Fault::UnfreedMemory);
+        if !is_wanted || !self.edges.iter().any(allocates) {
+            return;
+        }
+        let counter = self.count_live_objects();
+        let mut sites = self.endless_loops();
+        sites.extend(self.edges.iter().filter_map(|&edge| match self.check(edge)? {
+            Check::NoLeaks(roots) => Some(Site { edge, roots, is_loop: false }),
+            _ => None,
+        }));
+        let with_stack = sites.iter().filter(|site| site.roots == Roots::StaticAndStack);
+        let active = super::lifetimes::callers(self.module, &self.edges)
+            .reachable(with_stack.map(|site| self.module.func_of(site.edge)));
+        let roots = self.root_variables(&active);
+        for at in self.edges.clone() {
+            if matches!(self.op(at), Op::Call { callee, .. } if active.contains(&callee)) {
+                self.publish_locals(at, &roots);
+            }
+        }
+        for site in sites {
+            let mut ops = self.forget_out_of_scope(site.edge);
+            if self.has(Fault::MemoryLeak) {
+                let held = self.count_held(&site, &roots, &mut ops);
+                let live = self.module.read(counter);
+                let is_possible = match held {
+                    Some(held) => self.module.exprs.cmp(CmpOp::Lt, held, live),
+                    None => live,
+                };
+                ops.extend(self.leak_guard(site.edge, Fault::MemoryLeak, site.roots, is_possible));
+            }
+            if site.is_loop {
+                let node = self.module.graph.edges[site.edge].src;
+                self.at_nodes.entry(node).or_default().extend(ops);
+                continue;
+            }
+            if self.has(Fault::UnfreedMemory) {
+                let live = self.module.read(counter);
+                ops.extend(self.leak_guard(site.edge, Fault::UnfreedMemory, Roots::None, live));
+            }
+            ops.into_iter().for_each(|op| self.before(site.edge, op));
+        }
+    }
+
+    /// Adds the counter of live heap objects.
+    fn count_live_objects(&mut self) -> VarId {
+        let ty = self.module.machine.size_type();
+        let var = self.module.ghost("__live_objects", ty, Scope::Global);
+        self.result.heap_counter = Some(var);
+        let (count, zero, one) = (self.module.read(var), self.module.word(0), self.module.word(1));
+        self.prologue.push(Op::Assign { var, value: zero });
+        for at in self.edges.clone() {
+            let value = match self.op(at) {
+                _ if Some(self.module.func_of(at)) == self.module.stream_allocator => continue,
+                Op::Alloc { kind: AllocKind::Heap, .. } => {
+                    self.module.exprs.binary(BinOp::Add, count, one)
+                }
+                Op::Free { addr } => {
+                    let freed = self.module.exprs.ite(addr, one, zero);
+                    self.module.exprs.binary(BinOp::Sub, count, freed)
+                }
+                _ => continue,
+            };
+            self.before(at, Op::Assign { var, value });
+        }
+        var
+    }
+
+    fn may_hold_heap_object(&self, var: VarId) -> bool {
+        let pointer = self.provenance.vars.get(var.index());
+        let mut objects = pointer.into_iter().flat_map(|pointer| pointer.objects());
+        objects.any(|object| self.provenance.objects[object].tag == Tag::Heap)
+    }
+
+    /// The variables whose objects are counted: none if there are too many. The locals of the `active`
+    /// functions are cleared on entry, since values from earlier calls are no roots.
+    fn root_variables(&mut self, active: &BTreeSet<FuncId>) -> Vec<Root> {
+        let (word, mut roots) = (self.module.machine.size_type(), Vec::new());
+        for var in (0..self.module.vars.len()).map(VarId::new) {
+            let cfa::Var { scope, temporary, ty, .. } = self.module.vars[var.index()];
+            if temporary || !self.may_hold_heap_object(var) {
+                continue;
+            }
+            if let Scope::Local(func) = scope {
+                let function = &self.module.funcs[func.index()];
+                if !active.contains(&func) {
+                    continue;
+                }
+                if !function.params.contains(&var) {
+                    let entry = function.body.expect("it has variables").entry;
+                    let value = self.module.exprs.constant(ty, 0);
+                    self.at_nodes.entry(entry).or_default().push(Op::Assign { var, value });
+                }
+            }
+            if ty == word {
+                roots.push(Root { var, mirror: None });
+            }
+        }
+        if roots.len() > MAX_COUNTED || !self.has(Fault::MemoryLeak) {
+            return Vec::new();
+        }
+        let calls_active = |&&at: &&usize| matches!(self.op(at), Op::Call { callee, .. } if active.contains(&callee));
+        let callers = self.edges.iter().filter(calls_active).map(|&at| self.module.func_of(at));
+        let callers = FxHashSet::from_iter(callers.map(Scope::Local));
+        for root in &mut roots {
+            if !callers.contains(&self.module.vars[root.var.index()].scope) {
+                continue;
+            }
+            let var = self.module.ghost("__held", word, Scope::Global);
+            self.prologue.push(Op::Assign { var, value: self.module.word(0) });
+            root.mirror = Some(var);
+        }
+        roots
+    }
+
+    /// The base of the heap object that a variable points into or to the end of, or else 0.
+    fn heap_object_of(&mut self, var: VarId) -> ExprId {
+        let (pointer, zero) = (self.module.read(var), self.module.word(0));
+        let [base, size, tag] =
+            [Field::Base, Field::Size, Field::Tag].map(|field| self.metadata(pointer, field));
+        let (offset, exprs) = (self.offset(pointer), &mut self.module.exprs);
+        let conditions = [exprs.equals(tag, Tag::Heap as i128), exprs.cmp(CmpOp::Le, offset, size)];
+        let holds = conditions.into_iter().fold(pointer, |all, one| exprs.and(all, one));
+        exprs.ite(holds, base, zero)
+    }
+
+    /// Makes the caller's roots known for the duration of a call that may end the process.
+    fn publish_locals(&mut self, call: usize, roots: &[Root]) {
+        for op in self.forget_out_of_scope(call) {
+            self.before(call, op);
+        }
+        for root in roots {
+            if let Some(var) = root.mirror
+                && self.module.vars[root.var.index()].scope
+                    == Scope::Local(self.module.func_of(call))
+            {
+                let (value, zero) = (self.heap_object_of(root.var), self.module.word(0));
+                self.before(call, Op::Assign { var, value });
+                self.after(call, Op::Assign { var, value: zero });
+            }
+        }
+    }
+
+    /// The number of different live heap objects that root variables point to, if any can. The
+    /// operations that it needs are appended to `ops`.
+    fn count_held(&mut self, site: &Site, roots: &[Root], ops: &mut Vec<Op>) -> Option<ExprId> {
+        let (func, word) = (self.module.func_of(site.edge), self.module.machine.size_type());
+        let (mut bases, mut count) = (Vec::new(), None);
+        for &Root { var, mirror } in roots {
+            let scope = self.module.vars[var.index()].scope;
+            let base = match (site.roots, mirror) {
+                _ if scope == Scope::Global => self.heap_object_of(var),
+                (Roots::StaticAndStack, _) if scope == Scope::Local(func) => {
+                    self.heap_object_of(var)
+                }
+                (Roots::StaticAndStack, Some(mirror)) => self.module.read(mirror),
+                _ => continue,
+            };
+            let mut is_new = base;
+            let pointer = self.provenance.vars[var.index()].clone();
+            if let Some(object) = pointer.objects().find(|&object| self.may_die.contains(object)) {
+                let table = self.table(object, Field::Tag);
+                let (load, state) = self.load(site.edge, table, base, TAG);
+                ops.push(load);
+                is_new = self.module.exprs.equals(state, Tag::Heap as i128);
+            }
+            let exprs = &mut self.module.exprs;
+            for &earlier in &bases {
+                let differs = exprs.cmp(CmpOp::Ne, base, earlier);
+                is_new = exprs.and(is_new, differs);
+            }
+            bases.push(base);
+            let is_new = exprs.truth(is_new);
+            let one = exprs.cast(is_new, word);
+            count = Some(count.map_or(one, |count| exprs.binary(BinOp::Add, count, one)));
+        }
+        count
+    }
+
+    /// Clears the pointer variables of the blocks that are apart from an edge: they are no roots.
+    fn forget_out_of_scope(&mut self, at: usize) -> Vec<Op> {
+        let (place, scope, mut ops) =
+            (self.span(at), Scope::Local(self.module.func_of(at)), Vec::new());
+        for &(var, block) in &self.annotations.scopes.block_variables {
+            let data = &self.module.vars[var.index()];
+            let is_apart = block.end <= place.start || place.end <= block.start;
+            if is_apart
+                && data.scope == scope
+                && !data.temporary
+                && self.provenance.vars[var.index()].objects().next().is_some()
+            {
+                ops.push(Op::Assign { var, value: self.module.exprs.constant(data.ty, 0) });
+            }
+        }
+        ops
+    }
+
+    /// The operations that look for a leak if `is_possible` holds.
+    fn leak_guard(
+        &mut self,
+        at: usize,
+        fault: Fault,
+        roots: Roots,
+        is_possible: ExprId,
+    ) -> [Op; 2] {
+        let (word, scope) =
+            (self.module.machine.size_type(), Scope::Local(self.module.func_of(at)));
+        let var = self.module.ghost("leaked", word, scope);
+        let leaked = self.module.read(var);
+        let (cond, operands) =
+            (self.module.exprs.and(is_possible, leaked), Operands::Value(leaked));
+        [
+            Op::Havoc { var, origin: HavocOrigin::LeakedObject(roots) },
+            Check::Guard { fault, span: self.span(at), cond, operands, is_fatal: fault.is_fatal() }
+                .into(),
+        ]
+    }
+
+    /// One node of each cycle from which its function cannot return. Other cycles are assumed to end.
+    fn endless_loops(&mut self) -> Vec<Site> {
+        let graph = &self.module.graph;
+        let successor = |node: usize, at: usize| {
+            Some(graph.edges[*self.leaving.of(node).get(at)? as usize].dst.index())
+        };
+        let component = cfa::components(graph.len(), successor);
+        let mut predecessors = vec![Vec::new(); graph.len()];
+        graph.edges.iter().for_each(|edge| predecessors[edge.dst.index()].push(edge.src));
+        let returns = self.annotations.scopes.returns.iter().copied();
+        let returning = cfa::reachable(returns, |node| predecessors[node.index()].iter().copied());
+        let (mut seen, mut endless) = (FxHashSet::default(), Vec::new());
+        for &at in &self.edges {
+            let edge = &graph.edges[at];
+            let cycle = component[edge.src.index()];
+            if cycle == component[edge.dst.index()]
+                && seen.insert(cycle)
+                && !returning.contains(&edge.src)
+            {
+                endless.push(Site { edge: at, roots: Roots::StaticAndStack, is_loop: true });
+            }
+        }
+        if seen.len() > endless.len() && self.has(Fault::MemoryLeak) {
+            self.result
+                .assumptions
+                .push("after a leak, loops that have an exit can terminate".into());
+        }
+        endless
+    }
+}

@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The escape analysis that decides which lifetimes are tracked, and the tables that record their ends.
+
+use cfa::{AllocKind, Construct, ExprId, FuncId, Module, ObjectId, ObjectOp, Op, Scope, VarId};
+use cfa_analysis::CallGraph;
+use cfa_analysis::memory::{Partition, Provenance, Tag};
+use itertools::Itertools;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use super::state::Field;
+use super::{Instrumenter, Local, Scopes};
+
+/// The declared locals whose addresses may outlive them, in ascending order. The module has the
+/// regions of `partition`, and its copies are expanded.
+pub fn escaping_objects(
+    module: &mut Module,
+    scopes: &Scopes,
+    partition: &Partition,
+) -> Vec<ObjectId> {
+    let (edges, startup) = (module.reachable_edges(), module.startup_edges().into_iter().collect());
+    let provenance = Provenance::new(module, partition.regions.len(), &edges, &startup);
+    let escaping = escaping(module, scopes, &provenance, &edges, &startup);
+    escaping.iter().filter_map(|&at| provenance.objects[at].declared).sorted().collect()
+}
+
+/// The abstract objects of the locals whose address reaches a variable or object that may outlive them.
+fn escaping(
+    module: &mut Module,
+    scopes: &Scopes,
+    provenance: &Provenance,
+    edges: &[usize],
+    startup: &FxHashSet<usize>,
+) -> FxHashSet<usize> {
+    let (declared, mut locals) = (&scopes.locals, FxHashMap::default());
+    for (&address, &local) in declared {
+        if let Some((object, _)) = module.exprs.as_address(address) {
+            locals.insert(Provenance::declared(object), local);
+        }
+    }
+    for &at in edges.iter().filter(|at| !startup.contains(at)) {
+        if let Op::Alloc { var, kind, .. } = module.graph.edges[at].op
+            && kind != AllocKind::Heap
+            && !kind.is_supplied()
+        {
+            let func = module.func_of(at);
+            let alloca = Local { func, declared_at: 0, block: None, in_expression: false };
+            let local = declared.get(&module.read(var)).unwrap_or(&alloca);
+            locals.insert(provenance.sites[&at], *local);
+        }
+    }
+    let callers = callers(module, edges);
+    let mut ancestors = FxHashMap::default();
+    for &Local { func, .. } in locals.values() {
+        let direct = callers.callees(func).iter().copied();
+        ancestors.entry(func).or_insert_with(|| callers.reachable(direct));
+    }
+    let mut escaping: FxHashSet<usize> =
+        locals.keys().copied().filter(|object| locals[object].in_expression).collect();
+    for (index, pointer) in provenance.vars.iter().enumerate() {
+        let (var, data) = (VarId::new(index), &module.vars[index]);
+        // The variables of callers receive addresses only through results, globals and memory.
+        let outlives = |local: &Local| match data.scope {
+            Scope::Global => true,
+            Scope::Local(func) if func != local.func => false,
+            Scope::Local(func) if data.temporary => module.funcs[func.index()].ret == Some(var),
+            Scope::Local(_) => !local.encloses(scopes.declared_at.get(&var).copied()),
+        };
+        escaping
+            .extend(pointer.objects().filter(|object| locals.get(object).is_some_and(outlives)));
+    }
+    for (pointer, members) in provenance.regions.iter().zip(&provenance.members) {
+        let outlives = |local: &Local| {
+            members.ones().filter(|&member| member > Tag::Null as usize).any(|member| {
+                locals.get(&member).is_none_or(|holder| {
+                    scopes.has_threads
+                        || ancestors[&local.func].contains(&holder.func)
+                        || holder.func == local.func && !local.encloses(Some(holder.declared_at))
+                })
+            })
+        };
+        escaping
+            .extend(pointer.objects().filter(|object| locals.get(object).is_some_and(outlives)));
+    }
+    // Only exit handlers and other threads run after the entry function.
+    let is_last = |func| {
+        func == module.main
+            && ancestors[&func].is_empty()
+            && !scopes.has_exit_handlers
+            && !scopes.has_threads
+    };
+    escaping.retain(|object| locals[object].block.is_some() || !is_last(locals[object].func));
+    escaping
+}
+
+/// The call graph of some edges, with its own edges reversed.
+pub(super) fn callers(module: &Module, edges: &[usize]) -> CallGraph {
+    let calls = edges.iter().filter_map(|&at| match module.graph.edges[at].op {
+        Op::Call { callee, .. } => Some((callee, module.func_of(at))),
+        _ => None,
+    });
+    CallGraph::from_calls(module.funcs.len(), calls)
+}
+
+/// Whether an operation is the call of a function whose effects are not modelled.
+fn is_unsupported_call(op: &Op) -> bool {
+    let Op::Unsupported { construct } = op else { return false };
+    matches!(construct.innermost(), Construct::UndefinedCall(_) | Construct::UnmodelledCall(_))
+}
+
+impl Instrumenter<'_> {
+    /// The pointer whose object an edge frees or closes.
+    fn released(&self, at: usize) -> Option<ExprId> {
+        match &self.module.graph.edges[at].op {
+            &Op::Free { addr } => Some(addr),
+            Op::Object(op) => match **op {
+                ObjectOp::Close(stream) => Some(stream),
+                _ => None,
+            },
+            _ => None,
+        }
+    }
+
+    pub(super) fn find_freed_objects(&mut self) {
+        for &at in &self.edges {
+            let Some(pointer) = self.released(at).map(|addr| self.pointer(addr)) else { continue };
+            self.may_die.extend(pointer.objects().filter(|&object| {
+                let tag = self.provenance.objects[object].tag;
+                matches!(tag, Tag::Heap | Tag::Stream | Tag::Library | Tag::ReadOnly)
+            }));
+        }
+        // The points-to sets do not say what an unsupported call releases.
+        if self.edges.iter().any(|&at| is_unsupported_call(&self.module.graph.edges[at].op)) {
+            for (object, description) in self.provenance.objects.iter().enumerate() {
+                if matches!(description.tag, Tag::Heap | Tag::Stream | Tag::Library) {
+                    self.may_die.extend([object]);
+                }
+            }
+        }
+    }
+
+    /// The allocation edges of the locals that may be used after their lifetime. All such locals
+    /// have one, since [`escaping_objects`] has found those that were declared.
+    pub(super) fn find_escaping_locals(&mut self) -> Vec<usize> {
+        let Self { module, annotations, provenance, edges, startup, .. } = self;
+        if !provenance
+            .sites
+            .iter()
+            .any(|(at, &site)| provenance.objects[site].tag == Tag::Stack && !startup.contains(at))
+        {
+            return Vec::new();
+        }
+        let escaping = escaping(module, annotations.scopes, provenance, edges, startup);
+        let escapes =
+            |at: &usize| provenance.sites.get(at).is_some_and(|site| escaping.contains(site));
+        let sites = Vec::from_iter(edges.iter().copied().filter(escapes));
+        self.may_die.extend(sites.iter().map(|at| provenance.sites[at]));
+        sites
+    }
+
+    /// Whether an edge lies on a cycle of its function that avoids some others.
+    fn may_repeat(&self, edge: usize, avoided: &[usize]) -> bool {
+        let edges = &self.module.graph.edges;
+        let seen = cfa::reachable([edges[edge].dst], |node| {
+            let leaving = self.leaving.of(node.index()).iter().map(|&at| at as usize);
+            leaving.filter(|at| !avoided.contains(at)).map(|at| edges[at].dst)
+        });
+        seen.contains(&edges[edge].src)
+    }
+
+    /// Records in the tables when objects are freed or leave their scope.
+    pub(super) fn end_lifetimes(&mut self, escaping: &[usize]) {
+        let mut ends: FxHashMap<ExprId, Vec<usize>> = FxHashMap::default();
+        let mut returns: FxHashMap<FuncId, Vec<usize>> = FxHashMap::default();
+        for at in self.edges.clone() {
+            let edge = &self.module.graph.edges[at];
+            if let Some(&ObjectOp::StorageDead(address)) = edge.op.as_object() {
+                ends.entry(address).or_default().push(at);
+            }
+            if self.annotations.scopes.returns.contains(&edge.dst) {
+                returns.entry(self.module.func_of(at)).or_default().push(at);
+            }
+            if let Some(addr) = self.released(at)
+                && let Some(object) = self.pointer(addr).objects().next()
+            {
+                let freed = self.tag_constant(Tag::Freed);
+                if let Some(op) = self.update(object, Field::Tag, addr, freed) {
+                    self.before(at, op);
+                }
+            }
+        }
+        for &site in escaping {
+            let func = self.module.func_of(site);
+            let latest =
+                self.module.ghost("local", self.module.machine.size_type(), Scope::Local(func));
+            let (base, expired) = (self.module.read(latest), self.tag_constant(Tag::OutOfScope));
+            let Some(expire) = self.update(self.provenance.sites[&site], Field::Tag, base, expired)
+            else {
+                continue;
+            };
+            let reset = Op::Assign { var: latest, value: self.module.word(0) };
+            let entry = self.module.funcs[func.index()].body.expect("it has edges").entry;
+            self.at_nodes.entry(entry).or_default().push(reset.clone());
+            let address = self.module.read(self.op(site).written().expect("it allocates"));
+            // Only the latest object of a site is remembered.
+            if self.may_repeat(site, ends.get(&address).map_or(&[], Vec::as_slice)) {
+                let construct = "repeated stack allocation whose address escapes".into();
+                self.before(site, ObjectOp::When(base, Op::Unsupported { construct }).into());
+            }
+            self.after(site, Op::Assign { var: latest, value: address });
+            for &at in ends.get(&address).into_iter().chain(returns.get(&func)).flatten() {
+                self.after(at, expire.clone());
+                self.after(at, reset.clone());
+            }
+        }
+    }
+}

@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Nondeterministic NaN signs and payloads.
+//!
+//! IEEE 754 (6.2, 6.3) and C11 (F.2.1) leave both unspecified, and processors differ. A program can
+//! observe them only through type punning or the sign bit. A backward, flow-insensitive analysis
+//! over-approximates the variables and regions whose bits are observed. A NaN result that flows
+//! into one of them becomes an arbitrary quiet NaN; operations never yield signalling NaNs.
+
+use crate::havoc::{Rewrite, rewrite_with_havocs};
+use cfa::ir::{BinOp, CmpOp, ExprKind, FloatTy, HavocOrigin, IntTy, Op, Region};
+use cfa::{ExprId, Exprs, Module};
+use fixedbitset::FixedBitSet;
+
+/// The variables and regions whose bit patterns may be observed.
+struct Observed {
+    vars: Vec<bool>,
+    regions: Vec<bool>,
+    /// The expressions whose variables are marked, for each [`Use`].
+    visited: [FixedBitSet; 2],
+}
+
+impl Observed {
+    fn count(&self) -> usize {
+        self.vars.iter().chain(&self.regions).filter(|observed| **observed).count()
+    }
+}
+
+/// How an operation uses a value.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Use {
+    /// Numerically: all NaNs are equivalent.
+    Number,
+    /// The bit pattern may be observed.
+    Bits,
+}
+
+impl Use {
+    fn of(bits: bool) -> Self {
+        if bits { Use::Bits } else { Use::Number }
+    }
+}
+
+/// Makes NaN results nondeterministic where their bits may be observed.
+pub fn havoc_observed(module: &mut Module, regions: &[Region]) {
+    let results = |id| module.exprs.get(id).kind.is_float();
+    if !module.exprs.ids().any(results) {
+        return;
+    }
+    let live = module.reachable_edges();
+    let mut observed = Observed {
+        vars: vec![false; module.vars.len()],
+        regions: vec![false; regions.len()],
+        visited: [(); 2].map(|()| FixedBitSet::with_capacity(module.exprs.len())),
+    };
+    loop {
+        let before = observed.count();
+        for &at in live.iter().rev() {
+            mark(module, &mut observed, &module.graph.edges[at].op);
+        }
+        if observed.count() == before {
+            break;
+        }
+    }
+    let is_float = |exprs: &Exprs, id| exprs.get(id).kind.is_float();
+    rewrite_with_havocs(module, &live, is_float, |rewrite, op| {
+        let uses = uses(rewrite.module, &observed, op);
+        for (expr, used) in op.operands_mut().into_iter().zip(uses) {
+            *expr = with_nondet_nans(rewrite, *expr, used);
+        }
+    });
+}
+
+/// How the operands of an operation are used, in their order.
+fn uses(module: &Module, observed: &Observed, op: &Op) -> Vec<Use> {
+    match op {
+        Op::Assign { var, .. } => vec![Use::of(observed.vars[var.index()])],
+        Op::Store { region, .. } => vec![Use::Bits, Use::of(observed.regions[region.index()])],
+        Op::Call { callee, .. } => {
+            let params = &module.funcs[callee.index()].params;
+            params.iter().map(|param| Use::of(observed.vars[param.index()])).collect()
+        }
+        Op::Object(op)
+            if matches!(**op, cfa::ObjectOp::Check(cfa::objects::Check::Initialised(_))) =>
+        {
+            vec![Use::Number]
+        }
+        _ => vec![Use::Bits; op.operands().len()],
+    }
+}
+
+fn mark(module: &Module, observed: &mut Observed, op: &Op) {
+    for (expr, used) in op.operands().into_iter().zip(uses(module, observed, op)) {
+        mark_vars(module, observed, expr, used);
+    }
+    match op {
+        Op::Load { var, region, .. } => {
+            observed.regions[region.index()] |= observed.vars[var.index()]
+        }
+        Op::Call { callee, result: Some(result), .. } => {
+            if let Some(ret) = module.funcs[callee.index()].ret {
+                observed.vars[ret.index()] |= observed.vars[result.index()];
+            }
+        }
+        _ => {}
+    }
+}
+
+fn mark_vars(module: &Module, observed: &mut Observed, id: ExprId, used: Use) {
+    if observed.visited[used as usize].contains(id.index()) {
+        return;
+    }
+    let mut todo = vec![(id, used)];
+    while let Some(next) = todo.pop() {
+        if observed.visited[next.1 as usize].put(next.0.index()) {
+            continue;
+        }
+        match module.exprs.get(next.0).kind {
+            ExprKind::Var(var) => observed.vars[var.index()] |= next.1 == Use::Bits,
+            _ => {
+                todo.extend(module.exprs.operands(next.0).zip(operand_uses(module, next.0, next.1)))
+            }
+        }
+    }
+}
+
+/// Propagates the use of an expression to its operands, in order.
+fn operand_uses(module: &Module, id: ExprId, used: Use) -> Vec<Use> {
+    let expr = module.exprs.get(id);
+    match expr.kind {
+        ExprKind::Float(..) | ExprKind::FloatCmp(..) => vec![Use::Number; 2],
+        ExprKind::FloatFn(..) | ExprKind::FloatToFloat(..) | ExprKind::FloatToInt(..) => {
+            vec![Use::Number]
+        }
+        ExprKind::Ite(..) => vec![Use::Bits, used, used],
+        ExprKind::Cast(a) if module.exprs.ty(a).bits == expr.ty.bits => vec![used],
+        // Changing the sign of a NaN yields a NaN.
+        ExprKind::Binary(BinOp::BitXor, _, b) if is_mask(module, b, |sign| sign) => vec![used; 2],
+        ExprKind::Binary(BinOp::BitAnd, ..) if is_magnitude(module, id) => vec![used; 2],
+        // A classification: the magnitude bits of every NaN exceed those of all other values.
+        ExprKind::Cmp(_, a, b) => {
+            let number =
+                |side, other| is_magnitude(module, side) && is_at_most_infinity(module, other);
+            vec![Use::of(!number(a, b)), Use::of(!number(b, a))]
+        }
+        _ => vec![Use::Bits; module.exprs.operands(id).count()],
+    }
+}
+
+/// Whether `id` is the constant that `of_sign` derives from the sign bit of its width.
+fn is_mask(module: &Module, id: ExprId, of_sign: impl Fn(i128) -> i128) -> bool {
+    match module.exprs.ty(id) {
+        IntTy { bits: bits @ (32 | 64), signed: false } => {
+            module.exprs.as_const(id) == Some(of_sign(1 << (bits - 1)))
+        }
+        _ => false,
+    }
+}
+
+/// Whether an expression clears the sign bit.
+fn is_magnitude(module: &Module, id: ExprId) -> bool {
+    matches!(module.exprs.get(id).kind, ExprKind::Binary(BinOp::BitAnd, _, b) if is_mask(module, b, |sign| sign - 1))
+}
+
+fn is_at_most_infinity(module: &Module, id: ExprId) -> bool {
+    let formats = [FloatTy::F32, FloatTy::F64];
+    let format = formats.into_iter().find(|format| format.bits() == module.exprs.ty(id));
+    format.is_some_and(|format| {
+        module.exprs.as_const(id).is_some_and(|value| value <= format.encode(f64::INFINITY))
+    })
+}
+
+/// Rewrites an expression so that its observed NaN results are nondeterministic.
+fn with_nondet_nans(rewrite: &mut Rewrite<'_>, id: ExprId, used: Use) -> ExprId {
+    let key = (id, used == Use::Bits);
+    if let Some(known) = rewrite.rewritten.get(&key) {
+        return *known;
+    }
+    let operands: Vec<ExprId> = rewrite.module.exprs.operands(id).collect();
+    let uses = operand_uses(rewrite.module, id, used);
+    let new: Vec<ExprId> = (operands.iter().zip(uses))
+        .map(|(operand, used)| with_nondet_nans(rewrite, *operand, used))
+        .collect();
+    let expr = if new == operands { id } else { rewrite.module.exprs.with_operands(id, &new) };
+    let format = match rewrite.module.exprs.get(expr).kind {
+        ExprKind::Float(_, format, ..) | ExprKind::FloatFn(_, format, _) => Some(format),
+        ExprKind::FloatToFloat(from, _) => Some(from.other()),
+        _ => None,
+    };
+    let expr = match format {
+        Some(format) if used == Use::Bits => {
+            let ty = format.bits();
+            let any = rewrite.arbitrary("nan", ty, HavocOrigin::NanBits);
+            let quiet = rewrite.module.exprs.constant(ty, format.encode(f64::NAN));
+            let bits = rewrite.module.exprs.binary(BinOp::BitOr, any, quiet);
+            let is_number = rewrite.module.exprs.float_cmp(CmpOp::Eq, format, expr, expr);
+            rewrite.module.exprs.ite(is_number, expr, bits)
+        }
+        _ => expr,
+    };
+    rewrite.rewritten.insert(key, expr);
+    expr
+}

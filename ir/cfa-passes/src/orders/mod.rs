@@ -1,0 +1,380 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Conflicts between operands with unspecified evaluation order (C11 6.5).
+//!
+//! The front end evaluates operands from left to right. If a call in one operand writes something that
+//! another accesses, all orders are encoded (`permutations`). Where that fails, the order is kept and
+//! reported as an assumption.
+//!
+//! Calls are summarised by mod/ref sets over globals and memory regions. Inputs and allocations
+//! commute, being nondeterministic in either order. A function's accesses to its own fresh objects are
+//! ignored: another operand must first read their address, which is a conflict.
+
+mod comparators;
+mod permutations;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+use std::sync::Arc;
+
+use cfa::objects::Sites;
+use cfa::{
+    ExprKind, FuncId, Module, NodeId, Object, ObjectId, Op, Options, Region, RegionId, Scope, Span,
+    VarId,
+};
+use cfa_analysis::memory::Partition;
+use cfa_analysis::{Effects, ModRef};
+use fixedbitset::FixedBitSet;
+use indexmap::IndexMap;
+use itertools::Itertools;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use self::permutations::Neighbours;
+
+/// The edges that each expanded copy or fill has become.
+pub(crate) type Expansions = BTreeMap<usize, Range<usize>>;
+
+/// The diagnostic for a choice between evaluation orders.
+pub const UNSPECIFIED_ORDER: &str = "unspecified order of evaluation";
+
+/// The evaluations whose order C leaves unspecified.
+#[derive(Clone, Default)]
+pub struct Sequencing {
+    /// The operands, in the order in which their evaluation ends.
+    pub pairs: Vec<Unsequenced>,
+    /// The edges of all such operands, also of those without calls.
+    pub edges: Vec<cfa::UnsequencedEdges>,
+    /// The models of `qsort` and `bsearch` that are called, each with its variant for any order.
+    pub sorts: Vec<(FuncId, FuncId)>,
+    /// The functions that end the process, if what follows is checked.
+    pub exiting: BTreeSet<FuncId>,
+    /// The names of the functions with a body that do not return.
+    pub noreturn: FxHashSet<Arc<str>>,
+    /// The arrays that pass variadic arguments, which only the callee reads.
+    pub argument_arrays: FxHashSet<ObjectId>,
+    /// The variable `errno`, and the function that sets it to any value. Two such calls commute.
+    pub errno: Option<(VarId, FuncId)>,
+    /// The globals for instrumentation, whose accesses cause no conflict.
+    pub ghost_state: Vec<VarId>,
+    /// The functions that run handlers. Their calls are no part of an operand.
+    pub dispatchers: Vec<FuncId>,
+    /// The copies and fills that were expanded early.
+    pub expanded: Expansions,
+}
+
+impl Sequencing {
+    /// Records the edges of an operand, and those of all operands to its left.
+    pub fn note_edges(&mut self, left: Range<usize>, right: Range<usize>) {
+        if !left.is_empty() && !right.is_empty() {
+            self.edges.push(cfa::UnsequencedEdges { left, right, is_order_assumed: false });
+        }
+    }
+}
+
+/// Two unsequenced evaluations, at least one of which contains a call.
+#[derive(Clone)]
+pub struct Unsequenced {
+    /// The start of the first evaluation.
+    pub node: NodeId,
+    /// Identifies the operator, call or operator chain that they belong to.
+    pub group: usize,
+    /// All operands of the group before `right`.
+    pub left: Operand,
+    /// The next operand.
+    pub right: Operand,
+    /// The source of the group.
+    pub span: Span,
+}
+
+/// The evaluation of one operand, or of all that precede another.
+#[derive(Clone)]
+pub struct Operand {
+    /// The indices of its edges.
+    pub edges: Range<usize>,
+    /// The node at which it ends.
+    pub end: NodeId,
+    /// The edges that save its value before a later operand overwrites it.
+    pub saves: Range<usize>,
+    /// The global variables that are read when its value is used.
+    pub globals: Vec<VarId>,
+    /// Whether its value is read from memory when it is used.
+    pub in_memory: bool,
+}
+
+/// The effects of some edges: their own, and those of the functions that they call.
+#[derive(Default)]
+struct Footprint {
+    own: Effects,
+    called: Effects,
+}
+
+/// The state of the pass.
+struct Orders<'m> {
+    module: &'m mut Module,
+    sequencing: &'m Sequencing,
+    sites: &'m mut Sites,
+    regions: &'m [Region],
+    expansions: &'m Expansions,
+    scratch: &'m FxHashSet<VarId>,
+    /// The edges that were unreachable when the regions were computed.
+    dead: Vec<bool>,
+    shared: Shared,
+    mod_ref: ModRef,
+    /// The transitive effects that have been asked for, by component of the call graph.
+    summaries: FxHashMap<u32, Effects>,
+    neighbours: Neighbours,
+    /// By the edges of the right operand of a pair.
+    resolutions: FxHashMap<Range<usize>, Resolution>,
+}
+
+/// What the pass assumes.
+#[derive(Default)]
+pub(crate) struct Assumed {
+    /// The first expression of which only one order is analysed.
+    pub one_order: Option<Span>,
+    /// Whether an operand may end the process before a later one is checked.
+    pub exits_come_first: bool,
+    /// The operands that are not analysed in both orders.
+    pub unsequenced: Vec<cfa::UnsequencedEdges>,
+}
+
+/// What the pass has done about the orders of some operands that conflict.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Resolution {
+    /// Each operand that has any code comes first in some order.
+    AllPermuted,
+    /// Those that conflict with no other always come last.
+    SomePermuted,
+    LeftToRight,
+}
+
+/// Encodes all orders of conflicting operands where possible. Where loop sites are kept, nothing is
+/// copied. The other conflicts are unsupported if the options require all orders. The `scratch`
+/// variables carry no value from one operand to another.
+pub(crate) fn resolve(
+    module: &mut Module,
+    sequencing: &Sequencing,
+    sites: &mut Sites,
+    partition: &Partition,
+    expansions: &Expansions,
+    scratch: &FxHashSet<VarId>,
+    options: &Options,
+) -> Assumed {
+    if sequencing.pairs.is_empty() && sequencing.sorts.is_empty() {
+        return Assumed { unsequenced: sequencing.edges.clone(), ..Assumed::default() };
+    }
+    let shared = Shared::new(module, sequencing);
+    let mut direct = vec![Effects::default(); module.funcs.len()];
+    let mut dead = vec![true; module.graph.edges.len()];
+    for at in module.reachable_edges() {
+        dead[at] = false;
+        let func = module.func_of(at);
+        if sequencing.errno.is_none_or(|(_, clobber)| clobber != func)
+            && !sequencing.dispatchers.contains(&func)
+        {
+            shared.add_effects(
+                &mut direct[func.index()],
+                module,
+                at,
+                partition.fresh.contains(&at),
+            );
+        }
+    }
+    let mut pass = Orders {
+        module,
+        sequencing,
+        sites,
+        regions: &partition.regions,
+        expansions,
+        scratch,
+        dead,
+        shared,
+        mod_ref: ModRef::from_direct(direct),
+        summaries: FxHashMap::default(),
+        neighbours: Neighbours::default(),
+        resolutions: FxHashMap::default(),
+    };
+    let exits_come_first = sequencing.pairs.iter().any(|pair| {
+        !pair.right.edges.is_empty()
+            && !pass.operand(&pair.left).called.callees.is_disjoint(&sequencing.exiting)
+    });
+    pass.choose_sorting_models();
+    // A group is complete at its last operand, after any nested groups.
+    let mut groups: IndexMap<usize, (usize, Vec<&Unsequenced>)> = IndexMap::new();
+    for (position, pair) in sequencing.pairs.iter().enumerate() {
+        let (last, pairs) = groups.entry(pair.group).or_default();
+        *last = position;
+        pairs.push(pair);
+    }
+    groups.sort_by_cached_key(|_, (last, _)| *last);
+    let mut one_order = None;
+    for (_, group) in groups.values() {
+        let assumed = pass.resolve_group(group, options);
+        one_order = one_order.or(assumed);
+    }
+    let mut unsequenced = sequencing.edges.clone();
+    unsequenced.retain_mut(|operands| {
+        let resolution = pass.resolutions.get(&operands.right).copied();
+        operands.is_order_assumed = resolution == Some(Resolution::LeftToRight);
+        resolution != Some(Resolution::AllPermuted)
+    });
+    Assumed { one_order, exits_come_first, unsequenced }
+}
+
+/// Whether a variable is visible to other functions. Temporaries that pass structures are consumed
+/// immediately and do not count.
+pub fn is_shared(var: &cfa::Var) -> bool {
+    var.scope == Scope::Global && !var.temporary
+}
+
+/// What other functions can see.
+struct Shared {
+    vars: FixedBitSet,
+    /// The expressions that read one of the variables.
+    exprs: FixedBitSet,
+}
+
+impl Shared {
+    fn new(Module { vars, exprs, .. }: &Module, sequencing: &Sequencing) -> Self {
+        let mut vars = FixedBitSet::from_iter(vars.iter().positions(is_shared));
+        vars.difference_with(&sequencing.ghost_state.iter().map(|var| var.index()).collect());
+        let mut readers = FixedBitSet::with_capacity(exprs.len());
+        for id in exprs.ids() {
+            let reads = match exprs.get(id).kind {
+                ExprKind::Var(var) => vars.contains(var.index()),
+                _ => exprs.operands(id).any(|operand| readers.contains(operand.index())),
+            };
+            readers.set(id.index(), reads);
+        }
+        Self { vars, exprs: readers }
+    }
+
+    /// Adds the visible effects of an edge. One that `is_fresh` accesses no shared memory.
+    fn add_effects(&self, effects: &mut Effects, module: &Module, edge: usize, is_fresh: bool) {
+        let op = &module.graph.edges[edge].op;
+        let is_shared = |var: &VarId| self.vars.contains(var.index());
+        for operand in op.operands().into_iter().filter(|id| self.exprs.contains(id.index())) {
+            effects.reads.extend(module.exprs.vars(operand).into_iter().filter(is_shared));
+        }
+        effects.writes.extend(op.written().filter(is_shared));
+        if !is_fresh {
+            effects.add_except_variables(op);
+        }
+    }
+}
+
+impl Orders<'_> {
+    /// Returns the source of the group if only one of its orders is kept.
+    fn resolve_group(&mut self, group: &[&Unsequenced], options: &Options) -> Option<Span> {
+        let matters = Vec::from_iter(group.iter().map(|pair| self.order_matters(pair)));
+        let last = matters.iter().rposition(|&matters| matters)?;
+        let span = group[matters.iter().position(|&matters| matters)?].span;
+        let begin = group[0].node;
+        let next = self.neighbours.split(&mut self.module.graph, begin);
+        let pairs = &group[..=last];
+        let explored = if options.loop_sites { None } else { self.explore_orders(pairs, next) };
+        let resolution = explored.unwrap_or(Resolution::LeftToRight);
+        self.resolutions.extend(pairs.iter().map(|pair| (pair.right.edges.clone(), resolution)));
+        if explored.is_some() {
+            return None;
+        }
+        let op = match options.require_all_orders || options.loop_sites {
+            true => Op::Unsupported { construct: UNSPECIFIED_ORDER.into() },
+            false => Op::Skip,
+        };
+        self.module.graph.edge(begin, next, op, span);
+        Some(span)
+    }
+
+    fn order_matters(&mut self, pair: &Unsequenced) -> bool {
+        if !self.dead[pair.left.edges.start..pair.right.edges.end].contains(&false) {
+            return false;
+        }
+        let [left, right] = [&pair.left, &pair.right].map(|operand| {
+            let mut footprint = self.operand(operand);
+            footprint.own.add(&self.late_effects(operand));
+            footprint
+        });
+        self.conflict(&left, &right)
+    }
+
+    fn operand(&mut self, operand: &Operand) -> Footprint {
+        let mut edges = Vec::from_iter(operand.edges.clone().chain(operand.saves.clone()));
+        edges.extend(
+            self.expansions.range(operand.edges.clone()).flat_map(|(_, more)| more.clone()),
+        );
+        self.footprint(&edges)
+    }
+
+    fn footprint(&mut self, edges: &[usize]) -> Footprint {
+        let mut footprint = Footprint::default();
+        for &at in edges.iter().filter(|&&at| self.dead.get(at) != Some(&true)) {
+            // An object allocated by this function may predate the operand.
+            self.shared.add_effects(&mut footprint.own, self.module, at, false);
+        }
+        for &callee in &footprint.own.callees {
+            if footprint.called.callees.contains(&callee) {
+                continue;
+            }
+            let summary = self.summaries.entry(self.mod_ref.call_graph().component(callee));
+            footprint.called.add(summary.or_insert_with(|| self.mod_ref.of_calls([callee])));
+        }
+        footprint
+    }
+
+    /// The reads that are deferred until an operand's value is used.
+    fn late_effects(&self, operand: &Operand) -> Effects {
+        let mut late = Effects::default();
+        late.reads.extend(&operand.globals);
+        if operand.in_memory {
+            late.loads.extend((0..self.regions.len()).map(RegionId::new));
+        }
+        late
+    }
+
+    /// Whether a region has only declared objects that satisfy a predicate.
+    fn has_only(&self, region: RegionId, accepts: impl Fn(ObjectId, &Object) -> bool) -> bool {
+        let (region, objects) = (&self.regions[region.index()], &self.module.objects);
+        !region.others && region.objects.iter().all(|&id| accepts(id, &objects[id.index()]))
+    }
+
+    /// Whether a call in one evaluation conflicts with the other evaluation.
+    fn conflict(&self, left: &Footprint, right: &Footprint) -> bool {
+        // A callee's locals live for one call only.
+        let is_private = |region: RegionId| {
+            self.has_only(region, |id, object| match object.scope {
+                _ if self.sequencing.argument_arrays.contains(&id) => true,
+                Scope::Local(func) => {
+                    [left, right].iter().any(|it| it.called.callees.contains(&func))
+                }
+                Scope::Global => false,
+            })
+        };
+        let interfere = |a: &Effects, b: &Effects| {
+            self.disturbs(a, b, &is_private) || self.disturbs(b, a, &is_private)
+        };
+        interfere(&left.called, &right.called)
+            || interfere(&left.called, &right.own)
+            || interfere(&left.own, &right.called)
+    }
+
+    /// The variable `errno`, if the effects set it to any value.
+    fn clobbered(&self, effects: &Effects) -> Option<VarId> {
+        let (errno, clobber) = self.sequencing.errno?;
+        effects.callees.contains(&clobber).then_some(errno)
+    }
+
+    /// Whether `writer` changes something that `other` accesses, outside of the private regions.
+    fn disturbs(
+        &self,
+        writer: &Effects,
+        other: &Effects,
+        is_private: &dyn Fn(RegionId) -> bool,
+    ) -> bool {
+        let mut written = writer.writes.iter().copied().chain(self.clobbered(writer));
+        let mut stored = writer.stores.iter().filter(|&&region| !is_private(region));
+        let mut accessed = other.loads.iter().chain(&other.stores);
+        written.any(|var| other.reads.contains(&var) || other.writes.contains(&var))
+            || stored.any(|region| other.loads.contains(region) || other.stores.contains(region))
+            || writer.frees && (other.frees || accessed.any(|&region| !is_private(region)))
+    }
+}
