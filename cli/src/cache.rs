@@ -7,12 +7,12 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::SystemTime;
 
-use c_compiler::Compiler;
+use c_build::{Compiler, PreprocessorCache, Unit};
 use project::{Cache, Dependencies, Digests};
 use verifier::{Config, Record};
 
 use crate::description::{add_compiler, read_files};
-use crate::input::{Input, Unit};
+use crate::input::Input;
 
 /// An open cache. Its clones share what they have learnt about files and compilers.
 #[derive(Clone)]
@@ -41,28 +41,6 @@ impl RunCache {
             digests: Digests::default(),
             messages: Mutex::default(),
         })))
-    }
-
-    /// The text that `preprocess` gives for a unit. That is not called while nothing has changed that the
-    /// preprocessor has read.
-    pub(crate) fn preprocessed(
-        &self,
-        unit: &Unit,
-        preprocess: impl FnOnce() -> Result<String, String>,
-    ) -> Result<String, String> {
-        let Some(messages) = self.messages(&unit.compiler) else { return preprocess() };
-        let (Shared { cache, digests, .. }, here) = (&*self.0, Path::new(""));
-        let key = cache
-            .key_in_environment(&format!("unit {:?} {unit:?} {messages}", std::env::current_dir()));
-        if let Some(text) = cache.get_current(&key, here, digests) {
-            return Ok(text);
-        }
-        let start = SystemTime::now();
-        let text = preprocess()?;
-        if let Some(dependencies) = dependencies(unit, &messages, &text) {
-            cache.put_current(&key, here, dependencies, start, &text);
-        }
-        Ok(text)
     }
 
     /// What a compiler says with `-v`. It is asked only once.
@@ -95,6 +73,28 @@ impl RunCache {
     /// Replaces that record.
     pub(crate) fn keep_record(&self, input: &Input, config: &Config, record: &Record) {
         self.0.cache.put(&self.key_of_record(input, config), record);
+    }
+}
+
+impl PreprocessorCache for RunCache {
+    fn preprocessed(
+        &self,
+        unit: &Unit,
+        preprocess: &dyn Fn() -> Result<String, String>,
+    ) -> Result<String, String> {
+        let Some(messages) = self.messages(&unit.compiler) else { return preprocess() };
+        let (Shared { cache, digests, .. }, here) = (&*self.0, Path::new(""));
+        let key = cache
+            .key_in_environment(&format!("unit {:?} {unit:?} {messages}", std::env::current_dir()));
+        if let Some(text) = cache.get_current(&key, here, digests) {
+            return Ok(text);
+        }
+        let start = SystemTime::now();
+        let text = preprocess()?;
+        if let Some(dependencies) = dependencies(unit, &messages, &text) {
+            cache.put_current(&key, here, dependencies, start, &text);
+        }
+        Ok(text)
     }
 }
 

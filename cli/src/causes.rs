@@ -202,7 +202,7 @@ mod tests {
                     let mut options = command.get_arguments();
                     assert!(options.any(|it| it.get_long() == Some(option)), "{word}");
                 } else if word.starts_with("cpa_") {
-                    assert!(c_compiler::HEADER.contains(&format!("{word}(")), "{word}");
+                    assert!(c_build::HEADER.contains(&format!("{word}(")), "{word}");
                 }
             }
         }

@@ -12,7 +12,7 @@ use std::process::{Command, ExitStatus, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use c_compiler::{first_error, is_clang, is_installed};
+use c_build::{Unit, first_error, is_clang, is_installed};
 use c_sema::substitution::Decisions;
 use cfa::ir::Linkage;
 use cfa::{Architecture, Fault, MachineModel, NodeId, Program, Property};
@@ -22,7 +22,7 @@ use report::harness::{EXHAUSTED, Harness, LABEL_REACHED, Purpose, REACHED, ZERO_
 use report::{baton, sanitizers};
 use verifier::PossibleViolation;
 
-use crate::input::{Input, Unit};
+use crate::input::Input;
 use crate::results::Results;
 
 /// The wall-time limit of the compiler and of the compiled program.

@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
 
-use c_compiler::{Compiler, is_built_in};
+use c_build::{Compiler, is_built_in};
 use c_syntax::ast::Range;
 use c_syntax::tokens::{Token, tokenize_without};
 use cfa::assertions::REPLACEABLE_HANDLERS;
@@ -52,7 +52,7 @@ fn describe(linkable: &Linkable<'_>, args: &Args, config: &Config) -> Descriptio
         unreachable.effects.extend(changes.map(|change| format!("in {file}, {change}")));
     }
     let Input { property, categories, remarks, .. } = input;
-    let texts = Vec::from_iter(files_with_options(args, config).map(|path| input::read(&path)));
+    let texts = Vec::from_iter(files_with_options(args, config).map(|path| c_build::read(&path)));
     // The project knows whether a result depends on these limits.
     let stable = Config { memory: None, time_cpu: None, ..config.clone() }.values();
     let mut settings = format!(
@@ -175,7 +175,7 @@ impl Code {
             return index;
         }
         let text =
-            Some(Path::new(name)).filter(|it| it.is_file()).and_then(|it| input::read(it).ok());
+            Some(Path::new(name)).filter(|it| it.is_file()).and_then(|it| c_build::read(it).ok());
         self.originals.push(text.unwrap_or_default().lines().map(String::from).collect());
         self.layout.files.push(name.into());
         self.files.insert(name.into(), self.files.len());

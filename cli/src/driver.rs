@@ -116,7 +116,7 @@ fn run(args: &Args) -> Result<i32, Failure> {
     let text = if args.print_options {
         Config::documentation().join("\n")
     } else if args.print_header {
-        c_compiler::HEADER.into()
+        c_build::HEADER.into()
     } else if args.print_presets {
         presets(args.verbose)
     } else if let Some(text) = args.description.text::<Args>() {
@@ -148,7 +148,7 @@ fn configuration(args: &Args) -> Result<Config, Failure> {
     let mut config = Config::preset(&args.preset)?;
     config.memory = config.memory.or_else(limits::default_memory_limit);
     if let Some(path) = &args.config {
-        config.apply_toml(&input::read(path)?).map_err(|error| error.within(path.display()))?;
+        config.apply_toml(&c_build::read(path)?).map_err(|error| error.within(path.display()))?;
     }
     args.options.iter().try_for_each(|option| config.assign(option))?;
     args.timelimit.iter().try_for_each(|limit| config.set("limits.time.cpu", limit))?;

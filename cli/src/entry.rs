@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use std::path::Path;
 use std::sync::Arc;
 
+use c_build::REPLACES;
 use c_harness::{Bounds, FUZZ_TARGET, Harness, Trees};
 use c_sema::substitution::Decisions;
 use cfa::{Options, Program, Source};
@@ -13,7 +14,7 @@ use cpa_core::Counterexample;
 use report::inputs::{Input as RunInput, Origin, inputs};
 
 use crate::args::Args;
-use crate::input::{Input, Parsed, REPLACES};
+use crate::input::{Input, Parsed};
 use crate::{Failure, output};
 
 /// The line marker that precedes a generated harness in the text of its unit.

@@ -1,28 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Reads the program and the property.
 
-mod assembly;
-mod build;
-mod database;
 pub(crate) mod firmware;
 pub(crate) mod flags;
 mod float_pragmas;
 mod ignored;
 mod kernel;
-mod line_directives;
 mod optimize;
-mod outline;
-mod precompiled;
-mod target;
 mod target_options;
 pub(crate) mod task;
-mod units;
 
 use std::collections::BTreeSet;
-use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
+use c_build::{Goal, Preprocessed, Remarks, Settings, Unit, read};
 use c_sema::substitution::{Decisions, Selector, Substitutions};
 use c_syntax::ast::Ast;
 use c_syntax::check_pragmas::CheckPragmas;
@@ -39,17 +31,8 @@ use report::summary::Summary;
 use report::verdict::VerdictLine;
 use verifier::Config;
 
-use self::units::Preprocessed;
-pub(crate) use self::units::{REPLACES, Unit};
-use crate::args::{InputArgs, Undefined};
+use crate::args::{InputArgs, Preprocess, Undefined};
 use crate::{Failure, VERSION};
-
-/// What the user is told about how the input was read.
-#[derive(Default)]
-pub(crate) struct Remarks {
-    pub(crate) assumptions: BTreeSet<String>,
-    pub(crate) notes: BTreeSet<String>,
-}
 
 /// A verification task before parsing.
 pub(crate) struct Input {
@@ -107,16 +90,20 @@ impl Input {
     ) -> Result<Self, String> {
         let mut remarks = Remarks::default();
         let named_files = [paths, &args.stub].concat();
+        let settings = build_settings(args, config);
         let Preprocessed { units, texts, target, entry, table } = match &args.compile_commands {
-            Some(path) => build::read(path, &named_files, args, config, purpose, &mut remarks)?,
-            None => units::read_all(&named_files, args, config, &mut remarks)?,
+            Some(path) => {
+                let goal = build_goal(args, settings.entry, purpose);
+                c_build::read_build(path, &named_files, &settings, goal, &mut remarks)?
+            }
+            None => c_build::read_files(&named_files, &settings, &mut remarks)?,
         };
         let wrapv = units[0].compiler.wrapv;
         if wrapv && args.spec.is_some() {
             return Err("-fwrapv cannot be used with --spec; use --checks, or -fno-wrapv".into());
         }
         let dialect =
-            target.dialect.unwrap_or_else(|| target::default_dialect(args.std.as_deref()));
+            target.dialect.unwrap_or_else(|| c_build::default_dialect(args.std.as_deref()));
         if dialect.standard < 199_901 {
             remarks
                 .assumptions
@@ -449,6 +436,58 @@ impl Input {
     }
 }
 
+/// The options that say how files are compiled and chosen.
+fn build_settings<'a>(args: &'a InputArgs, config: &'a Config) -> Settings<'a> {
+    let groups = [
+        ("m", &args.machine_flags),
+        ("f", &args.flags),
+        ("O", &args.optimisation),
+        ("W", &args.warnings),
+        ("B", &args.prefixes),
+        ("-specs=", &args.specs),
+    ];
+    let mut flags = Vec::new();
+    for (letter, values) in groups {
+        flags.extend(values.iter().map(|value| format!("-{letter}{value}")));
+    }
+    Settings {
+        cc: args.cc.clone(),
+        std: args.std.clone(),
+        preprocessor: &args.preprocessor.0,
+        flags,
+        target: args.target.as_deref(),
+        ilp32: args.ilp32,
+        lp64: args.lp64,
+        preprocess: match args.preprocess {
+            Preprocess::Auto => c_build::Preprocess::Auto,
+            Preprocess::Always => c_build::Preprocess::Always,
+            Preprocess::Never => c_build::Preprocess::Never,
+        },
+        cache: args.cache.as_ref().map(|cache| cache as _),
+        ignored_flags: &args.ignore_flag,
+        leave_out: &args.leave_out,
+        stubs: &args.stub,
+        entry: args.entry_function.as_ref().unwrap_or(&config.entry_function),
+        functions: functions_in_options(args).collect(),
+        selectors: selectors(args).collect(),
+        device: args.firmware.svd.as_ref(),
+        linked_table: args.firmware.linked_table(),
+        cores: config.cores,
+        stack_size: verifier::resources::stack_size(1),
+    }
+}
+
+fn build_goal(args: &InputArgs, entry: &str, purpose: Purpose) -> Goal {
+    let is_rewritten = purpose == Purpose::Rewriting;
+    let is_entry_named = args.entry_function.is_some();
+    let concerns_contracts = !args.enforce_contract.is_empty() || args.list_contracts;
+    Goal {
+        needs_entry: is_entry_named || !(is_rewritten || concerns_contracts),
+        accepts_fuzz_target: !is_entry_named && entry == "main" && !is_rewritten,
+        is_rewritten,
+    }
+}
+
 /// Whether some tokens have AVR's attribute `progmem`.
 fn uses_program_memory(tokens: &[Token<'_>]) -> bool {
     let is_attribute = |pair: &[Token<'_>]| {
@@ -512,13 +551,4 @@ pub(crate) fn origin(text: &str) -> Option<PathBuf> {
 fn read_specifications(paths: &[PathBuf]) -> Result<Vec<Source>, String> {
     let file = |path: &PathBuf| Ok(Source { name: path.display().to_string(), text: read(path)? });
     paths.iter().map(file).collect()
-}
-
-pub(crate) fn read(path: &Path) -> Result<String, String> {
-    let bytes =
-        fs::read(path).map_err(|error| format!("cannot read {}: {error}", path.display()))?;
-    if bytes.contains(&0) && str::from_utf8(&bytes).is_err() {
-        return Err(format!("{} is a binary file, not a C program", path.display()));
-    }
-    Ok(cfa::encoding::decode(&bytes))
 }

@@ -253,7 +253,7 @@ impl<'a> Job<'a> {
         }
         follow_line_markers(&mut input);
         let originals =
-            input.units.iter().map(|unit| input::read(&unit.path)).collect::<Result<_, _>>()?;
+            input.units.iter().map(|unit| c_build::read(&unit.path)).collect::<Result<_, _>>()?;
         let options = cfa::Options { loop_sites: true, ..input.options.clone() };
         let program = load(args, &mut input, &options)?;
         let task = Task::new(program.clone(), program.targets(&input.property), config.clone());

@@ -495,7 +495,7 @@ impl Session {
     }
 
     fn validate(&self, program: &Arc<Program>, path: &Path) -> Result<Summary, Failure> {
-        let text = input::read(path).map_err(Failure::Input)?;
+        let text = c_build::read(path).map_err(Failure::Input)?;
         let malformed =
             |why| Failure::Input(format!("Cannot parse witness {}:\n  {why}", path.display()));
         let witness = validate::read(&text, &self.args.programs).map_err(malformed)?;

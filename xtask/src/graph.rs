@@ -47,7 +47,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
         ],
     ),
     ("c-rtos", &["cfa", "cfa-c"]),
-    ("c-compiler", &["cfa", "cfa-c"]),
+    ("c-build", &["cfa", "cfa-c", "board", "c-harness", "c-libc", "c-sema", "c-syntax"]),
     ("cfa-interp", &["numeric", "cfa", "cfa-analysis", "cpa-core"]),
     ("cfa-smt", &["numeric", "smt", "smt-z3", "cfa", "cpa-core"]),
     (
@@ -203,7 +203,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "project",
             "c-libc",
             "c-rtos",
-            "c-compiler",
+            "c-build",
             "cfa-c",
             "loopabs",
             "verifier",

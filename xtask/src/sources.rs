@@ -11,7 +11,7 @@ const LICENCE: &str = "// SPDX-License-Identifier: Apache-2.0";
 /// Crates that may perform I/O.
 const IO_CRATES: &[&str] = &[
     "baseline",
-    "c-compiler",
+    "c-build",
     "lsp",
     "report",
     "verifier",

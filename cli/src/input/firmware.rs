@@ -9,12 +9,9 @@ use board::VectorTable;
 use board::image::Image;
 use board::options::{self, Interrupt, Statement};
 use board::svd::Device;
-use c_compiler::{Compiler, Mode};
+use c_build::{Compiler, Mode, Text};
 use cfa::firmware::{Firmware, MaskFunctions};
 use cfa::{Architecture, MachineModel};
-
-use super::outline;
-use super::units::Text;
 
 #[derive(Clone, Debug, clap::Args)]
 pub(crate) struct FirmwareArgs {
@@ -24,7 +21,7 @@ pub(crate) struct FirmwareArgs {
     /// The description of the device in CMSIS-SVD. It gives the device memory, the registers and the
     /// numbers of the interrupts.
     #[arg(long, value_name = "FILE", value_parser = device, help_heading = "Firmware")]
-    svd: Option<Device>,
+    pub(super) svd: Option<Device>,
     /// Addresses of device registers, as FIRST-LAST or BASE+SIZE; may be repeated. Accesses to them
     /// are valid, and each read is an input.
     #[arg(long, value_name = "RANGE", value_delimiter = ',', value_parser = options::range)]
@@ -74,23 +71,6 @@ impl FirmwareArgs {
         handlers.chain(masks.flat_map(|pair| [&*pair.mask, &*pair.unmask]))
     }
 
-    /// The functions that the hardware or the start-up code calls if the program defines them.
-    pub(crate) fn vectors<'a>(&'a self, table: &'a VectorTable) -> impl Iterator<Item = &'a str> {
-        let described = self.svd.iter().flat_map(|device| &device.handlers);
-        let core =
-            board::CORE_HANDLERS.iter().filter(|_| self.svd.is_some()).map(|(name, _)| *name);
-        let startup = table.routines.values().chain([&table.start]).flat_map(|it| &it.names);
-        let startup = startup.map(String::as_str).filter(|&name| name != "main");
-        let startup = startup.chain([cfa::firmware::SYSTEM_INIT]);
-        table
-            .handlers
-            .iter()
-            .chain(described)
-            .map(|handler| &*handler.name)
-            .chain(core)
-            .chain(startup)
-    }
-
     /// The vector table of the image.
     pub(crate) fn linked_table(&self) -> Option<&VectorTable> {
         self.image.as_ref()?.table.as_ref()
@@ -115,7 +95,7 @@ impl FirmwareArgs {
         let defined = Vec::from_iter(texts.iter().map(|_| OnceCell::new()));
         let is_known = |name: &str| {
             let defines = |(Text { text, .. }, names): (&Text, &OnceCell<Vec<String>>)| {
-                let find = || outline::defined_names(text).into_iter().map(String::from).collect();
+                let find = || c_build::defined_names(text).into_iter().map(String::from).collect();
                 text.contains(name) && names.get_or_init(find).iter().any(|own| own == name)
             };
             c_libc::names::is_function(name) || texts.iter().zip(&defined).any(defines)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Compiler options in gcc's spellings, on our command line.
 
-use c_compiler::flags::matches_any;
+use c_build::flags::matches_any;
 use clap::{Arg, ArgAction, ArgMatches, Command};
 
 /// Options of a compiler that our command line accepts and ignores, so that a build's flags can be passed.

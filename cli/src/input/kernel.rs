@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Puts the model of a real-time kernel in place of the one that a program starts.
 
-use c_compiler::Mode;
+use c_build::Mode;
 use c_syntax::lazy_parsing::Skipped;
 use cfa::{Architecture, Source};
 use cfa_c::link::Kept;

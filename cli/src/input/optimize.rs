@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The compiler options in `#pragma GCC optimize` and in the attribute `optimize`.
 
-use c_compiler::flags;
+use c_build::flags;
 use c_syntax::annotations::changes_layout;
 use c_syntax::attribute_lists::{self, options_in};
 use c_syntax::error::ParseError;

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use c_compiler::flags;
+use c_build::flags;
 use c_syntax::attribute_lists::{self, options_in};
 use c_syntax::error::ParseError;
 use c_syntax::tokens::{Token, tokenize};

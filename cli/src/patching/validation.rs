@@ -7,7 +7,7 @@
 
 use std::path::Path;
 
-use c_compiler::Mode;
+use c_build::Mode;
 use loopabs::{Emitter, same_tokens};
 
 use crate::input::Input;

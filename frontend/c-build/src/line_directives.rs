@@ -9,9 +9,8 @@ use std::collections::HashMap;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-use c_compiler::paths::resolve;
-
-use super::read;
+use crate::paths::resolve;
+use crate::read;
 
 /// A line marker, such as `# 12 "a.c" 2`.
 struct Marker<'t> {
@@ -32,7 +31,7 @@ impl<'t> Marker<'t> {
 
 /// The output of the preprocessor with the paths of `#line` resolved. `directory` is that in which
 /// the build compiles the file. A path for which no file is found is kept.
-pub(super) fn resolve_paths(text: String, directory: &Path) -> String {
+pub(crate) fn resolve_paths(text: String, directory: &Path) -> String {
     // The files that the preprocessor is reading, the innermost last.
     let mut open = Vec::<&str>::new();
     let mut resolved = HashMap::new();

@@ -6,7 +6,7 @@
 use c_syntax::tokens::tokenize;
 
 /// The names that seem to have an external definition in a text.
-pub(super) fn defined_names(text: &str) -> Vec<&str> {
+pub fn defined_names(text: &str) -> Vec<&str> {
     let outer = outer_tokens(text);
     let mut names = Vec::new();
     let mut start = 0;

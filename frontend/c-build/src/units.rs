@@ -3,86 +3,91 @@
 
 use std::path::{Path, PathBuf};
 
-use c_compiler::Compiler;
-use c_compiler::flags;
-use verifier::Config;
-
-use super::target::{self, Measurements, Target};
-use super::{Remarks, assembly, line_directives, read};
-use crate::args::{InputArgs, Preprocess};
-use crate::cache::RunCache;
+use crate::target::{self, Measurements, Target};
+use crate::{
+    Compiler, Preprocess, PreprocessorCache, Remarks, Settings, assembly, flags, line_directives,
+    read,
+};
 
 /// The comment after `#include "FILE"` by which a harness takes the place of that file.
-pub(crate) const REPLACES: &str = "/* cpa-verify: replaces this file */";
+pub const REPLACES: &str = "/* cpa-verify: replaces this file */";
 
 /// A source file and how it is compiled.
 #[derive(Clone, Debug)]
-pub(crate) struct Unit {
-    pub(crate) path: PathBuf,
-    pub(crate) compiler: Compiler,
+pub struct Unit {
+    /// The source file.
+    pub path: PathBuf,
+    /// Its compiler, with all options.
+    pub compiler: Compiler,
     /// The directory in which a build compiles it; empty without a compilation database.
-    pub(super) directory: PathBuf,
+    pub directory: PathBuf,
 }
 
 /// The text of a unit.
 #[derive(Default)]
-pub(super) struct Text {
-    pub(super) text: String,
+pub struct Text {
+    /// The contents of the file, or the output of the preprocessor.
+    pub text: String,
     /// Whether it is read through the preprocessor.
-    pub(super) is_preprocessed: bool,
+    pub is_preprocessed: bool,
 }
 
 /// The units of a program in link order, with their texts.
-pub(super) struct Preprocessed {
+pub struct Preprocessed {
     /// At least one; all agree on `-fwrapv`.
-    pub(super) units: Vec<Unit>,
-    pub(super) texts: Vec<Text>,
-    pub(super) target: Target,
+    pub units: Vec<Unit>,
+    /// The text of each unit.
+    pub texts: Vec<Text>,
+    /// What they are compiled for.
+    pub target: Target,
     /// The name of the entry function.
-    pub(super) entry: String,
+    pub entry: String,
     /// What its image or its files in assembly say about the vector table.
-    pub(super) table: board::VectorTable,
+    pub table: board::VectorTable,
 }
 
 /// Reads the program that consists of exactly these files.
-pub(super) fn read_all(
+///
+/// # Errors
+///
+/// If a file cannot be read or preprocessed, an option is unsupported, or the targets differ.
+pub fn read_files(
     paths: &[PathBuf],
-    args: &InputArgs,
-    config: &Config,
+    settings: &Settings<'_>,
     remarks: &mut Remarks,
 ) -> Result<Preprocessed, String> {
     let mut units = Vec::new();
     for path in with_replacements(paths) {
         let mut unit = Unit { path, compiler: Compiler::default(), directory: PathBuf::new() };
-        unit.apply_command_line(args, remarks)?;
+        unit.apply_command_line(settings, remarks)?;
         units.push(unit);
     }
     let mut in_assembly =
         Vec::from_iter(units.extract_if(.., |unit| assembly::is_assembly(&unit.path)));
     assembly::note_named(in_assembly.iter().map(|unit| &*unit.path), remarks)?;
     require_agreement(&units)?;
-    let texts = units.iter().map(|unit| unit.read(args.preprocess));
+    let texts = units.iter().map(|unit| unit.read(settings.preprocess));
     let mut texts = texts.collect::<Result<Vec<_>, _>>()?;
     let preprocesses = texts.iter().any(|text| text.is_preprocessed);
     let target =
-        target::decide(&mut units, args, preprocesses, &mut Measurements::default(), remarks)?;
+        target::decide(&mut units, settings, preprocesses, &mut Measurements::default(), remarks)?;
     // The compiler has only now been told the target.
     in_assembly.iter_mut().for_each(|unit| unit.compiler.clone_from(&units[0].compiler));
-    let table = assembly::vector_table(args, &in_assembly, remarks);
-    let outputs = c_syntax::parallel::map(config.cores, units.len(), |index| {
-        texts[index].is_preprocessed.then(|| units[index].preprocess(args.cache.as_ref()))
+    let table = assembly::vector_table(settings, &in_assembly, remarks);
+    let outputs = c_syntax::parallel::map(settings.cores, units.len(), |index| {
+        texts[index].is_preprocessed.then(|| units[index].preprocess(settings.cache))
     });
     for (text, output) in texts.iter_mut().zip(outputs) {
         if let Some(output) = output {
             text.text = output?;
         }
     }
-    let entry = args.entry_function.as_ref().unwrap_or(&config.entry_function).clone();
+    let entry = settings.entry.to_owned();
     Ok(Preprocessed { units, texts, target, entry, table })
 }
 
 /// Fails unless there is a unit, and all agree on `-fwrapv`.
-pub(super) fn require_agreement(units: &[Unit]) -> Result<(), String> {
+pub(crate) fn require_agreement(units: &[Unit]) -> Result<(), String> {
     let first = units.first().ok_or("there is no input file in C")?;
     if let Some(other) = units.iter().find(|unit| unit.compiler.wrapv != first.compiler.wrapv) {
         let [ours, theirs] =
@@ -97,14 +102,14 @@ pub(super) fn require_agreement(units: &[Unit]) -> Result<(), String> {
 }
 
 /// The canonical path of the file that a harness includes with [`REPLACES`].
-pub(super) fn replaced_by(harness: &Path) -> Option<PathBuf> {
+pub(crate) fn replaced_by(harness: &Path) -> Option<PathBuf> {
     let text = read(harness).ok()?;
     let line = text.split_once(REPLACES)?.0.lines().next_back()?;
     harness.with_file_name(line.split('"').nth(1)?).canonicalize().ok()
 }
 
 /// The files, with each harness in the position of the file that it replaces.
-pub(super) fn with_replacements(paths: &[PathBuf]) -> Vec<PathBuf> {
+pub(crate) fn with_replacements(paths: &[PathBuf]) -> Vec<PathBuf> {
     let mut result = paths.to_vec();
     if paths.len() == 1 {
         return result;
@@ -125,35 +130,23 @@ pub(super) fn with_replacements(paths: &[PathBuf]) -> Vec<PathBuf> {
 
 impl Unit {
     /// Adds the options of the command line, which override those of a database.
-    pub(super) fn apply_command_line(
+    pub(crate) fn apply_command_line(
         &mut self,
-        args: &InputArgs,
+        settings: &Settings<'_>,
         remarks: &mut Remarks,
     ) -> Result<(), String> {
-        let groups = [
-            ("m", &args.machine_flags),
-            ("f", &args.flags),
-            ("O", &args.optimisation),
-            ("W", &args.warnings),
-            ("B", &args.prefixes),
-            ("-specs=", &args.specs),
-        ];
-        let mut given = Vec::new();
-        for (letter, values) in groups {
-            given.extend(values.iter().map(|value| format!("-{letter}{value}")));
-        }
-        remarks.assumptions.extend(flags::about_optimisation(&given));
+        remarks.assumptions.extend(flags::about_optimisation(&settings.flags));
         let compiler = &mut self.compiler;
-        compiler.executable = args.cc.clone().or(compiler.executable.take());
-        compiler.standard = args.std.clone().or(compiler.standard.take());
-        compiler.preprocessor.extend_from_slice(&args.preprocessor.0);
-        flags::interpret(compiler, &given, Path::new("")).map_err(|flag| {
+        compiler.executable = settings.cc.clone().or(compiler.executable.take());
+        compiler.standard = settings.std.clone().or(compiler.standard.take());
+        compiler.preprocessor.extend_from_slice(settings.preprocessor);
+        flags::interpret(compiler, &settings.flags, Path::new("")).map_err(|flag| {
             format!("{flag} is not supported and may change the meaning of the program")
         })
     }
 
     /// The text of the file, and whether it must be replaced by that of [`Unit::preprocess`].
-    pub(super) fn read(&self, when: Preprocess) -> Result<Text, String> {
+    pub(crate) fn read(&self, when: Preprocess) -> Result<Text, String> {
         let text = c_syntax::expand_embedded_data(read(&self.path)?);
         let is_source = self.path.extension().is_none_or(|ending| ending != "i");
         let has_options = is_source && !self.compiler.preprocessor.is_empty();
@@ -170,14 +163,17 @@ impl Unit {
     }
 
     /// The output of the preprocessor.
-    pub(super) fn preprocess(&self, cache: Option<&RunCache>) -> Result<String, String> {
+    pub(crate) fn preprocess(
+        &self,
+        cache: Option<&dyn PreprocessorCache>,
+    ) -> Result<String, String> {
         let preprocess = || {
             Ok(line_directives::resolve_paths(
                 self.compiler.preprocess(&self.path)?,
                 &self.directory,
             ))
         };
-        let text = cache.map_or_else(preprocess, |cache| cache.preprocessed(self, preprocess))?;
+        let text = cache.map_or_else(preprocess, |cache| cache.preprocessed(self, &preprocess))?;
         Ok(c_syntax::expand_embedded_data(text))
     }
 }

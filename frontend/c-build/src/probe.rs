@@ -274,7 +274,7 @@ impl Answers {
 }
 
 /// The target and the dialect of a compiler with its options.
-pub fn measure(compiler: &Compiler) -> Result<(MachineModel, Dialect), String> {
+pub(crate) fn measure(compiler: &Compiler) -> Result<(MachineModel, Dialect), String> {
     let command = [compiler.executable()?.to_owned()].into_iter().chain(compiler.flags());
     let command = Vec::from_iter(command).join(" ");
     let assembly = compiler.run(Mode::Compile, Path::new("probe.c"), Some(&source()));

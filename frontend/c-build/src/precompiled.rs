@@ -5,14 +5,14 @@
 use std::path::{Path, PathBuf};
 
 /// A header that the build precompiles.
-pub(super) struct Header {
+pub(crate) struct Header {
     source: PathBuf,
     output: PathBuf,
 }
 
 impl Header {
     /// The header that a command precompiles, if it does.
-    pub(super) fn built_by(arguments: &[String], directory: &Path, file: &Path) -> Option<Self> {
+    pub(crate) fn built_by(arguments: &[String], directory: &Path, file: &Path) -> Option<Self> {
         let named = values_of("-o", arguments).last().map(|output| directory.join(output));
         let is_header = file.extension().is_some_and(|ending| ending == "h")
             || values_of("-x", arguments).any(|language| language == "c-header");
@@ -22,7 +22,7 @@ impl Header {
 }
 
 /// The values of an option, which are attached or follow.
-pub(super) fn values_of<'w>(option: &str, words: &'w [String]) -> impl Iterator<Item = &'w str> {
+pub(crate) fn values_of<'w>(option: &str, words: &'w [String]) -> impl Iterator<Item = &'w str> {
     words.iter().enumerate().filter_map(move |(at, word)| match word.strip_prefix(option)? {
         "" => words.get(at + 1).map(String::as_str),
         attached => Some(attached),
@@ -39,7 +39,7 @@ fn normalised(path: &Path) -> PathBuf {
 
 /// The arguments of a command with `-include` of a source for each precompiled header. An option
 /// whose header has no known source is kept.
-pub(super) fn with_sources(arguments: &[String], directory: &Path, all: &[Header]) -> Vec<String> {
+pub(crate) fn with_sources(arguments: &[String], directory: &Path, all: &[Header]) -> Vec<String> {
     let source_of = |output: PathBuf| {
         let output = normalised(&output);
         all.iter().find(|header| header.output == output).map(|header| header.source.clone())

@@ -13,8 +13,8 @@ use c_syntax::tokens::{Token, tokenize};
 use itertools::Itertools;
 
 use super::members::{ENTRY_FUNCTIONS, Member, Reader};
-use crate::input::database::{Command, REGENERATE};
-use crate::input::{self, Remarks};
+use crate::Remarks;
+use crate::database::{Command, REGENERATE};
 
 /// Reads a file with flags from the `listed` files of a database.
 pub(super) fn read(
@@ -24,7 +24,7 @@ pub(super) fn read(
     reader: &mut Reader<'_>,
     remarks: &mut Remarks,
 ) -> Result<Member, String> {
-    let text = input::read(file)?;
+    let text = crate::read(file)?;
     let tokens = tokenize(&text);
     let model = model(&tokens, listed).ok_or_else(|| {
         format!(

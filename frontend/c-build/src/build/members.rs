@@ -12,13 +12,11 @@ use c_sema::symbols::{Binding, Interface, make_common};
 use c_syntax::lazy_parsing::Skipped;
 use c_syntax::{parallel, unused_declarations};
 use cfa::{MachineModel, Options, Source};
-use verifier::resources::stack_size;
 
-use crate::args::InputArgs;
-use crate::input::database::{Command, REGENERATE};
-use crate::input::target::{self, Measurements};
-use crate::input::units::{Text, Unit};
-use crate::input::{Remarks, functions_in_options, outline, read};
+use crate::database::{Command, REGENERATE};
+use crate::target::{self, Measurements};
+use crate::units::{Text, Unit};
+use crate::{Remarks, Settings, outline, read};
 
 /// The functions of which each program has its own.
 pub(super) const ENTRY_FUNCTIONS: [&str; 2] = ["main", FUZZ_TARGET];
@@ -80,7 +78,7 @@ impl Member {
 
 /// Reads the symbols of files.
 pub(super) struct Reader<'a> {
-    args: &'a InputArgs,
+    settings: &'a Settings<'a>,
     /// The functions that are wanted even if their unit does not use them.
     roots: Vec<&'a str>,
     cores: u32,
@@ -95,14 +93,19 @@ struct Prepared {
 
 impl<'a> Reader<'a> {
     pub(super) fn new(
-        args: &'a InputArgs,
+        settings: &'a Settings<'a>,
         entry: &'a str,
         vectors: &[&'a str],
         cores: u32,
     ) -> Self {
-        let roots =
-            functions_in_options(args).chain(vectors.iter().copied()).chain([entry]).collect();
-        Self { args, roots, cores, measurements: Measurements::default() }
+        let roots = settings
+            .functions
+            .iter()
+            .copied()
+            .chain(vectors.iter().copied())
+            .chain([entry])
+            .collect();
+        Self { settings, roots, cores, measurements: Measurements::default() }
     }
 
     /// A member for each command. What goes wrong is its obstacle, and matters only if it is needed.
@@ -135,7 +138,7 @@ impl<'a> Reader<'a> {
                 self.read_symbols(members, options);
             }
         };
-        let builder = thread::Builder::new().stack_size(stack_size(1));
+        let builder = thread::Builder::new().stack_size(self.settings.stack_size);
         if thread::scope(|scope| builder.spawn_scoped(scope, &mut work).is_err()) {
             work();
         }
@@ -151,8 +154,9 @@ impl<'a> Reader<'a> {
         }
         let mut units = [command.unit.clone()];
         let unused = &mut Remarks::default();
-        let target = target::decide(&mut units, self.args, true, &mut self.measurements, unused)
-            .map_err(Obstacle::Unreadable)?;
+        let target =
+            target::decide(&mut units, self.settings, true, &mut self.measurements, unused)
+                .map_err(Obstacle::Unreadable)?;
         let options = Options {
             machine: target.machine,
             dialect: target.dialect.unwrap_or_default(),
@@ -164,9 +168,9 @@ impl<'a> Reader<'a> {
     }
 
     fn preprocess(&self, unit: &Unit) -> Result<Text, String> {
-        let mut text = unit.read(self.args.preprocess)?;
+        let mut text = unit.read(self.settings.preprocess)?;
         if text.is_preprocessed {
-            text.text = unit.preprocess(self.args.cache.as_ref())?;
+            text.text = unit.preprocess(self.settings.cache)?;
         }
         Ok(text)
     }

@@ -22,9 +22,8 @@ use c_syntax::mangling::MANGLED;
 use itertools::Itertools;
 
 use super::members::{ENTRY_FUNCTIONS, Member};
-use crate::args::InputArgs;
-use crate::input::database::Product;
-use crate::input::{functions_in_options, selectors};
+use crate::Settings;
+use crate::database::Product;
 
 /// Where the program starts.
 pub(super) struct Request<'a> {
@@ -87,7 +86,7 @@ pub(super) struct Demand {
 /// A program that is being put together.
 pub(super) struct Linker<'a> {
     pub(super) members: &'a [Member],
-    args: &'a InputArgs,
+    settings: &'a Settings<'a>,
     /// The C files that define each symbol.
     definers: HashMap<&'a str, Vec<&'a Member>>,
     /// The products that have an entry function, except those from which a file is borrowed.
@@ -103,7 +102,11 @@ pub(super) struct Linker<'a> {
 }
 
 impl<'a> Linker<'a> {
-    pub(super) fn new(members: &'a [Member], args: &'a InputArgs, vectors: &[&'a str]) -> Self {
+    pub(super) fn new(
+        members: &'a [Member],
+        settings: &'a Settings<'a>,
+        vectors: &[&'a str],
+    ) -> Self {
         let mut definers = HashMap::<_, Vec<_>>::new();
         for member in members.iter().filter(|member| member.command.is_c) {
             for symbol in member.interface.definitions.keys() {
@@ -120,14 +123,14 @@ impl<'a> Linker<'a> {
         for &symbol in vectors {
             demands.insert(symbol, Demand { is_from_system: true, ..Demand::default() });
         }
-        for symbol in functions_in_options(args) {
+        for &symbol in &settings.functions {
             let is_from_system = c_libc::names::is_function(symbol);
             demands
                 .insert(symbol, Demand { is_required: true, is_from_system, accepts_local: true });
         }
         Self {
             members,
-            args,
+            settings,
             definers,
             programs: starts.flat_map(|member| &member.command.products).collect(),
             start: None,
@@ -234,7 +237,7 @@ impl<'a> Linker<'a> {
 
     /// Whether an option such as `--remove-function-body PATH:NAME` names a definition in a file.
     fn is_selected_by_option(&self, member: &Member) -> bool {
-        selectors(self.args).any(|selector| {
+        self.settings.selectors.iter().any(|selector| {
             selector.path.is_some()
                 && selector.covers_file(member.path())
                 && member.binding(&selector.name).is_some()
@@ -438,7 +441,8 @@ impl<'a> Linker<'a> {
     }
 
     fn redefines(&self, member: &Member, symbol: &str) -> bool {
-        let is_stub = |linked: &Member| self.args.stub.iter().any(|stub| stub == linked.path());
+        let is_stub =
+            |linked: &Member| self.settings.stubs.iter().any(|stub| stub == linked.path());
         member.binding(symbol) == Some(Binding::Strong)
             && self.binding(symbol) == Some(Binding::Strong)
             && !self.definer(symbol).is_some_and(is_stub)

@@ -11,8 +11,8 @@ use itertools::Itertools;
 
 use super::linker::{Linker, Owner, Reason};
 use super::members::{ENTRY_FUNCTIONS, Member, Obstacle};
-use crate::input::Remarks;
-use crate::input::assembly::is_assembly;
+use crate::Remarks;
+use crate::assembly::is_assembly;
 
 /// The number of files or symbols after which a list is cut off.
 const MAX_LISTED: usize = 6;

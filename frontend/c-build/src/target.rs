@@ -1,26 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Decides the target: the compiler does if it reads the program, and otherwise the command line.
 
-use c_compiler::probe;
-use c_compiler::{Compiler, is_clang, is_installed};
 use cfa::{Dialect, IntTy, MachineModel, Packing};
 
-use super::{Remarks, Unit};
-use crate::args::InputArgs;
+use crate::{Compiler, Remarks, Settings, Unit, is_clang, is_installed, probe};
 
 /// What `--32` and `--64` mean to a compiler for x86.
 const ILP32: [&str; 3] = ["-m32", "-msse2", "-mfpmath=sse"];
 const LP64: [&str; 1] = ["-m64"];
 
 /// The target of all units.
-pub(super) struct Target {
-    pub(super) machine: MachineModel,
+pub struct Target {
+    /// The sizes and alignments of its types.
+    pub machine: MachineModel,
     /// `None` if no compiler was asked.
-    pub(super) dialect: Option<Dialect>,
+    pub dialect: Option<Dialect>,
 }
 
 /// The dialect of gcc 12 for the value of `-std`, if there is one.
-pub(super) fn default_dialect(standard: Option<&str>) -> Dialect {
+pub fn default_dialect(standard: Option<&str>) -> Dialect {
     let years =
         [("89", 0), ("90", 0), ("99", 199_901), ("11", 201_112), ("2x", 202_000), ("23", 202_311)];
     let found = years.into_iter().find(|(year, _)| standard.is_some_and(|it| it.ends_with(year)));
@@ -28,24 +26,24 @@ pub(super) fn default_dialect(standard: Option<&str>) -> Dialect {
 }
 
 /// Finds the target, and completes the compiler of each unit so that it compiles for that.
-pub(super) fn decide(
+pub(crate) fn decide(
     units: &mut [Unit],
-    args: &InputArgs,
+    settings: &Settings<'_>,
     preprocesses: bool,
     Measurements(known): &mut Measurements,
     remarks: &mut Remarks,
 ) -> Result<Target, String> {
     let is_named = units.iter().any(|unit| unit.compiler.executable.is_some());
-    let has_model = args.ilp32 || args.lp64 || args.target.is_some();
+    let has_model = settings.ilp32 || settings.lp64 || settings.target.is_some();
     let has_machine_flags = units[0].compiler.target.iter().any(|flag| flag.starts_with("-m"));
     let is_needed = is_named || preprocesses || has_machine_flags;
-    if let Some(triple) = &args.target {
+    if let Some(triple) = settings.target {
         select_triple(units, triple, is_needed)?;
     }
     if !is_needed && (has_model || units[0].compiler.executable().is_err()) {
-        let machine = stated(args, &units[0].compiler)?;
+        let machine = stated(settings, &units[0].compiler)?;
         for Unit { compiler, .. } in units {
-            compiler.target.extend(width_flags(args).iter().map(|flag| flag.to_string()));
+            compiler.target.extend(width_flags(settings).iter().map(|flag| flag.to_string()));
             compiler.is_bare_metal = !machine.is_linux;
         }
         return Ok(Target { machine, dialect: None });
@@ -55,7 +53,7 @@ pub(super) fn decide(
         let asked = Compiler { preprocessor: compiler.search_options(), ..compiler.clone() };
         let index = known.iter().position(|it| it.asked == asked).unwrap_or(known.len());
         if index == known.len() {
-            known.push(measure(asked, args)?);
+            known.push(measure(asked, settings)?);
         }
         let Measurement { flags, machine, dialect, .. } = &known[index];
         (compiler.target, compiler.is_bare_metal) = (flags.clone(), !machine.is_linux);
@@ -81,8 +79,8 @@ pub(super) fn decide(
     Ok(Target { machine, dialect: Some(dialect) })
 }
 
-fn width_flags(args: &InputArgs) -> &'static [&'static str] {
-    match (args.ilp32, args.lp64) {
+fn width_flags(settings: &Settings<'_>) -> &'static [&'static str] {
+    match (settings.ilp32, settings.lp64) {
         (true, _) => &ILP32,
         (_, true) => &LP64,
         _ => &[],
@@ -112,7 +110,7 @@ fn select_triple(units: &mut [Unit], triple: &str, is_needed: bool) -> Result<()
 
 /// The compilers that have been measured, so that none is asked twice.
 #[derive(Default)]
-pub(super) struct Measurements(Vec<Measurement>);
+pub(crate) struct Measurements(Vec<Measurement>);
 
 /// What the probe has found out about a compiler.
 struct Measurement {
@@ -124,16 +122,16 @@ struct Measurement {
 }
 
 /// Measures a compiler with `--32` or `--64`. One that lacks those options must have that width anyway.
-fn measure(asked: Compiler, args: &InputArgs) -> Result<Measurement, String> {
+fn measure(asked: Compiler, settings: &Settings<'_>) -> Result<Measurement, String> {
     let mut compiler = asked.clone();
-    compiler.target.extend(width_flags(args).iter().map(|flag| flag.to_string()));
+    compiler.target.extend(width_flags(settings).iter().map(|flag| flag.to_string()));
     let mut result = probe::measure(&compiler);
     if result.is_err() && compiler != asked {
         compiler = asked.clone();
         result = probe::measure(&compiler);
     }
     let (machine, dialect) = result?;
-    if args.ilp32 && machine.pointer_bits != 32 || args.lp64 && machine.pointer_bits != 64 {
+    if settings.ilp32 && machine.pointer_bits != 32 || settings.lp64 && machine.pointer_bits != 64 {
         let name = asked.executable()?;
         return Err(format!("{name} compiles for {machine}; leave out --32 and --64"));
     }
@@ -141,13 +139,13 @@ fn measure(asked: Compiler, args: &InputArgs) -> Result<Measurement, String> {
 }
 
 /// The target that the command line describes.
-fn stated(args: &InputArgs, compiler: &Compiler) -> Result<MachineModel, String> {
-    let mut machine = match &args.target {
+fn stated(settings: &Settings<'_>, compiler: &Compiler) -> Result<MachineModel, String> {
+    let mut machine = match settings.target {
         Some(triple) => MachineModel::named(triple).ok_or_else(|| {
             let known = MachineModel::NAMED.map(|(name, _)| name).join(", ");
             format!("the target '{triple}' is unknown; name its compiler with --cc, or use one of {known}")
         })?,
-        None if args.ilp32 => MachineModel::ILP32,
+        None if settings.ilp32 => MachineModel::ILP32,
         None => MachineModel::LP64,
     };
     let wchar = machine.wchar;

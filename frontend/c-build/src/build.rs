@@ -18,34 +18,46 @@ mod unlisted;
 
 use std::path::{Path, PathBuf};
 
-use c_compiler::paths::{canonical, resolve};
 use itertools::Itertools;
-use verifier::Config;
 
 use self::linker::{Linker, Request};
 use self::members::{Member, Reader};
-use super::database::{self, Command, REGENERATE};
-use super::units::{self, Preprocessed};
-use super::{Purpose, Remarks, Unit, assembly, target};
-use crate::args::InputArgs;
+use crate::database::{self, Command, REGENERATE};
+use crate::paths::{canonical, resolve};
+use crate::units::{self, Preprocessed};
+use crate::{Remarks, Settings, Unit, assembly, target};
+
+/// What kind of program is wanted from a build.
+#[derive(Clone, Copy, Debug)]
+pub struct Goal {
+    /// Whether the program must define the entry function.
+    pub needs_entry: bool,
+    /// Whether a fuzz target may take the place of the entry function.
+    pub accepts_fuzz_target: bool,
+    /// Whether the files will be rewritten, so that named files are not completed by others.
+    pub is_rewritten: bool,
+}
 
 /// Reads the program that consists of the `named` files and of what they and the entry function
 /// need from the database at `path`. Named directories limit the search to them.
-pub(super) fn read(
+///
+/// # Errors
+///
+/// As for [`read_files`](crate::read_files), and if the database does not determine one program.
+pub fn read_build(
     path: &Path,
     named: &[PathBuf],
-    args: &InputArgs,
-    config: &Config,
-    purpose: Purpose,
+    settings: &Settings<'_>,
+    goal: Goal,
     remarks: &mut Remarks,
 ) -> Result<Preprocessed, String> {
     let path = if path.is_dir() { path.join("compile_commands.json") } else { path.into() };
     let database = path.strip_prefix(".").unwrap_or(&path).display().to_string();
-    let mut commands = database::commands(&path, &args.ignore_flag)?;
+    let mut commands = database::commands(&path, settings.ignored_flags)?;
     let (in_assembly, named): (Vec<_>, Vec<_>) =
         units::with_replacements(named).into_iter().partition(|path| assembly::is_assembly(path));
     let (directories, files): (Vec<_>, Vec<_>) = named.iter().partition(|path| path.is_dir());
-    for selected in directories.iter().copied().chain(&args.leave_out) {
+    for selected in directories.iter().copied().chain(settings.leave_out) {
         if !commands.iter().any(|command| lies_in(command, selected)) {
             return Err(format!(
                 "{database} lists no file in {}; correct the path, or {REGENERATE}",
@@ -58,24 +70,24 @@ pub(super) fn read(
     }
     let is_named = |command: &Command| files.iter().any(|file| lies_in(command, file));
     // What is rewritten must not spread beyond what the user has named.
-    let searches_all =
-        directories.is_empty() && (purpose != Purpose::Rewriting || files.is_empty());
+    let searches_all = directories.is_empty() && (!goal.is_rewritten || files.is_empty());
     let is_searched = |command: &Command| {
         (searches_all || directories.iter().any(|directory| lies_in(command, directory)))
-            && !args.leave_out.iter().any(|excluded| lies_in(command, excluded))
+            && !settings.leave_out.iter().any(|excluded| lies_in(command, excluded))
     };
     commands.retain(|command| is_named(command) || is_searched(command));
     for command in &mut commands {
-        command.unit.apply_command_line(args, remarks)?;
+        command.unit.apply_command_line(settings, remarks)?;
     }
     assembly::note_named(in_assembly.iter().map(PathBuf::as_path), remarks)?;
-    let table = assembly::vector_table(args, &startup_candidates(&in_assembly, &commands), remarks);
-    let vectors = Vec::from_iter(args.firmware.vectors(&table));
+    let table =
+        assembly::vector_table(settings, &startup_candidates(&in_assembly, &commands), remarks);
+    let vectors = Vec::from_iter(assembly::vectors(settings, &table));
     let unlisted = files.iter().filter(|file| !commands.iter().any(|own| lies_in(own, file)));
     let unlisted = Vec::from_iter(unlisted.unique());
 
-    let entry = args.entry_function.as_ref().unwrap_or(&config.entry_function);
-    let mut reader = Reader::new(args, entry, &vectors, config.cores);
+    let entry = settings.entry;
+    let mut reader = Reader::new(settings, entry, &vectors, settings.cores);
     let mut members = reader.read(commands);
     for member in &mut members {
         member.is_named = is_named(&member.command);
@@ -86,16 +98,11 @@ pub(super) fn read(
         members.push(harness);
     }
 
-    let mut linker = Linker::new(&members, args, &vectors);
+    let mut linker = Linker::new(&members, settings, &vectors);
     let entry = linker.link(&Request {
         entry,
-        accepts_fuzz_target: args.entry_function.is_none()
-            && entry == "main"
-            && purpose != Purpose::Rewriting,
-        needs_entry: args.entry_function.is_some()
-            || purpose != Purpose::Rewriting
-                && args.enforce_contract.is_empty()
-                && !args.list_contracts,
+        accepts_fuzz_target: goal.accepts_fuzz_target,
+        needs_entry: goal.needs_entry,
         database: &database,
     })?;
     account::give(&linker, &database, remarks)?;
@@ -111,7 +118,7 @@ pub(super) fn read(
         texts.push(member.text);
     }
     units::require_agreement(&units)?;
-    let target = target::decide(&mut units, args, true, &mut reader.measurements, remarks)?;
+    let target = target::decide(&mut units, settings, true, &mut reader.measurements, remarks)?;
     Ok(Preprocessed { units, texts, target, entry, table })
 }
 

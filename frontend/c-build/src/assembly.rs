@@ -6,16 +6,19 @@ use std::path::Path;
 use board::VectorTable;
 use itertools::Itertools;
 
-use super::{Remarks, Unit};
-use crate::args::InputArgs;
+use crate::{Remarks, Settings, Unit};
 
 /// Whether a file has a name that compilers take for one of assembly.
-pub(super) fn is_assembly(path: &Path) -> bool {
+pub(crate) fn is_assembly(path: &Path) -> bool {
     path.extension().is_some_and(|ending| ["s", "S", "sx"].iter().any(|known| ending == *known))
 }
 
 /// The vector table of the image, or else what some files in assembly say about it.
-pub(super) fn vector_table(args: &InputArgs, units: &[Unit], remarks: &mut Remarks) -> VectorTable {
+pub(crate) fn vector_table(
+    settings: &Settings<'_>,
+    units: &[Unit],
+    remarks: &mut Remarks,
+) -> VectorTable {
     let (mut files, mut objects, mut unread) = (Vec::new(), Vec::new(), None);
     for unit in units {
         let file = unit.path.display();
@@ -32,7 +35,7 @@ pub(super) fn vector_table(args: &InputArgs, units: &[Unit], remarks: &mut Remar
     }
     let with_table = |(index, file)| Some((file, board::startup::parse(&objects, index)?));
     let found = Vec::from_iter(files.into_iter().enumerate().filter_map(with_table));
-    if let Some(linked) = args.firmware.linked_table() {
+    if let Some(linked) = settings.linked_table {
         let mut table = linked.clone();
         if let [(_, own)] = &found[..] {
             // Unlike the image, the file tells an object from the section that begins with it.
@@ -69,16 +72,33 @@ pub(super) fn vector_table(args: &InputArgs, units: &[Unit], remarks: &mut Remar
 }
 
 /// States what is assumed of files in assembly that the command line names, and fails if one cannot be read.
-pub(super) fn note_named<'p>(
+pub(crate) fn note_named<'p>(
     paths: impl IntoIterator<Item = &'p Path>,
     remarks: &mut Remarks,
 ) -> Result<(), String> {
     for path in paths {
-        super::read(path)?;
+        crate::read(path)?;
         remarks.assumptions.insert(format!(
             "{}, whose assembly is not analysed, adds no constructor and overrides no definition",
             path.display()
         ));
     }
     Ok(())
+}
+
+/// The functions that the hardware or the start-up code calls if the program defines them.
+pub(crate) fn vectors<'a>(
+    settings: &Settings<'a>,
+    table: &'a VectorTable,
+) -> impl Iterator<Item = &'a str> + use<'a> {
+    let described = settings.device.into_iter().flat_map(|device| &device.handlers);
+    let core = settings
+        .device
+        .into_iter()
+        .flat_map(|_| board::CORE_HANDLERS.iter())
+        .map(|(name, _)| *name);
+    let startup = table.routines.values().chain([&table.start]).flat_map(|it| &it.names);
+    let startup = startup.map(String::as_str).filter(|&name| name != "main");
+    let startup = startup.chain([cfa::firmware::SYSTEM_INIT]);
+    table.handlers.iter().chain(described).map(|handler| &*handler.name).chain(core).chain(startup)
 }

@@ -4,15 +4,13 @@
 use std::collections::{BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
 
-use c_compiler::Compiler;
-use c_compiler::flags;
-use c_compiler::paths::{canonical, resolve};
 use serde::Deserialize;
 
-use super::precompiled::{self, Header};
-use super::{Unit, read};
+use crate::paths::{canonical, resolve};
+use crate::precompiled::{self, Header};
+use crate::{Compiler, Unit, flags, read};
 
-pub(super) const REGENERATE: &str =
+pub(crate) const REGENERATE: &str =
     "generate the database anew (CMake: -DCMAKE_EXPORT_COMPILE_COMMANDS=ON)";
 const LAUNCHERS: [&str; 4] = ["ccache", "sccache", "distcc", "icecc"];
 
@@ -26,21 +24,21 @@ struct Entry {
 
 /// The compilation of one file.
 #[derive(Clone)]
-pub(super) struct Command {
-    pub(super) unit: Unit,
+pub(crate) struct Command {
+    pub(crate) unit: Unit,
     /// Whether the file is compiled as C, rather than as C++ or assembly.
-    pub(super) is_c: bool,
+    pub(crate) is_c: bool,
     /// The programs and libraries for which it is compiled, as far as the database tells.
-    pub(super) products: BTreeSet<Product>,
+    pub(crate) products: BTreeSet<Product>,
     /// What is assumed of a program that contains the unit.
-    pub(super) assumptions: BTreeSet<String>,
+    pub(crate) assumptions: BTreeSet<String>,
     /// The error for a program that contains the unit, if the command is not supported.
-    pub(super) refusal: Option<String>,
+    pub(crate) refusal: Option<String>,
 }
 
 /// A program or library, identified by its file or by the directory of its object files.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Product(PathBuf);
+pub(crate) struct Product(PathBuf);
 
 impl Product {
     /// What the output of a command belongs to. CMake writes `NAME.dir/a.c.o`, and Meson
@@ -63,7 +61,7 @@ impl Product {
 
 /// The commands of the database in a file, in their order and without repetitions. The flags that
 /// are `ignored` are dropped.
-pub(super) fn commands(path: &Path, ignored: &[String]) -> Result<Vec<Command>, String> {
+pub(crate) fn commands(path: &Path, ignored: &[String]) -> Result<Vec<Command>, String> {
     let name = path.display();
     let text = read(path).map_err(|error| format!("{error}; {REGENERATE}"))?;
     let mut entries: Vec<Entry> =
