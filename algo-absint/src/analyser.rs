@@ -16,6 +16,7 @@ use itertools::Itertools;
 use rustc_hash::FxHashSet;
 
 use crate::blocks::{Body, Functions};
+use crate::erased::{AnyDomain, State};
 use crate::findings::{Feasible, Findings, Log, Visit};
 use crate::forks::Forks;
 use crate::iterator::{Pass, Watched};
@@ -151,15 +152,15 @@ pub const PRECISIONS: [Precision; 9] = [
 ];
 
 /// The answer to a [`Request`].
-pub(crate) struct Exports<S> {
+pub(crate) struct Exports {
     pub(crate) invariants: Invariants,
     /// The states at the described nodes, each as its facts. One without facts says nothing.
     pub(crate) described: Vec<Vec<String>>,
     /// The states at loop heads, if all calls were followed. They are complete only on request.
-    visits: Option<Vec<Visit<S>>>,
+    visits: Option<Vec<Visit<State>>>,
 }
 
-impl<S> Exports<S> {
+impl Exports {
     /// Those of a pass that says nothing about states.
     pub(crate) fn nothing() -> Self {
         Self { invariants: Invariants::new(), described: vec![Vec::new()], visits: None }
@@ -181,27 +182,28 @@ pub(crate) struct Request {
 const MAX_CASES: usize = 4;
 
 /// A method of [`SelfCheck`] that tests a pass.
-type Test<D> = fn(&SelfCheck, &Cx, &Claims<'_, D>) -> Result<(), Stop>;
+type Test = fn(&SelfCheck, &Cx, &Claims<'_>) -> Result<(), Stop>;
 
 /// The abstract interpretation of one program in the domain `D`. At first nothing is proved.
-pub struct Analyser<D: Interpretable> {
+pub struct Analyser<D: ?Sized> {
     pub(crate) program: Arc<Program>,
-    domain: D,
     /// The flow-insensitive unknowns, as the last pass over the whole program has left them.
     globals: Globals,
     pub(crate) functions: Arc<Functions>,
     /// The blocks of the entry function, after those that initialise the program.
     start: Arc<Body>,
     /// The fixpoint of the last pass, if the domain has units.
-    pub(crate) rounds: Option<Rounds<D>>,
+    pub(crate) rounds: Option<Rounds>,
     pub(crate) findings: Findings,
     steps: u64,
     self_check: Option<Arc<SelfCheck>>,
-    test: Test<D>,
-    forks: Option<Forks<D>>,
-    unit_forks: Option<UnitForks<D>>,
+    test: Test,
+    forks: Option<Forks>,
+    unit_forks: Option<UnitForks>,
     /// The targets for whose sake no unit is [analysed again](Self::refine_open_units).
     pub(crate) ignored: BTreeSet<NodeId>,
+    /// The last field, so that its type can be [erased](Self::erased).
+    domain: D,
 }
 
 impl<D: Interpretable> Analyser<D> {
@@ -246,7 +248,7 @@ impl<D: Interpretable> Analyser<D> {
     where
         D: Concretisation,
     {
-        Self { test: SelfCheck::test, ..self }
+        Self { test: SelfCheck::test::<D>, ..self }
     }
 
     /// Lets a modular pass analyse each function in a fork of the domain, and several at a time if there
@@ -256,7 +258,7 @@ impl<D: Interpretable> Analyser<D> {
     where
         D: Parallel,
     {
-        Self { forks: Some(Forks::new(workers)), ..self }
+        Self { forks: Some(Forks::new::<D>(workers)), ..self }
     }
 
     /// Lets a pass with units analyse groups of them in forks of the domain, and several at a time if there
@@ -267,7 +269,7 @@ impl<D: Interpretable> Analyser<D> {
     where
         D: ParallelUnits,
     {
-        Self { unit_forks: Some(UnitForks::new(group_steps, workers)), ..self }
+        Self { unit_forks: Some(UnitForks::new::<D>(group_steps, workers)), ..self }
     }
 
     /// Lets no unit be [analysed again](Self::refine_open_units) only because one of these targets is open.
@@ -299,6 +301,38 @@ impl<D: Interpretable> Analyser<D> {
         }
     }
 
+    /// Runs a pass.
+    ///
+    /// # Errors
+    /// If the budget of `cx` or the steps are exhausted. The results of earlier passes remain.
+    pub fn refine(&mut self, cx: &Cx, precision: Precision) -> Result<(), Stop> {
+        self.erased().pass(cx, precision, &Request::default()).map(drop)
+    }
+
+    /// Runs a pass, and returns states that together include each visit of a loop head. `None` if the
+    /// pass is not valid or has not followed all calls.
+    ///
+    /// # Errors
+    /// As for [`Analyser::refine`].
+    pub fn loop_visits(
+        &mut self,
+        cx: &Cx,
+        precision: Precision,
+    ) -> Result<Option<Vec<Visit<D::State>>>, Stop> {
+        let request = Request { visits: true, ..Request::default() };
+        let visits = self.erased().pass(cx, precision, &request)?.visits;
+        let typed =
+            |Visit { calls, node, state }| Visit { calls, node, state: State::take::<D>(state) };
+        Ok(visits.map(|visits| visits.into_iter().map(typed).collect()))
+    }
+
+    /// This analyser without the type of its domain. The passes are compiled only for that form.
+    pub(crate) fn erased(&mut self) -> &mut Analyser<dyn AnyDomain> {
+        self
+    }
+}
+
+impl<D: ?Sized> Analyser<D> {
     /// What executions can do, by all passes so far.
     pub fn feasible(&self) -> Feasible {
         self.findings.feasible(&self.program, &self.functions)
@@ -319,28 +353,9 @@ impl<D: Interpretable> Analyser<D> {
     pub fn steps(&self) -> u64 {
         self.steps
     }
+}
 
-    /// Runs a pass.
-    ///
-    /// # Errors
-    /// If the budget of `cx` or the steps are exhausted. The results of earlier passes remain.
-    pub fn refine(&mut self, cx: &Cx, precision: Precision) -> Result<(), Stop> {
-        self.pass(cx, precision, &Request::default()).map(drop)
-    }
-
-    /// Runs a pass, and returns states that together include each visit of a loop head. `None` if the
-    /// pass is not valid or has not followed all calls.
-    ///
-    /// # Errors
-    /// As for [`Analyser::refine`].
-    pub fn loop_visits(
-        &mut self,
-        cx: &Cx,
-        precision: Precision,
-    ) -> Result<Option<Vec<Visit<D::State>>>, Stop> {
-        Ok(self.pass(cx, precision, &Request { visits: true, ..Request::default() })?.visits)
-    }
-
+impl Analyser<dyn AnyDomain> {
     /// The node for a line in each function that has it, and the place of one of them. That is the
     /// head of a loop on the line, or else its start. `None` if the line has no code that may run.
     pub(crate) fn nodes_at(&self, file: &Path, line: u32) -> Option<(FxHashSet<NodeId>, Span)> {
@@ -390,12 +405,7 @@ impl<D: Interpretable> Analyser<D> {
     }
 
     /// Adds the results of a completed pass to the findings, unless the self-check refutes them.
-    fn conclude(
-        &mut self,
-        cx: &Cx,
-        mut log: Log<D>,
-        request: &Request,
-    ) -> Result<Exports<D::State>, Stop> {
+    fn conclude(&mut self, cx: &Cx, mut log: Log, request: &Request) -> Result<Exports, Stop> {
         log.flatten();
         let (cfg, unanalysed) = (&self.functions.cfg, Findings::unanalysed(&self.functions, &log));
         let mut invariants = Invariants::new();
@@ -451,7 +461,7 @@ impl<D: Interpretable> Analyser<D> {
         cx: &Cx,
         precision: Precision,
         request: &Request,
-    ) -> Result<Exports<D::State>, Stop> {
+    ) -> Result<Exports, Stop> {
         let Precision { detail, partitions, is_modular, .. } = precision;
         self.domain.begin_pass(Setting { detail, partitions, is_modular });
         self.rounds = None;
@@ -464,7 +474,7 @@ impl<D: Interpretable> Analyser<D> {
         cx: &Cx,
         precision: Precision,
         request: &Request,
-    ) -> Result<Exports<D::State>, Stop> {
+    ) -> Result<Exports, Stop> {
         let (watched, is_modular) = (&self.watched(request), precision.is_modular);
         // A function that is not completed may extend any unknown.
         let globals = if is_modular { &mut Globals::untracked() } else { &mut self.globals };

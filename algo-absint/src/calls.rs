@@ -6,12 +6,12 @@
 use std::sync::Arc;
 
 use cfa::{EdgeId, FuncId, Op, Span, Step};
-use cpa_core::domain::{CallKey, Cfg, Detail, Interpretable, Level};
+use cpa_core::domain::{CallKey, Cfg, Detail, Level};
 use cpa_core::{PartitionKey, Stop};
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
-use crate::candidate::Candidate;
+use crate::erased::{Candidate, Instance, State, Summary};
 use crate::findings::Log;
 use crate::iterator::Pass;
 
@@ -37,37 +37,38 @@ struct CallContext {
 }
 
 /// A summary with what its analysis has found.
-struct Analysed<D: Interpretable> {
-    summary: D::Summary,
-    log: Arc<Log<D>>,
+struct Analysed {
+    summary: Summary,
+    log: Arc<Log>,
     number: usize,
     /// The position of the first active function whose assumed summary this one relies on.
     assumes: Option<usize>,
 }
 
-struct Entry<D: Interpretable> {
-    candidate: Candidate<D>,
+struct Entry {
+    candidate: Candidate,
     /// The latest one comes last.
-    summaries: Vec<Arc<Analysed<D>>>,
+    summaries: Vec<Arc<Analysed>>,
 }
 
 /// A summary that covers a call, and the instance with which it does.
-type Covering<D> = (Arc<Analysed<D>>, <D as cpa_core::domain::Candidates>::Instance);
+type Covering = (Arc<Analysed>, Instance);
 
 /// A function whose summary is being computed.
-pub(crate) struct Active<D: Interpretable> {
+pub(crate) struct Active {
     func: FuncId,
     user_call: Option<Span>,
     /// What is assumed for recursive calls, and whether there has been one.
-    assumed: D::Summary,
+    assumed: Summary,
     is_reentered: bool,
     /// The states of recursive calls that the assumed summary does not cover.
-    uncovered: Vec<D::State>,
+    uncovered: Vec<State>,
 }
 
-pub(crate) struct Summaries<D: Interpretable> {
-    entries: FxHashMap<FuncId, IndexMap<CallContext, Entry<D>, FxBuildHasher>>,
-    pub(crate) active: Vec<Active<D>>,
+#[derive(Default)]
+pub(crate) struct Summaries {
+    entries: FxHashMap<FuncId, IndexMap<CallContext, Entry, FxBuildHasher>>,
+    pub(crate) active: Vec<Active>,
     /// The first active function whose assumed summary the current analysis has used.
     first_assumed: Option<usize>,
     /// The estimated number of steps of each function.
@@ -75,14 +76,7 @@ pub(crate) struct Summaries<D: Interpretable> {
     count: usize,
 }
 
-impl<D: Interpretable> Default for Summaries<D> {
-    fn default() -> Self {
-        let (entries, active, first_assumed, costs, count) = Default::default();
-        Self { entries, active, first_assumed, costs, count }
-    }
-}
-
-impl<D: Interpretable> Summaries<D> {
+impl Summaries {
     /// Notes that the current analysis relies on what is assumed for an active function, if any.
     fn rely_on(&mut self, active: Option<usize>) {
         self.first_assumed = self.first_assumed.into_iter().chain(active).min();
@@ -97,7 +91,7 @@ pub(crate) fn user_call(cfg: &Cfg, calls: &[EdgeId]) -> Option<Span> {
     models.last().map(|edge| edge.span)
 }
 
-impl<D: Interpretable> Pass<'_, D> {
+impl Pass<'_> {
     fn cost(&mut self, func: FuncId) -> u64 {
         if let Some(&known) = self.summaries.costs.get(&func) {
             return known;
@@ -150,8 +144,8 @@ impl<D: Interpretable> Pass<'_, D> {
         &mut self,
         edge: EdgeId,
         callee: FuncId,
-        states: Vec<D::State>,
-    ) -> Result<Vec<D::State>, Stop> {
+        states: Vec<State>,
+    ) -> Result<Vec<State>, Stop> {
         let (mut entries, mut after) = (Vec::new(), Vec::new());
         self.post(Step::Enter(edge), states, &mut entries);
         for entry in entries {
@@ -164,12 +158,7 @@ impl<D: Interpretable> Pass<'_, D> {
     }
 
     /// The states at the exit of a function, from one at its entry.
-    fn exits(
-        &mut self,
-        call: EdgeId,
-        func: FuncId,
-        mut entry: D::State,
-    ) -> Result<Vec<D::State>, Stop> {
+    fn exits(&mut self, call: EdgeId, func: FuncId, mut entry: State) -> Result<Vec<State>, Stop> {
         if self.domain.units().is_some() {
             return self.exits_of_unit(call, func, entry);
         }
@@ -177,7 +166,7 @@ impl<D: Interpretable> Pass<'_, D> {
         let (is_model, is_inlined) = (self.cfg.is_model(func), self.is_inlined(func));
         // The alarms in a model belong to one call of it.
         let user_call = user_call(self.cfg, &self.calls);
-        let is_foreign = |active: &Active<D>| active.func == func && active.user_call != user_call;
+        let is_foreign = |active: &Active| active.func == func && active.user_call != user_call;
         let is_followed = self.calls.len() <= MAX_DEPTH
             && !self.summaries.active.iter().any(is_foreign)
             && (!self.precision.is_modular || is_inlined || is_model);
@@ -214,11 +203,11 @@ impl<D: Interpretable> Pass<'_, D> {
             self.log.summaries.insert(analysed.number, Arc::clone(&analysed.log));
             self.domain.apply(func, &analysed.summary, &entry, own, &instance)
         };
-        Ok(exits.into_iter().flatten().collect())
+        Ok(exits)
     }
 
     /// The context of a call, which is the finest one for which there is room.
-    fn call_context(&self, func: FuncId, state: &D::State) -> CallContext {
+    fn call_context(&self, func: FuncId, state: &State) -> CallContext {
         let CallKey { objects, constants, has_modes } = self.domain.call_key(func, state);
         let user_call = user_call(self.cfg, &self.calls);
         let mut context = CallContext { user_call, objects, constants };
@@ -237,7 +226,7 @@ impl<D: Interpretable> Pass<'_, D> {
     }
 
     /// A summary that covers a state at the entry of a function that is not active.
-    fn summary(&mut self, func: FuncId, state: &mut D::State) -> Result<Covering<D>, Stop> {
+    fn summary(&mut self, func: FuncId, state: &mut State) -> Result<Covering, Stop> {
         let context = self.call_context(func, state);
         let delay = self.precision.delay + u32::from(self.precision.detail > Detail::Coarse);
         loop {
@@ -251,15 +240,19 @@ impl<D: Interpretable> Pass<'_, D> {
                 }
             }
             let mut entry = entries.swap_remove(&context).unwrap_or_else(|| Entry {
-                candidate: Candidate::new(self.domain, state.clone(), D::Epoch::default(), delay),
+                candidate: self.domain.candidate(
+                    state.clone(),
+                    &self.domain.default_epoch(),
+                    delay,
+                ),
                 summaries: Vec::new(),
             });
-            entry.candidate.guess(self.domain);
-            let instance = entry.candidate.widen(self.domain, state);
-            let rounds = entry.candidate.rounds();
+            self.domain.guess(&mut entry.candidate);
+            let instance = self.domain.widen_candidate(&mut entry.candidate, state);
+            let rounds = self.domain.rounds(&entry.candidate);
             let analysed = Arc::new(self.summarise(func, &mut entry.candidate)?);
-            let is_covered = entry.candidate.rounds() == rounds
-                || self.domain.keeps_instances(&entry.candidate.inner);
+            let is_covered = self.domain.rounds(&entry.candidate) == rounds
+                || self.domain.keeps_instances(&entry.candidate);
             if entry.summaries.len() == MAX_SUMMARIES {
                 entry.summaries.remove(0);
             }
@@ -279,11 +272,7 @@ impl<D: Interpretable> Pass<'_, D> {
     }
 
     /// Analyses a function from a candidate, which grows until it includes all recursive calls.
-    fn summarise(
-        &mut self,
-        func: FuncId,
-        candidate: &mut Candidate<D>,
-    ) -> Result<Analysed<D>, Stop> {
+    fn summarise(&mut self, func: FuncId, candidate: &mut Candidate) -> Result<Analysed, Stop> {
         let outer_log = std::mem::take(&mut self.log);
         let (outer_assumed, depth) =
             (self.summaries.first_assumed.take(), self.summaries.active.len());
@@ -297,25 +286,21 @@ impl<D: Interpretable> Pass<'_, D> {
         if let Ok(summary) = &result {
             log.states.iter_mut().for_each(|visit| self.domain.restrict(summary, &mut visit.state));
         }
-        self.domain.end_summary(func, &mut candidate.inner, result.as_mut().ok());
+        self.domain.end_summary(func, candidate, result.as_mut().ok());
         self.summaries.count += 1;
         Ok(Analysed { summary: result?, log: log.into(), number: self.summaries.count, assumes })
     }
 
-    fn recursion(
-        &mut self,
-        func: FuncId,
-        candidate: &mut Candidate<D>,
-    ) -> Result<D::Summary, Stop> {
+    fn recursion(&mut self, func: FuncId, candidate: &mut Candidate) -> Result<Summary, Stop> {
         let (body, mut epoch) = (self.functions.body(func), self.domain.epoch());
-        let mut known: IndexMap<PartitionKey, Candidate<D>, FxBuildHasher> = IndexMap::default();
+        let mut known: IndexMap<PartitionKey, Candidate, FxBuildHasher> = IndexMap::default();
         loop {
-            let entry = self.domain.begin_body(&candidate.inner, epoch);
-            let exits = known.values().map(|exit| self.domain.state(&exit.inner)).collect();
+            let entry = self.domain.begin_body(candidate, &epoch);
+            let exits = known.values().map(|exit| self.domain.state(exit)).collect();
             self.summaries.active.push(Active {
                 func,
                 user_call: user_call(self.cfg, &self.calls),
-                assumed: self.domain.summary(entry.clone(), epoch, exits),
+                assumed: self.domain.summary(entry.clone(), &epoch, exits),
                 is_reentered: false,
                 uncovered: Vec::new(),
             });
@@ -333,17 +318,17 @@ impl<D: Interpretable> Pass<'_, D> {
                 self.log.induction.tested += 1;
             }
             if !is_reentered {
-                return Ok(self.domain.summary(entry, epoch, exits));
+                return Ok(self.domain.summary(entry, &epoch, exits));
             }
             // What has relied on the assumption is not used again.
             for entry in self.summaries.entries.values_mut().flat_map(IndexMap::values_mut) {
                 entry.summaries.retain(|analysed| analysed.assumes.is_none());
             }
             if !uncovered.is_empty() {
-                self.domain.reopen(&mut candidate.inner);
-                candidate.guess(self.domain);
+                self.domain.reopen(candidate);
+                self.domain.guess(candidate);
                 for mut state in uncovered {
-                    candidate.widen(self.domain, &mut state);
+                    self.domain.widen_candidate(candidate, &mut state);
                 }
                 (epoch, known) = (self.domain.epoch(), IndexMap::default());
                 continue;
@@ -355,21 +340,18 @@ impl<D: Interpretable> Pass<'_, D> {
                     key = PartitionKey::NONE;
                 }
                 if let Some(known) = known.get_mut(&key) {
-                    if !self.domain.includes(&known.inner, &mut exit) {
-                        known.widen(self.domain, &mut exit);
+                    if !self.domain.includes(known, &mut exit) {
+                        self.domain.widen_candidate(known, &mut exit);
                         is_stable = false;
                     }
                 } else {
                     self.domain.collect(&mut exit);
-                    known.insert(
-                        key,
-                        Candidate::new(self.domain, exit, epoch, self.precision.delay),
-                    );
+                    known.insert(key, self.domain.candidate(exit, &epoch, self.precision.delay));
                     is_stable = false;
                 }
             }
             if is_stable {
-                return Ok(self.domain.summary(entry, epoch, exits));
+                return Ok(self.domain.summary(entry, &epoch, exits));
             }
         }
     }

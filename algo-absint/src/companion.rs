@@ -87,7 +87,7 @@ where
                 max_steps: MIN_GROUP_STEPS + GROUP_EFFORT * group.steps.max(least_steps),
                 ..UNITS
             };
-            copy.resume(cx, limited, &Request::default())?;
+            copy.erased().resume(cx, limited, &Request::default())?;
             Ok(copy.findings)
         };
         let open = self.findings.open_except(&self.functions.cfg, &self.ignored);

@@ -47,7 +47,7 @@ pub(crate) struct Analysis<D: Resumable> {
     /// All obligations, none of which is proved.
     findings: Findings,
     /// It covers all states of this round, also those that have been replaced.
-    log: Log<D>,
+    log: Log,
 }
 
 /// What follows from one state at a loop head, up to the next loop heads.
@@ -424,7 +424,7 @@ impl<D: Resumable> Analysis<D> {
     }
 }
 
-impl<D: Resumable + 'static> Cpa for ModuleCpa<D> {
+impl<D: Resumable> Cpa for ModuleCpa<D> {
     type State = ModuleState<D>;
     type Precision = ();
 

@@ -14,6 +14,7 @@ use cpa_core::{
 
 use crate::analyser::Request;
 use crate::companion::{Companion, UnitPasses};
+use crate::erased::AnyDomain;
 use crate::{Alarm, Analyser, Feasible, PRECISIONS, Precision};
 
 /// The number of the pass that exports loop invariants: the first with all kinds of facts about the
@@ -66,8 +67,8 @@ pub struct Wanted {
 
 /// Proves targets unreachable by abstract interpretation. It never reports a violation.
 /// It does not repeat a pass whose result is in its facts.
-pub struct AbstractInterpreter<D: Interpretable> {
-    analyser: Analyser<D>,
+pub struct AbstractInterpreter {
+    analyser: Box<Analyser<dyn AnyDomain>>,
     make_companion: Option<Maker>,
     /// It exists from its first pass to its last.
     companion: Option<Box<dyn Companion>>,
@@ -80,10 +81,19 @@ pub struct AbstractInterpreter<D: Interpretable> {
     wanted: Wanted,
 }
 
-impl<D: Interpretable> AbstractInterpreter<D> {
+impl AbstractInterpreter {
     /// A prover that starts at the index `first` into [`PRECISIONS`].
     pub fn new(
-        analyser: Analyser<D>,
+        analyser: Analyser<impl Interpretable>,
+        targets: BTreeSet<NodeId>,
+        first: usize,
+        wanted: Wanted,
+    ) -> Self {
+        Self::erased(Box::new(analyser), targets, first, wanted)
+    }
+
+    fn erased(
+        analyser: Box<Analyser<dyn AnyDomain>>,
         targets: BTreeSet<NodeId>,
         first: usize,
         wanted: Wanted,
@@ -108,7 +118,7 @@ impl<D: Interpretable> AbstractInterpreter<D> {
     /// place of the coarse pass. That runs after all if there is no such analyser, or if it gives up.
     /// Its results are the same with and without `workers`.
     #[must_use]
-    pub fn with_companion<C: Interpretable + Clone + 'static>(
+    pub fn with_companion<C: Interpretable + Clone>(
         self,
         make: impl FnOnce() -> Option<Analyser<C>> + 'static,
         workers: Option<Workers>,
@@ -194,7 +204,7 @@ impl<D: Interpretable> AbstractInterpreter<D> {
             Cfg::Program(_) => Vec::new(),
         };
         let result = Arc::new(PassResult {
-            domain: D::NAME,
+            domain: analyser.domain().name(),
             passes,
             feasible,
             alarms,
@@ -211,7 +221,7 @@ impl<D: Interpretable> AbstractInterpreter<D> {
 
     /// Proves the targets that a pass has excluded, and goes on after it if it was of this domain.
     fn learn(&mut self, result: &PassResult) {
-        if result.domain == D::NAME {
+        if result.domain == self.analyser.domain().name() {
             self.next = self.next.max(result.passes);
         }
         let is_reached = |node: &NodeId| result.feasible.reaches(&self.analyser.program, *node);
@@ -223,7 +233,7 @@ impl<D: Interpretable> AbstractInterpreter<D> {
     }
 }
 
-impl<D: Interpretable> Engine for AbstractInterpreter<D> {
+impl Engine for AbstractInterpreter {
     fn run(&mut self, cx: &mut Cx) -> Outcome {
         let verdict = self.prove(cx).unwrap_or_else(|stop| Verdict::Unknown(Reason::Stopped(stop)));
         Outcome::conclude(verdict, Assurance::full(), self.analyser.program.assumptions.clone())

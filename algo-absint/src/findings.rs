@@ -7,13 +7,14 @@ use std::sync::Arc;
 use cfa::Derivation;
 use cfa::{EdgeId, Fault, FuncId, FunctionRole, Module, NodeId, Op, Operands, Program, Span};
 use cfa_analysis::Interference;
-use cpa_core::domain::{Alarms, Cause, Cfg, Interpretable, Known, Loss};
+use cpa_core::domain::{Alarms, Cause, Cfg, Known, Loss};
 use fixedbitset::FixedBitSet;
 use itertools::Itertools;
 use numeric::Interval;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::blocks::Functions;
+use crate::erased::{AnyDomain, Arguments, State};
 use crate::self_check::Induction;
 
 /// A check that is not proved.
@@ -166,7 +167,8 @@ pub struct Visit<S> {
 }
 
 /// The record of a part of a pass. That of an iteration which was not the last is discarded.
-pub(crate) struct Log<D: Interpretable> {
+#[derive(Default)]
+pub(crate) struct Log {
     /// The first node of each block that was reached, and how many of its edges were taken.
     pub(crate) blocks: FxHashMap<NodeId, usize>,
     pub(crate) alarms: FxHashMap<Obligation, Raised>,
@@ -177,38 +179,18 @@ pub(crate) struct Log<D: Interpretable> {
     /// The library models of which a call was replaced by a summary, since it has no fault.
     pub(crate) replaced: BTreeSet<FuncId>,
     /// The arguments of the calls that were not followed.
-    pub(crate) calls: BTreeMap<FuncId, D::Arguments>,
+    pub(crate) calls: BTreeMap<FuncId, Arguments>,
     /// The functions whose own code was not analysed, though their callees were.
     pub(crate) incomplete: BTreeSet<FuncId>,
     /// The states at the nodes that are watched.
-    pub(crate) states: Vec<Visit<D::State>>,
+    pub(crate) states: Vec<Visit<State>>,
     /// The results of a self-check, as far as they are known without runs.
     pub(crate) induction: Induction,
     /// The logs of the summaries that were used, by their numbers.
-    pub(crate) summaries: FxHashMap<usize, Arc<Log<D>>>,
+    pub(crate) summaries: FxHashMap<usize, Arc<Log>>,
 }
 
-impl<D: Interpretable> Default for Log<D> {
-    fn default() -> Self {
-        let (blocks, alarms, skipped, replaced, calls, incomplete, states, induction, summaries) =
-            Default::default();
-        let failing_calls = FxHashSet::default();
-        Self {
-            blocks,
-            alarms,
-            failing_calls,
-            skipped,
-            replaced,
-            calls,
-            incomplete,
-            states,
-            induction,
-            summaries,
-        }
-    }
-}
-
-impl<D: Interpretable> Log<D> {
+impl Log {
     pub(crate) fn reach(&mut self, block: NodeId, edges: usize) {
         let taken = self.blocks.entry(block).or_default();
         *taken = edges.max(*taken);
@@ -219,8 +201,8 @@ impl<D: Interpretable> Log<D> {
     }
 
     /// Records a call that is not followed.
-    pub(crate) fn add_call(&mut self, func: FuncId, arguments: &D::Arguments) {
-        let join = |known: &mut D::Arguments| _ = D::add_arguments(known, arguments, 0);
+    pub(crate) fn add_call(&mut self, func: FuncId, arguments: &Arguments) {
+        let join = |known: &mut Arguments| _ = known.add(arguments, 0);
         self.calls.entry(func).and_modify(join).or_insert_with(|| arguments.clone());
     }
 
@@ -279,8 +261,8 @@ impl<D: Interpretable> Log<D> {
 }
 
 /// Records the alarms at an edge.
-pub(crate) struct Recorder<'l, D: Interpretable> {
-    pub(crate) log: &'l mut Log<D>,
+pub(crate) struct Recorder<'l> {
+    pub(crate) log: &'l mut Log,
     pub(crate) obligations: &'l FxHashMap<Obligation, Option<Alarm>>,
     pub(crate) edge: EdgeId,
     pub(crate) call: Option<Span>,
@@ -288,7 +270,7 @@ pub(crate) struct Recorder<'l, D: Interpretable> {
     pub(crate) inlined_call: Option<EdgeId>,
 }
 
-impl<D: Interpretable> Alarms for Recorder<'_, D> {
+impl Alarms for Recorder<'_> {
     fn is_guarded(&self, fault: Fault) -> bool {
         self.obligations.contains_key(&Obligation { edge: self.edge, fault, call: self.call })
     }
@@ -394,10 +376,7 @@ impl Findings {
     }
 
     /// The functions whose states a log does not have.
-    pub(crate) fn unanalysed<D: Interpretable>(
-        functions: &Functions,
-        log: &Log<D>,
-    ) -> BTreeSet<FuncId> {
+    pub(crate) fn unanalysed(functions: &Functions, log: &Log) -> BTreeSet<FuncId> {
         // The handlers that may interrupt a summary are analysed.
         let callees = |func| {
             let all = functions.calls.callees(func).iter().copied();
@@ -409,17 +388,17 @@ impl Findings {
     }
 
     /// Those of which it does not have the alarms either, since they may run within a skipped call.
-    fn unchecked<D: Interpretable>(functions: &Functions, log: &Log<D>) -> BTreeSet<FuncId> {
+    fn unchecked(functions: &Functions, log: &Log) -> BTreeSet<FuncId> {
         &functions.calls.reachable(log.skipped.iter().copied()) | &log.incomplete
     }
 
     /// Intersects with the flattened log of a pass.
-    pub(crate) fn add<D: Interpretable>(
+    pub(crate) fn add(
         &mut self,
         program: &Program,
         functions: &Functions,
-        domain: &D,
-        log: &Log<D>,
+        domain: &dyn AnyDomain,
+        log: &Log,
     ) {
         let (cfg, unanalysed) = (&functions.cfg, Self::unanalysed(functions, log));
         let mut reached = FixedBitSet::with_capacity(cfg.node_count());

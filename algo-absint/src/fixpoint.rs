@@ -8,71 +8,66 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use cpa_core::domain::{Domain, Interpretable, Level};
+use cpa_core::domain::Level;
 use cpa_core::{PartitionKey, Stop};
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use crate::Nesting;
 use crate::blocks::{Body, Position};
-use crate::candidate::Candidate;
+use crate::erased::{Candidate, Epoch, State};
 use crate::findings::Log;
 use crate::iterator::{Frontier, MAX_MODES, Pass, add_all};
 
 /// A state at a loop head.
-struct Arrival<D: Interpretable> {
+struct Arrival {
     head: Position,
-    state: D::State,
+    state: State,
     /// The partition that is known to include it.
     partition: Option<usize>,
 }
 
 /// What follows from a candidate up to the next loop heads.
-struct Iteration<D: Interpretable> {
-    arrivals: Vec<Arrival<D>>,
+#[derive(Default)]
+struct Iteration {
+    arrivals: Vec<Arrival>,
     /// The state from which the arrivals follow, if invariants are tested.
-    origin: Option<D::State>,
-    exits: Frontier<D>,
-    log: Log<D>,
+    origin: Option<State>,
+    exits: Frontier,
+    log: Log,
 }
 
-impl<D: Interpretable> Default for Iteration<D> {
-    fn default() -> Self {
-        Self { arrivals: Vec::new(), origin: None, exits: BTreeMap::new(), log: Log::default() }
-    }
-}
-
-struct Partition<D: Interpretable> {
-    candidate: Candidate<D>,
+struct Partition {
+    candidate: Candidate,
     /// Whether it has changed since its last iteration.
     is_stale: bool,
-    last: Iteration<D>,
+    last: Iteration,
 }
 
 /// The head and the key of a partition; there is no key for the states that exceed the limit.
 type Place = (Position, Option<PartitionKey>);
 
 /// The invariants that an earlier fixpoint for the same loop has found. The candidates start from them.
-pub(crate) type Seeds<D> = FxHashMap<Place, <D as Domain>::State>;
+pub(crate) type Seeds = FxHashMap<Place, State>;
 
-struct Fixpoint<'f, 'p, D: Interpretable> {
-    pass: &'f mut Pass<'p, D>,
+struct Fixpoint<'f, 'p> {
+    pass: &'f mut Pass<'p>,
     body: &'f Body,
     blocks: Range<Position>,
-    epoch: D::Epoch,
-    entries: Vec<Arrival<D>>,
-    seeds: Seeds<D>,
-    partitions: IndexMap<Place, Partition<D>, FxBuildHasher>,
+    epoch: Epoch,
+    entries: Vec<Arrival>,
+    seeds: Seeds,
+    partitions: IndexMap<Place, Partition, FxBuildHasher>,
 }
 
-impl<D: Interpretable> Pass<'_, D> {
+impl Pass<'_> {
     /// Adds the states that leave a loop to the frontier, given those that enter its head.
     pub(crate) fn fixpoint(
         &mut self,
         body: &Body,
         blocks: &Range<Position>,
-        mut entries: Vec<D::State>,
-        frontier: &mut Frontier<D>,
+        mut entries: Vec<State>,
+        frontier: &mut Frontier,
     ) -> Result<(), Stop> {
         entries.iter_mut().for_each(|state| self.domain.collect(state));
         let site = self.loop_site(body.blocks[blocks.start].node, &entries[0]);
@@ -104,13 +99,13 @@ impl<D: Interpretable> Pass<'_, D> {
         if let Some(site) = site
             && (is_seeded || self.steps() - start > self.precision.reused_loop)
         {
-            let invariant = |(&place, partition): (&Place, &Partition<D>)| {
-                (place, self.domain.state(&partition.candidate.inner))
+            let invariant = |(&place, partition): (&Place, &Partition)| {
+                (place, self.domain.state(&partition.candidate))
             };
             self.rounds.seeds.insert(site, partitions.iter().map(invariant).collect());
         }
         for Partition { candidate, last, .. } in partitions.into_values() {
-            self.domain.end_loop(candidate.inner);
+            self.domain.end_loop(candidate);
             self.log.add(&last.log);
             add_all(frontier, last.exits);
         }
@@ -118,8 +113,8 @@ impl<D: Interpretable> Pass<'_, D> {
     }
 }
 
-impl<D: Interpretable> Fixpoint<'_, '_, D> {
-    fn place(&self, arrival: &Arrival<D>) -> Place {
+impl Fixpoint<'_, '_> {
+    fn place(&self, arrival: &Arrival) -> Place {
         let place = (arrival.head, Some(self.pass.domain.key(&arrival.state, Level::Modes)));
         if self.partitions.len() < 2 * MAX_MODES || self.partitions.contains_key(&place) {
             place
@@ -128,7 +123,7 @@ impl<D: Interpretable> Fixpoint<'_, '_, D> {
         }
     }
 
-    fn arrivals_mut(&mut self, source: Option<usize>) -> &mut Vec<Arrival<D>> {
+    fn arrivals_mut(&mut self, source: Option<usize>) -> &mut Vec<Arrival> {
         source.map_or(&mut self.entries, |source| &mut self.partitions[source].last.arrivals)
     }
 
@@ -146,10 +141,9 @@ impl<D: Interpretable> Fixpoint<'_, '_, D> {
                 let (domain, seed) = (&mut *self.pass.domain, self.seeds.remove(&place));
                 let is_seeded = seed.is_some();
                 let first = seed.unwrap_or_else(|| arrival.state.clone());
-                let mut candidate =
-                    Candidate::new(domain, first, self.epoch, self.pass.precision.delay);
-                if is_seeded && !domain.includes(&candidate.inner, &mut arrival.state) {
-                    candidate.join(domain, &mut arrival.state);
+                let mut candidate = domain.candidate(first, &self.epoch, self.pass.precision.delay);
+                if is_seeded && !domain.includes(&candidate, &mut arrival.state) {
+                    domain.join_candidate(&mut candidate, &mut arrival.state);
                 }
                 self.partitions.insert(
                     place,
@@ -157,12 +151,12 @@ impl<D: Interpretable> Fixpoint<'_, '_, D> {
                 );
                 continue;
             };
-            if !self.pass.domain.includes(&partition.candidate.inner, &mut arrival.state) {
+            if !self.pass.domain.includes(&partition.candidate, &mut arrival.state) {
                 let end = self.body.blocks[arrival.head].loop_end.unwrap_or(arrival.head);
                 if origin.is_some_and(|origin| (arrival.head..end).contains(&origin)) {
-                    partition.candidate.widen(self.pass.domain, &mut arrival.state);
+                    self.pass.domain.widen_candidate(&mut partition.candidate, &mut arrival.state);
                 } else {
-                    partition.candidate.join(self.pass.domain, &mut arrival.state);
+                    self.pass.domain.join_candidate(&mut partition.candidate, &mut arrival.state);
                 }
                 partition.is_stale = true;
             }
@@ -187,7 +181,7 @@ impl<D: Interpretable> Fixpoint<'_, '_, D> {
             let Some(index) = stale.min_by_key(depth) else { return Ok(()) };
             let iteration = self.iterate(index)?;
             let partition = &mut self.partitions[index];
-            partition.is_stale = partition.candidate.guess(self.pass.domain);
+            partition.is_stale = self.pass.domain.guess(&mut partition.candidate);
             current = index + usize::from(!partition.is_stale);
             if !partition.is_stale {
                 partition.last = iteration;
@@ -208,25 +202,23 @@ impl<D: Interpretable> Fixpoint<'_, '_, D> {
     fn descend(&mut self) -> Result<(), Stop> {
         for index in 0..self.partitions.len() {
             let candidate = &self.partitions[index].candidate;
-            if !candidate.is_widened() && self.partitions.len() == 1 {
+            if !self.pass.domain.is_widened(candidate) && self.partitions.len() == 1 {
                 continue;
             }
             let arrivals =
                 self.partitions.values().flat_map(|it| &it.last.arrivals).chain(&self.entries);
             let own = arrivals.filter(|arrival| arrival.partition == Some(index));
             let states = own.map(|arrival| arrival.state.clone()).collect();
-            if !self.pass.domain.narrow(&mut self.partitions[index].candidate.inner, states) {
+            if !self.pass.domain.narrow(&mut self.partitions[index].candidate, states) {
                 continue;
             }
             let mut iteration = self.iterate(index)?;
             // Either set of arrivals covers all executions, as long as the candidates include it.
             let is_last = index + 1 == self.partitions.len();
-            let is_included = |arrival: &mut Arrival<D>| {
+            let is_included = |arrival: &mut Arrival| {
                 arrival.partition = self.partitions.get_index_of(&self.place(arrival));
                 arrival.partition.is_some_and(|at| {
-                    self.pass
-                        .domain
-                        .includes(&self.partitions[at].candidate.inner, &mut arrival.state)
+                    self.pass.domain.includes(&self.partitions[at].candidate, &mut arrival.state)
                 })
             };
             if is_last || !iteration.arrivals.iter_mut().all(is_included) {
@@ -244,11 +236,11 @@ impl<D: Interpretable> Fixpoint<'_, '_, D> {
     fn test_induction(&mut self) {
         let (domain, induction) = (&mut *self.pass.domain, &mut self.pass.log.induction);
         for (&(head, _), Partition { candidate, last, .. }) in &self.partitions {
-            let invariant = domain.state(&candidate.inner);
+            let invariant = domain.state(candidate);
             let is_iterated = last
                 .origin
                 .as_ref()
-                .is_some_and(|origin| domain.may_include(origin, &invariant, self.epoch));
+                .is_some_and(|origin| domain.may_include(origin, &invariant, &self.epoch));
             induction.require(
                 is_iterated,
                 self.body.blocks[head].node,
@@ -260,8 +252,8 @@ impl<D: Interpretable> Fixpoint<'_, '_, D> {
         for arrival in arrivals.chain(&self.entries) {
             let partition = arrival.partition.and_then(|index| self.partitions.get_index(index));
             let is_covered = partition.is_some_and(|(&(head, _), partition)| {
-                let invariant = domain.state(&partition.candidate.inner);
-                head == arrival.head && domain.may_include(&invariant, &arrival.state, self.epoch)
+                let invariant = domain.state(&partition.candidate);
+                head == arrival.head && domain.may_include(&invariant, &arrival.state, &self.epoch)
             });
             induction.require(
                 is_covered,
@@ -272,22 +264,22 @@ impl<D: Interpretable> Fixpoint<'_, '_, D> {
     }
 
     /// An iteration from a candidate, with a log of its own. The candidate may learn from it.
-    fn iterate(&mut self, index: usize) -> Result<Iteration<D>, Stop> {
+    fn iterate(&mut self, index: usize) -> Result<Iteration, Stop> {
         let (&(head, _), Partition { candidate, .. }) =
             self.partitions.get_index(index).expect("it exists");
-        let state = self.pass.domain.state(&candidate.inner);
+        let state = self.pass.domain.state(candidate);
         let origin = self.pass.watched.induction.then(|| state.clone());
         let outer_log = std::mem::take(&mut self.pass.log);
         self.pass.domain.begin_iteration();
         self.pass.iterations += 1;
         let result = self.propagate(head, state);
         self.pass.iterations -= 1;
-        self.pass.domain.end_iteration(&mut self.partitions[index].candidate.inner);
+        self.pass.domain.end_iteration(&mut self.partitions[index].candidate);
         let log = std::mem::replace(&mut self.pass.log, outer_log);
         Ok(Iteration { log, origin, ..result? })
     }
 
-    fn propagate(&mut self, head: Position, state: D::State) -> Result<Iteration<D>, Stop> {
+    fn propagate(&mut self, head: Position, state: State) -> Result<Iteration, Stop> {
         let (pass, body, mut exits) = (&mut *self.pass, self.body, BTreeMap::new());
         let mut cuts = BTreeMap::new();
         if !matches!(pass.precision.nesting, Nesting::Flat | Nesting::Shallow) {

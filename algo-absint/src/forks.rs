@@ -17,10 +17,10 @@ use crate::modular::Task;
 const MIN_JOBS: usize = 2;
 
 /// The log of each task, or why it has none.
-pub(crate) type Logs<D> = Vec<Result<Log<D>, Stop>>;
+pub(crate) type Logs = Vec<Result<Log, Stop>>;
 
 /// The type of [`Forks::analyse_in_forks`], whose bounds not all domains meet.
-type Analyse<D> = fn(&mut Forks<D>, &mut Pass<'_, D>, Vec<Task<D>>) -> Logs<D>;
+type Analyse = fn(&mut Forks, &mut Pass<'_>, Vec<Task>) -> Logs;
 
 /// The threads for jobs that do not depend on each other.
 pub(crate) struct Threads {
@@ -60,22 +60,19 @@ impl Threads {
 }
 
 /// The means to analyse functions in forks of a domain.
-pub(crate) struct Forks<D: Interpretable> {
+pub(crate) struct Forks {
     threads: Threads,
-    analyse: Analyse<D>,
+    analyse: Analyse,
 }
 
-impl<D: Interpretable> Forks<D> {
+impl Forks {
     /// Without `workers`, the calling thread analyses one fork after the other.
-    pub(crate) fn new(workers: Option<Workers>) -> Self
-    where
-        D: Parallel,
-    {
-        Self { threads: Threads::new(workers), analyse: Self::analyse_in_forks }
+    pub(crate) fn new<D: Interpretable + Parallel>(workers: Option<Workers>) -> Self {
+        Self { threads: Threads::new(workers), analyse: Self::analyse_in_forks::<D> }
     }
 
     /// Analyses some functions, none of which needs the results of another.
-    pub(crate) fn analyse(&mut self, pass: &mut Pass<'_, D>, tasks: Vec<Task<D>>) -> Logs<D> {
+    pub(crate) fn analyse(&mut self, pass: &mut Pass<'_>, tasks: Vec<Task>) -> Logs {
         (self.analyse)(self, pass, tasks)
     }
 
@@ -84,26 +81,28 @@ impl<D: Interpretable> Forks<D> {
         self.threads.pool = None;
     }
 
-    fn analyse_in_forks(&mut self, pass: &mut Pass<'_, D>, tasks: Vec<Task<D>>) -> Logs<D>
-    where
-        D: Parallel,
-    {
+    fn analyse_in_forks<D: Interpretable + Parallel>(
+        &mut self,
+        pass: &mut Pass<'_>,
+        tasks: Vec<Task>,
+    ) -> Logs {
         let costs = pass.all_costs();
         let Pass { cx, functions, findings, precision, watched, .. } = *pass;
-        let analyse = |cx: &Cx, (task, mut fork): (Task<D>, D)| {
+        let analyse = |cx: &Cx, (task, mut fork): (Task, D)| {
             let globals = &mut Globals::untracked();
             let mut own =
                 Pass::new(cx, &mut fork, globals, functions, findings, precision, watched);
             own.summaries.costs = costs.clone();
             (own.analyse_task(&task), own.steps(), fork)
         };
-        let jobs = Vec::from_iter(tasks.into_iter().map(|task| (task, pass.domain.fork())));
+        let domain = pass.domain.get_mut::<D>();
+        let jobs = Vec::from_iter(tasks.into_iter().map(|task| (task, domain.fork())));
         let results = self.threads.map(cx, jobs, analyse);
         let mut logs = Vec::new();
         for (mut log, steps, fork) in results {
             pass.transfers += steps;
             for arguments in log.iter_mut().flat_map(|log| log.calls.values_mut()) {
-                pass.domain.adopt(&fork, arguments);
+                domain.adopt(&fork, arguments.get_mut::<D>());
             }
             logs.push(log);
         }

@@ -6,13 +6,14 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use cfa::{EdgeId, NodeId, Op, Step};
-use cpa_core::domain::{Cfg, Domain, Env, Globals, Interpretable, Level};
+use cpa_core::domain::{Cfg, Env, Globals, Level};
 use cpa_core::{Cx, PartitionKey, Stop};
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashSet};
 
 use crate::blocks::{Body, Functions, Position};
 use crate::calls::{Summaries, user_call};
+use crate::erased::{AnyDomain, State};
 use crate::findings::{Findings, Log, Recorder, Visit};
 use crate::units::Rounds;
 use crate::{Nesting, Precision};
@@ -25,7 +26,7 @@ pub(crate) const MAX_MODES: usize = 128;
 const POLL_INTERVAL: u64 = 4096;
 
 /// The states that wait at the starts of blocks.
-pub(crate) type Frontier<D> = BTreeMap<Position, Vec<<D as Domain>::State>>;
+pub(crate) type Frontier = BTreeMap<Position, Vec<State>>;
 
 /// What a pass records besides its alarms.
 #[derive(Default)]
@@ -37,20 +38,20 @@ pub(crate) struct Watched {
 }
 
 /// One analysis of a program at one precision.
-pub(crate) struct Pass<'p, D: Interpretable> {
+pub(crate) struct Pass<'p> {
     pub(crate) cx: &'p Cx,
-    pub(crate) domain: &'p mut D,
+    pub(crate) domain: &'p mut dyn AnyDomain,
     globals: &'p mut Globals,
     pub(crate) cfg: &'p Cfg,
     pub(crate) functions: &'p Functions,
     pub(crate) findings: &'p Findings,
     pub(crate) precision: Precision,
     pub(crate) watched: &'p Watched,
-    pub(crate) log: Log<D>,
+    pub(crate) log: Log,
     /// The edges of the active calls.
     pub(crate) calls: Vec<EdgeId>,
-    pub(crate) summaries: Summaries<D>,
-    pub(crate) rounds: Rounds<D>,
+    pub(crate) summaries: Summaries,
+    pub(crate) rounds: Rounds,
     /// The number of iterations from candidates, and of trial iterations, that are under way.
     pub(crate) iterations: usize,
     pub(crate) transfers: u64,
@@ -59,11 +60,11 @@ pub(crate) struct Pass<'p, D: Interpretable> {
     pub(crate) last_step: u64,
 }
 
-impl<'p, D: Interpretable> Pass<'p, D> {
+impl<'p> Pass<'p> {
     /// A pass that starts from the `findings` of earlier ones.
     pub(crate) fn new(
         cx: &'p Cx,
-        domain: &'p mut D,
+        domain: &'p mut dyn AnyDomain,
         globals: &'p mut Globals,
         functions: &'p Functions,
         findings: &'p Findings,
@@ -96,7 +97,7 @@ impl<'p, D: Interpretable> Pass<'p, D> {
     }
 
     /// Lets the domain work on an edge.
-    pub(crate) fn at(&mut self, edge: EdgeId, work: impl FnOnce(&mut D, &mut Env<'_>)) {
+    pub(crate) fn at(&mut self, edge: EdgeId, work: impl FnOnce(&mut dyn AnyDomain, &mut Env<'_>)) {
         let (obligations, call) = (&self.findings.obligations, user_call(self.cfg, &self.calls));
         let calls_user = |call: &EdgeId| matches!(self.cfg.edge(*call).op, Op::Call { callee, .. } if !self.cfg.is_model(callee));
         let inlined_call =
@@ -109,20 +110,20 @@ impl<'p, D: Interpretable> Pass<'p, D> {
     pub(crate) fn post(
         &mut self,
         step: Step,
-        states: impl IntoIterator<Item = D::State>,
-        next: &mut Vec<D::State>,
+        states: impl IntoIterator<Item = State>,
+        next: &mut Vec<State>,
     ) {
         self.at(step.edge(), |domain, env| {
             states.into_iter().for_each(|state| domain.post(env, state, step, next));
         });
     }
 
-    fn join_all(&mut self, states: Vec<D::State>) -> Option<D::State> {
+    fn join_all(&mut self, states: Vec<State>) -> Option<State> {
         states.into_iter().reduce(|one, other| self.domain.join(one, other))
     }
 
-    pub(crate) fn join_by_key(&mut self, states: Vec<D::State>, level: Level) -> Vec<D::State> {
-        let mut groups: IndexMap<PartitionKey, Vec<D::State>, FxBuildHasher> = IndexMap::default();
+    pub(crate) fn join_by_key(&mut self, states: Vec<State>, level: Level) -> Vec<State> {
+        let mut groups: IndexMap<PartitionKey, Vec<State>, FxBuildHasher> = IndexMap::default();
         for state in states {
             groups.entry(self.domain.key(&state, level)).or_default().push(state);
         }
@@ -130,7 +131,7 @@ impl<'p, D: Interpretable> Pass<'p, D> {
     }
 
     /// Joins states with equal keys, at ever coarser levels until few enough are left.
-    pub(crate) fn merge(&mut self, states: Vec<D::State>) -> Vec<D::State> {
+    pub(crate) fn merge(&mut self, states: Vec<State>) -> Vec<State> {
         if states.len() <= self.precision.paths {
             return states;
         }
@@ -167,14 +168,13 @@ impl<'p, D: Interpretable> Pass<'p, D> {
         &mut self,
         body: &Body,
         start: Position,
-        states: Vec<D::State>,
-    ) -> Result<Vec<D::State>, Stop> {
+        states: Vec<State>,
+    ) -> Result<Vec<State>, Stop> {
         let mut frontier = BTreeMap::new();
         self.arrive(body, start, states, &mut frontier);
         self.sweep(body, 0..body.blocks.len(), &mut frontier)?;
-        let mut exits = frontier.remove(&RETURN).unwrap_or_default();
-        self.domain.end_body(body.func, &mut exits);
-        Ok(exits)
+        let exits = frontier.remove(&RETURN).unwrap_or_default();
+        Ok(self.domain.end_body(body.func, exits))
     }
 
     /// Puts states at the start of a block, without the variables that are dead there.
@@ -182,8 +182,8 @@ impl<'p, D: Interpretable> Pass<'p, D> {
         &self,
         body: &Body,
         position: Position,
-        mut states: Vec<D::State>,
-        frontier: &mut Frontier<D>,
+        mut states: Vec<State>,
+        frontier: &mut Frontier,
     ) {
         let block = &body.blocks[position];
         if states.is_empty() || !self.findings.reached.contains(block.node.index()) {
@@ -201,7 +201,7 @@ impl<'p, D: Interpretable> Pass<'p, D> {
         &mut self,
         body: &Body,
         range: Range<Position>,
-        frontier: &mut Frontier<D>,
+        frontier: &mut Frontier,
     ) -> Result<(), Stop> {
         while let Some((&first, _)) = frontier.range(range.clone()).next() {
             let ancestors =
@@ -222,7 +222,7 @@ impl<'p, D: Interpretable> Pass<'p, D> {
         &mut self,
         body: &Body,
         position: Position,
-        frontier: &mut Frontier<D>,
+        frontier: &mut Frontier,
     ) -> Result<(), Stop> {
         let mut states = frontier.remove(&position).unwrap_or_default();
         let is_crowded = states.len() > 2 * self.precision.partitions.max(self.precision.paths);
@@ -246,7 +246,7 @@ impl<'p, D: Interpretable> Pass<'p, D> {
         Ok(())
     }
 
-    fn watch(&mut self, node: NodeId, states: &[D::State]) {
+    fn watch(&mut self, node: NodeId, states: &[State]) {
         if self.watched.nodes.contains(&node) {
             let visit = |state| Visit { calls: self.calls.clone(), node, state };
             self.log.states.extend(states.iter().cloned().map(visit));
@@ -258,8 +258,8 @@ impl<'p, D: Interpretable> Pass<'p, D> {
         &mut self,
         body: &Body,
         position: Position,
-        mut states: Vec<D::State>,
-    ) -> Result<Vec<D::State>, Stop> {
+        mut states: Vec<State>,
+    ) -> Result<Vec<State>, Stop> {
         let (block, cfg) = (&body.blocks[position], self.cfg);
         self.poll()?;
         self.watch(block.node, &states);
@@ -296,8 +296,8 @@ impl<'p, D: Interpretable> Pass<'p, D> {
         &mut self,
         body: &Body,
         position: Position,
-        mut states: Vec<D::State>,
-        frontier: &mut Frontier<D>,
+        mut states: Vec<State>,
+        frontier: &mut Frontier,
     ) -> Result<(), Stop> {
         let block = &body.blocks[position];
         states.iter_mut().for_each(|state| self.domain.collect_if_grown(state));
@@ -327,8 +327,8 @@ impl<'p, D: Interpretable> Pass<'p, D> {
         &mut self,
         body: &Body,
         blocks: &Range<Position>,
-        states: Vec<D::State>,
-    ) -> Result<Frontier<D>, Stop> {
+        states: Vec<State>,
+    ) -> Result<Frontier, Stop> {
         let mut frontier = BTreeMap::new();
         self.execute(body, blocks.start, states, &mut frontier)?;
         self.sweep(body, blocks.start + 1..blocks.end, &mut frontier)?;
@@ -340,8 +340,8 @@ impl<'p, D: Interpretable> Pass<'p, D> {
         &mut self,
         body: &Body,
         blocks: &Range<Position>,
-        state: D::State,
-    ) -> Result<Vec<D::State>, Stop> {
+        state: State,
+    ) -> Result<Vec<State>, Stop> {
         let log = std::mem::take(&mut self.log);
         self.domain.begin_iteration();
         self.iterations += 1;
@@ -357,7 +357,7 @@ impl<'p, D: Interpretable> Pass<'p, D> {
         &mut self,
         body: &Body,
         blocks: Range<Position>,
-        frontier: &mut Frontier<D>,
+        frontier: &mut Frontier,
     ) -> Result<(), Stop> {
         // Jumps may enter it anywhere.
         self.sweep(body, blocks.start + 1..blocks.end, frontier)?;
@@ -406,10 +406,7 @@ impl<'p, D: Interpretable> Pass<'p, D> {
     }
 }
 
-pub(crate) fn add_all<S>(
-    frontier: &mut BTreeMap<Position, Vec<S>>,
-    more: BTreeMap<Position, Vec<S>>,
-) {
+pub(crate) fn add_all(frontier: &mut Frontier, more: Frontier) {
     for (position, states) in more {
         frontier.entry(position).or_default().extend(states);
     }

@@ -24,6 +24,7 @@
 //! |---|---|
 //! | `blocks`, `iterator` | control flow and liveness; trace partitioning and unrolling |
 //! | `fixpoint`, `candidate` | loop invariants; when to join and when to widen |
+//! | `erased` | any domain as a trait object, so that the other modules are compiled only once |
 //! | `calls` | inlining, summaries and recursion |
 //! | `modular`, `forks` | the first pass; its functions on several threads |
 //! | `units`, `rounds`, `companion` | the fixpoint of a heap pass; its rounds on several threads; the order of those passes |
@@ -39,6 +40,7 @@ mod candidate;
 mod companion;
 mod configurable;
 mod engine;
+mod erased;
 mod findings;
 mod fixpoint;
 mod forks;

@@ -180,7 +180,7 @@ fn call_of<D: Resumable>(block: BlockId, entry: &ModuleState<D>) -> Result<&Call
     entry.0.call.as_ref().ok_or_else(|| Stop::Internal(format!("{block} is entered by no call")))
 }
 
-impl<D: Resumable + 'static> Reducer for ModuleCpa<D> {
+impl<D: Resumable> Reducer for ModuleCpa<D> {
     type Cpa = Self;
 
     fn reduce(

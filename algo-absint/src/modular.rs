@@ -7,10 +7,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::FuncId;
 use cpa_core::Stop;
-use cpa_core::domain::Interpretable;
 use rustc_hash::FxHashMap;
 
 use crate::blocks::Body;
+use crate::erased::Arguments;
 use crate::findings::Log;
 use crate::forks::{Forks, Logs};
 use crate::iterator::Pass;
@@ -22,36 +22,31 @@ const STEPS_PER_EDGE: u64 = 600;
 const MAX_STEPS: u64 = 4_000_000;
 
 /// A function that is analysed apart, or the start of the program.
-struct Root<D: Interpretable> {
-    arguments: Option<D::Arguments>,
+#[derive(Default)]
+struct Root {
+    arguments: Option<Arguments>,
     analyses: u32,
-    log: Log<D>,
+    log: Log,
 }
 
 /// One analysis of a function.
-pub(crate) struct Task<D: Interpretable> {
+pub(crate) struct Task {
     func: FuncId,
-    arguments: D::Arguments,
+    arguments: Arguments,
 }
 
-impl<D: Interpretable> Default for Root<D> {
-    fn default() -> Self {
-        Self { arguments: None, analyses: 0, log: Log::default() }
-    }
-}
-
-impl<D: Interpretable> Root<D> {
+impl Root {
     /// Adds the arguments of a call; returns whether there were new ones.
-    fn add(&mut self, new: D::Arguments) -> bool {
+    fn add(&mut self, new: Arguments) -> bool {
         let Some(known) = &mut self.arguments else {
             self.arguments = Some(new);
             return true;
         };
-        D::add_arguments(known, &new, self.analyses)
+        known.add(&new, self.analyses)
     }
 }
 
-impl<D: Interpretable> Pass<'_, D> {
+impl Pass<'_> {
     /// Analyses the program from its `start`, and each function of which a call is not followed.
     ///
     /// # Errors
@@ -59,10 +54,10 @@ impl<D: Interpretable> Pass<'_, D> {
     pub(crate) fn each_function(
         &mut self,
         start: &Body,
-        mut forks: Option<&mut Forks<D>>,
+        mut forks: Option<&mut Forks>,
     ) -> Result<(), Stop> {
         let (cfg, levels) = (self.cfg, self.levels());
-        let (mut roots, mut result) = (BTreeMap::<Option<FuncId>, Root<D>>::new(), Ok(()));
+        let (mut roots, mut result) = (BTreeMap::<Option<FuncId>, Root>::new(), Ok(()));
         // A call from a later function waits for the next round. `None` is the start of the program.
         let mut waves = BTreeMap::from([((0, 0), BTreeSet::from([None]))]);
         for func in self.domain.entered_from_outside() {
@@ -76,7 +71,7 @@ impl<D: Interpretable> Pass<'_, D> {
             let task = |&func: &Option<FuncId>| {
                 Some(Task { func: func?, arguments: roots[&func].arguments.clone()? })
             };
-            let logs: Logs<D> = match (&result, wave.iter().map(task).collect(), &mut forks) {
+            let logs: Logs = match (&result, wave.iter().map(task).collect(), &mut forks) {
                 (Err(stop), ..) => wave.iter().map(|_| Err(Stop::clone(stop))).collect(),
                 (Ok(()), None, _) => vec![self.analyse_body(start, |pass| pass.program(start))],
                 (Ok(()), Some(tasks), Some(forks)) => forks.analyse(self, tasks),
@@ -132,7 +127,7 @@ impl<D: Interpretable> Pass<'_, D> {
         levels
     }
 
-    pub(crate) fn analyse_task(&mut self, task: &Task<D>) -> Result<Log<D>, Stop> {
+    pub(crate) fn analyse_task(&mut self, task: &Task) -> Result<Log, Stop> {
         let body = self.functions.body(task.func);
         self.analyse_body(body, |pass| {
             let state = pass.domain.root(task.func, &task.arguments);
@@ -145,7 +140,7 @@ impl<D: Interpretable> Pass<'_, D> {
         &mut self,
         body: &Body,
         analyse: impl FnOnce(&mut Self) -> Result<(), Stop>,
-    ) -> Result<Log<D>, Stop> {
+    ) -> Result<Log, Stop> {
         let edges: usize = body.blocks.iter().map(|block| block.edges.len() + 1).sum();
         self.last_step =
             self.steps() + (STEPS_PER_FUNCTION + STEPS_PER_EDGE * edges as u64).min(MAX_STEPS);
@@ -158,7 +153,7 @@ impl<D: Interpretable> Pass<'_, D> {
 
     /// The log for a function that was not analysed: it calls the user's functions with any arguments,
     /// directly or through models.
-    fn incomplete(&self, func: FuncId) -> Log<D> {
+    fn incomplete(&self, func: FuncId) -> Log {
         let (cfg, mut log) = (self.cfg, Log::default());
         let mut open = vec![func];
         log.incomplete.insert(func);

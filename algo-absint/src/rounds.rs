@@ -15,6 +15,7 @@ use cpa_core::{Cx, Stop, Workers};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::blocks::Body;
+use crate::erased::State;
 use crate::forks::Threads;
 use crate::iterator::Pass;
 use crate::units::Rounds;
@@ -26,33 +27,33 @@ const MAX_GROUPS: u64 = 16;
 type Group = FxHashSet<Unit>;
 
 /// The type of [`UnitForks::round_in_forks`], whose bounds not all domains meet.
-type Round<D> = fn(&mut Threads, &mut Pass<'_, D>, &Body, Vec<Group>) -> Result<bool, Stop>;
+type Round = fn(&mut Threads, &mut Pass<'_>, &Body, Vec<Group>) -> Result<bool, Stop>;
 
 /// The means to run a round in forks of a domain.
-pub(crate) struct UnitForks<D: Interpretable> {
+pub(crate) struct UnitForks {
     threads: Threads,
-    round: Round<D>,
+    round: Round,
     group_steps: u64,
     /// Whether a fork of the last round could not be merged.
     had_conflict: bool,
 }
 
-impl<D: Interpretable> UnitForks<D> {
+impl UnitForks {
     /// Without `workers`, the calling thread runs one fork after the other.
-    pub(crate) fn new(group_steps: u64, workers: Option<Workers>) -> Self
-    where
-        D: ParallelUnits,
-    {
+    pub(crate) fn new<D: Interpretable + ParallelUnits>(
+        group_steps: u64,
+        workers: Option<Workers>,
+    ) -> Self {
         Self {
             threads: Threads::new(workers),
-            round: Self::round_in_forks,
+            round: Self::round_in_forks::<D>,
             group_steps,
             had_conflict: false,
         }
     }
 
     /// Runs a round, in forks if that has enough work.
-    pub(crate) fn round(&mut self, pass: &mut Pass<'_, D>, start: &Body) -> Result<(), Stop> {
+    pub(crate) fn round(&mut self, pass: &mut Pass<'_>, start: &Body) -> Result<(), Stop> {
         let stale = pass.units().stale();
         let groups = pass.rounds.groups(&stale, self.group_steps);
         // After a conflict, one round without forks makes the guesses for all.
@@ -65,27 +66,24 @@ impl<D: Interpretable> UnitForks<D> {
 
     /// Analyses the stale units of each group in a fork. Returns whether all forks could be merged; the
     /// units of one that could not stay stale.
-    fn round_in_forks(
+    fn round_in_forks<D: Interpretable + ParallelUnits>(
         threads: &mut Threads,
-        pass: &mut Pass<'_, D>,
+        pass: &mut Pass<'_>,
         start: &Body,
         groups: Vec<Group>,
-    ) -> Result<bool, Stop>
-    where
-        D: ParallelUnits,
-    {
-        let mut forks = pass.domain.split(groups.len() - 1);
+    ) -> Result<bool, Stop> {
+        let mut forks = pass.domain.get_mut::<D>().split(groups.len() - 1);
         let parts = Vec::from_iter(groups.iter().map(|group| pass.rounds.part(group)));
         let last_step = pass.last_step.saturating_sub(pass.steps());
         let Pass { cx, functions, findings, precision, watched, .. } = *pass;
-        let analyse = |cx: &Cx, (domain, rounds): (&mut D, Rounds<D>)| {
+        let analyse = |cx: &Cx, (domain, rounds): (&mut D, Rounds)| {
             let globals = &mut Globals::untracked();
             let mut own = Pass::new(cx, domain, globals, functions, findings, precision, watched);
             (own.rounds, own.last_step) = (rounds, last_step);
             own.round(start)?;
             Ok((own.transfers, own.rounds))
         };
-        let domains = std::iter::once(&mut *pass.domain).chain(&mut forks);
+        let domains = std::iter::once(pass.domain.get_mut::<D>()).chain(&mut forks);
         let results = threads.map(cx, domains.zip(parts).collect(), analyse);
         let mut results = results.into_iter().collect::<Result<Vec<_>, Stop>>()?;
         pass.transfers += results.iter().map(|(steps, _)| steps).sum::<u64>();
@@ -93,7 +91,8 @@ impl<D: Interpretable> UnitForks<D> {
         pass.rounds.add(own_part);
         let mut are_all_merged = true;
         for (fork, (_, mut part)) in forks.into_iter().zip(results) {
-            match pass.domain.merge(fork, part.states_mut()) {
+            let states = part.states_mut().into_iter().map(State::get_mut::<D>).collect();
+            match pass.domain.get_mut::<D>().merge(fork, states) {
                 Some(merged) => pass.rounds.add(part.renamed(&merged)),
                 None => are_all_merged = false,
             }
@@ -102,7 +101,7 @@ impl<D: Interpretable> UnitForks<D> {
     }
 }
 
-impl<D: Interpretable> Rounds<D> {
+impl Rounds {
     /// All known units, each followed by those that it was the first to call.
     fn in_preorder(&self) -> Vec<Unit> {
         let mut callees: FxHashMap<Unit, Vec<Unit>> = FxHashMap::default();
@@ -153,7 +152,7 @@ impl<D: Interpretable> Rounds<D> {
     }
 
     /// All states in the progress of a fork.
-    fn states_mut(&mut self) -> Vec<&mut D::State> {
+    fn states_mut(&mut self) -> Vec<&mut State> {
         let logs = self
             .last
             .values_mut()

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The pass for a domain with [`Units`]: each function is analysed for all its calls, and again only
+//! The pass for a domain with [units](cpa_core::domain::Units): each function is analysed for all its calls, and again only
 //! when something has grown that it has read.
 //!
 //! A stale callee is analysed when its call is reached, but at most once in each round. So the results
@@ -10,12 +10,13 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use cfa::{EdgeId, FuncId, FunctionRole, NodeId, Op};
-use cpa_core::domain::{Interpretable, Level, Unit, Units};
+use cpa_core::domain::{Level, Unit};
 use cpa_core::{PartitionKey, Stop};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::Precision;
 use crate::blocks::{Block, Body, Position};
+use crate::erased::{AnyUnits, State};
 use crate::findings::{Log, Obligation};
 use crate::fixpoint::Seeds;
 use crate::iterator::{Frontier, Pass};
@@ -49,13 +50,13 @@ pub(crate) struct LoopSite {
     head: NodeId,
     /// That of the state at its entry.
     key: PartitionKey,
-    /// The [`Units::refinements`] when the analysis of the unit began.
+    /// The [refinements](cpa_core::domain::Units::refinements) when the analysis of the unit began.
     refinements: usize,
 }
 
 /// The last analysis of a unit.
-pub(crate) struct Analysed<D: Interpretable> {
-    pub(crate) log: Log<D>,
+pub(crate) struct Analysed {
+    pub(crate) log: Log,
     /// Its steps, without those of other units that were analysed within it.
     pub(crate) steps: u64,
 }
@@ -69,14 +70,14 @@ pub(crate) struct FirstCall {
 }
 
 /// The progress of such a pass.
-pub(crate) struct Rounds<D: Interpretable> {
-    pub(crate) last: BTreeMap<Unit, Arc<Analysed<D>>>,
+pub(crate) struct Rounds {
+    pub(crate) last: BTreeMap<Unit, Arc<Analysed>>,
     pub(crate) first_calls: BTreeMap<Unit, FirstCall>,
     /// The units whose analysis has begun in this round, and those that belong to other forks.
     pub(crate) visited: FxHashSet<Unit>,
     pub(crate) active: Vec<Active>,
     /// A unit is analysed for ever larger states, so its loops need not start from nothing again.
-    pub(crate) seeds: FxHashMap<LoopSite, Seeds<D>>,
+    pub(crate) seeds: FxHashMap<LoopSite, Seeds>,
     /// The estimated number of steps of each function, without those of the functions that it calls.
     pub(crate) costs: FxHashMap<FuncId, u64>,
     /// The precision of the units that have not been [reopened](Self::reopened).
@@ -85,7 +86,7 @@ pub(crate) struct Rounds<D: Interpretable> {
     pub(crate) focus: FxHashMap<Unit, Precision>,
 }
 
-impl<D: Interpretable> Rounds<D> {
+impl Rounds {
     /// The start of a pass.
     pub(crate) fn new(precision: Precision) -> Self {
         let (last, first_calls, visited, active, seeds, costs, focus) = Default::default();
@@ -118,13 +119,13 @@ impl<D: Interpretable> Rounds<D> {
     }
 }
 
-impl<D: Interpretable> Pass<'_, D> {
-    pub(crate) fn units(&mut self) -> &mut dyn Units<D::State> {
+impl Pass<'_> {
+    pub(crate) fn units(&mut self) -> &mut dyn AnyUnits {
         self.domain.units().expect("the pass is for such a domain")
     }
 
     /// The loop that a state enters, if this is a pass with units.
-    pub(crate) fn loop_site(&self, head: NodeId, entry: &D::State) -> Option<LoopSite> {
+    pub(crate) fn loop_site(&self, head: NodeId, entry: &State) -> Option<LoopSite> {
         let &Active { unit, refinements, .. } = self.rounds.active.last()?;
         let key = self.domain.key(entry, Level::Flags);
         Some(LoopSite { unit, calls: self.calls.clone(), head, key, refinements })
@@ -136,9 +137,9 @@ impl<D: Interpretable> Pass<'_, D> {
         &mut self,
         body: &Body,
         blocks: &Range<Position>,
-        mut states: Vec<D::State>,
-        frontier: &mut Frontier<D>,
-    ) -> Vec<D::State> {
+        mut states: Vec<State>,
+        frontier: &mut Frontier,
+    ) -> Vec<State> {
         let own = &body.blocks[blocks.clone()];
         // A summary has no states within the loop.
         let is_watched = |block: &Block| {
@@ -166,7 +167,7 @@ impl<D: Interpretable> Pass<'_, D> {
     pub(crate) fn each_unit(
         &mut self,
         start: &Body,
-        mut forks: Option<&mut UnitForks<D>>,
+        mut forks: Option<&mut UnitForks>,
     ) -> Result<(), Stop> {
         for unit in self.rounds.focus.clone().into_keys() {
             self.units().reopen(unit);
@@ -273,8 +274,8 @@ impl<D: Interpretable> Pass<'_, D> {
         &mut self,
         call: EdgeId,
         func: FuncId,
-        mut entry: D::State,
-    ) -> Result<Vec<D::State>, Stop> {
+        mut entry: State,
+    ) -> Result<Vec<State>, Stop> {
         let is_model = self.cfg.is_model(func);
         if is_model && let Some(exits) = self.units().apply_model(func, &entry) {
             self.log.replaced.insert(func);

@@ -56,10 +56,7 @@ impl Task {
     }
 
     /// The engine that runs the passes of an analyser of the program.
-    pub fn interpreter<D: Interpretable + 'static>(
-        &self,
-        analyser: Analyser<D>,
-    ) -> Box<dyn Engine> {
+    pub fn interpreter<D: Interpretable>(&self, analyser: Analyser<D>) -> Box<dyn Engine> {
         Box::new(self.abstract_interpreter(analyser))
     }
 
@@ -67,7 +64,7 @@ impl Task {
     pub(crate) fn abstract_interpreter<D: Interpretable>(
         &self,
         analyser: Analyser<D>,
-    ) -> AbstractInterpreter<D> {
+    ) -> AbstractInterpreter {
         let analyser = analyser.checked_by(self.self_check.as_ref());
         let (targets, first) = (self.targets.clone(), self.config.absint_precision as usize);
         AbstractInterpreter::new(analyser, targets, first, self.wanted.clone())

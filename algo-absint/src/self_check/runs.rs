@@ -14,6 +14,7 @@ use rustc_hash::FxHashMap;
 
 use super::{STEPS_PER_RUN, SelfCheck};
 use crate::blocks::Functions;
+use crate::erased::{AnyDomain, State};
 use crate::findings::{Findings, Log};
 
 /// The visits of all locations together that are compared before they are only sampled.
@@ -22,12 +23,12 @@ const DENSE_VISITS: usize = 4_000;
 const MAX_WORK: usize = 2_000_000;
 
 /// What a pass claims about all executions.
-pub(crate) struct Claims<'a, D: Interpretable> {
-    pub(crate) domain: &'a D,
+pub(crate) struct Claims<'a> {
+    pub(crate) domain: &'a dyn AnyDomain,
     pub(crate) functions: &'a Functions,
     pub(crate) program: &'a Program,
     /// Its flattened log.
-    pub(crate) log: &'a Log<D>,
+    pub(crate) log: &'a Log,
     /// The functions about which that says nothing.
     pub(crate) unanalysed: &'a BTreeSet<FuncId>,
     /// The results of this pass and the earlier ones.
@@ -39,9 +40,10 @@ pub(crate) struct Claims<'a, D: Interpretable> {
 /// The comparison of the runs with one pass.
 struct Comparison<'a, D: Interpretable> {
     check: &'a SelfCheck,
-    claims: &'a Claims<'a, D>,
+    domain: &'a D,
+    claims: &'a Claims<'a>,
     /// The states at each location. The one that has matched last comes first.
-    states: FxHashMap<NodeId, Vec<&'a D::State>>,
+    states: FxHashMap<NodeId, Vec<&'a State>>,
     /// How often each location has been visited, and up to which count each visit is compared.
     visits: Vec<usize>,
     dense: usize,
@@ -52,7 +54,7 @@ struct Comparison<'a, D: Interpretable> {
 
 impl SelfCheck {
     /// Records a defect at a location, unless there is an earlier one.
-    fn fail<D: Interpretable>(&self, claims: &Claims<'_, D>, node: NodeId, why: &str) -> Stop {
+    fn fail(&self, claims: &Claims<'_>, node: NodeId, why: &str) -> Stop {
         let place = claims.program.location(claims.functions.span(node));
         Stop::Internal(self.failure.get_or_init(|| format!("{place}: {why}")).clone())
     }
@@ -61,11 +63,7 @@ impl SelfCheck {
     ///
     /// # Errors
     /// [`Stop::Internal`] if a test has failed, which is also recorded.
-    pub(crate) fn test_induction<D: Interpretable>(
-        &self,
-        _: &Cx,
-        claims: &Claims<'_, D>,
-    ) -> Result<(), Stop> {
+    pub(crate) fn test_induction(&self, _: &Cx, claims: &Claims<'_>) -> Result<(), Stop> {
         if let Some((node, why)) = claims.log.induction.failure {
             return Err(self.fail(claims, node, why));
         }
@@ -81,7 +79,7 @@ impl SelfCheck {
     pub(crate) fn test<D: Interpretable + Concretisation>(
         &self,
         cx: &Cx,
-        claims: &Claims<'_, D>,
+        claims: &Claims<'_>,
     ) -> Result<(), Stop> {
         if claims.log.induction.failure.is_some() || matches!(claims.functions.cfg, Cfg::Program(_))
         {
@@ -93,6 +91,7 @@ impl SelfCheck {
         }
         let mut comparison = Comparison {
             check: self,
+            domain: claims.domain.get::<D>(),
             claims,
             states,
             visits: vec![0; self.ir.module.graph.len()],
@@ -154,8 +153,8 @@ impl<D: Interpretable + Concretisation> Comparison<'_, D> {
         let states = self.states.entry(node).or_default();
         let mut mismatches = Vec::new();
         for at in 0..states.len() {
-            self.work += self.claims.domain.size(states[at]);
-            match self.claims.domain.admits(states[at], execution) {
+            self.work += self.domain.size(states[at].get::<D>());
+            match self.domain.admits(states[at].get::<D>(), execution) {
                 Ok(()) => {
                     states[..=at].rotate_right(1);
                     return Ok(());

@@ -13,9 +13,9 @@ use super::{Cfg, Domain, Env, Units};
 use crate::PartitionKey;
 
 /// A domain that `algo-absint` can run.
-pub trait Interpretable: Passes + Summaries + Modular {}
+pub trait Interpretable: Passes + Summaries + Modular + 'static {}
 
-impl<D: Passes + Summaries + Modular> Interpretable for D {}
+impl<D: Passes + Summaries + Modular + 'static> Interpretable for D {}
 
 /// How much a domain is to distinguish. Each level has all that the earlier ones have.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -323,7 +323,7 @@ pub trait Resumable: Interpretable {
 /// The analysis of each function without its callers, for the arguments of all its calls.
 pub trait Modular: Domain {
     /// A set of values for the parameters of a function.
-    type Arguments: Clone;
+    type Arguments: Clone + Send + Sync + 'static;
 
     /// The arguments in an entry state.
     fn arguments(&self, func: FuncId, entry: &Self::State) -> Self::Arguments;
@@ -345,7 +345,7 @@ pub trait Modular: Domain {
 }
 
 /// A modular analysis of several functions at the same time, each on a thread with a domain of its own.
-pub trait Parallel: Modular<State: Send + Sync, Arguments: Send + Sync> + Send {
+pub trait Parallel: Modular + Send {
     /// A domain for the same pass, in which the arguments that this one knows mean the same.
     #[must_use]
     fn fork(&self) -> Self;

@@ -79,7 +79,7 @@ pub trait Units<S> {
 }
 
 /// A domain with [`Units`] of which several copies, the *forks*, can analyse different units at the same time.
-pub trait ParallelUnits: Modular<Arguments: Send + Sync> + Send + Sized {
+pub trait ParallelUnits: Modular + Send + Sized {
     /// Makes `count` forks, while no unit is being analysed. This domain may go on too. Until all are merged,
     /// at most one of them may analyse each of the units that exist now.
     fn split(&mut self, count: usize) -> Vec<Self>;
