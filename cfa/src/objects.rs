@@ -19,7 +19,7 @@ use crate::checks::{Fault, Operands};
 use crate::exprs::Exprs;
 use crate::ids::{ExprId, FuncId, NodeId, ObjectId, RegionId, VarId};
 use crate::ir::ShortList;
-use crate::ir::{ExprKind, Function, IntTy, Object, Op, Roots, Scope, Span, Var};
+use crate::ir::{Body, ExprKind, Function, IntTy, Linkage, Object, Op, Roots, Scope, Span, Var};
 use crate::machine_model::MachineModel;
 
 /// An expression that creates, moves or relates pointers. All have the width of a pointer.
@@ -346,6 +346,23 @@ impl Module {
         let var = self.temporary(name, ty, scope);
         self.vars[var.index()].ghost = true;
         var
+    }
+
+    /// Adds a function without parameters and edges.
+    pub fn add_function(&mut self, name: &str, span: Span) -> (FuncId, Body) {
+        let func = FuncId::new(self.funcs.len());
+        let body = Body { entry: self.graph.node(func, true), exit: self.graph.node(func, true) };
+        self.funcs.push(Function {
+            name: self.names.fresh(name),
+            linkage: Linkage::Internal,
+            meets_devices: false,
+            params: Vec::new(),
+            ret: None,
+            body: Some(body),
+            span,
+            role: crate::FunctionRole::Ordinary,
+        });
+        (func, body)
     }
 
     /// The value of a variable.

@@ -17,6 +17,9 @@ use crate::{
     Role, Scope, VarId,
 };
 
+/// The functions of SV-COMP that begin and end an atomic section.
+pub const COMPETITION_SECTION: [&str; 2] = ["__VERIFIER_atomic_begin", "__VERIFIER_atomic_end"];
+
 /// An operation on threads. Each variant gives the function of `models/threads.c` with its parameters.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Primitive {

@@ -44,6 +44,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "c-expand",
             "c-assembly",
             "c-libc",
+            "cfa-firmware",
         ],
     ),
     ("c-rtos", &["cfa", "cfa-c"]),

@@ -6,13 +6,12 @@
 //! too. If the program subscripts `argv` only by small constants, just those strings exist, so that
 //! it needs no loop.
 
+use cfa::cursor::Builder;
 use cfa::{
     AllocKind, BinOp, ExprId, ExprKind, HavocOrigin, IntTy, Module, Op, PointerExpr, RegionId,
     Scope, VarId,
 };
 use rustc_hash::FxHashSet;
-
-use cfa::cursor::Builder;
 
 /// Linux's `MAX_ARG_STRLEN`, which includes the terminator.
 const MAX_SIZE: i128 = 1 << 17;

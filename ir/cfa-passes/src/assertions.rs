@@ -3,11 +3,11 @@
 //!
 //! A branch that no execution takes leads there from the failure.
 
+use cfa::cursor::Builder;
 use cfa::{Module, NodeId, Op, Span};
 use rustc_hash::FxHashSet;
 
 use crate::Sites;
-use cfa::cursor::Builder;
 
 /// The failure of an assertion, after which an execution ends.
 #[derive(Clone, Copy)]

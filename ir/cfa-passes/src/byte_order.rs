@@ -4,9 +4,10 @@
 //!
 //! The front end follows each load of several bytes by an assignment of its variable to itself.
 
-use crate::orders::Expansions;
 use cfa::{BinOp, ExprId, Exprs, IntTy, Module, Op};
 use cfa_analysis::memory::Partition;
+
+use crate::orders::Expansions;
 
 /// Reverses the bytes of the accesses among the first `count` edges, unless all accesses of their
 /// memory have the same width and alignment.

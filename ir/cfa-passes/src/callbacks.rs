@@ -17,10 +17,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use cfa::cursor::Builder;
 use cfa::pointees::{Pointee, PointeeId, Pointees};
 use cfa::{
-    Body, Construct, FuncId, Function, HavocOrigin, IntTy, Linkage, Module, ObjectId, Op, Options,
-    Scope, Span, VarId,
+    Construct, FuncId, HavocOrigin, IntTy, Linkage, Module, ObjectId, Op, Options, Scope, VarId,
 };
 use cfa_analysis::memory::{self, Callback, Escape};
 use cfa_analysis::starts_foreign_code;
@@ -28,7 +28,6 @@ use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::{Annotations, copies};
-use cfa::cursor::Builder;
 
 /// The most hooks that an assumption lists.
 const MAX_NAMES: usize = 8;
@@ -184,7 +183,7 @@ impl Hooks {
     /// Lets all assumed `calls` call the hooks, of which there is none yet.
     fn new(module: &mut Module, calls: &[OpaqueCall]) -> Self {
         let span = module.funcs[module.main.index()].span;
-        let (dispatcher, body) = new_function(module, "(hooks)", span);
+        let (dispatcher, body) = module.add_function("(hooks)", span);
         let dispatch = module.graph.edges.len();
         module.graph.edge(body.entry, body.exit, Op::Skip, span);
         let has_any = new_flag(module, "(a hook is given)");
@@ -199,7 +198,7 @@ impl Hooks {
     /// Replaces a call by one of a function in which its writes and the hooks alternate.
     fn wrap(&mut self, module: &mut Module, call: &AssumedCall, dispatcher: FuncId) {
         let cfa::Edge { op, span, .. } = module.graph.edges[call.edge].clone();
-        let (wrapper, body) = new_function(module, &format!("(call of {})", call.function), span);
+        let (wrapper, body) = module.add_function(&format!("(call of {})", call.function), span);
         let (mut writes, mut outer) = (Op::Skip, Vec::new());
         if let Op::Call { callee, args, .. } = op {
             self.stubs.insert(call.edge, callee);
@@ -286,23 +285,6 @@ pub(crate) fn refused_calls(module: &Module, is_of_kind: fn(&Construct) -> bool)
             && !module.is_model(module.func_of(at))
     };
     (0..module.graph.edges.len()).filter(is_wanted).collect()
-}
-
-/// A function without parameters and edges.
-pub(crate) fn new_function(module: &mut Module, name: &str, span: Span) -> (FuncId, Body) {
-    let func = FuncId::new(module.funcs.len());
-    let body = Body { entry: module.graph.node(func, true), exit: module.graph.node(func, true) };
-    module.funcs.push(Function {
-        name: module.names.fresh(name),
-        linkage: Linkage::Internal,
-        meets_devices: false,
-        params: Vec::new(),
-        ret: None,
-        body: Some(body),
-        span,
-        role: cfa::FunctionRole::Ordinary,
-    });
-    (func, body)
 }
 
 /// A global variable that starts as 0.

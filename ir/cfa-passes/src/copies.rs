@@ -3,13 +3,13 @@
 
 use std::ops::Range;
 
-use crate::orders::Expansions;
+use cfa::cursor::Builder;
 use cfa::objects::CopyShape;
 use cfa::{
     BinOp, CmpOp, ExprId, Filling, HavocOrigin, IntTy, Module, ObjectOp, Op, Region, RegionId,
 };
 
-use cfa::cursor::Builder;
+use crate::orders::Expansions;
 
 /// The most iterations that are unrolled.
 const MAX_UNROLLED: i128 = 64;

@@ -8,6 +8,7 @@
 use std::ops::Range;
 
 use cfa::builder::Adjacency;
+use cfa::cursor::Builder;
 use cfa::objects::Query;
 use cfa::{
     AllocKind, BinOp, CmpOp, ExprId, ExprKind, Module, NodeId, ObjectId, Op, RegionId, Scope, VarId,
@@ -16,7 +17,6 @@ use itertools::Itertools;
 
 use crate::iteration::Plans;
 use crate::{Annotations, Sites};
-use cfa::cursor::Builder;
 
 /// The frame conditions of a module, and the writes that are compared with them.
 #[derive(Clone)]
@@ -27,6 +27,15 @@ pub struct Frames {
     pub frames: Vec<Frame>,
     /// The writes.
     pub tests: Vec<FrameTest>,
+    /// Whether the module has the code for its frames already.
+    pub(crate) is_instrumented: bool,
+}
+
+impl Frames {
+    /// No frames and no tests yet.
+    pub fn new(state: FrameState) -> Self {
+        Self { state, frames: Vec::new(), tests: Vec::new(), is_instrumented: false }
+    }
 }
 
 /// The global ghost variables that describe the current frame. They are initially 0.
@@ -125,8 +134,10 @@ pub(crate) struct Slots {
 
 /// Replaces the loops with contracts by single iterations, and adds the code for all frames.
 pub(crate) fn instrument(module: &mut Module, annotations: &mut Annotations, sites: &mut Sites) {
-    let Some(mut frames) = annotations.frames.take() else { return };
-    annotations.frame_state = Some(frames.state);
+    let Some(mut frames) = annotations.frames.take_if(|frames| !frames.is_instrumented) else {
+        return;
+    };
+    annotations.frames = Some(Frames { is_instrumented: true, ..Frames::new(frames.state) });
     let contracts = &annotations.loop_contracts;
     let plans = Plans::new(module, contracts, &annotations.long_jumps);
     let counts = frames.frames.iter().map(|frame| frame.permits.len());
@@ -134,7 +145,7 @@ pub(crate) fn instrument(module: &mut Module, annotations: &mut Annotations, sit
     plans.apply(module, contracts, &slots, &mut frames, sites);
     let always_permitted = AlwaysPermitted::of(module, &frames.frames);
     // A handler must see neither targets that violate their invariant, nor one half of a frame.
-    let atomic = &mut annotations.interrupts.atomic;
+    let atomic = &mut annotations.firmware.interrupts.atomic;
     // Where one edge ends several frames, the code that is inserted last runs first.
     for frame in &frames.frames {
         let mut restoring = Vec::new();

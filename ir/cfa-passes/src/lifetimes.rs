@@ -4,17 +4,18 @@
 //! A local whose address cannot outlive its block keeps one address for all its lifetimes and needs no
 //! guard. Any other is allocated anew for each lifetime.
 
+use cfa::cursor::Builder;
 use cfa::ir::ShortList;
 use cfa::{
     AllocKind, ExprId, FuncId, Module, ObjectId, ObjectOp, Op, Options, RegionId, Scope, Span,
     VarId,
 };
+use cfa_analysis::memory::Survey;
 use cfa_flatten::shadow::{Local, Scopes};
 use rustc_hash::FxHashMap;
 
-use crate::survey::Survey;
+use crate::survey::survey;
 use crate::{Annotations, NeedsExternalsInMemory, copies};
-use cfa::cursor::Builder;
 
 /// The declared locals whose addresses may outlive them, in ascending order.
 pub(crate) fn escaping_objects(
@@ -25,7 +26,7 @@ pub(crate) fn escaping_objects(
     if annotations.scopes.locals.is_empty() {
         return Ok(Vec::new());
     }
-    let Survey { mut module, partition, .. } = Survey::new(module, annotations, options)?;
+    let Survey { mut module, partition, .. } = survey(module, annotations, options)?;
     if !cfa_flatten::shadow::needs_instrumentation(&module, &partition, options) {
         return Ok(Vec::new());
     }

@@ -7,6 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use cfa::cursor::Builder;
 use cfa::objects::{Check, Query};
 use cfa::{
     BinOp, CmpOp, ExprId, ExprKind, Module, NodeId, ObjectId, ObjectOp, Op, PointerExpr, Scope,
@@ -14,8 +15,6 @@ use cfa::{
 };
 use cfa_analysis::memory::{Offset, Partition, Pointer, Provenance};
 use rustc_hash::FxHashSet;
-
-use cfa::cursor::Builder;
 
 /// The size in bytes up to which an object is taken for a scalar.
 const SCALAR_BYTES: u64 = 8;

@@ -6,10 +6,11 @@
 
 use std::collections::BTreeMap;
 
-use crate::havoc::{Rewrite, rewrite_with_havocs};
 use cfa::{CmpOp, ExprId, ExprKind, HavocOrigin, Module, ObjectId, ObjectOp, Op};
 use cfa_analysis::memory::{Offset, Partition, Pointer, Provenance};
 use rustc_hash::FxHashMap;
+
+use crate::havoc::{Rewrite, rewrite_with_havocs};
 
 /// What a counterexample that compares such pointers depends on.
 pub const OVERLAP_OF_LITERALS: &str = "whether literals share their storage";

@@ -9,11 +9,12 @@
 //! An unsupported call of foreign code may jump to any active call of `setjmp`. So may any function
 //! without a body, if the address of a buffer is stored or passed on.
 //!
-//! A signal handler may jump too. Once the pass `firmware` has decided where handlers run,
+//! A signal handler may jump too. Once the pass `preemption` has decided where handlers run,
 //! [`Expansion::leave_handlers`] lets the interrupted code unwind from there.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use cfa::cursor::Builder;
 use cfa::objects::Check;
 use cfa::{
     BinOp, CmpOp, Construct, ExprId, Fault, FuncId, HavocOrigin, IntTy, Module, NodeId, Op,
@@ -24,7 +25,6 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::Annotations;
 use crate::callbacks::refused_calls;
-use cfa::cursor::Builder;
 
 /// The type of the numbers of activations, which never wrap around.
 const ACTIVATION: IntTy = IntTy { bits: 64, signed: false };

@@ -10,7 +10,8 @@ use cfa::{
     Derivation, Guard, LoopSites, Loops, Module, NodeId, Op, Options, Program, Source, Span,
 };
 
-use crate::{Annotations, Flattened, NeedsExternalsInMemory, Sites, iteration, run};
+use crate::pipeline::State;
+use crate::{Annotations, Flattened, NeedsExternalsInMemory, Sites, flatten, iteration};
 
 /// What the front end makes of a program. See [`Program`] for the fields that it has too.
 #[derive(Clone)]
@@ -44,10 +45,13 @@ impl Lowered {
     ) -> Result<Program, NeedsExternalsInMemory> {
         let options = &self.options;
         // Once the frames are code, loop abstraction has taken place.
-        let keeps_skips = options.loop_sites && self.annotations.frame_state.is_none();
+        let is_abstracted = self.annotations.frames.as_ref().is_some_and(|it| it.is_instrumented);
+        let keeps_skips = options.loop_sites && !is_abstracted;
         let is_kept = keeps_skips && iteration::permits_guesses(&self);
         let lowered = if is_kept { Some(Arc::new(self.clone()) as _) } else { None };
-        let flat = run(self.module, self.annotations, self.sites, options)?;
+        let mut state = State::new(self.module, self.annotations, self.sites, options);
+        state.run(|_, _| {})?;
+        let flat = flatten(state);
         let Flattened { module, sites: Sites { calls, labels, marks }, .. } = flat;
 
         let (sources, library) = (self.sources, module.library);

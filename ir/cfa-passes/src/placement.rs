@@ -2,14 +2,14 @@
 //! Over-approximates the values that depend on the placement of objects, so that a proof for the
 //! reference placement covers every placement.
 
-use crate::havoc::{Rewrite, rewrite_with_havocs};
+use cfa::cursor::Builder;
 use cfa::objects::Query;
 use cfa::{BinOp, CmpOp, ExprId, ExprKind, HavocOrigin, IntTy, Module, ObjectOp, Op, UnOp};
 use cfa_analysis::memory::{Dependence, Dependences, Observation};
 use rustc_hash::FxHashSet;
 
 use crate::Stub;
-use cfa::cursor::Builder;
+use crate::havoc::{Rewrite, rewrite_with_havocs};
 
 /// The accesses whose address has passed through an integer and may have left its object, each as the
 /// index of its edge and that address. A call of code that is not analysed accesses all its arguments.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Assigns the regions of the points-to analysis to the memory operations.
 
+use cfa::cursor::Builder;
 use cfa::objects::CopyShape;
 use cfa::{
     BinOp, CmpOp, ExprId, FuncId, HavocOrigin, IntTy, Module, ObjectId, ObjectOp, Op, RegionId,
@@ -8,8 +9,6 @@ use cfa::{
 };
 use cfa_analysis::memory::{Partition, UnknownAccess};
 use rustc_hash::{FxHashMap, FxHashSet};
-
-use cfa::cursor::Builder;
 
 /// Bound the size of the guard of an access. Omitting objects only rejects more counterexamples.
 const MAX_INTERVALS: usize = 32;

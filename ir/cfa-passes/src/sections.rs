@@ -21,7 +21,7 @@ use cfa::{
 use cfa_analysis::CallGraph;
 use itertools::Itertools;
 
-use crate::survey::Survey;
+use crate::survey::survey;
 use crate::{Annotations, NeedsExternalsInMemory};
 
 /// The alignment in bytes of a section, and of the parts of one whose size is not known.
@@ -225,7 +225,7 @@ pub(crate) fn confine(
     if sections.all.is_empty() && annotations.linker.early.is_empty() {
         return Ok(());
     }
-    let survey = Survey::new(module, annotations, options)?;
+    let survey = survey(module, annotations, options)?;
     let (provenance, startup) = (survey.provenance(), module.startup_edges());
     let objects_of =
         |pointer| BTreeSet::from_iter(provenance.value(&survey.module, pointer).objects());

@@ -5,6 +5,7 @@
 //! member that an argument points to is overwritten with inputs. Objects behind further pointers are
 //! only possibly reachable, so they get unmodelled values, on which no counterexample may depend.
 
+use cfa::cursor::Builder;
 use cfa::objects::Query;
 use cfa::{
     BinOp, CmpOp, ExprId, FuncId, HavocOrigin, IntTy, Module, ObjectId, Op, Region, RegionId,
@@ -14,7 +15,6 @@ use cfa_analysis::memory::{Callback, Escape, Partition, Reach, Targets};
 
 use crate::copies::{Cell, for_each_cell};
 use crate::frames::FrameState;
-use cfa::cursor::Builder;
 
 /// A function whose body performs the side effects of code that is not analysed.
 #[derive(Clone)]

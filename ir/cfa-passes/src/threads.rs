@@ -4,19 +4,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use cfa::cursor::Builder;
 use cfa::objects::Check;
-use cfa::threads::{AccessKind, Primitive, SharedAccess};
+use cfa::threads::{AccessKind, COMPETITION_SECTION, Primitive, SharedAccess};
 use cfa::{ExprId, Fault, FuncId, IntTy, Module, ObjectOp, Op, Operands, Scope, VarId};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::{Annotations, Sites};
-use cfa::cursor::Builder;
 
-/// The functions of SV-COMP that begin and end an atomic section.
-pub(crate) const COMPETITION_SECTION: [&str; 2] =
-    ["__VERIFIER_atomic_begin", "__VERIFIER_atomic_end"];
-
-/// By the same convention, the body of a function whose name starts with this is such a section.
+/// By the convention of SV-COMP, the body of a function whose name starts with this is atomic.
 const ATOMIC_FUNCTION: &str = "__VERIFIER_atomic_";
 
 /// What is assumed about the stubs, whose accesses are not marked.
@@ -60,9 +56,13 @@ pub(crate) fn mark_sections(module: &mut Module, sites: &Sites) {
 
 /// Puts a guard of [`Fault::DataRace`] before each access that another thread may see. The locals whose
 /// addresses may get to one must be allocated dynamically by now.
-pub(crate) fn mark_accesses(module: &mut Module, annotations: &Annotations) {
+pub(crate) fn mark_accesses(
+    module: &mut Module,
+    annotations: &Annotations,
+    valid_accesses: &FxHashSet<usize>,
+) {
     let mut unmarked = FxHashSet::from_iter(module.startup_edges());
-    unmarked.extend(&annotations.valid_accesses);
+    unmarked.extend(valid_accesses);
     let (is_synchronising, fresh) =
         (module.synchronising_functions(), module.fresh_library_pointers());
     let mut bit_fields = FxHashMap::default();

@@ -145,7 +145,7 @@ struct Contents {
 }
 
 /// The [`Origins`] of the values of a module.
-pub struct Addresses<'m> {
+pub(crate) struct Addresses<'m> {
     module: &'m Module,
     pub(crate) provenance: &'m Provenance,
     /// The objects that are functions.
@@ -171,7 +171,7 @@ pub struct Addresses<'m> {
 impl<'m> Addresses<'m> {
     /// `module` has regions and expanded copies. `original` has the stores that the program never reads as well. `passed` has the
     /// arguments of the functions without a body, each with its call, and `volatile` the addresses of the lvalues with that qualifier.
-    pub fn new(
+    pub(crate) fn new(
         module: &'m Module,
         original: &Module,
         provenance: &'m Provenance,

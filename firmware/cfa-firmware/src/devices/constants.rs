@@ -18,14 +18,14 @@ const MAX_COMBINATIONS: usize = 256;
 const MAX_DEPTH: usize = 6;
 
 /// What gives each variable its values.
-pub struct Constants {
+pub(crate) struct Constants {
     /// `None` stands for an operation other than an assignment or the passing of an argument.
     definitions: FxHashMap<VarId, Vec<Option<ExprId>>>,
 }
 
 impl Constants {
     /// Those of the reachable code of a module.
-    pub fn new(module: &Module) -> Self {
+    pub(crate) fn new(module: &Module) -> Self {
         let mut definitions = FxHashMap::<_, Vec<_>>::default();
         let mut define = |var, value| definitions.entry(var).or_default().push(value);
         module.funcs[module.main.index()].params.iter().for_each(|&param| define(param, None));
@@ -42,7 +42,7 @@ impl Constants {
     }
 
     /// All values of an expression; `None` if they are too many, or not known.
-    pub fn values(&self, module: &Module, id: ExprId) -> Option<BTreeSet<i128>> {
+    pub(crate) fn values(&self, module: &Module, id: ExprId) -> Option<BTreeSet<i128>> {
         self.values_within(module, id, MAX_DEPTH)
     }
 

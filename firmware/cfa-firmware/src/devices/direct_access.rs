@@ -19,14 +19,14 @@ use cfa::firmware::External;
 use cfa::objects::{Check, Query};
 use cfa::{ExprId, Fault, HavocOrigin, IntTy, Module, ObjectId, Op, Operands, Scope, VarId};
 
-pub use crate::devices::addresses::Addresses;
+pub(crate) use crate::devices::addresses::Addresses;
 use crate::devices::addresses::{Found, Objects};
 
 /// The most objects that one store is compared with.
 const MAX_CANDIDATES: usize = 16;
 
 /// What is assumed about the devices.
-pub const ASSUMPTION: &str = "a device writes only to objects of whose addresses it is given something, and may do so at any time";
+pub(crate) const ASSUMPTION: &str = "a device writes only to objects of whose addresses it is given something, and may do so at any time";
 
 /// What an abstract object is to a device.
 enum Target {
@@ -49,16 +49,16 @@ fn target(module: &Module, addresses: &Addresses<'_>, object: usize) -> Target {
 
 /// The flags of the objects that devices may be given.
 #[derive(Default)]
-pub struct Given {
+pub(crate) struct Given {
     /// For each object, the variable that is 1 once it has certainly been given.
     certain: BTreeMap<ObjectId, VarId>,
     /// The variable that is 1 once one of the `doubtful` objects may have been given.
     doubt: Option<VarId>,
     doubtful: BTreeSet<ObjectId>,
     /// Whether allocated objects are among those.
-    pub has_allocated: bool,
+    pub(crate) has_allocated: bool,
     /// The edges of each piece of code that sets several flags. A store does that at once.
-    pub steps: Vec<std::ops::RangeInclusive<usize>>,
+    pub(crate) steps: Vec<std::ops::RangeInclusive<usize>>,
     /// Whether [`Fault::UncheckedOutput`] is selected. Otherwise each suspect counts as given in part.
     reports_suspects: bool,
     /// The first store with such a guard. All are one check at its place, since the same fact proves them.
@@ -67,23 +67,23 @@ pub struct Given {
 
 impl Given {
     /// Those of a program that has given nothing yet, and is checked for some `faults`.
-    pub fn new(faults: &cfa::Faults) -> Self {
+    pub(crate) fn new(faults: &cfa::Faults) -> Self {
         Self { reports_suspects: faults.contains(&Fault::UncheckedOutput), ..Self::default() }
     }
 
     /// The declared objects that may be given.
-    pub fn objects(&self) -> BTreeSet<ObjectId> {
+    pub(crate) fn objects(&self) -> BTreeSet<ObjectId> {
         self.certain.keys().chain(&self.doubtful).copied().collect()
     }
 
     /// The variables of the flags.
-    pub fn flags(&self) -> BTreeSet<VarId> {
+    pub(crate) fn flags(&self) -> BTreeSet<VarId> {
         self.certain.values().copied().chain(self.doubt).collect()
     }
 
     /// Emits the code for a value that is stored to a device. It is `known` in the module of `addresses`. A register
     /// that `is_for_code` takes the address of a table of functions.
-    pub fn give(
+    pub(crate) fn give(
         &mut self,
         code: &mut Builder<'_>,
         addresses: &Addresses<'_>,
@@ -206,7 +206,7 @@ impl Given {
 
     /// Emits the code that follows a load into `var`. `sources` has the declared objects that it may have read, and `None` for the
     /// allocated ones, each with the result of [`may_point_to`].
-    pub fn overwrite(
+    pub(crate) fn overwrite(
         &self,
         code: &mut Builder<'_>,
         var: VarId,
@@ -254,7 +254,7 @@ fn can_name(code: &Builder<'_>, object: ObjectId) -> bool {
 }
 
 /// A condition that holds if a pointer has a declared object. It is exact unless that is a local of another function.
-pub fn may_point_to(code: &mut Builder<'_>, pointer: ExprId, object: ObjectId) -> ExprId {
+pub(crate) fn may_point_to(code: &mut Builder<'_>, pointer: ExprId, object: ObjectId) -> ExprId {
     if can_name(code, object) {
         code.points_to(pointer, object)
     } else {

@@ -18,7 +18,7 @@ use crate::devices::addresses::{Addresses, Member};
 
 /// What flows into a divisor, or into a branch of a function that may set it to 0, as the `default` of a `switch` on a register
 /// does. `module` is that of the `addresses`.
-pub fn divisor_sources(module: &Module, addresses: &Addresses<'_>) -> Tainted {
+pub(crate) fn divisor_sources(module: &Module, addresses: &Addresses<'_>) -> Tainted {
     let (edges, mut divisors) = (module.reachable_edges(), Vec::new());
     for &at in &edges {
         if let Some(&ObjectOp::Check(Check::Guard { fault: Fault::DivisionByZero, cond, .. })) =

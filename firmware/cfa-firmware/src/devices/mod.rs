@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What devices do to a program. The pass `firmware` of `cfa-passes` applies it to a module.
+//! What devices do to a program.
 //!
 //! | Module | Contents |
 //! |---|---|
+//! | [`accesses`] | the code in place of the accesses to device memory |
 //! | [`constants`] | the few values that an address or a stored value may have |
 //! | [`dividers`] | the loads from which a divisor is computed |
 //! | [`processor`] | the addresses and meanings of the registers of a Cortex-M |
@@ -14,15 +15,16 @@
 //!
 //! The functions here find the accesses that may go to a device.
 
+pub(crate) mod accesses;
 mod addresses;
-pub mod constants;
-pub mod direct_access;
-pub mod dividers;
-pub mod processor;
-pub mod program_memory;
-pub mod registers;
-pub mod startup;
-pub mod two_wire;
+pub(crate) mod constants;
+pub(crate) mod direct_access;
+pub(crate) mod dividers;
+pub(crate) mod processor;
+pub(crate) mod program_memory;
+pub(crate) mod registers;
+pub(crate) mod startup;
+pub(crate) mod two_wire;
 
 use std::ops::RangeInclusive;
 
@@ -32,23 +34,23 @@ use cfa_analysis::memory::{Carrier, Tainted, taint, taint_by_name};
 use rustc_hash::FxHashSet;
 
 /// The type of the variables that mask interrupts.
-pub const FLAG: cfa::IntTy = cfa::IntTy { bits: 8, signed: false };
+pub(crate) const FLAG: cfa::IntTy = cfa::IntTy { bits: 8, signed: false };
 
 /// A smaller constant is rather a member of the structure at a null pointer. The RAM of an AVR begins here.
 const LEAST_ABSOLUTE: i128 = 0x60;
 
 /// A store whose address is a constant number, to which an index may be added, as in `NVIC->IP[irq] = 0x40`.
-pub struct RegisterStore {
+pub(crate) struct RegisterStore {
     /// The number of its edge.
-    pub edge: usize,
+    pub(crate) edge: usize,
     /// That constant.
-    pub address: i128,
+    pub(crate) address: i128,
     /// The value.
-    pub value: ExprId,
+    pub(crate) value: ExprId,
 }
 
 /// Those in all functions.
-pub fn register_stores(module: &Module) -> Vec<RegisterStore> {
+pub(crate) fn register_stores(module: &Module) -> Vec<RegisterStore> {
     let as_store = |edge: usize| {
         let Op::Store { addr, value, .. } = module.graph.edges[edge].op else { return None };
         Some(RegisterStore { edge, address: module.exprs.as_const(root(module, addr))?, value })
@@ -57,7 +59,7 @@ pub fn register_stores(module: &Module) -> Vec<RegisterStore> {
 }
 
 /// The pointer to which the offsets and indices of an address are added.
-pub fn root(module: &Module, mut address: ExprId) -> ExprId {
+pub(crate) fn root(module: &Module, mut address: ExprId) -> ExprId {
     loop {
         address = match module.exprs.get(address).kind {
             ExprKind::Pointer(PointerExpr::Offset { base, .. }) => base,
@@ -71,7 +73,7 @@ pub fn root(module: &Module, mut address: ExprId) -> ExprId {
 }
 
 /// The sum of the constant parts of an address, in bytes.
-pub fn displacement(module: &Module, address: ExprId) -> i128 {
+pub(crate) fn displacement(module: &Module, address: ExprId) -> i128 {
     let constant = |id| module.exprs.as_const(id).unwrap_or(0);
     match module.exprs.get(address).kind {
         ExprKind::Pointer(PointerExpr::Offset { base, index, scale }) => {
@@ -83,7 +85,7 @@ pub fn displacement(module: &Module, address: ExprId) -> i128 {
 }
 
 /// Whether an expression is a constant address in device memory.
-pub fn is_device_constant(module: &Module, id: ExprId) -> bool {
+pub(crate) fn is_device_constant(module: &Module, id: ExprId) -> bool {
     module.exprs.as_const(id).is_some_and(|value| module.is_device_memory(value, value))
 }
 
@@ -93,7 +95,7 @@ pub fn is_device_constant(module: &Module, id: ExprId) -> bool {
 ///
 /// One region often has nearly all objects, so each pointer that is loaded from it may be such a pointer. If the addresses of the `volatile`
 /// lvalues are given, a pointer that is loaded through another counts only for those. Any other access through it must then fail a check.
-pub fn device_pointers(
+pub(crate) fn device_pointers(
     module: &Module,
     converted: &FxHashSet<ExprId>,
     volatile: Option<&FxHashSet<ExprId>>,
@@ -168,7 +170,7 @@ pub fn device_pointers(
 
 /// The pointers that come from a constant which is `converted` to a pointer, and is neither null nor in device memory. Those that
 /// are loaded through other pointers are missed.
-pub fn absolute_pointers(module: &Module, converted: &FxHashSet<ExprId>) -> Tainted {
+pub(crate) fn absolute_pointers(module: &Module, converted: &FxHashSet<ExprId>) -> Tainted {
     let exprs = &module.exprs;
     let is_absolute = |&id: &ExprId| {
         let is_made = converted.contains(&id)
@@ -188,13 +190,13 @@ pub fn absolute_pointers(module: &Module, converted: &FxHashSet<ExprId>) -> Tain
 }
 
 /// Notes that the function of an edge [meets devices](cfa::Function::meets_devices).
-pub fn note_access(module: &mut Module, edge: usize) {
+pub(crate) fn note_access(module: &mut Module, edge: usize) {
     let func = module.func_of(edge);
     module.funcs[func.index()].meets_devices = true;
 }
 
 /// Notes the same for the library models that call such a model.
-pub fn note_calling_models(module: &mut Module) {
+pub(crate) fn note_calling_models(module: &mut Module) {
     let graph = CallGraph::of_module(module);
     let models = (0..module.funcs.len()).map(FuncId::new).filter(|&it| module.is_model(it));
     for func in Vec::from_iter(models) {
@@ -206,7 +208,7 @@ pub fn note_calling_models(module: &mut Module) {
 }
 
 /// What may be computed from a constant in a `range` of addresses.
-pub fn made_from_constants(module: &Module, range: &RangeInclusive<i128>) -> Tainted {
+pub(crate) fn made_from_constants(module: &Module, range: &RangeInclusive<i128>) -> Tainted {
     let (exprs, word) = (&module.exprs, module.machine.size_type());
     let is_within =
         |&id: &ExprId| exprs.as_const(id).is_some_and(|it| range.contains(&word.wrap(it)));

@@ -4,15 +4,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
-use crate::devices::constants::Constants;
-use crate::devices::register_stores;
-use crate::devices::registers::Registers;
 use cfa::cursor::Builder;
 use cfa::firmware::{Bit, Handler, Irq, Origin, Register};
 use cfa::{Architecture, BinOp, CmpOp, ExprId, FuncId, Module, Op, VarId};
 use cfa_analysis::CallGraph;
 use itertools::Itertools;
 use rustc_hash::FxHashSet;
+
+use crate::devices::constants::Constants;
+use crate::devices::register_stores;
+use crate::devices::registers::Registers;
 
 /// The first set-enable, clear-enable and priority registers of the NVIC.
 const NVIC_ISER: u64 = 0xe000_e100;
@@ -29,53 +30,53 @@ const PRIORITIES: [RangeInclusive<i128>; 2] =
 const SYST_CSR: u64 = 0xe000_e010;
 const SYST_RVR: u64 = 0xe000_e014;
 /// The register whose bits 8 to 10 say how many bits of a priority do not matter for nesting.
-pub const AIRCR: u64 = 0xe000_ed0c;
+pub(crate) const AIRCR: u64 = 0xe000_ed0c;
 /// The register with the address of the vector table.
-pub const VTOR: u64 = 0xe000_ed08;
+pub(crate) const VTOR: u64 = 0xe000_ed08;
 /// The bit that enables SysTick's interrupt.
-pub const TICKINT: Bit = Bit::of(SYST_CSR, 1);
+pub(crate) const TICKINT: Bit = Bit::of(SYST_CSR, 1);
 /// The bit that makes it pending.
-pub const PENDSTSET: Bit = Bit::of(0xe000_ed04, 26);
+pub(crate) const PENDSTSET: Bit = Bit::of(0xe000_ed04, 26);
 /// The peripherals each of whose bits may also have a word of its own, and the first such word.
 const BIT_BAND: RangeInclusive<u64> = 0x4000_0000..=0x400f_ffff;
 const BIT_BAND_ALIAS: i128 = 0x4200_0000;
 /// All registers of the processor.
-pub const SYSTEM_CONTROL_SPACE: RangeInclusive<i128> = 0xe000_e000..=0xe000_efff;
+pub(crate) const SYSTEM_CONTROL_SPACE: RangeInclusive<i128> = 0xe000_e000..=0xe000_efff;
 
 /// The bits by which the NVIC enables and disables an interrupt of a device.
-pub fn enable_bits(Irq(number): Irq) -> Option<[Bit; 2]> {
+pub(crate) fn enable_bits(Irq(number): Irq) -> Option<[Bit; 2]> {
     let number = u32::try_from(number).ok()?;
     Some([NVIC_ISER, NVIC_ICER].map(|first| Bit::of(first, number)))
 }
 
 /// The address of the byte with the priority of an interrupt.
-pub fn priority_address(Irq(number): Irq) -> u64 {
+pub(crate) fn priority_address(Irq(number): Irq) -> u64 {
     let (first, index) = if number < 0 { (SHPR, number + 12) } else { (NVIC_IPR, number) };
     first + index as u64
 }
 
 /// What the text of a program shows about its use of those registers.
 #[derive(Default)]
-pub struct Uses {
+pub(crate) struct Uses {
     /// Whether it stores to a priority register.
-    pub sets_priorities: bool,
+    pub(crate) sets_priorities: bool,
     /// Whether it stores to a set-enable register.
-    pub enables_devices: bool,
+    pub(crate) enables_devices: bool,
     /// Whether it stores to a device other than the processor, or passes a pointer to one on.
-    pub configures_devices: bool,
+    pub(crate) configures_devices: bool,
     /// Whether it may enable SysTick's interrupt.
-    pub starts_systick: bool,
+    pub(crate) starts_systick: bool,
     /// The registers that it writes at constant addresses.
-    pub written: Vec<Register>,
+    pub(crate) written: Vec<Register>,
     /// The same for the other devices: the size in bytes for each address.
-    pub written_peripherals: BTreeMap<u64, u32>,
+    pub(crate) written_peripherals: BTreeMap<u64, u32>,
     /// The names of the handlers without an enable bit that may read a register which it writes, as they do a mask of events.
-    pub configured_handlers: BTreeSet<String>,
+    pub(crate) configured_handlers: BTreeSet<String>,
 }
 
 impl Uses {
     /// Those of the entry function and the `handlers`. The addresses of the `volatile` lvalues are given.
-    pub fn of(
+    pub(crate) fn of(
         module: &Module,
         handlers: &[(FuncId, Handler)],
         volatile: &FxHashSet<ExprId>,
@@ -187,18 +188,18 @@ fn described(address: u64) -> Register {
 }
 
 /// The interrupts that have handlers, in a program whose vector table is not known.
-pub struct Served(Vec<Irq>);
+pub(crate) struct Served(Vec<Irq>);
 
 impl Served {
     /// `None` if the user has declared the handlers, or the number of one is not known.
-    pub fn of(handlers: &[(FuncId, Handler)]) -> Option<Self> {
+    pub(crate) fn of(handlers: &[(FuncId, Handler)]) -> Option<Self> {
         let maskable = handlers.iter().filter(|(_, it)| !it.is_unmaskable);
         let numbers = maskable.map(|(_, it)| it.irq.filter(|_| it.origin != Origin::Declared));
         numbers.collect::<Option<_>>().map(Self)
     }
 
     /// One interrupt.
-    pub fn only(irq: Irq) -> Option<Self> {
+    pub(crate) fn only(irq: Irq) -> Option<Self> {
         Some(Self(vec![irq]))
     }
 
@@ -222,20 +223,20 @@ impl Served {
 
 /// What a store to a device does that the model of the hardware lacks.
 #[derive(Default)]
-pub struct Watch {
+pub(crate) struct Watch {
     /// Whether the model has priorities that are neither stated nor read from the registers.
-    pub has_fixed_priorities: bool,
+    pub(crate) has_fixed_priorities: bool,
     /// The only interrupts that may be enabled.
-    pub served: Option<Served>,
+    pub(crate) served: Option<Served>,
     /// The variable that is 1 until the program enables some interrupt.
-    pub none_enabled: Option<VarId>,
+    pub(crate) none_enabled: Option<VarId>,
     /// The addresses in the bit-band alias of the bits that have a state.
     aliases: Vec<RangeInclusive<i128>>,
 }
 
 impl Watch {
     /// Watches the aliases of the bits that the model relies on. Whether a processor has those is not known.
-    pub fn follow_aliases(&mut self, registers: &Registers) {
+    pub(crate) fn follow_aliases(&mut self, registers: &Registers) {
         let bits = registers.bits.iter().map(|it| (it.bit.address, it.bit.number, 1));
         let kept = registers.tracked.iter().map(|it| &it.register).filter(|it| it.kept != 0);
         for (address, first, count) in bits.chain(kept.map(|it| (it.address, 0, 8 * it.bytes))) {
@@ -249,12 +250,12 @@ impl Watch {
     }
 
     /// The part of it that concerns other devices than the processor.
-    pub fn of_peripherals(&self) -> Self {
+    pub(crate) fn of_peripherals(&self) -> Self {
         Self { aliases: self.aliases.clone(), ..Self::default() }
     }
 
     /// Emits the code for a store to a device.
-    pub fn store(
+    pub(crate) fn store(
         &self,
         code: &mut Builder<'_>,
         constants: &Constants,

@@ -18,7 +18,7 @@ pub struct ProgramMemory {
 
 impl ProgramMemory {
     /// Whether the load of a variable reads the address space that has an object.
-    pub fn can_read(&self, var: VarId, object: ObjectId) -> bool {
+    pub(crate) fn can_read(&self, var: VarId, object: ObjectId) -> bool {
         self.loads.contains(&var) == self.objects.contains(&object)
             && !self.in_eeprom.contains(&object)
     }

@@ -16,7 +16,7 @@ use crate::devices::two_wire::TwoWire;
 
 /// What writing a [`MaskBit`] does.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum OnWrite {
+pub(crate) enum OnWrite {
     /// The bit takes the written value.
     Assign,
     /// A 1 sets it.
@@ -27,33 +27,33 @@ pub enum OnWrite {
 
 /// A bit that is 1 exactly if a variable is 0.
 #[derive(Clone, Copy)]
-pub struct MaskBit {
+pub(crate) struct MaskBit {
     /// Where it is.
-    pub bit: Bit,
+    pub(crate) bit: Bit,
     /// That variable.
-    pub mask: VarId,
+    pub(crate) mask: VarId,
     /// What a store does.
-    pub on_write: OnWrite,
+    pub(crate) on_write: OnWrite,
     /// Whether a load yields it.
-    pub is_readable: bool,
+    pub(crate) is_readable: bool,
 }
 
 /// A register, with the variable for what has been written to it.
 #[derive(Clone)]
-pub struct Tracked {
+pub(crate) struct Tracked {
     /// What is known about it.
-    pub register: Register,
+    pub(crate) register: Register,
     /// It has the width of the register.
-    pub var: VarId,
+    pub(crate) var: VarId,
     /// The bits that the hardware may lack. A read is not modelled while one of them is set.
-    pub optional: u64,
+    pub(crate) optional: u64,
     /// Whether only the ones that were written are expected. Any other bit may be a flag that the device sets.
-    pub expects_only_ones: bool,
+    pub(crate) expects_only_ones: bool,
 }
 
 impl Tracked {
     /// Adds the variable, which has the reset value at the start if `is_reset`, and otherwise any in its writable bits.
-    pub fn new(module: &mut Module, register: Register, is_reset: bool) -> Self {
+    pub(crate) fn new(module: &mut Module, register: Register, is_reset: bool) -> Self {
         let ty = IntTy { bits: 8 * register.bytes, signed: false };
         let var =
             module.ghost(&format!("(register at {:#x})", register.address), ty, Scope::Global);
@@ -76,7 +76,7 @@ impl Tracked {
 
     /// A register that has no description, and that the program both writes and reads. So a counterexample does not
     /// find a device disabled that the program has enabled.
-    pub fn undescribed(module: &mut Module, address: u64, bytes: u32) -> Self {
+    pub(crate) fn undescribed(module: &mut Module, address: u64, bytes: u32) -> Self {
         let all = all_ones(IntTy { bits: 8 * bytes, signed: false });
         let register = Register {
             address,
@@ -96,30 +96,34 @@ fn input_of(register: &Register) -> HavocOrigin {
 
 /// All that is known about device memory.
 #[derive(Default)]
-pub struct Registers {
+pub(crate) struct Registers {
     /// The bits that mask interrupts.
-    pub bits: Vec<MaskBit>,
+    pub(crate) bits: Vec<MaskBit>,
     /// The registers that have a state.
-    pub tracked: Vec<Tracked>,
+    pub(crate) tracked: Vec<Tracked>,
     /// All registers that have a description, with or without a state.
-    pub described: Vec<Register>,
+    pub(crate) described: Vec<Register>,
     /// The I2C device of an AVR, if the program reads its status.
-    pub two_wire: Option<TwoWire>,
+    pub(crate) two_wire: Option<TwoWire>,
     /// The memory on whose contents no counterexample relies.
-    pub unmodelled: Vec<Unmodelled>,
+    pub(crate) unmodelled: Vec<Unmodelled>,
 }
 
 /// Some of that memory.
 #[derive(Clone)]
-pub struct Unmodelled {
+pub(crate) struct Unmodelled {
     /// Its addresses.
-    pub ranges: Vec<RangeInclusive<u64>>,
+    pub(crate) ranges: Vec<RangeInclusive<u64>>,
     /// What is not known about it, and how to state that.
-    pub what: &'static str,
+    pub(crate) what: &'static str,
 }
 
 /// A hidden condition that an address lies in one of some ranges.
-pub fn lies_in(code: &mut Builder<'_>, address: ExprId, ranges: &[RangeInclusive<u64>]) -> ExprId {
+pub(crate) fn lies_in(
+    code: &mut Builder<'_>,
+    address: ExprId,
+    ranges: &[RangeInclusive<u64>],
+) -> ExprId {
     let exprs = &mut code.module.exprs;
     let mut result = exprs.truth_const(false);
     for range in ranges {
@@ -205,7 +209,7 @@ fn insert(code: &mut Builder<'_>, var: VarId, new: ExprId, mask: u64) {
 
 impl Registers {
     /// Those of them that do not lie in a range of addresses.
-    pub fn outside(&self, range: &RangeInclusive<i128>) -> Self {
+    pub(crate) fn outside(&self, range: &RangeInclusive<i128>) -> Self {
         let is_outside = |address: u64| !range.contains(&address.into());
         Self {
             bits: self.bits.iter().filter(|it| is_outside(it.bit.address)).copied().collect(),
@@ -229,7 +233,13 @@ impl Registers {
 
     /// Emits a load from device memory. If it `is_divider`, a divisor is computed from it, and no counterexample relies on it
     /// unless the register is described.
-    pub fn load(&self, code: &mut Builder<'_>, var: VarId, address: ExprId, is_divider: bool) {
+    pub(crate) fn load(
+        &self,
+        code: &mut Builder<'_>,
+        var: VarId,
+        address: ExprId,
+        is_divider: bool,
+    ) {
         let access = Access { address, ty: code.module.vars[var.index()].ty };
         let constant = code.module.exprs.as_const(address);
         let own = self.described.iter().find(|it| Some(it.address.into()) == constant);
@@ -293,7 +303,7 @@ impl Registers {
     }
 
     /// Emits a store to device memory.
-    pub fn store(&self, code: &mut Builder<'_>, address: ExprId, value: ExprId) {
+    pub(crate) fn store(&self, code: &mut Builder<'_>, address: ExprId, value: ExprId) {
         let access = Access { address, ty: code.module.exprs.ty(value) };
         for Tracked { register, var, .. } in
             self.tracked_at(code.module.exprs.as_const(address).is_some())

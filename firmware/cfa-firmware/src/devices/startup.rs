@@ -11,8 +11,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use cfa::cursor::Builder;
 use cfa::firmware::{ProcessorState, SYSTEM_INIT};
 use cfa::objects::Filling;
-use cfa::{ExprId, ExprKind, FuncId, HavocOrigin, IntTy, Module, ObjectId, ObjectOp, Op};
-use cfa::{NodeId, Options, RegionId, Role, Scope, VarId};
+use cfa::{
+    ExprId, ExprKind, FuncId, HavocOrigin, IntTy, Module, NodeId, ObjectId, ObjectOp, Op, Options,
+    RegionId, Role, Scope, VarId,
+};
 use cfa_analysis::CallGraph;
 
 use crate::devices::{FLAG, root};
@@ -127,7 +129,7 @@ pub struct Startup {
 impl Startup {
     /// Leaves unmodelled what is not known about that code. `state` has the variables for the state of the processor. What a reset
     /// handler in C writes is analysed elsewhere. Returns what is assumed.
-    pub fn apply(
+    pub(crate) fn apply(
         &mut self,
         module: &mut Module,
         state: &mut BTreeMap<ProcessorState, VarId>,

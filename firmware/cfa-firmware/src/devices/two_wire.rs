@@ -94,7 +94,7 @@ const STEPS: [Step; 13] = {
 
 /// The device, with the ghost variables for its state.
 #[derive(Clone, Copy)]
-pub struct TwoWire {
+pub(crate) struct TwoWire {
     ports: TwoWirePorts,
     status: VarId,
     /// What has been written to TWSR, TWCR and TWDR.
@@ -105,7 +105,7 @@ pub struct TwoWire {
 
 impl TwoWire {
     /// Adds the variables, with their values after a reset.
-    pub fn new(module: &mut Module, ports: TwoWirePorts) -> Self {
+    pub(crate) fn new(module: &mut Module, ports: TwoWirePorts) -> Self {
         let mut variable = |name: &str, initial: u8| {
             let var = module.ghost(&format!("(two-wire {name})"), BYTE, Scope::Global);
             let value = module.exprs.constant(BYTE, initial.into());

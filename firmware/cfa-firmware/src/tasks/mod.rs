@@ -29,49 +29,49 @@ use cfa::{
 };
 
 /// `RTOS_MAX_HANDLERS` of the model.
-pub const MAX_HANDLERS: usize = 64;
+pub(crate) const MAX_HANDLERS: usize = 64;
 
 /// A condition that depends on bits which the processor may lack.
 #[derive(Clone, Copy)]
-pub struct Condition {
+pub(crate) struct Condition {
     /// Whether it holds on some processor. Proofs go by this.
-    pub may: ExprId,
+    pub(crate) may: ExprId,
     /// Whether it holds on all. Counterexamples go by this.
-    pub certainly: ExprId,
+    pub(crate) certainly: ExprId,
 }
 
 /// An interrupt handler.
-pub struct Handler {
+pub(crate) struct Handler {
     /// Its function.
-    pub func: FuncId,
+    pub(crate) func: FuncId,
     /// Its number in a Cortex-M.
-    pub irq: Option<Irq>,
+    pub(crate) irq: Option<Irq>,
     /// Whether the masks of the processor let it run.
-    pub is_admitted: Condition,
+    pub(crate) is_admitted: Condition,
     /// For each handler, whether this one interrupts it.
-    pub preempts: Vec<Condition>,
+    pub(crate) preempts: Vec<Condition>,
     /// The variables that disable it while they are not 0, whichever thread has set them.
-    pub switches: Vec<VarId>,
+    pub(crate) switches: Vec<VarId>,
     /// While one of these is not 0, it may be unable to run, for the reason that it is paired with.
-    pub doubts: Vec<(VarId, &'static str)>,
+    pub(crate) doubts: Vec<(VarId, &'static str)>,
     /// What the start of the kernel does to it.
-    pub at_start: Vec<Op>,
+    pub(crate) at_start: Vec<Op>,
 }
 
 /// The state of the processor, of which each thread has its own.
-pub struct Processor {
+pub(crate) struct Processor {
     /// The variables that mask handlers while they are not 0.
-    pub masks: Vec<VarId>,
+    pub(crate) masks: Vec<VarId>,
     /// Whether one of them is set in no bits but those that the processor may lack.
-    pub is_unclear: ExprId,
+    pub(crate) is_unclear: ExprId,
     /// That one of them which the processor sets while a handler runs.
-    pub set_in_handlers: Option<VarId>,
+    pub(crate) set_in_handlers: Option<VarId>,
     /// That one which the return from a handler clears.
-    pub cleared_by_return: Option<VarId>,
+    pub(crate) cleared_by_return: Option<VarId>,
     /// The variable for IPSR.
-    pub exception: Option<VarId>,
+    pub(crate) exception: Option<VarId>,
     /// The other variables.
-    pub others: Vec<VarId>,
+    pub(crate) others: Vec<VarId>,
 }
 
 /// What a thread does to a handler, as in the model.
@@ -84,7 +84,7 @@ enum Relation {
 }
 
 /// The state between the two parts of the transformation.
-pub struct Tasks {
+pub(crate) struct Tasks {
     processor: Processor,
     handlers: Vec<Handler>,
     /// The variables of the priorities, which all threads share.
@@ -106,7 +106,7 @@ impl Tasks {
     /// # Panics
     ///
     /// If the module is not linked with a model of `c-rtos`.
-    pub fn new(
+    pub(crate) fn new(
         module: &mut Module,
         processor: Processor,
         handlers: Vec<Handler>,
@@ -142,7 +142,7 @@ impl Tasks {
 
     /// Follows the writes of masks and switches, when all accesses to devices have been redirected. Returns the loads
     /// and stores that only the generated code leads to, which are valid and do not race.
-    pub fn finish(&self, module: &mut Module) -> Vec<usize> {
+    pub(crate) fn finish(&self, module: &mut Module) -> Vec<usize> {
         let (startup, dispatcher) = (module.startup_edges(), model(module, "__rtos_run_handler"));
         let mut edges = module.reachable_edges();
         edges.retain(|at| startup.binary_search(at).is_err() && module.func_of(*at) != dispatcher);
@@ -360,7 +360,7 @@ impl Tasks {
 
 /// Makes the functions of the kernel that the model does not replace unsupported. With a body they would find its lists empty,
 /// and without one they would pass for functions that do not synchronise. `calls` has the name and the node of each call.
-pub fn refuse_kernel_code<'c>(
+pub(crate) fn refuse_kernel_code<'c>(
     module: &mut Module,
     kernel: &Kernel,
     calls: impl Iterator<Item = (&'c str, NodeId)>,

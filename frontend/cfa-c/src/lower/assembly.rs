@@ -55,7 +55,7 @@ impl Host for Construct<'_, '_> {
     fn value(&mut self, at: ExprRef) -> Val {
         let value = self.lower.value(at);
         if let Val::Int(operand, _) = value {
-            self.lower.annotations.volatile.insert(operand);
+            self.lower.annotations.firmware.volatile.insert(operand);
         }
         value
     }
@@ -156,11 +156,11 @@ impl Host for Construct<'_, '_> {
         if !lower.preemptible && state != ProcessorState::Monitor {
             return None;
         }
-        let known = lower.annotations.interrupts.state.get(&state).copied();
+        let known = lower.annotations.firmware.interrupts.state.get(&state).copied();
         let name = format!("({state:?})").to_lowercase();
         let var = known.unwrap_or_else(|| lower.ghost(&name, STATE_TYPE, Scope::Global));
         lower.vars[var.index()].role = cfa::Role::InterruptMask;
-        lower.annotations.interrupts.state.insert(state, var);
+        lower.annotations.firmware.interrupts.state.insert(state, var);
         Some(var)
     }
 
@@ -169,6 +169,6 @@ impl Host for Construct<'_, '_> {
     }
 
     fn note_flash_load(&mut self, var: VarId) {
-        self.lower.annotations.program_memory.loads.insert(var);
+        self.lower.annotations.firmware.program_memory.loads.insert(var);
     }
 }

@@ -28,7 +28,8 @@ impl Lower<'_> {
 
     /// The assumptions of the code that is reachable from `start` or a handler, with their first uses.
     pub(super) fn reachable_assumptions(&self, start: NodeId) -> BTreeMap<Assumption, Span> {
-        let cfa_passes::Interrupts { handlers, signals, .. } = &self.annotations.interrupts;
+        let cfa_firmware::Interrupts { handlers, signals, .. } =
+            &self.annotations.firmware.interrupts;
         let handlers = handlers.iter().map(|(func, _)| func).chain(signals);
         let entries = handlers.filter_map(|func| Some(self.funcs[func.index()].body?.entry));
         let roots = entries.chain([start]).collect();

@@ -314,11 +314,7 @@ impl<'a> Lower<'a> {
     pub(super) fn frames(&mut self, range: Range) -> &mut Frames {
         let vars = self.state_of("(frame)", vec![self.machine.size_type(); 3], range);
         let state = FrameState { begin: vars[0], is_in_loop: vars[1], is_inferred: vars[2] };
-        self.annotations.frames.get_or_insert(Frames {
-            state,
-            frames: Vec::new(),
-            tests: Vec::new(),
-        })
+        self.annotations.frames.get_or_insert(Frames::new(state))
     }
 
     /// Whether the current frame must permit writes to a variable or object with static storage.

@@ -363,7 +363,7 @@ impl<'a> Lower<'a> {
             // `(void *)(uintptr_t)p` only drops qualifiers, and lets nothing know the number.
             match self.exprs.get(*pointer).kind {
                 cfa::ExprKind::Pointer(cfa::PointerExpr::Expose(original)) => *pointer = original,
-                _ => _ = self.annotations.converted.insert(*pointer),
+                _ => _ = self.annotations.firmware.converted.insert(*pointer),
             }
         }
         result

@@ -8,6 +8,7 @@ use cfa_passes::{Annotations, Lowered, NeedsExternalsInMemory, Sites};
 
 use super::Lower;
 use super::lvalue::Place;
+use super::undefined_variables::write_undefined_variables;
 
 impl Lower<'_> {
     /// The program that starts at `start`.
@@ -43,7 +44,7 @@ impl Lower<'_> {
             unplaced: Default::default(),
             device_memory: options.firmware.device_memory.clone(),
         };
-        cfa_passes::write_undefined_variables(&mut module, &mut annotations);
+        write_undefined_variables(&mut module, &mut annotations, self.undefined_variables);
         let sites = Sites { calls: self.calls, labels: self.labels, marks: self.marks };
         let lowered = Lowered {
             module,

@@ -8,7 +8,7 @@ use c_syntax::annotations::Annotation;
 use cfa::firmware::Handler;
 use cfa::firmware::is_vector_section;
 use cfa::{Architecture, Construct, FuncId, NodeId, Op};
-use cfa_passes::handlers_named;
+use cfa_firmware::handlers_named;
 
 use crate::ast::{ExprRef, Range};
 use crate::error::LoadError;
@@ -30,7 +30,11 @@ impl Lower<'_> {
                 {
                     found.extend(handlers_named(firmware, name).into_iter().map(|it| (func, it)));
                     let unmasks = may_nest && self.machine.architecture == Architecture::Avr;
-                    self.annotations.interrupts.unmasks_at_entry.extend(unmasks.then_some(func));
+                    self.annotations
+                        .firmware
+                        .interrupts
+                        .unmasks_at_entry
+                        .extend(unmasks.then_some(func));
                 }
             }
         }
@@ -43,13 +47,13 @@ impl Lower<'_> {
         if let Some(name) = names.find(|name| self.funcs.iter().all(|it| *it.name != ***name)) {
             return Err(LoadError::NoFunction(name.clone()));
         }
-        self.annotations.interrupts.handlers = found;
+        self.annotations.firmware.interrupts.handlers = found;
         self.annotations.linker.sizes = section_sizes(self.asts);
         if accesses_hardware(&self.asts[..self.library], self.options) {
-            self.annotations.interrupts.vectors = self.functions_in_tables();
-            self.annotations.interrupts.installable = self.installable_functions();
+            self.annotations.firmware.interrupts.vectors = self.functions_in_tables();
+            self.annotations.firmware.interrupts.installable = self.installable_functions();
         }
-        self.annotations.interrupts.signals =
+        self.annotations.firmware.interrupts.signals =
             self.library_function(DELIVER_SIGNAL).filter(|_| self.preemptible);
         Ok(())
     }
@@ -69,13 +73,13 @@ impl Lower<'_> {
         let &Binding::Place(Place::Memory(address), _) = binding else { return };
         let Some((object, _)) = self.exprs.as_address(address) else { return };
         let space = self.unit().address_space(declaration);
-        let special = &mut self.annotations.program_memory;
+        let special = &mut self.annotations.firmware.program_memory;
         special.objects.extend((space != AddressSpace::Data).then_some(object));
         special.in_eeprom.extend((space == AddressSpace::Eeprom).then_some(object));
         for annotation in self.ast().annotations.get(&declaration.at).into_iter().flatten() {
             match annotation {
                 Annotation::Section(name) if is_vector_section(name) => {
-                    self.annotations.interrupts.tables.push(object)
+                    self.annotations.firmware.interrupts.tables.push(object)
                 }
                 Annotation::Section(name) => {
                     self.annotations.linker.members.push((name.clone(), object))
@@ -128,7 +132,7 @@ impl Lower<'_> {
         if let (&Place::Memory(whole), &Place::Memory(part), true) =
             (&record.place, &member.place, self.preemptible)
         {
-            let packed = &mut self.annotations.interrupts.packed;
+            let packed = &mut self.annotations.firmware.interrupts.packed;
             let known = 1
                 << (packed.get(&whole).unwrap_or(&0) | alignment(&record.ty) | offset)
                     .trailing_zeros();
@@ -147,7 +151,7 @@ impl Lower<'_> {
     pub(super) fn end_uninterrupted(&mut self, begin: Option<NodeId>, range: Range) {
         if let Some(begin) = begin {
             let end = self.node_of_its_own(range);
-            self.annotations.interrupts.atomic.push([begin, end]);
+            self.annotations.firmware.interrupts.atomic.push([begin, end]);
         }
     }
 

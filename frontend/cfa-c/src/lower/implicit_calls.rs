@@ -118,7 +118,7 @@ impl<'a> Lower<'a> {
                         self.refuse_at_start(format!("'{name}', which is in a section of the start-up code and is no naked function of AVR"), span);
                     }
                     self.annotations.linker.early.extend(hook.is_early().then_some(func));
-                    let startup = &mut self.annotations.interrupts.startup;
+                    let startup = &mut self.annotations.firmware.interrupts.startup;
                     if hook.is_named_by_startup {
                         startup.calls.push((func, name.into()));
                     } else if at_exit {

@@ -187,7 +187,7 @@ impl<'a> Lower<'a> {
                     && let Binding::Place(Place::Memory(address), _) = binding
                 {
                     let object = self.exprs.as_address(address).map(|(object, _)| object);
-                    self.annotations.interrupts.startup.objects.extend(object);
+                    self.annotations.firmware.interrupts.startup.objects.extend(object);
                 }
                 self.bind_symbol(key, binding.clone());
                 binding

@@ -65,7 +65,7 @@ impl<'a> Lower<'a> {
             && !self.options.firmware.device_memory.is_empty()
             && self.unit().qualification(at).top().volatile
         {
-            self.annotations.volatile.insert(address);
+            self.annotations.firmware.volatile.insert(address);
         }
         self.note_lvalue(at, &lvalue);
         lvalue
@@ -333,7 +333,7 @@ impl<'a> Lower<'a> {
                 let expr = self.load(&place, storage, ty.format(), range);
                 self.end_atomic(&lvalue, begin, range);
                 let loaded = self.exprs.converted_var(expr).filter(|_| lvalue.is_in_flash);
-                self.annotations.program_memory.loads.extend(loaded);
+                self.annotations.firmware.program_memory.loads.extend(loaded);
                 let value =
                     if is_input { self.havoc(VOLATILE, &ty, range) } else { Val::Int(expr, ty) };
                 c_expand::arith::without_padding(&mut self.exprs, value)

@@ -51,6 +51,7 @@ mod startup;
 mod stmt;
 mod threads;
 mod undefined;
+mod undefined_variables;
 mod unsequenced;
 mod unwinding;
 mod variables;
@@ -219,6 +220,7 @@ struct Lower<'a> {
     evaluation_order: Option<Span>,
     /// What the passes must know about the source.
     annotations: Annotations,
+    undefined_variables: undefined_variables::UndefinedVariables,
     /// The number of operand groups so far.
     groups: usize,
     /// Whether all objects with external linkage lie in memory, because the program dereferences a
@@ -322,6 +324,7 @@ pub(crate) fn lower<'a>(
         assumptions: Vec::new(),
         evaluation_order: None,
         annotations: Annotations::default(),
+        undefined_variables: Default::default(),
         groups: 0,
         externals_in_memory,
         inlined: c_expand::InlinedEffects::default(),

@@ -87,7 +87,7 @@ impl<'a> Lower<'a> {
     pub(super) fn note_undefined_variable(&mut self, binding: &Binding) {
         let (Binding::Var(_, ty) | Binding::Place(_, ty)) = binding else { return };
         let booleans = self.boolean_offsets(ty);
-        let undefined = &mut self.annotations.undefined_variables;
+        let undefined = &mut self.undefined_variables;
         match binding {
             Binding::Var(var, _) => _ = undefined.variables.insert(*var, !booleans.is_empty()),
             Binding::Place(Place::Vars(slots, _), _) => {
@@ -114,7 +114,7 @@ impl<'a> Lower<'a> {
             let mut writer = OpaqueCode::Function(callee.into()).stub(func, Vec::new());
             let what = format!("value that '{callee}' leaves in a variable that no file defines");
             writer.input = HavocOrigin::Unmodelled { what: what.into() };
-            self.annotations.undefined_variables.writers.push(writer);
+            self.undefined_variables.writers.push(writer);
         }
     }
 

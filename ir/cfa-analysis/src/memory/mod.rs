@@ -16,6 +16,7 @@ mod provenance;
 mod punning;
 mod reach;
 mod regions;
+mod survey;
 mod taint;
 mod worklist;
 
@@ -29,6 +30,7 @@ pub use placement::{Assumption, Dependence, Dependences, Observation};
 pub use provenance::{AbstractObject, Offset, Pointer, Provenance, Source, Tag};
 pub use reach::{Callback, Reach, Targets, callbacks};
 pub use regions::{Partition, UnknownAccess, partition, regions};
+pub use survey::{NeedsExternalsInMemory, Survey};
 pub use taint::{Carrier, Tainted, sources, taint, taint_by_name};
 
 /// What the analysis must know beyond the module.

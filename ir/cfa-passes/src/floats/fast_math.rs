@@ -5,11 +5,12 @@
 //! Compiler Collection*, version 12, section 3.11). So each operation on a floating-point variable has an unmodelled result, and
 //! only copies keep their values. A check that does not depend on such a result is decided as usual.
 
-use crate::havoc::{Rewrite, rewrite_with_havocs};
 use cfa::{ExprId, ExprKind, Exprs, HavocOrigin, Module, Op};
 
+use crate::havoc::{Rewrite, rewrite_with_havocs};
+
 /// Replaces the results of those operations. Returns what is assumed, if there are any.
-pub fn havoc_results(module: &mut Module) -> Option<String> {
+pub(crate) fn havoc_results(module: &mut Module) -> Option<String> {
     let is_float = Vec::from_iter(module.vars.iter().map(|var| var.float.is_some()));
     // Negation, `fabs` and `isnan` are operations on the bits of such a variable.
     let is_operation = |exprs: &Exprs, id| {

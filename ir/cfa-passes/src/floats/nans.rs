@@ -6,10 +6,11 @@
 //! over-approximates the variables and regions whose bits are observed. A NaN result that flows
 //! into one of them becomes an arbitrary quiet NaN; operations never yield signalling NaNs.
 
-use crate::havoc::{Rewrite, rewrite_with_havocs};
 use cfa::ir::{BinOp, CmpOp, ExprKind, FloatTy, HavocOrigin, IntTy, Op, Region};
 use cfa::{ExprId, Exprs, Module};
 use fixedbitset::FixedBitSet;
+
+use crate::havoc::{Rewrite, rewrite_with_havocs};
 
 /// The variables and regions whose bit patterns may be observed.
 struct Observed {
@@ -41,7 +42,7 @@ impl Use {
 }
 
 /// Makes NaN results nondeterministic where their bits may be observed.
-pub fn havoc_observed(module: &mut Module, regions: &[Region]) {
+pub(crate) fn havoc_observed(module: &mut Module, regions: &[Region]) {
     let results = |id| module.exprs.get(id).kind.is_float();
     if !module.exprs.ids().any(results) {
         return;

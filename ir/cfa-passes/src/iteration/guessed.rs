@@ -8,19 +8,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use cfa::cursor::Builder;
 use cfa::objects::{PointerExpr, Query};
 use cfa::{
     BinOp, ExprId, ExprKind, Exprs, Fault, HavocOrigin, IntTy, LoopSites, Mark, Module, NodeId,
     ObjectId, ObjectOp, Op, Program, Scope, VarId,
 };
 
-use super::targets::havoc_variable;
-use super::targets::input;
-use super::targets::load_if;
-use super::targets::value_of;
+use super::targets::{havoc_variable, input, load_if, value_of};
 use super::{Base, LoopContract, NaturalLoop, Writes, entering, lazy_havoc};
 use crate::{FrameState, FrameTest, Frames, Lowered, Permit, Sites, frames};
-use cfa::cursor::Builder;
 
 const COUNT: IntTy = IntTy { bits: 64, signed: false };
 
@@ -121,7 +118,7 @@ pub fn abstract_loops(
         [(); 3].map(|()| module.ghost("(frame)", word, Scope::Global));
     Builder::at_startup(module, vars.map(|var| Op::Assign { var, value }).into());
     let state = FrameState { begin, is_in_loop, is_inferred };
-    annotations.frames = Some(Frames { state, frames: Vec::new(), tests });
+    annotations.frames = Some(Frames { tests, ..Frames::new(state) });
     annotations.loop_contracts.loops = contracts;
     frames::instrument(module, annotations, sites);
     // A dereference of an unknown pointer would need another lowering.

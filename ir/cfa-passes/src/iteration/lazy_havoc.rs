@@ -4,11 +4,11 @@
 //! A havoc only records its range, which is *stale* from then on. Each load from stale memory
 //! yields any value, so a counterexample may be spurious.
 
+use cfa::cursor::Builder;
 use cfa::objects::Query;
 use cfa::{BinOp, CmpOp, ExprId, Module, ObjectOp, Op, Role, Scope, VarId};
 
 use super::targets::havoc_variable;
-use cfa::cursor::Builder;
 
 /// The start and the end of the hull of all ranges that one havoc has covered.
 type Hull = [VarId; 2];

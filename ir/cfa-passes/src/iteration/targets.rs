@@ -2,12 +2,12 @@
 //! The code that computes the targets of a loop, gives them any values, and compares their pointers
 //! and Booleans.
 
+use cfa::cursor::Builder;
 use cfa::objects::{CopyShape, Query};
 use cfa::{AllocKind, CmpOp, ExprId, HavocOrigin, IntTy, ObjectOp, Op, RegionId, Role, VarId};
 
 use super::writes::{Access, Base, Restricted, Width};
 use crate::frames::Permit;
-use cfa::cursor::Builder;
 
 /// A range of memory that a loop may write. Its expressions keep their values in the loop.
 #[derive(Clone)]

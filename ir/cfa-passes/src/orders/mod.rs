@@ -21,7 +21,6 @@ use cfa::{
     ExprKind, FuncId, Module, NodeId, Object, ObjectId, Op, Options, Region, RegionId, Scope, Span,
     VarId,
 };
-use cfa_analysis::memory::Partition;
 use cfa_analysis::{Effects, ModRef};
 use fixedbitset::FixedBitSet;
 use indexmap::IndexMap;
@@ -29,6 +28,7 @@ use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use self::permutations::Neighbours;
+use crate::pipeline::Results;
 
 /// The edges that each expanded copy or fill has become.
 pub(crate) type Expansions = BTreeMap<usize, Range<usize>>;
@@ -55,10 +55,6 @@ pub struct Sequencing {
     pub errno: Option<(VarId, FuncId)>,
     /// The globals for instrumentation, whose accesses cause no conflict.
     pub ghost_state: Vec<VarId>,
-    /// The functions that run handlers. Their calls are no part of an operand.
-    pub dispatchers: Vec<FuncId>,
-    /// The copies and fills that were expanded early.
-    pub expanded: Expansions,
 }
 
 impl Sequencing {
@@ -154,14 +150,14 @@ pub(crate) fn resolve(
     module: &mut Module,
     sequencing: &Sequencing,
     sites: &mut Sites,
-    partition: &Partition,
-    expansions: &Expansions,
-    scratch: &FxHashSet<VarId>,
+    Results { partition, expansions, scratch, hardware, .. }: &Results,
     options: &Options,
 ) -> Assumed {
     if sequencing.pairs.is_empty() && sequencing.sorts.is_empty() {
         return Assumed { unsequenced: sequencing.edges.clone(), ..Assumed::default() };
     }
+    // The calls that run handlers are no part of an operand.
+    let dispatchers = hardware.dispatchers();
     let shared = Shared::new(module, sequencing);
     let mut direct = vec![Effects::default(); module.funcs.len()];
     let mut dead = vec![true; module.graph.edges.len()];
@@ -169,7 +165,7 @@ pub(crate) fn resolve(
         dead[at] = false;
         let func = module.func_of(at);
         if sequencing.errno.is_none_or(|(_, clobber)| clobber != func)
-            && !sequencing.dispatchers.contains(&func)
+            && !dispatchers.contains(&func)
         {
             shared.add_effects(
                 &mut direct[func.index()],

@@ -4,18 +4,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::firmware::{Firmware, Handler, Irq, Origin};
+use cfa::objects::Sites;
 use cfa::{Architecture, Edge, FuncId, HavocOrigin, Module, NodeId, Op, Role, Scope, Span};
 use cfa_analysis::CallGraph;
 use itertools::Itertools;
 
-use super::{Interrupts, refuse};
-use crate::{Annotations, Sites};
+use super::Interrupts;
+use crate::{Software, refuse};
 
 /// The most interrupts of one function that are told apart.
 const MAX_VECTORS_OF_FUNCTION: usize = 4;
 
 /// Leaves one handler for each interrupt of a function, and refuses those that cannot be run.
-pub(super) fn validate(
+pub(crate) fn validate(
     module: &mut Module,
     handlers: &mut Vec<(FuncId, Handler)>,
     firmware: &Firmware,
@@ -49,9 +50,12 @@ pub(super) fn validate(
 
 /// A vector table begins with a symbol of the linker, as in `{&_estack, reset}`. If the address of that is not known, the
 /// first word gets an unmodelled value, and the initialiser is no longer an unsupported construct that may change everything.
-pub(super) fn leave_stack_pointer_open(module: &mut Module, annotations: &Annotations) {
-    let placed = annotations.linker.members.iter().map(|(_, object)| object);
-    let tables = BTreeSet::from_iter(placed.chain(&annotations.interrupts.tables));
+pub(crate) fn leave_stack_pointer_open(
+    module: &mut Module,
+    interrupts: &Interrupts,
+    software: &Software,
+) {
+    let tables = BTreeSet::from_iter(software.objects_in_sections.iter().chain(&interrupts.tables));
     for at in module.startup_edges() {
         let Edge { op: Op::Unsupported { construct }, dst, .. } = &module.graph.edges[at] else {
             continue;
@@ -70,8 +74,11 @@ pub(super) fn leave_stack_pointer_open(module: &mut Module, annotations: &Annota
 }
 
 /// The reset handler of a Cortex-M, if it is in a vector table. Adds the other functions in such tables to the handlers.
-pub(super) fn read_tables(module: &Module, annotations: &mut Annotations) -> Option<FuncId> {
-    let Annotations { interrupts, callbacks, .. } = annotations;
+pub(crate) fn read_tables(
+    module: &Module,
+    interrupts: &mut Interrupts,
+    software: &Software,
+) -> Option<FuncId> {
     if module.machine.architecture != Architecture::Arm || interrupts.tables.is_empty() {
         return None;
     }
@@ -80,8 +87,7 @@ pub(super) fn read_tables(module: &Module, annotations: &mut Annotations) -> Opt
         if let Op::Store { addr, value, .. } = module.graph.edges[at].op
             && let Some((table, offset)) = module.exprs.as_address(addr)
             && interrupts.tables.contains(&table)
-            && let Some(&func) =
-                object_in(module, value).and_then(|it| callbacks.functions.get(&it))
+            && let Some(&func) = object_in(module, value).and_then(|it| software.functions.get(&it))
         {
             tables.entry(table).or_default().insert((offset / 4) as i16, func);
         }
@@ -128,7 +134,7 @@ pub(super) fn read_tables(module: &Module, annotations: &mut Annotations) -> Opt
 }
 
 /// A function that assembly names and that leads to the entry function is a reset handler, and no other handler.
-pub(super) fn separate_reset(module: &Module, interrupts: &mut Interrupts) {
+pub(crate) fn separate_reset(module: &Module, interrupts: &mut Interrupts) {
     let is_guess = |it: &Handler| it.origin == Origin::Named;
     if !interrupts.handlers.iter().any(|(_, handler)| is_guess(handler)) {
         return;
@@ -142,14 +148,17 @@ pub(super) fn separate_reset(module: &Module, interrupts: &mut Interrupts) {
 
 /// Takes the numbers from the handlers that the program may put into other vectors: all if it writes to a vector table,
 /// and otherwise those whose addresses it stores or passes on.
-pub(super) fn forget_movable_numbers(module: &Module, annotations: &mut Annotations) {
-    let Annotations { interrupts, callbacks, .. } = annotations;
+pub(crate) fn forget_movable_numbers(
+    module: &Module,
+    interrupts: &mut Interrupts,
+    software: &Software,
+) {
     if interrupts.handlers.iter().all(|(_, it)| it.irq.is_none() || it.origin == Origin::Declared) {
         return;
     }
     let (startup, mut values, mut writes_table) = (module.startup_edges(), Vec::new(), false);
     let is_in_table = |address| {
-        let object = module.exprs.as_address(cfa_firmware::devices::root(module, address));
+        let object = module.exprs.as_address(crate::devices::root(module, address));
         object.is_some_and(|(object, _)| interrupts.tables.contains(&object))
     };
     for (at, edge) in module.graph.edges.iter().enumerate() {
@@ -163,7 +172,7 @@ pub(super) fn forget_movable_numbers(module: &Module, annotations: &mut Annotati
         }
     }
     let objects = values.into_iter().filter_map(|value| object_in(module, value));
-    let moved = BTreeSet::from_iter(objects.filter_map(|it| callbacks.functions.get(&it)));
+    let moved = BTreeSet::from_iter(objects.filter_map(|it| software.functions.get(&it)));
     for (func, handler) in &mut interrupts.handlers {
         if handler.origin != Origin::Declared && (writes_table || moved.contains(func)) {
             handler.irq = None;
@@ -172,7 +181,7 @@ pub(super) fn forget_movable_numbers(module: &Module, annotations: &mut Annotati
 }
 
 /// Leaves one handler of each function that serves very many interrupts. Returns whether there is such a function.
-pub(super) fn merge_shared(handlers: &mut Vec<(FuncId, Handler)>) -> bool {
+pub(crate) fn merge_shared(handlers: &mut Vec<(FuncId, Handler)>) -> bool {
     let counts = handlers.iter().counts_by(|(func, _)| *func);
     let is_shared = |func: &FuncId| counts[func] > MAX_VECTORS_OF_FUNCTION;
     let all = std::mem::take(handlers).into_iter().enumerate();
@@ -188,23 +197,23 @@ pub(super) fn merge_shared(handlers: &mut Vec<(FuncId, Handler)>) -> bool {
 }
 
 /// The object whose address a value is, even as an integer.
-pub(super) fn object_in(module: &Module, value: cfa::ExprId) -> Option<cfa::ObjectId> {
+pub(crate) fn object_in(module: &Module, value: cfa::ExprId) -> Option<cfa::ObjectId> {
     let parts = cfa::reachable([value], |id| module.exprs.operands(id));
     parts.into_iter().filter_map(|id| Some(module.exprs.as_address(id)?.0)).min()
 }
 
 /// Code that the hardware may run and that is not analysed.
-pub(super) struct UnknownCode {
+pub(crate) struct UnknownCode {
     /// A noun phrase for the first such function, with what to do.
-    pub(super) description: String,
+    pub(crate) description: String,
     /// The place of that function.
-    pub(super) span: Span,
+    pub(crate) span: Span,
     /// The functions that may be handlers.
-    pub(super) handlers: Vec<FuncId>,
+    pub(crate) handlers: Vec<FuncId>,
 }
 
 /// Finds such code in vector tables, and among the functions whose address is taken.
-pub(super) fn unknown_code(
+pub(crate) fn unknown_code(
     module: &Module,
     interrupts: &Interrupts,
     sites: &Sites,
@@ -265,7 +274,7 @@ fn written_global<'m>(module: &'m Module, functions: &BTreeSet<FuncId>) -> Optio
             return None;
         }
         if let Op::Store { addr, .. } = edge.op {
-            let (object, _) = module.exprs.as_address(cfa_firmware::devices::root(module, addr))?;
+            let (object, _) = module.exprs.as_address(crate::devices::root(module, addr))?;
             let object = &module.objects[object.index()];
             return (object.scope == Scope::Global).then_some(&*object.name);
         }
@@ -276,7 +285,7 @@ fn written_global<'m>(module: &'m Module, functions: &BTreeSet<FuncId>) -> Optio
 }
 
 /// Whether some function calls another.
-pub(super) fn is_called(module: &Module, func: FuncId) -> bool {
+pub(crate) fn is_called(module: &Module, func: FuncId) -> bool {
     module
         .graph
         .edges
@@ -285,7 +294,7 @@ pub(super) fn is_called(module: &Module, func: FuncId) -> bool {
 }
 
 /// Whether a function may have an effect or a check.
-pub(super) fn acts(module: &Module, sites: &Sites, func: FuncId) -> bool {
+pub(crate) fn acts(module: &Module, sites: &Sites, func: FuncId) -> bool {
     let is_own = |node: NodeId| module.graph.func(node) == func;
     let has_effect =
         |edge: &Edge| is_own(edge.src) && !matches!(edge.op, Op::Skip | Op::Assume { .. });

@@ -7,17 +7,19 @@ use cfa::cursor::Builder;
 use cfa::firmware::{Bit, Firmware, Handler, Irq, MaskFunctions, Origin, ProcessorState};
 use cfa::{Architecture, BinOp, ExprId, FuncId, IntTy, Module, NodeId, Op, Scope, VarId};
 use cfa_analysis::CallGraph;
-pub(super) use cfa_firmware::devices::FLAG;
-use cfa_firmware::devices::register_stores;
-use cfa_firmware::devices::registers::{MaskBit, OnWrite, Registers};
+
+pub(crate) use crate::devices::FLAG;
+use crate::devices::register_stores;
+use crate::devices::registers::{MaskBit, OnWrite, Registers};
 use itertools::Itertools;
 
+use super::Interrupts;
 use super::contexts::Context;
 use super::priorities::Priorities;
-use super::{Interrupts, refuse};
-use crate::Sites;
-use crate::threads::COMPETITION_SECTION;
-use cfa_firmware::devices::processor::{self, Uses};
+use crate::devices::processor::{self, Uses};
+use crate::refuse;
+use cfa::objects::Sites;
+use cfa::threads::COMPETITION_SECTION;
 
 /// The functions that delimit an atomic operation in the library models.
 const LIBRARY_OPERATION: [&str; 2] = ["__begin_atomic", "__end_atomic"];
@@ -29,48 +31,48 @@ const SREG_I: u32 = 7;
 
 /// What keeps one handler from running, besides the masks for all.
 #[derive(Default, Clone)]
-pub(super) struct Source {
+pub(crate) struct Source {
     /// The masks that the hardware has for it. They are set after a reset.
-    pub(super) bits: Vec<VarId>,
+    pub(crate) bits: Vec<VarId>,
     /// The masks of the functions that an option names.
     named: Vec<VarId>,
     /// While one of these is not 0, the handler may be unable to run, for the reason that it is paired with.
-    pub(super) doubts: Vec<(VarId, &'static str)>,
+    pub(crate) doubts: Vec<(VarId, &'static str)>,
     /// That one of those which is set if the program is not seen to enable a handler that the user has not declared.
     unexplained: Option<VarId>,
 }
 
 impl Source {
-    pub(super) fn masks(&self) -> impl Iterator<Item = VarId> {
+    pub(crate) fn masks(&self) -> impl Iterator<Item = VarId> {
         self.bits.iter().chain(&self.named).copied()
     }
 }
 
 /// The masks. Each keeps its handlers from running while it is not 0.
-pub(super) struct Masks {
+pub(crate) struct Masks {
     /// That of the processor: PRIMASK, or the inverse of the bit I of SREG or MIE of `mstatus`.
-    pub(super) processor: Option<VarId>,
+    pub(crate) processor: Option<VarId>,
     /// Those that hold back even an NMI: the number of unfinished atomic operations, and whether a
     /// `longjmp` is in progress.
-    pub(super) operations: Vec<VarId>,
+    pub(crate) operations: Vec<VarId>,
     /// Those for all maskable handlers, among them the ones above.
-    pub(super) global: Vec<VarId>,
+    pub(crate) global: Vec<VarId>,
     /// Whether some handler is not maskable.
     has_unmaskable: bool,
     /// Those of single handlers, in the order of [`Interrupts::handlers`].
-    pub(super) sources: Vec<Source>,
+    pub(crate) sources: Vec<Source>,
     /// That of the signals which would interrupt a signal handler. The models keep the set of those
     /// that the program has blocked.
-    pub(super) of_signals: Option<VarId>,
-    pub(super) priorities: Priorities,
+    pub(crate) of_signals: Option<VarId>,
+    pub(crate) priorities: Priorities,
     /// The variable that each interrupt clears, so that an exclusive store fails.
-    pub(super) monitor: Option<VarId>,
+    pub(crate) monitor: Option<VarId>,
     /// FAULTMASK, which the return from a maskable handler clears.
-    pub(super) faults: Option<VarId>,
+    pub(crate) faults: Option<VarId>,
     /// The doubts that are set at the start, and that the program clears.
     initial_doubts: Vec<VarId>,
     /// That one of them which any store that enables an interrupt clears.
-    pub(super) none_enabled: Option<VarId>,
+    pub(crate) none_enabled: Option<VarId>,
 }
 
 /// Gives a bit of device memory the meaning of a mask.
@@ -86,7 +88,7 @@ fn add_bit(module: &mut Module, registers: &mut Registers, bit: MaskBit) {
 impl Masks {
     /// Creates the variables, and updates them at the calls of the functions that mask. `jump`
     /// is the variable that is not 0 during a `longjmp`.
-    pub(super) fn new(
+    pub(crate) fn new(
         module: &mut Module,
         interrupts: &Interrupts,
         (uses, registers): (&Uses, &mut Registers),
@@ -308,12 +310,12 @@ impl Masks {
     }
 
     /// The variables whose change may let a handler run.
-    pub(super) fn all(&self) -> impl Iterator<Item = VarId> {
+    pub(crate) fn all(&self) -> impl Iterator<Item = VarId> {
         self.global.iter().copied().chain(self.of_sources()).chain(self.of_signals)
     }
 
     /// Those of them that concern only some interrupts.
-    pub(super) fn of_sources(&self) -> impl Iterator<Item = VarId> {
+    pub(crate) fn of_sources(&self) -> impl Iterator<Item = VarId> {
         let own = self
             .sources
             .iter()
@@ -322,17 +324,17 @@ impl Masks {
     }
 
     /// Whether no mask for all maskable handlers is set.
-    pub(super) fn are_clear(&self, module: &mut Module) -> ExprId {
+    pub(crate) fn are_clear(&self, module: &mut Module) -> ExprId {
         module.are_zero(&self.global)
     }
 
     /// Whether no atomic operation is unfinished.
-    pub(super) fn is_between_operations(&self, module: &mut Module) -> ExprId {
+    pub(crate) fn is_between_operations(&self, module: &mut Module) -> ExprId {
         module.are_zero(&self.operations)
     }
 
     /// Whether an operation leaves all handlers masked.
-    pub(super) fn is_set_by(&self, module: &Module, op: &Op) -> bool {
+    pub(crate) fn is_set_by(&self, module: &Module, op: &Op) -> bool {
         let Op::Assign { var, value } = *op else { return false };
         let is_increment =
             matches!(module.exprs.get(value).kind, cfa::ExprKind::Binary(BinOp::Add, ..));
@@ -341,7 +343,7 @@ impl Masks {
     }
 
     /// The processor's mask, if it sets that when it takes an interrupt and clears it afterwards.
-    pub(super) fn set_in_handlers(&self, module: &Module) -> Option<VarId> {
+    pub(crate) fn set_in_handlers(&self, module: &Module) -> Option<VarId> {
         let architecture = module.machine.architecture;
         self.processor.filter(|_| matches!(architecture, Architecture::Avr | Architecture::RiscV))
     }
@@ -350,7 +352,7 @@ impl Masks {
     ///
     /// A mask that is set after a reset starts set only if the program begins after one and visibly
     /// clears it. Otherwise code that is not analysed may do so, and the handlers must not be lost.
-    pub(super) fn initialise(
+    pub(crate) fn initialise(
         &self,
         module: &mut Module,
         interrupts: &Interrupts,
@@ -470,7 +472,7 @@ fn sreg_address(module: &Module) -> u64 {
 }
 
 /// The values that some functions assign to a variable.
-pub(super) fn values_of(
+pub(crate) fn values_of(
     module: &Module,
     functions: &BTreeSet<FuncId>,
     assigned: VarId,

@@ -2,35 +2,35 @@
 //! The writes of functions without a body to the variables that no file defines. Both may belong to
 //! the same missing library, as `initscr` and `stdscr` do.
 //!
-//! The front end calls a new, empty function at each site. Their bodies are added when all
-//! declarations are known, and before any other pass.
+//! The lowering calls a new, empty function at each site. Their bodies are added when all
+//! declarations are known.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use cfa::cursor::Builder;
 use cfa::pointees::Pointee;
 use cfa::{ExprId, HavocOrigin, Module, Op, VarId};
-use cfa_analysis::memory::Escape;
-
-use crate::callbacks::new_function;
-use crate::{Annotations, Stub, StubArgument};
-use cfa::cursor::Builder;
+use cfa_passes::{Annotations, Escape, Stub, StubArgument};
 
 /// The variables that no file defines, and the calls that may change them.
-#[derive(Clone, Default)]
-pub struct UndefinedVariables {
+#[derive(Default)]
+pub(super) struct UndefinedVariables {
     /// Those that are not in memory, each with whether it is a Boolean.
-    pub variables: BTreeMap<VarId, bool>,
+    pub(super) variables: BTreeMap<VarId, bool>,
     /// The addresses of the others, each with the offsets of its Booleans.
-    pub objects: BTreeMap<ExprId, Vec<u64>>,
+    pub(super) objects: BTreeMap<ExprId, Vec<u64>>,
     /// The function of each call, as a stub without arguments.
-    pub writers: Vec<Stub>,
+    pub(super) writers: Vec<Stub>,
 }
 
 /// Generates the functions by which calls give the undefined variables any contents.
-pub fn write_undefined_variables(module: &mut Module, annotations: &mut Annotations) {
-    let UndefinedVariables { variables, objects, writers } =
-        std::mem::take(&mut annotations.undefined_variables);
+pub(super) fn write_undefined_variables(
+    module: &mut Module,
+    annotations: &mut Annotations,
+    undefined: UndefinedVariables,
+) {
+    let UndefinedVariables { variables, objects, writers } = undefined;
     let mut arguments = Vec::new();
     if !writers.is_empty() && !objects.is_empty() {
         let contents = Pointee::Typed { writable: true, links: Vec::new() };
@@ -55,7 +55,7 @@ pub fn write_undefined_variables(module: &mut Module, annotations: &mut Annotati
             overwrite(&mut code, var, is_boolean, writer.input.clone());
         }
         if !arguments.is_empty() {
-            let (func, _) = new_function(code.module, &name, span);
+            let (func, _) = code.module.add_function(&name, span);
             code.emit(Op::Call { callee: func, args: Vec::new(), result: None });
             annotations.stubs.push(Stub { func, arguments: arguments.clone(), ..writer });
         }

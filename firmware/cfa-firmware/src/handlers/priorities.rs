@@ -8,28 +8,28 @@
 use cfa::cursor::Builder;
 use cfa::firmware::{Firmware, ProcessorState, Register};
 use cfa::{BinOp, CmpOp, IntTy, Module, Op, Scope, VarId};
-use cfa_firmware::devices::registers::{Registers, Tracked};
-use cfa_firmware::tasks::Condition;
 
 use super::Interrupts;
 use super::masks::FLAG;
-use cfa_firmware::devices::processor::{self, Uses};
+use crate::devices::processor::{self, Uses};
+use crate::devices::registers::{Registers, Tracked};
+use crate::tasks::Condition;
 
 /// The variables. Those of handlers are in the order of [`Interrupts::handlers`].
-pub(super) struct Priorities {
+pub(crate) struct Priorities {
     /// The priority of each handler, if that is known.
-    pub(super) of_handlers: Vec<Option<VarId>>,
+    pub(crate) of_handlers: Vec<Option<VarId>>,
     /// Whether each has been entered and has not returned, if the priorities decide about nesting.
-    pub(super) active: Option<Vec<VarId>>,
-    pub(super) base: Option<VarId>,
+    pub(crate) active: Option<Vec<VarId>>,
+    pub(crate) base: Option<VarId>,
     /// The register AIRCR, if the program writes it.
     grouping: Option<VarId>,
     /// The bits that the processor certainly implements.
-    pub(super) implemented: i128,
+    pub(crate) implemented: i128,
 }
 
 impl Priorities {
-    pub(super) fn new(
+    pub(crate) fn new(
         module: &mut Module,
         interrupts: &Interrupts,
         uses: &Uses,
@@ -95,17 +95,17 @@ impl Priorities {
     }
 
     /// Whether the priority of the handler with an index is followed.
-    pub(super) fn is_known(&self, handler: usize) -> bool {
+    pub(crate) fn is_known(&self, handler: usize) -> bool {
         self.of_handlers[handler].is_some()
     }
 
     /// The variables that the program may change.
-    pub(super) fn variables(&self) -> impl Iterator<Item = VarId> {
+    pub(crate) fn variables(&self) -> impl Iterator<Item = VarId> {
         self.of_handlers.iter().flatten().chain(&self.base).chain(&self.grouping).copied()
     }
 
     /// When the priorities let a maskable handler run. It would interrupt the handler `running`, if they decide about that.
-    pub(super) fn permission(
+    pub(crate) fn permission(
         &self,
         module: &mut Module,
         handler: usize,
@@ -134,7 +134,7 @@ impl Priorities {
     }
 
     /// Whether one priority is more urgent than another.
-    pub(super) fn precedes(
+    pub(crate) fn precedes(
         &self,
         module: &mut Module,
         one: Option<VarId>,

@@ -6,14 +6,15 @@
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
+use cfa::cursor::Builder;
 use cfa::firmware::External;
 use cfa::objects::{Check, CopyShape};
 use cfa::{
     AllocKind, Architecture, BinOp, CmpOp, Construct, ExprId, Fault, FuncId, IntTy, Module,
     ObjectId, ObjectOp, Op, Options, RegionId, Scope, UnOp, VarId,
 };
-use cfa_analysis::CallGraph;
-use cfa_analysis::Effects;
+use cfa_analysis::memory::{NeedsExternalsInMemory, Survey};
+use cfa_analysis::{CallGraph, Effects};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::contexts::{Context, Dispatcher};
@@ -21,26 +22,30 @@ use super::jumps::Survivors;
 use super::masks::Masks;
 use super::nesting::{self, INNER};
 use super::{Interrupts, Preemption};
-use crate::survey::Survey;
-use crate::{Annotations, NeedsExternalsInMemory};
-use cfa::cursor::Builder;
+use crate::devices::accesses::Redirected;
+use crate::host::select;
+use crate::{Annotations, Host, Software};
 
 /// The width of the widest access that takes one instruction.
-pub(super) fn atomic_bits(module: &Module) -> u32 {
+pub(crate) fn atomic_bits(module: &Module) -> u32 {
     match module.machine.architecture {
         Architecture::Avr => 8,
         _ => module.machine.pointer_bits,
     }
 }
 
-pub(super) fn insert(
+pub(crate) fn insert(
     module: &mut Module,
-    annotations: &mut Annotations,
-    Preemption { masks, contexts, nesting, jumps }: &Preemption<'_>,
+    annotations: &Annotations,
+    host: &mut dyn Host,
+    Preemption { masks, contexts, nesting, is_left_by_jump }: &Preemption,
+    redirected: &Redirected,
     options: &Options,
 ) -> Result<(), NeedsExternalsInMemory> {
-    let survey = Survey::new(module, annotations, options)?;
-    let mut conflicts = Conflicts::new(&survey, annotations, masks, contexts, options);
+    let survey = host.survey(module)?;
+    let software = host.software();
+    let jumps = software.jumps.as_ref().filter(|_| *is_left_by_jump);
+    let mut conflicts = Conflicts::new(&survey, &software, redirected, masks, contexts, options);
     if let Some(nesting) = nesting {
         nesting.remove_anchor(module);
         if annotations.interrupts.handlers.is_empty()
@@ -59,8 +64,8 @@ pub(super) fn insert(
     // What was checked at the call of a function may no longer hold after a conflict.
     for at in survey.module.reachable_edges() {
         let func = survey.module.func_of(at);
-        if annotations.prechecked.contains(&func) && conflicts.has_conflict(at) {
-            annotations.prechecked.remove(&func);
+        if host.prechecked().contains(&func) && conflicts.has_conflict(at) {
+            host.prechecked().remove(&func);
         }
     }
     let dispatcher_in = |func: FuncId| {
@@ -70,7 +75,7 @@ pub(super) fn insert(
     let is_unmasked = |code: &mut Builder<'_>, _: &[ExprId]| {
         dispatcher_in(code.module.graph.func(code.current)).is_active
     };
-    for (at, surveyed) in survey.select(module, annotations, is_point, is_unmasked) {
+    for (at, surveyed) in select(&survey, module, host, is_point, is_unmasked) {
         let func = module.func_of(at);
         let own = conflicts.step(surveyed);
         let is_for_all =
@@ -115,16 +120,17 @@ struct Conflicts<'s> {
     device_steps: FxHashMap<usize, RangeInclusive<usize>>,
     /// Those edges, except for the last ones.
     within_steps: FxHashSet<usize>,
-    /// See [`Annotations::given_flags`].
+    /// See [`Redirected::given_flags`].
     given_flags: BTreeSet<VarId>,
-    /// See [`Annotations::calls_within_program`].
+    /// See [`Redirected::calls_within_program`].
     calls_within_program: FxHashSet<cfa::Span>,
 }
 
 impl<'s> Conflicts<'s> {
     fn new(
         survey: &'s Survey,
-        annotations: &Annotations,
+        software: &Software,
+        redirected: &Redirected,
         masks: &'s Masks,
         contexts: &[Context],
         options: &Options,
@@ -142,21 +148,13 @@ impl<'s> Conflicts<'s> {
             named_by_handler: FxHashMap::default(),
             see_lifetimes: Vec::new(),
             see_allocations: vec![false; contexts.len()],
-            stubs: annotations.stubs.iter().map(|stub| (stub.func, Effects::default())).collect(),
-            has_objects: annotations.scopes.locals.values().map(|local| local.func).collect(),
+            stubs: software.stubs.iter().map(|&stub| (stub, Effects::default())).collect(),
+            has_objects: software.functions_with_objects.clone(),
             private: survey.private_accesses(),
-            given_flags: annotations.given_flags.clone(),
-            calls_within_program: annotations.calls_within_program.clone(),
-            device_steps: annotations
-                .device_steps
-                .iter()
-                .map(|it| (*it.end(), it.clone()))
-                .collect(),
-            within_steps: annotations
-                .device_steps
-                .iter()
-                .flat_map(|it| *it.start()..*it.end())
-                .collect(),
+            given_flags: redirected.given_flags.clone(),
+            calls_within_program: redirected.calls_within_program.clone(),
+            device_steps: redirected.steps.iter().map(|it| (*it.end(), it.clone())).collect(),
+            within_steps: redirected.steps.iter().flat_map(|it| *it.start()..*it.end()).collect(),
         };
         let mut of_function = vec![Effects::default(); module.funcs.len()];
         let mut named = vec![BTreeSet::new(); module.funcs.len()];
@@ -338,7 +336,7 @@ fn named_object(module: &Module, at: usize) -> Option<ObjectId> {
     let (Op::Load { addr, .. } | Op::Store { addr, .. }) = module.graph.edges[at].op else {
         return None;
     };
-    Some(module.exprs.as_address(cfa_firmware::devices::root(module, addr))?.0)
+    Some(module.exprs.as_address(crate::devices::root(module, addr))?.0)
 }
 
 /// Whether `writer` writes something that `other` accesses. An unsupported construct may write all.
@@ -367,7 +365,7 @@ fn access_bits(module: &Module, at: usize, interrupts: &Interrupts) -> u32 {
     // The compiler knows the alignment of a declared object.
     let alignment = match module.exprs.as_address(addr) {
         Some((object, offset)) => module.objects[object.index()].align | offset as u64,
-        None => packed.unwrap_or(0) | cfa_firmware::devices::displacement(module, addr) as u64,
+        None => packed.unwrap_or(0) | crate::devices::displacement(module, addr) as u64,
     };
     8 << (alignment | u64::from(widest / 8)).trailing_zeros()
 }

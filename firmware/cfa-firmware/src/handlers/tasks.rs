@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Describes the masks and priorities of the handlers to `cfa_firmware::tasks`, in a program with a real-time kernel.
+//! Describes the masks and priorities of the handlers to `crate::tasks`, in a program with a real-time kernel.
 
 use cfa::firmware::{Handler, Irq, ProcessorState};
 use cfa::{BinOp, Module, Op, VarId};
-use cfa_firmware::tasks::{Condition, Processor, Tasks};
 
 use super::Interrupts;
 use super::masks::{FLAG, Masks};
+use crate::tasks::{Condition, Processor, Tasks};
 
 /// Makes the handlers threads. The variables from `first_shared` on have been added for the hardware.
-pub(super) fn add(
+pub(crate) fn add(
     module: &mut Module,
     interrupts: &Interrupts,
     masks: &Masks,
@@ -39,7 +39,7 @@ pub(super) fn add(
             }
         }
         let others = 0..interrupts.handlers.len();
-        handlers.push(cfa_firmware::tasks::Handler {
+        handlers.push(crate::tasks::Handler {
             func: *func,
             irq: handler.irq,
             is_admitted,

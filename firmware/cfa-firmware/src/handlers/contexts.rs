@@ -10,8 +10,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use cfa::cursor::Builder;
 use cfa::firmware::External;
-use cfa::objects::Check;
+use cfa::objects::{Check, Sites};
 use cfa::{
     BinOp, Body, ExprId, ExprKind, FuncId, Function, HavocOrigin, IntTy, Linkage, Module, NodeId,
     ObjectId, ObjectOp, Op, Scope, Span, VarId,
@@ -22,32 +23,30 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::masks::{FLAG, Masks};
 use super::nesting::{INNER, OUTER};
-use crate::long_jumps::Expansion;
-use crate::{Annotations, Local, Operand, Sites, Unsequenced};
-use cfa::cursor::Builder;
+use crate::{Annotations, Host};
 
 /// The code that runs at one priority.
 #[derive(Default)]
-pub(super) struct Context {
-    pub(super) functions: BTreeSet<FuncId>,
+pub(crate) struct Context {
+    pub(crate) functions: BTreeSet<FuncId>,
     /// The dispatcher of the handlers that may interrupt it, if there are any.
-    pub(super) dispatcher: Option<Dispatcher>,
+    pub(crate) dispatcher: Option<Dispatcher>,
     /// The indices of the contexts of those handlers.
-    pub(super) interrupters: Vec<usize>,
+    pub(crate) interrupters: Vec<usize>,
     /// The global temporaries in which its copies of functions return structures.
-    pub(super) returned_parts: Vec<VarId>,
+    pub(crate) returned_parts: Vec<VarId>,
 }
 
 /// A function that runs handlers.
 #[derive(Clone)]
-pub(super) struct Dispatcher {
-    pub(super) func: FuncId,
+pub(crate) struct Dispatcher {
+    pub(crate) func: FuncId,
     /// Whether one of its handlers is not masked.
-    pub(super) is_active: ExprId,
+    pub(crate) is_active: ExprId,
     /// Whether no mask for all of them is set.
     is_unmasked: ExprId,
     /// Its handlers, each with the rest of the condition under which it may run.
-    pub(super) handlers: Vec<(FuncId, ExprId)>,
+    pub(crate) handlers: Vec<(FuncId, ExprId)>,
 }
 
 /// With more handlers, a branch for the masks of each would make up most of a program.
@@ -55,7 +54,7 @@ const MAX_TESTED_HANDLERS: usize = 2;
 
 impl Dispatcher {
     /// The same function, for a point at which it need only be called if one of some handlers may run.
-    pub(super) fn for_handlers(
+    pub(crate) fn for_handlers(
         &self,
         module: &mut Module,
         matters: impl Fn(FuncId) -> bool,
@@ -76,13 +75,13 @@ impl Dispatcher {
         Self { func, is_active: module.exprs.and(is_unmasked, has_enabled), is_unmasked, handlers }
     }
 
-    pub(super) fn call(&self) -> Op {
+    pub(crate) fn call(&self) -> Op {
         Op::Call { callee: self.func, args: Vec::new(), result: None }
     }
 
     /// Calls it if it is active. With that test in the caller, no summary of the function has to
     /// tell masked states from others.
-    pub(super) fn emit(&self, code: &mut Builder<'_>) {
+    pub(crate) fn emit(&self, code: &mut Builder<'_>) {
         if self.handlers.len() <= MAX_TESTED_HANDLERS {
             return code.when(self.is_active, |code| code.emit(self.call()));
         }
@@ -117,11 +116,11 @@ struct Root {
 }
 
 /// The contexts in ascending order of urgency. No function belongs to two of them.
-pub(super) fn separate(
+pub(crate) fn separate(
     module: &mut Module,
     annotations: &mut Annotations,
     sites: &mut Sites,
-    mut jumps: Option<&mut Expansion>,
+    host: &mut dyn Host,
     masks: &Masks,
     is_reentrant: bool,
 ) -> Vec<Context> {
@@ -132,10 +131,8 @@ pub(super) fn separate(
         let needed = CallGraph::of_module(module).reachable(roots.iter().map(|root| root.func));
         let mut renaming = Renaming::new(module, needed.intersection(&taken).copied());
         renaming.apply(module, &needed);
-        renaming.annotate(module, annotations, sites);
-        if let Some(jumps) = &mut jumps {
-            jumps.add_copies(&renaming.funcs, &renaming.vars, &renaming.nodes, &renaming.edges);
-        }
+        host.annotate_copies(module, sites, &mut renaming);
+        renaming.annotate(annotations);
         roots.iter_mut().for_each(|root| root.func = renaming.func(root.func));
         let functions = BTreeSet::from_iter(needed.into_iter().map(|func| renaming.func(func)));
         taken.extend(&functions);
@@ -162,7 +159,6 @@ pub(super) fn separate(
             let run = interrupters.iter().filter(|&&it| !(is_reentrant && at == 0 && it == INNER));
             let roots = Vec::from_iter(run.flat_map(|&it| roots_of(it)).cloned());
             let dispatcher = dispatcher(module, &roots, masks, running);
-            annotations.sequencing.dispatchers.push(dispatcher.func);
             contexts[at].dispatcher = Some(dispatcher);
         }
         contexts[at].interrupters = interrupters;
@@ -326,13 +322,19 @@ fn run(code: &mut Builder<'_>, root: &Root, masks: &Masks) {
 
 /// The copies that one context has of functions and of what belongs to them.
 #[derive(Default)]
-struct Renaming {
-    funcs: BTreeMap<FuncId, FuncId>,
-    vars: FxHashMap<VarId, VarId>,
-    objects: FxHashMap<ObjectId, ObjectId>,
-    nodes: FxHashMap<NodeId, NodeId>,
-    edges: BTreeMap<usize, usize>,
-    exprs: FxHashMap<ExprId, ExprId>,
+pub struct Renaming {
+    /// The copy of each function.
+    pub funcs: BTreeMap<FuncId, FuncId>,
+    /// The copy of each variable.
+    pub vars: FxHashMap<VarId, VarId>,
+    /// The copy of each object.
+    pub objects: FxHashMap<ObjectId, ObjectId>,
+    /// The copy of each node.
+    pub nodes: FxHashMap<NodeId, NodeId>,
+    /// The copy of each edge.
+    pub edges: BTreeMap<usize, usize>,
+    /// The copy of each expression.
+    pub exprs: FxHashMap<ExprId, ExprId>,
 }
 
 impl Renaming {
@@ -387,7 +389,8 @@ impl Renaming {
         .collect()
     }
 
-    fn func(&self, func: FuncId) -> FuncId {
+    /// The copy of a function, or the function itself if it has none.
+    pub fn func(&self, func: FuncId) -> FuncId {
         *self.funcs.get(&func).unwrap_or(&func)
     }
 
@@ -402,7 +405,8 @@ impl Renaming {
         }
     }
 
-    fn expr(&mut self, module: &mut Module, id: ExprId) -> ExprId {
+    /// An expression over the copies of its variables and objects.
+    pub fn expr(&mut self, module: &mut Module, id: ExprId) -> ExprId {
         if let Some(&known) = self.exprs.get(&id) {
             return known;
         }
@@ -468,87 +472,15 @@ impl Renaming {
     }
 
     /// Extends what is known about the source to the copies.
-    fn annotate(&mut self, module: &mut Module, annotations: &mut Annotations, sites: &mut Sites) {
-        let Annotations {
-            scopes,
-            sequencing,
-            stubs,
-            lvalues,
-            prechecked,
-            interrupts,
-            program_memory,
-            converted,
-            volatile,
-            ..
-        } = annotations;
-        for (address, local) in scopes.locals.clone() {
-            let func = self.func(local.func);
-            scopes.locals.insert(self.expr(module, address), Local { func, ..local });
-        }
-        for mut stub in stubs.clone() {
-            let Some(&func) = self.funcs.get(&stub.func) else { continue };
-            stub.func = func;
-            for argument in &mut stub.arguments {
-                argument.escape.pointer = self.expr(module, argument.escape.pointer);
-            }
-            stubs.push(stub);
-        }
+    fn annotate(&self, annotations: &mut Annotations) {
+        let Annotations { interrupts, program_memory, converted, volatile } = annotations;
         for (original, image) in self.exprs.iter().filter(|(original, image)| original != image) {
             interrupts.packed.extend(interrupts.packed.get(original).map(|&bytes| (*image, bytes)));
             converted.extend(converted.contains(original).then_some(*image));
             volatile.extend(volatile.contains(original).then_some(*image));
-            lvalues.extend(lvalues.get(original).cloned().map(|spans| (*image, spans)));
         }
-        for (original, &copy) in &self.vars {
-            scopes.declared_at.extend(scopes.declared_at.get(original).map(|&at| (copy, at)));
-        }
-        let node = |node: &NodeId| self.nodes.get(node).copied();
-        let func = |func: &FuncId| self.funcs.get(func).copied();
-        extend(&mut scopes.block_variables, |(var, block)| Some((*self.vars.get(var)?, *block)));
-        extend(&mut scopes.returns, node);
-        extend(&mut sites.calls, |(name, at, span)| Some((name.clone(), node(at)?, *span)));
-        extend(&mut sites.labels, |(name, at)| Some((name.clone(), node(at)?)));
-        extend(&mut sites.marks, |(mark, at, span)| Some((*mark, node(at)?, *span)));
-        extend(prechecked, func);
-        extend(&mut program_memory.loads, |var| self.vars.get(var).copied());
-        extend(&mut sequencing.exiting, func);
-        extend(&mut sequencing.sorts, |(sort, any)| Some((func(sort)?, func(any)?)));
-        extend(&mut sequencing.argument_arrays, |array| self.objects.get(array).copied());
-        let groups = sequencing.pairs.iter().map(|pair| pair.group + 1).max().unwrap_or(0);
-        extend(&mut sequencing.pairs, |pair| {
-            Some(Unsequenced {
-                node: node(&pair.node)?,
-                group: groups + pair.group,
-                left: self.operand(&pair.left)?,
-                right: self.operand(&pair.right)?,
-                span: pair.span,
-            })
-        });
+        let loads =
+            Vec::from_iter(program_memory.loads.iter().filter_map(|var| self.vars.get(var)));
+        program_memory.loads.extend(loads);
     }
-
-    fn operand(&self, operand: &Operand) -> Option<Operand> {
-        let edges = |range: &std::ops::Range<usize>| {
-            let copies = Vec::from_iter(self.edges.range(range.clone()).map(|(_, &copy)| copy));
-            // An empty range keeps its position among the others.
-            let mut later = self.edges.range(range.start..).map(|(_, &copy)| copy);
-            let start = later.next().or(self.edges.values().next_back().map(|last| last + 1));
-            start.map(|start| start..start + copies.len())
-        };
-        Some(Operand {
-            edges: edges(&operand.edges)?,
-            end: *self.nodes.get(&operand.end)?,
-            saves: edges(&operand.saves)?,
-            globals: operand.globals.clone(),
-            in_memory: operand.in_memory,
-        })
-    }
-}
-
-/// Adds the images of those items of a collection that have one.
-fn extend<T, C: Extend<T>>(items: &mut C, image: impl FnMut(&T) -> Option<T>)
-where
-    for<'c> &'c C: IntoIterator<Item = &'c T>,
-{
-    let images = Vec::from_iter((&*items).into_iter().filter_map(image));
-    items.extend(images);
 }

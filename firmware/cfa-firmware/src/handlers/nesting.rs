@@ -7,25 +7,25 @@
 
 use std::collections::BTreeSet;
 
+use cfa::cursor::Builder;
 use cfa::{FuncId, Module, NodeId, ObjectId, Op, Scope, VarId};
 use cfa_analysis::CallGraph;
 
 use super::contexts::Context;
 use super::preemption::atomic_bits;
-use cfa::cursor::Builder;
 
 /// The indices of the two contexts, in a program with such handlers.
-pub(super) const OUTER: usize = 1;
-pub(super) const INNER: usize = 2;
+pub(crate) const OUTER: usize = 1;
+pub(crate) const INNER: usize = 2;
 
 /// The inner context before it is known where it runs.
-pub(super) struct Nesting {
+pub(crate) struct Nesting {
     /// The edge of a provisional call of its dispatcher, by which the points-to analysis finds it.
     anchor: usize,
 }
 
 impl Nesting {
-    pub(super) fn new(module: &mut Module, contexts: &[Context]) -> Self {
+    pub(crate) fn new(module: &mut Module, contexts: &[Context]) -> Self {
         let dispatcher = contexts[INNER].dispatcher.as_ref().expect("it is reentrant");
         preserve(module, dispatcher.func, &contexts[INNER].returned_parts);
         let entry = module.funcs[module.main.index()].body.expect("it is the entry function").entry;
@@ -34,7 +34,7 @@ impl Nesting {
         Self { anchor }
     }
 
-    pub(super) fn remove_anchor(&self, module: &mut Module) {
+    pub(crate) fn remove_anchor(&self, module: &mut Module) {
         module.graph.edges[self.anchor].op = Op::Skip;
     }
 }
@@ -73,7 +73,7 @@ fn preserve(module: &mut Module, func: FuncId, globals: &[VarId]) {
 /// Whether a handler that interrupts another could as well run before or after that. It could if
 /// the only steps with a conflict are atomic stores with which a handler ends, as in
 /// `void stop(int number) { is_stopped = 1; }`.
-pub(super) fn is_serialisable(
+pub(crate) fn is_serialisable(
     module: &Module,
     contexts: &[Context],
     has_conflict: impl Fn(usize) -> bool,
@@ -106,7 +106,7 @@ pub(super) fn is_serialisable(
 }
 
 /// The local objects of the inner context, if anything runs it.
-pub(super) fn reentered_objects(module: &Module, inner: &Context) -> Vec<ObjectId> {
+pub(crate) fn reentered_objects(module: &Module, inner: &Context) -> Vec<ObjectId> {
     let running = CallGraph::of_module(module).reachable([module.main]);
     let is_reentered = |object: &ObjectId| match module.objects[object.index()].scope {
         Scope::Local(func) => inner.functions.contains(&func) && running.contains(&func),

@@ -11,26 +11,39 @@ use std::ops::RangeInclusive;
 use cfa::cursor::Builder;
 use cfa::objects::{Check, Query};
 use cfa::{
-    Architecture, BinOp, ExprId, ExprKind, Fault, HavocOrigin, MARGIN, Module, ObjectId, ObjectOp,
-    Op, Operands, Options, Span,
+    Architecture, BinOp, ExprId, ExprKind, Fault, HavocOrigin, MARGIN, Module, NodeId, ObjectId,
+    ObjectOp, Op, Operands, Options, Span, VarId,
 };
-use cfa_analysis::memory::{Carrier, Provenance, Tainted};
-use cfa_firmware::devices::constants::Constants;
-use cfa_firmware::devices::direct_access::{self, Addresses, Given};
-use cfa_firmware::devices::dividers::divisor_sources;
-use cfa_firmware::devices::registers::{Registers, lies_in};
-use cfa_firmware::devices::{
+use cfa_analysis::memory::{Carrier, NeedsExternalsInMemory, Provenance, Survey, Tainted};
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::devices::constants::Constants;
+use crate::devices::direct_access::{self, Addresses, Given};
+use crate::devices::dividers::divisor_sources;
+use crate::devices::processor::{SYSTEM_CONTROL_SPACE, VTOR, Watch};
+use crate::devices::registers::{Registers, lies_in};
+use crate::devices::{
     absolute_pointers, device_pointers, is_device_constant, made_from_constants, root,
 };
-use rustc_hash::FxHashSet;
-
-use super::vectors::object_in;
-use crate::survey::Survey;
-use crate::{Annotations, NeedsExternalsInMemory};
-use cfa_firmware::devices::processor::{SYSTEM_CONTROL_SPACE, VTOR, Watch};
+use crate::handlers::vectors::object_in;
+use crate::host::select;
+use crate::{Annotations, Host};
 
 /// The addresses of SPL and SPH.
 const AVR_STACK_POINTER: RangeInclusive<i128> = 0x5d..=0x5e;
+
+/// What later steps must know about the redirected accesses.
+#[derive(Default)]
+pub(crate) struct Redirected {
+    /// For each access that is tested for device memory, the node before that test.
+    pub(crate) tests: FxHashMap<usize, NodeId>,
+    /// The edges that are added for one step of the hardware. Each path through them ends with the last one.
+    pub(crate) steps: Vec<RangeInclusive<usize>>,
+    /// The calls through pointers that no device or input supplies. Only undefined behaviour lets them go to unknown code.
+    pub(crate) calls_within_program: FxHashSet<Span>,
+    /// The variables that tell which objects a device has been given.
+    pub(crate) given_flags: BTreeSet<VarId>,
+}
 
 /// What an access to a device does.
 struct Devices<'a> {
@@ -77,15 +90,16 @@ impl Devices<'_> {
 }
 
 /// Redirects the accesses to device memory, and changes the loads from memory that does not hold what the program
-/// has stored. Returns what is assumed.
-pub(super) fn redirect(
+/// has stored.
+pub(crate) fn redirect(
     module: &mut Module,
-    annotations: &mut Annotations,
+    annotations: &Annotations,
+    host: &mut dyn Host,
     registers: &Registers,
     watch: &Watch,
     options: &Options,
-) -> Result<Option<String>, NeedsExternalsInMemory> {
-    let survey = Survey::new(module, annotations, options)?;
+) -> Result<Redirected, NeedsExternalsInMemory> {
+    let survey = host.survey(module)?;
     let is_checked = options.faults.contains(&Fault::InvalidPointer);
     let volatile = is_checked.then_some(&annotations.volatile);
     let (pointers, provenance) =
@@ -95,13 +109,9 @@ pub(super) fn redirect(
         pointer.is_some_and(|pointer| pointers.contains(&Carrier::Expr(pointer)))
     };
     let absolute = absolute_pointers(&survey.module, &annotations.converted);
-    annotations.calls_within_program = calls_within_program(&survey, &absolute, &pointers);
-    let mut passed = Vec::new();
-    for call in &annotations.callbacks.calls {
-        passed.extend(
-            call.arguments.iter().map(|it| (module.graph.edges[call.edge].span, it.pointer)),
-        );
-    }
+    let calls_within_program = calls_within_program(&survey, &absolute, &pointers);
+    let passed = host.software().escaping_pointers.into_iter();
+    let passed = Vec::from_iter(passed.map(|(at, pointer)| (module.graph.edges[at].span, pointer)));
     let addresses =
         Addresses::new(&survey.module, module, &provenance, &passed, &annotations.volatile);
     let peripherals = (registers.outside(&SYSTEM_CONTROL_SPACE), watch.of_peripherals());
@@ -129,23 +139,24 @@ pub(super) fn redirect(
             .presumed
             .extend(options.firmware.presumed_memory.iter().map(|it| (it.clone(), None)));
     }
+    let mut tests = FxHashMap::default();
     if !module.device_memory.is_empty() {
         // A store that may change a mask or a priority affects all other code. So it must have an address
         // that comes from one of those registers.
         let of_processor = made_from_constants(&survey.module, &SYSTEM_CONTROL_SPACE);
         let is_arm = module.machine.architecture == Architecture::Arm;
-        for (at, surveyed) in survey.select(module, annotations, may_reach_device, has_device) {
+        for (at, surveyed) in select(&survey, module, host, may_reach_device, has_device) {
             let pointer = pointer_of(&survey.module.graph.edges[surveyed].op);
             devices.lacks_processor = is_checked
                 && is_arm
-                && !annotations.prechecked.contains(&module.func_of(at))
+                && !host.prechecked().contains(&module.func_of(at))
                 && pointer.is_some_and(|it| !of_processor.contains(&Carrier::Expr(it)));
             (devices.registers, devices.watch) = match devices.lacks_processor {
                 true => (&peripherals.0, &peripherals.1),
                 false => (registers, watch),
             };
-            annotations.device_tests.insert(at, module.graph.edges[at].src);
-            cfa_firmware::devices::note_access(module, at);
+            tests.insert(at, module.graph.edges[at].src);
+            crate::devices::note_access(module, at);
             redirect_access(
                 module,
                 at,
@@ -154,18 +165,17 @@ pub(super) fn redirect(
                 is_checked,
             );
         }
-        doubt_absolute_addresses(module, annotations, &survey, &absolute, options);
+        doubt_absolute_addresses(module, &mut tests, &survey, &absolute, options);
     }
-    annotations.given_flags = devices.given.flags();
-    annotations.device_steps = std::mem::take(&mut devices.given.steps);
+    let given_flags = devices.given.flags();
+    let steps = std::mem::take(&mut devices.given.steps);
     let (given, objects) = (devices.given, &annotations.program_memory);
     let is_given = given.has_allocated || !given.objects().is_empty();
     if is_given || !objects.objects.is_empty() || !objects.loads.is_empty() {
-        overwrite_loads(module, annotations, &given, options)?;
+        overwrite_loads(module, annotations, host, &given)?;
     }
-    cfa_firmware::devices::note_calling_models(module);
-    let may_have_dma = !module.device_memory.is_empty() && !options.firmware.lacks_dma;
-    Ok(may_have_dma.then(|| direct_access::ASSUMPTION.into()))
+    crate::devices::note_calling_models(module);
+    Ok(Redirected { tests, steps, calls_within_program, given_flags })
 }
 
 /// The places at which a pointer is tested for null before a call, and is neither `absolute` nor one of the `pointers` that may go to a device.
@@ -199,7 +209,7 @@ fn calls_within_program(
 /// reset. Only the user can tell what is there. A load or a store is reported as unchecked, so that proofs go on after it.
 fn doubt_absolute_addresses(
     module: &mut Module,
-    annotations: &mut Annotations,
+    tests: &mut FxHashMap<usize, NodeId>,
     survey: &Survey,
     named: &Tainted,
     options: &Options,
@@ -211,7 +221,7 @@ fn doubt_absolute_addresses(
         let is_named = pointer_of(&survey.module.graph.edges[at].op)
             .is_some_and(|it| named.contains(&Carrier::Expr(it)));
         if is_named && !module.is_model(module.func_of(at)) {
-            annotations.device_tests.entry(at).or_insert(module.graph.edges[at].src);
+            tests.entry(at).or_insert(module.graph.edges[at].src);
             let cfa::Edge { op, dst, span, .. } = module.graph.edges[at].clone();
             Builder::before(module, at, |code| {
                 let has_object = code.query(Query::SameObject { other: pointer }, pointer);
@@ -257,13 +267,13 @@ fn sources(
 /// Changes the loads from objects that a device may write, and those from the wrong address space of an AVR.
 fn overwrite_loads(
     module: &mut Module,
-    annotations: &mut Annotations,
+    annotations: &Annotations,
+    host: &mut dyn Host,
     given: &Given,
-    options: &Options,
 ) -> Result<(), NeedsExternalsInMemory> {
-    let survey = Survey::new(module, annotations, options)?;
+    let survey = host.survey(module)?;
     let (provenance, flash, written) =
-        (survey.provenance(), annotations.program_memory.clone(), given.objects());
+        (survey.provenance(), &annotations.program_memory, given.objects());
     let affected = |op: &Op| {
         let &Op::Load { var, addr, .. } = op else { return None };
         let (objects, has_others) = sources(&survey.module, &provenance, addr);
@@ -286,9 +296,9 @@ fn overwrite_loads(
         }
         is_special
     };
-    for (at, surveyed) in survey.select(module, annotations, is_affected, reads_special) {
+    for (at, surveyed) in select(&survey, module, host, is_affected, reads_special) {
         let Op::Load { var, addr, .. } = module.graph.edges[at].op else { continue };
-        cfa_firmware::devices::note_access(module, at);
+        crate::devices::note_access(module, at);
         let (objects, is_misplaced, is_allocated) =
             affected(&survey.module.graph.edges[surveyed].op).expect("it is selected");
         if flash.loads.contains(&var)
@@ -300,7 +310,7 @@ fn overwrite_loads(
             continue;
         }
         // What a function of the library has been checked for at its call need not hold any more.
-        annotations.prechecked.remove(&module.func_of(at));
+        host.prechecked().remove(&module.func_of(at));
         // The address may depend on the variable that is loaded.
         let mut tests = Vec::new();
         Builder::before(module, at, |code| {

@@ -8,40 +8,39 @@
 use std::collections::BTreeSet;
 
 use cfa::{AllocKind, FuncId, ObjectId, ObjectOp, Op, RegionId, Scope};
+use cfa_analysis::memory::Survey;
 use cfa_analysis::{CallGraph, Effects};
 
-use crate::long_jumps::Expansion;
-use crate::survey::Survey;
+use crate::Jumps;
 
 /// Decides which steps change what is left after a jump.
-pub(super) struct Survivors<'s> {
+pub(crate) struct Survivors<'s> {
     survey: &'s Survey,
-    jumps: &'s Expansion,
-    /// The functions that call `setjmp`.
-    targets: BTreeSet<FuncId>,
-    /// Those and all that may call them: the functions whose frames a jump may keep.
+    jumps: &'s Jumps,
+    /// The functions whose frames a jump may keep, since they call `setjmp`, perhaps indirectly.
     kept: BTreeSet<FuncId>,
 }
 
 impl<'s> Survivors<'s> {
-    pub(super) fn new(survey: &'s Survey, jumps: &'s Expansion) -> Self {
+    pub(crate) fn new(survey: &'s Survey, jumps: &'s Jumps) -> Self {
         let module = &survey.module;
         let callers = module.graph.edges.iter().filter_map(|edge| match edge.op {
             Op::Call { callee, .. } => Some((callee, module.graph.func(edge.src))),
             _ => None,
         });
-        let kept = CallGraph::from_calls(module.funcs.len(), callers).reachable(jumps.targets());
-        Self { survey, jumps, targets: jumps.targets().collect(), kept }
+        let kept = CallGraph::from_calls(module.funcs.len(), callers)
+            .reachable(jumps.targets.iter().copied());
+        Self { survey, jumps, kept }
     }
 
     /// Whether they include the step on an edge, which has these effects on globals and memory.
-    pub(super) fn include(&self, at: usize, effects: &Effects) -> bool {
+    pub(crate) fn include(&self, at: usize, effects: &Effects) -> bool {
         let module = &self.survey.module;
-        let is_in_target = self.targets.contains(&module.func_of(at));
+        let is_in_target = self.jumps.targets.contains(&module.func_of(at));
         let op = &module.graph.edges[at].op;
         let changes_lifetime = match (op, op.as_object()) {
             // After the return, a jump to that function is an error.
-            (Op::Call { callee, .. }, _) => self.targets.contains(callee),
+            (Op::Call { callee, .. }, _) => self.jumps.targets.contains(callee),
             (Op::Alloc { kind, .. }, _) => *kind == AllocKind::Heap || is_in_target,
             (_, Some(ObjectOp::StorageLive(_) | ObjectOp::StorageDead(_))) => is_in_target,
             _ => effects.frees,

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What this crate needs from the pipeline in which it runs.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use cfa::cursor::Builder;
+use cfa::objects::Sites;
+use cfa::{ExprId, FuncId, Module, ObjectId, ObjectOp, VarId};
+use cfa_analysis::memory::{NeedsExternalsInMemory, Survey};
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::Renaming;
+
+/// The pipeline, which knows all about the module that does not concern hardware.
+pub trait Host {
+    /// What is known about the code now. [`Host::annotate_copies`] changes the answer.
+    fn software(&self) -> Software;
+
+    /// Finds what each edge accesses.
+    ///
+    /// # Errors
+    ///
+    /// If a pointer from the environment may point to a variable that is no object.
+    fn survey(&self, module: &Module) -> Result<Survey, NeedsExternalsInMemory>;
+
+    /// The library models whose accesses are covered by checks at their calls. A model must be removed
+    /// if the hardware can change what was checked.
+    fn prechecked(&mut self) -> &mut FxHashSet<FuncId>;
+
+    /// Expands the copy or fill on an edge exactly as a survey does. Returns the new edges.
+    fn expand_copy(&mut self, module: &mut Module, at: usize) -> Range<usize>;
+
+    /// Adds a call that no execution makes after an edge, so that the checks of the callee are listed.
+    fn keep_callee(&self, module: &mut Module, at: usize, callee: FuncId);
+
+    /// Extends the sites, and all that the host knows about some functions, to their new copies.
+    fn annotate_copies(&mut self, module: &mut Module, sites: &mut Sites, renaming: &mut Renaming);
+}
+
+/// Facts about the code that a module does not show.
+pub struct Software {
+    /// The functions whose addresses are taken, by their objects.
+    pub functions: FxHashMap<ObjectId, FuncId>,
+    /// Whether the program calls code that is not analysed.
+    pub calls_unknown_code: bool,
+    /// The pointers that such code is given, each with an edge of the call.
+    pub escaping_pointers: Vec<(usize, ExprId)>,
+    /// The functions that stand for such code.
+    pub stubs: Vec<FuncId>,
+    /// The objects that are declared with a section.
+    pub objects_in_sections: Vec<ObjectId>,
+    /// The functions that have local objects.
+    pub functions_with_objects: FxHashSet<FuncId>,
+    /// The code for `setjmp` and `longjmp`, if the program calls either.
+    pub jumps: Option<Jumps>,
+}
+
+/// The code that stands for `setjmp` and `longjmp`.
+pub struct Jumps {
+    /// The calls of `longjmp`.
+    pub edges: Vec<usize>,
+    /// The functions that call `setjmp`.
+    pub targets: BTreeSet<FuncId>,
+    /// The variable that is not 0 while a jump is in progress.
+    pub in_progress: VarId,
+    /// The edges that write the number of activations, which the program cannot observe.
+    pub numbering: FxHashSet<usize>,
+    /// The edges after which a local variable has another value if a jump lands in its function.
+    pub local_writes: FxHashSet<usize>,
+}
+
+/// The edges of `original`, after its startup, whose counterparts in a survey satisfy a predicate, each with that
+/// counterpart. A copy or fill with such a step is expanded, and those steps stand for it.
+///
+/// One `memcpy` serves all its callers, and a pointer that is copied in bytes loses its object in most analyses. So the
+/// operation stays whole in the executions for which `needs_steps` gives a condition that does not hold. That gets its pointers.
+pub(crate) fn select(
+    survey: &Survey,
+    original: &mut Module,
+    host: &mut dyn Host,
+    is_selected: impl Fn(usize) -> bool,
+    needs_steps: impl Fn(&mut Builder<'_>, &[ExprId]) -> ExprId,
+) -> Vec<(usize, usize)> {
+    let mut selected = Vec::new();
+    for at in survey.edges() {
+        let Some(steps) = survey.expansions.get(&at) else {
+            selected.extend(is_selected(at).then_some((at, at)));
+            continue;
+        };
+        if steps.clone().any(&is_selected) {
+            keep_whole(original, at, &needs_steps);
+            let own = host.expand_copy(original, at);
+            let pairs = own.zip(steps.clone());
+            selected.extend(pairs.filter(|&(_, step)| is_selected(step)));
+        }
+    }
+    selected
+}
+
+/// Lets executions pass a copy or a fill by another edge with the same operation, unless they need its steps.
+fn keep_whole(
+    module: &mut Module,
+    at: usize,
+    needs_steps: impl Fn(&mut Builder<'_>, &[ExprId]) -> ExprId,
+) {
+    let cfa::Edge { op, dst, .. } = module.graph.edges[at].clone();
+    let pointers = match op.as_object() {
+        Some(&ObjectOp::Copy { to, from, .. }) => vec![to, from],
+        Some(&ObjectOp::Fill { to, .. }) => vec![to],
+        _ => unreachable!("only these have steps"),
+    };
+    Builder::before(module, at, |code| {
+        let is_divided = needs_steps(code, &pointers);
+        let is_whole = code.module.exprs.not(is_divided);
+        code.when(is_whole, |code| {
+            code.emit(op);
+            code.flow_to(dst);
+            code.current = code.fresh();
+        });
+    });
+}

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What each edge of a module accesses, for the passes that precede the assignment of regions.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use cfa::{ExprKind, Module, Op, PointerExpr, Scope};
+use rustc_hash::FxHashSet;
+
+use super::{Partition, Pointer, Provenance, Tag};
+
+/// The program dereferences a pointer from the environment, so its module must be built with
+/// [`externals_in_memory`](super::Environment::externals_in_memory).
+#[derive(Debug)]
+pub struct NeedsExternalsInMemory;
+
+/// A points-to analysis of a copy of a module.
+pub struct Survey {
+    /// The copy, with regions and with the bodies of stubs, but without dead stores. Its copies and
+    /// fills are expanded. It has the edges of the original under the same ids.
+    pub module: Module,
+    /// The result of [`regions`](super::regions()).
+    pub partition: Partition,
+    /// The loads and stores in place of each copy or fill.
+    pub expansions: BTreeMap<usize, Range<usize>>,
+    edges: Vec<usize>,
+}
+
+impl Survey {
+    /// Relates an analysed copy to its `original`.
+    pub fn new(
+        original: &Module,
+        module: Module,
+        partition: Partition,
+        expansions: BTreeMap<usize, Range<usize>>,
+    ) -> Self {
+        let (mut edges, startup) = (original.reachable_edges(), original.startup_edges());
+        edges.retain(|at| startup.binary_search(at).is_err());
+        Self { module, partition, expansions, edges }
+    }
+
+    /// The reachable edges of the original, after its startup.
+    pub fn edges(&self) -> impl Iterator<Item = usize> {
+        self.edges.iter().copied()
+    }
+
+    /// The objects that its pointers may have.
+    pub fn provenance(&self) -> Provenance {
+        let (edges, startup) = (self.module.reachable_edges(), self.module.startup_edges());
+        Provenance::new(
+            &self.module,
+            self.partition.regions.len(),
+            &edges,
+            &startup.into_iter().collect(),
+        )
+    }
+
+    /// The loads and stores that can only access local objects whose addresses stay in local variables. A region
+    /// may join those with all others, as soon as one `memcpy` has been given both.
+    pub fn private_accesses(&self) -> FxHashSet<usize> {
+        let (module, provenance) = (&self.module, self.provenance());
+        let is_global = |&(index, _): &(usize, _)| module.vars[index].scope == Scope::Global;
+        let globals = provenance.vars.iter().enumerate().filter(is_global).map(|(_, held)| held);
+        let mut escaped =
+            FxHashSet::from_iter(globals.chain(&provenance.regions).flat_map(Pointer::objects));
+        for id in module.exprs.ids() {
+            if let ExprKind::Pointer(PointerExpr::Expose(pointer)) = module.exprs.get(id).kind {
+                escaped.extend(provenance.value(module, pointer).objects());
+            }
+        }
+        let is_private = |object: usize| {
+            let declared = provenance.objects[object].declared;
+            declared.is_some_and(|it| module.objects[it.index()].scope != Scope::Global)
+                && !escaped.contains(&object)
+        };
+        let mut edges = module.reachable_edges();
+        edges.retain(|&at| match module.graph.edges[at].op {
+            Op::Load { addr, .. } | Op::Store { addr, .. } => {
+                let pointer = provenance.value(module, addr);
+                let may_be_number = pointer.may_be(Tag::Unknown) || pointer.may_be(Tag::Invalid);
+                !may_be_number && pointer.objects().all(is_private)
+            }
+            _ => false,
+        });
+        edges.into_iter().collect()
+    }
+}
