@@ -13,6 +13,8 @@
 //!
 //! `NAME.part.c` is a second translation unit of `NAME.c`. `UNKNOWN` and `ERROR` require an
 //! `output` directive with the reason, so that a timeout cannot pass a test.
+//! The portfolio gives `UNKNOWN` only when all its engines have ended. If that is slow, a test of a model names one engine:
+//! `--preset bmc-sat` would prove or refute a bounded program if the model were wrong. A test of the soundness of an engine must run that engine.
 //! A program whose `--cc` is not installed is skipped, except on a build server.
 
 use std::fs;

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --timelimit 8s --apply-loop-contracts
+// run: --preset bmc-sat --apply-loop-contracts
 // output: write outside a frame
 #include <assert.h>
 #include <signal.h>

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --target avr --interrupt handler --timelimit 2s
+// run: --target avr --interrupt handler --preset bmc-sat
 // output: right after it
 void reach_error(void);
 static volatile char is_inconsistent;

@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --preset bmc-sat
 // output: result of 'ftell'
 #include <assert.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --timelimit 6s
+// run: --preset bmc-sat
 // output: not supported
 #include <stdio.h>
 extern int count[];

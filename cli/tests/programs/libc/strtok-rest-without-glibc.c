@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --target arm-none-eabi --timelimit 6s
+// run: --target arm-none-eabi --preset bmc-sat
 // output: strtok_r
 char *strtok_r(char *, const char *, char **);
 void reach_error(void);

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --timelimit 6s
+// run: --preset bmc-sat
 // output: result of 'strtol'
 // From version 2.38 on, glibc may read this as 3.
 #include <assert.h>

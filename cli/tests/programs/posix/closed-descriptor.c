@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --timelimit 6s
+// run: --preset bmc-sat
 // output: closed descriptor
 #include <assert.h>
 #include <fcntl.h>

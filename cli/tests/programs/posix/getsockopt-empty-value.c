@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --timelimit 6s
+// run: --preset bmc-sat
 // output: socket option is empty
 // Linux stores the length 0 for a socket that is bound to no device; UBSan reports the index -1.
 #include <sys/socket.h>

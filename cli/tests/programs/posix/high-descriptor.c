@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --timelimit 6s
+// run: --preset bmc-sat
 // output: descriptors from 1024 on
 #include <fcntl.h>
 #include <sys/select.h>

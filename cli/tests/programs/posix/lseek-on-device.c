@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --timelimit 6s
+// run: --preset bmc-sat
 // output: 'lseek' on a device
 // On Linux, lseek on /dev/null succeeds and returns 0; the compiled program fails.
 #include <assert.h>

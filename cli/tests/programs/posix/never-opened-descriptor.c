@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --preset bmc-sat
 // output: that the program has not opened
 #include <assert.h>
 #include <unistd.h>

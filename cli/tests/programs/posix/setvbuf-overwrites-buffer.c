@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --timelimit 6s
+// run: --preset bmc-sat
 // output: contents of a stream's buffer
 #include <assert.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --timelimit 6s
+// run: --preset bmc-sat
 // output: read-from-own-pipe.c:11
 // Nothing writes to the pipe, so the call of `read` never returns.
 #include <assert.h>

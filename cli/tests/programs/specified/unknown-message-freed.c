@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --timelimit 6s
+// run: --preset bmc-sat
 // output: unknown-message-freed.c:9
 // glibc frees the message for an unknown number when it makes the next.
 #include <string.h>
