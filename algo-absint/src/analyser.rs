@@ -40,6 +40,8 @@ pub enum Nesting {
 /// The effort of a pass.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Precision {
+    /// The name of the pass in statistics.
+    pub name: &'static str,
     /// Whether each function that is not inlined is analysed apart, for any memory. Such a pass
     /// takes about linear time, and keeps its results for each function that it completes.
     pub is_modular: bool,
@@ -71,6 +73,7 @@ pub struct Precision {
 }
 
 const MODULAR: Precision = Precision {
+    name: "modular",
     is_modular: true,
     inlined: 100,
     contexts: 1,
@@ -85,10 +88,17 @@ const MODULAR: Precision = Precision {
     delay: 1,
     reused_loop: 3000,
 };
-const COARSE: Precision =
-    Precision { is_modular: false, detail: Detail::Coarse, inlined: 200, partitions: 3, ..MODULAR };
+const COARSE: Precision = Precision {
+    name: "coarse",
+    is_modular: false,
+    detail: Detail::Coarse,
+    inlined: 200,
+    partitions: 3,
+    ..MODULAR
+};
 /// The precision for a domain with [units](cpa_core::domain::Units).
 pub const UNITS: Precision = Precision {
+    name: "heap, precise",
     is_modular: false,
     inlined: 60,
     nesting: Nesting::Shallow,
@@ -97,18 +107,38 @@ pub const UNITS: Precision = Precision {
     ..MODULAR
 };
 /// The same in about half the time, with a few percent more alarms.
-pub const COARSE_UNITS: Precision =
-    Precision { detail: Detail::Coarse, inlined: 20, reused_loop: 50, ..UNITS };
+pub const COARSE_UNITS: Precision = Precision {
+    name: "heap, coarse",
+    detail: Detail::Coarse,
+    inlined: 20,
+    reused_loop: 50,
+    ..UNITS
+};
 /// The precision for a unit that has an open check after those.
-pub(crate) const OPEN_UNITS: Precision = Precision { paths: 2, partitions: 8, ..UNITS };
+pub(crate) const OPEN_UNITS: Precision =
+    Precision { name: "heap, open functions", paths: 2, partitions: 8, ..UNITS };
 /// A cheap pass over the whole program with all kinds of facts, and a base for other precisions.
-pub const WHOLE: Precision =
-    Precision { is_modular: false, inlined: 400, contexts: 4, partitions: 4, ..MODULAR };
-const MODES: Precision =
-    Precision { inlined: 2_000, contexts: 8, partitions: 8, detail: Detail::Modes, ..WHOLE };
-const CASES: Precision = Precision { nesting: Nesting::Unswitched, paths: 2, ..MODES };
-const CONDITIONS: Precision = Precision { detail: Detail::Conditions, ..MODES };
+pub const WHOLE: Precision = Precision {
+    name: "whole",
+    is_modular: false,
+    inlined: 400,
+    contexts: 4,
+    partitions: 4,
+    ..MODULAR
+};
+const MODES: Precision = Precision {
+    name: "modes",
+    inlined: 2_000,
+    contexts: 8,
+    partitions: 8,
+    detail: Detail::Modes,
+    ..WHOLE
+};
+const CASES: Precision =
+    Precision { name: "cases", nesting: Nesting::Unswitched, paths: 2, ..MODES };
+const CONDITIONS: Precision = Precision { name: "conditions", detail: Detail::Conditions, ..MODES };
 const PEELED: Precision = Precision {
+    name: "peeled",
     max_steps: 20_000_000,
     nesting: Nesting::Nested,
     peeled: 1,
@@ -118,6 +148,7 @@ const PEELED: Precision = Precision {
     ..MODES
 };
 const PATHS: Precision = Precision {
+    name: "paths",
     paths: 4,
     partitions: 16,
     peeled: 2,
@@ -129,7 +160,8 @@ const PATHS: Precision = Precision {
 };
 
 /// The precision for a domain without summaries: each function that is not recursive is inlined.
-pub const INLINING: Precision = Precision { inlined: u64::MAX, max_steps: 20_000_000, ..MODES };
+pub const INLINING: Precision =
+    Precision { name: "inlining", inlined: u64::MAX, max_steps: 20_000_000, ..MODES };
 
 /// Precisions of increasing cost. A later one does not always prove what an earlier one does.
 pub const PRECISIONS: [Precision; 9] = [
@@ -142,6 +174,7 @@ pub const PRECISIONS: [Precision; 9] = [
     PEELED,
     PATHS,
     Precision {
+        name: "many paths",
         paths: 64,
         partitions: 64,
         peeled: 70,

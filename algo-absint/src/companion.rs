@@ -8,15 +8,12 @@
 //! cores, and each that ends adds its proofs.
 
 use cpa_core::domain::{Interpretable, Unit};
-use cpa_core::{Cx, Stop, Workers};
+use cpa_core::{Cx, Progress, Stop, Workers};
 
 use crate::analyser::{OPEN_UNITS, Request};
 use crate::findings::Findings;
-use crate::forks::Threads;
+use crate::threads::Threads;
 use crate::{Analyser, COARSE_UNITS, Precision, UNITS};
-
-/// The part of the remaining time after which a pass gives way to those of the first domain.
-const TIME_SHARE: f64 = 0.95;
 
 /// The steps for each edge after which the coarse pass gives way to the precise one. Most programs need
 /// less than a quarter of them. More are a sign that a pointer has become unknown, which then makes all
@@ -32,7 +29,7 @@ const MIN_GROUP_STEPS: u64 = 5_000;
 /// An analysis in another domain, which adds to the findings of an [`Analyser`].
 pub(crate) trait Companion {
     /// Runs passes until one has ended with a valid result. Returns whether there was one.
-    fn add_to(&mut self, cx: &Cx, findings: &mut Findings) -> Result<bool, Stop>;
+    fn add_to(&mut self, cx: &mut Cx, findings: &mut Findings) -> Result<bool, Stop>;
 }
 
 /// An analyser with the passes that it has yet to try.
@@ -75,13 +72,12 @@ where
     /// group of them that does not end adds nothing. The results are the same with and without `workers`.
     ///
     /// # Errors
-    /// If the run is cancelled, or a self-check fails.
+    /// If a self-check fails.
     pub fn refine_open_units(&mut self, cx: &Cx, workers: Option<Workers>) -> Result<(), Stop> {
         let Some(rounds) = &self.rounds else { return Ok(()) };
         // What a unit changes in the others does not cost less if its group is small.
         let least_steps = rounds.steps() / GROUPS;
         let refine = |cx: &Cx, group: Group| {
-            cx.check()?;
             let mut copy = self.reopened(&group.units, OPEN_UNITS);
             let limited = Precision {
                 max_steps: MIN_GROUP_STEPS + GROUP_EFFORT * group.steps.max(least_steps),
@@ -95,8 +91,8 @@ where
         for result in Threads::new(workers).map(cx, groups, refine) {
             match result {
                 Ok(findings) => self.findings.meet(&findings),
-                Err(Stop::GaveUp(_) | Stop::Timeout) => {}
-                Err(stop) => return Err(stop),
+                Err(stop @ Stop::Internal(_)) => return Err(stop),
+                Err(_) => {}
             }
         }
         Ok(())
@@ -114,26 +110,25 @@ where
     }
 
     /// Runs passes until one has ended with a valid result. Returns whether there was one.
-    fn next_result(&mut self, cx: &Cx) -> Result<bool, Stop> {
-        let limited = cx.remaining().map(|time| cx.share(time.mul_f64(TIME_SHARE)));
-        let limited = limited.as_ref().unwrap_or(cx);
+    fn next_result(&mut self, cx: &mut Cx) -> Result<bool, Stop> {
         for precision in &mut self.precisions {
             self.has_fixpoint = false;
-            match self.analyser.refine(limited, precision) {
+            cx.report(&Progress::Interpreting { pass: precision.name });
+            match self.analyser.refine(cx, precision) {
                 Ok(()) if self.analyser.domain().is_valid() => {
                     self.has_fixpoint = true;
                     return Ok(true);
                 }
                 // With more precision, what it has given up on may be unreachable.
                 Ok(()) | Err(Stop::GaveUp(_)) => {}
-                Err(Stop::Timeout) => cx.check()?,
                 Err(stop) => return Err(stop),
             }
         }
         if !std::mem::take(&mut self.has_fixpoint) {
             return Ok(false);
         }
-        self.analyser.refine_open_units(limited, self.workers.clone())?;
+        cx.report(&Progress::Interpreting { pass: OPEN_UNITS.name });
+        self.analyser.refine_open_units(cx, self.workers.clone())?;
         Ok(true)
     }
 }
@@ -142,7 +137,7 @@ impl<D: Interpretable + Clone> Companion for UnitPasses<D>
 where
     Analyser<D>: Sync,
 {
-    fn add_to(&mut self, cx: &Cx, findings: &mut Findings) -> Result<bool, Stop> {
+    fn add_to(&mut self, cx: &mut Cx, findings: &mut Findings) -> Result<bool, Stop> {
         std::mem::swap(&mut self.analyser.findings, findings);
         let result = self.next_result(cx);
         std::mem::swap(&mut self.analyser.findings, findings);

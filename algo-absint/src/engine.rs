@@ -11,6 +11,7 @@ use cpa_core::{
     Assurance, Cx, Engine, Facts, Invariants, Outcome, Progress, Reason, Statistics, Stop, Verdict,
     Workers,
 };
+use steps::Cost;
 
 use crate::analyser::Request;
 use crate::companion::{Companion, UnitPasses};
@@ -155,6 +156,7 @@ impl AbstractInterpreter {
             if !self.wanted.all_passes && self.first_alarm().is_none() {
                 break;
             }
+            cx.check()?;
         }
         let Some(first) = self.first_alarm() else { return Ok(Verdict::True) };
         let place = self.analyser.program.place(first);
@@ -168,6 +170,7 @@ impl AbstractInterpreter {
     }
 
     fn run_pass(&mut self, cx: &mut Cx, precision: Precision) -> Result<(), Stop> {
+        cx.report(&Progress::Interpreting { pass: precision.name });
         let (analyser, passes) = (&mut self.analyser, self.next + 1);
         let line = self.wanted.line.as_ref();
         let request = Request {
@@ -196,6 +199,7 @@ impl AbstractInterpreter {
         invariants: Invariants,
         states: Option<Vec<Vec<String>>>,
     ) {
+        steps::charge(Cost::PUBLISHED_NODE, self.analyser.functions.cfg.node_count());
         let analyser = &self.analyser;
         let (alarms, feasible) = (analyser.alarms(), analyser.feasible());
         let doubtful_accesses = analyser.findings.doubtful_accesses(&analyser.functions.cfg);

@@ -6,58 +6,17 @@
 
 use cpa_core::domain::{Globals, Interpretable, Parallel};
 use cpa_core::{Cx, Stop, Workers};
-use rayon::prelude::*;
-use rayon::{ThreadPool, ThreadPoolBuilder};
 
 use crate::findings::Log;
 use crate::iterator::Pass;
 use crate::modular::Task;
-
-/// The fewest jobs for which threads are started.
-const MIN_JOBS: usize = 2;
+use crate::threads::Threads;
 
 /// The log of each task, or why it has none.
 pub(crate) type Logs = Vec<Result<Log, Stop>>;
 
 /// The type of [`Forks::analyse_in_forks`], whose bounds not all domains meet.
 type Analyse = fn(&mut Forks, &mut Pass<'_>, Vec<Task>) -> Logs;
-
-/// The threads for jobs that do not depend on each other.
-pub(crate) struct Threads {
-    workers: Option<Workers>,
-    /// It is started when it is first needed.
-    pool: Option<ThreadPool>,
-}
-
-impl Threads {
-    /// Without `workers`, the calling thread does one job after the other.
-    pub(crate) fn new(workers: Option<Workers>) -> Self {
-        Self { workers, pool: None }
-    }
-
-    /// The results of some jobs, in their order.
-    pub(crate) fn map<J: Send, R: Send>(
-        &mut self,
-        cx: &Cx,
-        jobs: Vec<J>,
-        work: impl Fn(&Cx, J) -> R + Sync,
-    ) -> Vec<R> {
-        if let Some(workers) =
-            self.workers.as_ref().filter(|_| self.pool.is_none() && jobs.len() >= MIN_JOBS)
-        {
-            let builder = ThreadPoolBuilder::new().num_threads(workers.count);
-            self.pool = builder.stack_size(workers.stack_size).build().ok();
-        }
-        match self.pool.as_ref().zip(self.workers.as_ref()) {
-            Some((pool, workers)) if jobs.len() > 1 => {
-                let cancel = cx.cancel_token();
-                let on_worker = |job| work(&Cx::new((workers.budget)(), cancel.clone()), job);
-                pool.install(|| jobs.into_par_iter().with_max_len(1).map(on_worker).collect())
-            }
-            _ => jobs.into_iter().map(|job| work(cx, job)).collect(),
-        }
-    }
-}
 
 /// The means to analyse functions in forks of a domain.
 pub(crate) struct Forks {
@@ -78,7 +37,7 @@ impl Forks {
 
     /// Ends the threads.
     pub(crate) fn end(&mut self) {
-        self.threads.pool = None;
+        self.threads.end();
     }
 
     fn analyse_in_forks<D: Interpretable + Parallel>(
@@ -93,13 +52,20 @@ impl Forks {
             let mut own =
                 Pass::new(cx, &mut fork, globals, functions, findings, precision, watched);
             own.summaries.costs = costs.clone();
-            (own.analyse_task(&task), own.steps(), fork)
+            Ok((own.analyse_task(&task), own.steps(), fork))
         };
         let domain = pass.domain.get_mut::<D>();
         let jobs = Vec::from_iter(tasks.into_iter().map(|task| (task, domain.fork())));
         let results = self.threads.map(cx, jobs, analyse);
         let mut logs = Vec::new();
-        for (mut log, steps, fork) in results {
+        for result in results {
+            let (mut log, steps, fork) = match result {
+                Ok(analysed) => analysed,
+                Err(stop) => {
+                    logs.push(Err(stop));
+                    continue;
+                }
+            };
             pass.transfers += steps;
             for arguments in log.iter_mut().flat_map(|log| log.calls.values_mut()) {
                 domain.adopt(&fork, arguments.get_mut::<D>());

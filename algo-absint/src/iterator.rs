@@ -10,6 +10,7 @@ use cpa_core::domain::{Cfg, Env, Globals, Level};
 use cpa_core::{Cx, PartitionKey, Stop};
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashSet};
+use steps::Cost;
 
 use crate::blocks::{Body, Functions, Position};
 use crate::calls::{Summaries, user_call};
@@ -266,6 +267,7 @@ impl<'p> Pass<'p> {
         let (mut next, mut taken) = (Vec::new(), 0);
         for &edge in &block.edges {
             self.transfers += states.len() as u64;
+            steps::charge(Cost::TRANSFER, states.len());
             match cfg.edge(edge).op {
                 Op::Skip => {}
                 Op::Call { callee, .. } => states = self.call(edge, callee, states)?,
@@ -305,6 +307,7 @@ impl<'p> Pass<'p> {
         if let Some(sides) = block.branch {
             let mut branches = [Vec::new(), Vec::new()];
             self.transfers += states.len() as u64;
+            steps::charge(Cost::TRANSFER, states.len());
             self.at(sides[0], |domain, env| {
                 states
                     .into_iter()

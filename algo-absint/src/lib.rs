@@ -51,6 +51,7 @@ mod rankings;
 mod rounds;
 mod self_check;
 mod skeleton;
+mod threads;
 mod units;
 
 pub use analyser::{

@@ -16,8 +16,8 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::blocks::Body;
 use crate::erased::State;
-use crate::forks::Threads;
 use crate::iterator::Pass;
+use crate::threads::Threads;
 use crate::units::Rounds;
 
 /// The most groups of a round.

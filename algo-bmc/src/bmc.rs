@@ -22,6 +22,7 @@ use cpa_core::{
 use cpa_predicate::Manager;
 use smt::Value;
 use smt::solver::Model;
+use steps::Steps;
 
 use crate::counterexample::extract;
 use crate::query::{Answer, ask_unrolled};
@@ -95,8 +96,8 @@ pub struct Times {
     pub forward: Duration,
 }
 
-/// The timeout of a query that only serves to prune the frontier.
-const PRUNING_TIMEOUT: Duration = Duration::from_secs(2);
+/// The step limit of a query that only serves to prune the frontier.
+const PRUNING_STEPS: Steps = Steps::giga(2);
 
 /// A loop that outlasts this bound is unlikely to be unrolled completely.
 const DEEP_BOUND: u32 = 64;
@@ -355,13 +356,13 @@ impl Bmc {
             let conditions: Vec<_> = open.iter().map(|&(_, condition)| condition).collect();
             let any = manager.terms.or_all(&conditions);
             // The first query may prove the program; the others only prune.
-            let timeout = (number > 0).then_some(PRUNING_TIMEOUT);
+            let max_steps = (number > 0).then_some(PRUNING_STEPS);
             let read = |manager: &mut Manager, model: &Model<'_>| {
                 let holds =
                     |condition| model.eval(&manager.terms, condition) == Some(Value::Bool(true));
                 open.iter().filter(|state| holds(state.1)).map(|state| state.0).collect::<Vec<_>>()
             };
-            match ask_unrolled(cx, manager, &[any], timeout, read)? {
+            match ask_unrolled(cx, manager, &[any], max_steps, read)? {
                 Answer::Unsat => {
                     self.unrolling.retain_frontier(|id| reachable.contains(&id));
                     return Ok(self.unrolling.frontier().is_empty());

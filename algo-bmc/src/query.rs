@@ -3,13 +3,12 @@
 //!
 //! Each query gets a fresh solver and is one assertion, which lets the solver simplify all of it.
 
-use std::time::Duration;
-
 use cpa_core::{Cx, Stop};
 use cpa_predicate::Manager;
 use cpa_predicate::manager::limits;
 use smt::TermId;
 use smt::solver::{CheckResult, Model, Solver};
+use steps::Steps;
 
 /// The answer to a query.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -22,7 +21,7 @@ pub enum Answer<T> {
     Unknown(String),
 }
 
-/// Decides the conjunction of `formulas` and passes a model to `read`. `timeout` applies to each
+/// Decides the conjunction of `formulas` and passes a model to `read`. `max_steps` applies to each
 /// solver call.
 ///
 /// # Errors
@@ -31,11 +30,11 @@ pub fn ask<T>(
     cx: &Cx,
     manager: &mut Manager,
     formulas: &[TermId],
-    timeout: Option<Duration>,
+    max_steps: Option<Steps>,
     read: impl FnOnce(&mut Manager, &Model<'_>) -> T,
 ) -> Result<Answer<T>, Stop> {
     let solver = manager.path_solver();
-    decide(cx, solver, manager, formulas, timeout, read)
+    decide(cx, solver, manager, formulas, max_steps, read)
 }
 
 /// Like [`ask`], with the solver for unrollings.
@@ -43,11 +42,11 @@ pub(crate) fn ask_unrolled<T>(
     cx: &Cx,
     manager: &mut Manager,
     formulas: &[TermId],
-    timeout: Option<Duration>,
+    max_steps: Option<Steps>,
     read: impl FnOnce(&mut Manager, &Model<'_>) -> T,
 ) -> Result<Answer<T>, Stop> {
     let solver = manager.unrolling_solver();
-    decide(cx, solver, manager, formulas, timeout, read)
+    decide(cx, solver, manager, formulas, max_steps, read)
 }
 
 fn decide<T>(
@@ -55,15 +54,15 @@ fn decide<T>(
     mut solver: Box<dyn Solver>,
     manager: &mut Manager,
     formulas: &[TermId],
-    timeout: Option<Duration>,
+    max_steps: Option<Steps>,
     read: impl FnOnce(&mut Manager, &Model<'_>) -> T,
 ) -> Result<Answer<T>, Stop> {
     cx.check()?;
     let formula = manager.terms.and_all(formulas);
     let formula = smt_algebra::by_cases(&mut manager.terms, formula);
     solver.assert(&manager.terms, formula);
-    let limits = match timeout {
-        Some(timeout) => limits(cx).at_most(timeout),
+    let limits = match max_steps {
+        Some(max_steps) => limits(cx).at_most(max_steps),
         None => limits(cx),
     };
     let answer = match solver.check(&mut manager.terms, &[], &limits) {

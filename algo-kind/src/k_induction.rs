@@ -24,6 +24,7 @@ use invgen::generators::{CandidateGenerator, LoopContext};
 use invgen::houdini::Candidates;
 use invgen::{InvariantGenerator, SpareCore, Strategy, TransitionSystem, Unsupported};
 use smt::TermId;
+use steps::Steps;
 
 use crate::step_case::{errors_contain, holds, holds_algebraically};
 
@@ -56,12 +57,12 @@ enum Method {
     Solver,
 }
 
-/// The minimum timeout of a step-case query; it grows with the elapsed time.
-const STEP_TIMEOUT: Duration = Duration::from_secs(2);
+/// The minimum step limit of a step-case query; it grows with the work so far.
+const STEP_CASE_STEPS: Steps = Steps::giga(2);
 
-/// The timeout of the first query for a nonlinear program, which is either trivial or needs
+/// The step limit of the first query for a nonlinear program, which is either trivial or needs
 /// invariants.
-const FIRST_TIMEOUT: Duration = Duration::from_millis(50);
+const FIRST_STEPS: Steps = Steps::mega(50);
 
 /// k-induction on one program.
 pub struct KInduction {
@@ -208,11 +209,11 @@ impl KInduction {
                 Method::Algebraic if self.tried.as_deref() == Some(system.invariants()) => false,
                 Method::Algebraic if self.tried.is_none() => {
                     system.extend(cx, k + 1)?;
-                    holds(cx, system, FIRST_TIMEOUT)? || holds_algebraically(cx, system)?
+                    holds(cx, system, FIRST_STEPS)? || holds_algebraically(cx, system)?
                 }
                 Method::Algebraic => holds_algebraically(cx, system)?,
                 Method::Solver if divides && holds_algebraically(cx, system)? => true,
-                Method::Solver => holds(cx, system, STEP_TIMEOUT.max(begin / 5))?,
+                Method::Solver => holds(cx, system, STEP_CASE_STEPS.max(cx.steps() / 5))?,
             };
             self.times.check += cx.elapsed().saturating_sub(begin);
             if method == Method::Algebraic {

@@ -5,13 +5,12 @@
 //! An iteration is a segment between any two loop heads, so nested, consecutive and called loops
 //! need no special treatment. See `SOUNDNESS.md`.
 
-use std::time::Duration;
-
 use algo_bmc::query::{Answer, ask};
 use cpa_core::{Cx, Stop};
 use invgen::houdini::nonlinear::is_unsat;
 use invgen::{Segments, TransitionSystem, with_instances};
 use smt::{TermId, Terms};
+use steps::Steps;
 
 /// Whether some error condition of a first segment satisfies `test`.
 pub(crate) fn errors_contain(system: &TransitionSystem, test: fn(&Terms, TermId) -> bool) -> bool {
@@ -35,8 +34,8 @@ pub(crate) fn holds_algebraically(cx: &Cx, system: &TransitionSystem) -> Result<
     Ok(true)
 }
 
-/// Whether the solver shows the last unrolled segments safe, within `timeout` per cut point.
-pub(crate) fn holds(cx: &Cx, system: &TransitionSystem, timeout: Duration) -> Result<bool, Stop> {
+/// Whether the solver shows the last unrolled segments safe, within `max_steps` per cut point.
+pub(crate) fn holds(cx: &Cx, system: &TransitionSystem, max_steps: Steps) -> Result<bool, Stop> {
     let manager = &mut *system.manager.borrow_mut();
     for (step, &invariant) in system.steps.iter().zip(system.invariants()) {
         let error = manager.terms.or_all(&step.last_errors());
@@ -52,7 +51,7 @@ pub(crate) fn holds(cx: &Cx, system: &TransitionSystem, timeout: Duration) -> Re
             }
         }
         let formulas = [vec![error], with_instances(manager, step, false, known)].concat();
-        if ask(cx, manager, &formulas, Some(timeout), |_, _| ())? != Answer::Unsat {
+        if ask(cx, manager, &formulas, Some(max_steps), |_, _| ())? != Answer::Unsat {
             return Ok(false);
         }
     }

@@ -150,6 +150,10 @@ pub(crate) struct Args {
     /// CPU time limit, such as 900s. It includes reading the program and writing the results.
     #[arg(long, value_name = "TIME", help_heading = "Analysis and limits")]
     pub(crate) timelimit: Option<String>,
+    /// Limit on the work of the analysis, such as 20G; 1G steps take about a second. Unlike a time limit,
+    /// it gives the same results on every machine, under any load and with any number of cores.
+    #[arg(long, value_name = "STEPS", help_heading = "Analysis and limits")]
+    pub(crate) steplimit: Option<String>,
     /// Memory limit, such as 4GB; 0 for none. By default 80 % of the available memory.
     #[arg(long, value_name = "SIZE", help_heading = "Analysis and limits")]
     pub(crate) memlimit: Option<String>,

@@ -58,7 +58,9 @@ impl RunCache {
     fn key_of_record(&self, input: &Input, config: &Config) -> String {
         let Input { units, options, property, contracts, substitutions, .. } = input;
         let options = cfa::Options { cores: 0, ..options.clone() };
-        let config = Config { memory: None, time_cpu: None, cores: 0, ..config.clone() }.values();
+        let config =
+            Config { memory: None, time_cpu: None, steps: None, cores: 0, ..config.clone() }
+                .values();
         let directory = std::env::current_dir();
         let settings =
             format!("{options:?} {property:?} {contracts:?} {substitutions:?} {config:?}");

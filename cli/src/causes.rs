@@ -87,6 +87,9 @@ causes! {
     TIME_LIMIT: "time-limit", "the time limit was reached",
         "raise --timelimit, verify a part with --function NAME, or bound the loops with \
          --unwind N. --explain-unknown shows where the time went.";
+    STEP_LIMIT: "step-limit", "the step limit was reached",
+        "raise --steplimit, verify a part with --function NAME, or bound the loops with \
+         --unwind N. --stats shows where the steps went.";
     INTERRUPTED: "interrupted", "the run was interrupted",
         "let it run longer; with --timelimit it ends by itself.";
     BLOCKED: "blocked", "another operation cuts off every execution, or has unknown effects",
@@ -178,9 +181,10 @@ fn of_construct(construct: &Construct) -> &'static Cause {
 fn of_stop(stop: &Stop) -> &'static Cause {
     match stop {
         Stop::Timeout => &TIME_LIMIT,
+        Stop::StepLimit => &STEP_LIMIT,
         Stop::MemoryOut => &MEMORY_LIMIT,
         Stop::Cancelled => &INTERRUPTED,
-        Stop::GaveUp(_) => &IMPRECISE,
+        Stop::GaveUp(_) | Stop::ShareUsed => &IMPRECISE,
         Stop::Internal(_) => &INTERNAL,
     }
 }

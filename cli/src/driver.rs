@@ -26,7 +26,7 @@ use verifier::config::PRESETS;
 use verifier::resources::{memory_used, stack_size};
 use verifier::{Config, Error};
 
-use crate::args::{Args, expand_preset};
+use crate::args::{Args, Dump, expand_preset};
 use crate::limits::Deadline;
 use crate::output::{print, print_json, write};
 use crate::session::{Reply, Session};
@@ -147,11 +147,25 @@ fn presets(verbose: bool) -> String {
 fn configuration(args: &Args) -> Result<Config, Failure> {
     let mut config = Config::preset(&args.preset)?;
     config.memory = config.memory.or_else(limits::default_memory_limit);
+    let mut keys = Vec::new();
     if let Some(path) = &args.config {
-        config.apply_toml(&c_build::read(path)?).map_err(|error| error.within(path.display()))?;
+        keys = config
+            .apply_toml(&c_build::read(path)?)
+            .map_err(|error| error.within(path.display()))?;
     }
-    args.options.iter().try_for_each(|option| config.assign(option))?;
+    for option in &args.options {
+        keys.push(config.assign(option)?);
+    }
+    let read_by_dump: &[&str] = match args.dump {
+        Some(Dump::Cfa) => &["cfa.summarize"],
+        Some(Dump::Blocks) => &["cpa.bam.blockHeuristic", "cpa.bam.minBlockSize"],
+        _ => &[],
+    };
+    for key in keys.iter().filter(|key| !read_by_dump.contains(&key.as_str())) {
+        config.require_effect(key)?;
+    }
     args.timelimit.iter().try_for_each(|limit| config.set("limits.time.cpu", limit))?;
+    args.steplimit.iter().try_for_each(|limit| config.set("limits.steps", limit))?;
     args.memlimit.iter().try_for_each(|limit| config.set("limits.memory", limit))?;
     config.entry_function = args.input.entry_function.clone().unwrap_or(config.entry_function);
     Ok(Config { cores: args.cores.unwrap_or(config.cores), ..config })

@@ -61,16 +61,12 @@ pub(crate) fn more_time(outlook: &Outlook) -> Option<String> {
 
 fn advice(reason: &Reason) -> &'static [&'static str] {
     match reason {
-        Reason::Stopped(Stop::Timeout) => &[
-            "a longer --timelimit, or more --cores",
+        Reason::Stopped(Stop::Timeout | Stop::StepLimit | Stop::ShareUsed) => &[
+            "a larger --timelimit or --steplimit",
             "a single analysis, see --print-presets; --explain-schedule shows which ones ran",
             "smaller bounds for the loops (--unwind), or asserting their invariants",
         ],
-        Reason::Stopped(Stop::MemoryOut) => &[
-            "a larger --memlimit",
-            "fewer --cores: parallel stages share the memory",
-            "--preset predicate",
-        ],
+        Reason::Stopped(Stop::MemoryOut) => &["a larger --memlimit", "--preset predicate"],
         Reason::Bounded(_) | Reason::BoundExceeded(_) => {
             &["a larger bound, or omitting --unwind and --unwindset"]
         }

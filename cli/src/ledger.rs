@@ -19,6 +19,7 @@ use report::violation::Violation;
 use verifier::{Alarm, CallStatus, Outlook, PossibleViolation};
 
 use crate::causes::{self, cause};
+use crate::efforts::Efforts;
 use crate::input::Input;
 
 /// The reason for a check whose alarm says more than the time limit.
@@ -58,6 +59,7 @@ pub(crate) struct Ledger {
     pub(crate) reviews: Comments,
     pub(crate) outlook: Outlook,
     pub(crate) facts: Facts,
+    pub(crate) efforts: Efforts,
     /// The number of violated checks.
     pub(crate) violations: usize,
     /// Whether the analysis has ended or was abandoned. Later outcomes are not recorded.
@@ -85,6 +87,7 @@ impl Ledger {
             reviews: Comments::default(),
             outlook: Outlook::default(),
             facts: Facts::default(),
+            efforts: Efforts::default(),
             violations: 0,
             is_closed: false,
         }
@@ -102,6 +105,9 @@ impl Ledger {
         for (outcome, checks) in &outcomes.chunk_by(|&(_, outcome)| outcome) {
             let shared = Arc::new(outcome.clone());
             for (id, _) in checks {
+                if outcome.is_proof() || outcome.is_violation() {
+                    self.efforts.credit(id);
+                }
                 let old = self.outcomes.insert(id, shared.clone());
                 self.violations += usize::from(outcome.is_violation());
                 self.violations -= usize::from(old.is_some_and(|old| old.is_violation()));
@@ -166,7 +172,7 @@ impl Ledger {
         let (text, cause) = (reason.to_string(), causes::of_reason(reason));
         if let (
             Some((check, possible)),
-            Reason::Stopped(Stop::Timeout | Stop::GaveUp(_))
+            Reason::Stopped(Stop::Timeout | Stop::StepLimit | Stop::GaveUp(_))
             | Reason::Imprecise(_)
             | Reason::Unconfirmed(_),
         ) = (summary.possible().first(), reason)
@@ -184,7 +190,7 @@ impl Ledger {
             };
         }
         let doubts = summary.checks.iter().filter_map(CheckResult::doubt);
-        if *reason == Reason::Stopped(Stop::Timeout) && doubts.clone().all(|it| it.reason != text) {
+        if is_limit(reason) && doubts.clone().all(|it| it.reason != text) {
             let alarms = doubts.filter(|doubt| doubt.reason == ALARM).map(|doubt| doubt.cause);
             if let Some((_, cause)) = alarms.sorted().dedup_with_count().max() {
                 let text = format!(
@@ -355,7 +361,7 @@ impl Ledger {
         let known =
             known.into_iter().chain(summary).reduce(|known, calls| format!("{known}; {calls}"));
         let alarm = alarm.map(|alarm| alarm.cause);
-        let is_alarm_the_reason = *reason == Reason::Stopped(Stop::Timeout)
+        let is_alarm_the_reason = is_limit(reason)
             && self.outlook.is_beyond_search
             && alarm.and_then(causes::of_alarm).is_some();
         Doubt {
@@ -370,7 +376,15 @@ impl Ledger {
     }
 }
 
+/// Whether more time or more steps would have let the search go on.
+fn is_limit(reason: &Reason) -> bool {
+    matches!(reason, Reason::Stopped(stop) if stop.is_lack_of_effort())
+}
+
 /// Whether a run was cancelled before it had another outcome.
 pub(crate) fn is_cancelled(outcome: &Outcome) -> bool {
-    matches!(outcome.verdict(), Verdict::Unknown(Reason::Stopped(Stop::Cancelled)))
+    matches!(
+        outcome.verdict(),
+        Verdict::Unknown(Reason::Stopped(Stop::Cancelled | Stop::ShareUsed))
+    )
 }

@@ -28,6 +28,7 @@ mod crash;
 mod description;
 pub mod driver;
 mod dump;
+mod efforts;
 mod entry;
 mod explain;
 mod help;

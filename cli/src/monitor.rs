@@ -9,7 +9,7 @@ use std::time::Duration;
 use cfa::{NodeId, Program};
 use cpa_core::{Arg, ArgId, Check, CheckId, Engine, Facts, Outcome, Progress};
 use report::graph::Graph;
-use verifier::{Activity, Alarm, Observer, Outlook, PossibleViolation, QueryLog};
+use verifier::{Activity, Alarm, Observer, Outlook, PossibleViolation, QueryLog, Work};
 
 use crate::args::{Args, Dump, DumpFormat};
 use crate::ledger::Ledger;
@@ -109,6 +109,10 @@ impl Observer for Monitor {
 
     fn begins(&self, activity: Activity) {
         self.account(|timeline| timeline.begin(Phase::Verifier(activity)));
+    }
+
+    fn worked(&self, work: &Work<'_>) {
+        self.record(|ledger| ledger.efforts.add(work));
     }
 
     fn charged(&self, stage: &str, time: Duration) {

@@ -146,7 +146,8 @@ impl Results<'_> {
         let style = Style { verbose: true, ..Style::default() };
         let trace = summary.violation().map(|_| brief().lines(style).join("\n") + "\n");
         let statistics = summary.statistics.iter().map(|(key, value)| format!("{key}: {value}\n"));
-        let options = config.values().into_iter().map(|(key, text)| format!("{key} = {text:?}\n"));
+        let options =
+            config.effective_values().into_iter().map(|(key, text)| format!("{key} = {text:?}\n"));
         let Views { dot, predicates, .. } = self.views();
         for (name, text) in [
             ("cfa.dot", Some(dump::write(self.program, DumpFormat::Dot))),

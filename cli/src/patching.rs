@@ -21,9 +21,10 @@ use loopabs::{
     Builtins, Emitter, Loops, Obligations, Purpose, Report, Strategy, same_tokens, unified_diff,
 };
 use report::verdict::VerdictLine;
+use steps::Steps;
 use verifier::engines::{InductionProof, LoopAbstraction};
 use verifier::resources::{context, stack_size};
-use verifier::{Config, Preemption, Task, Until, Verifier};
+use verifier::{Config, Task, Until, Verifier};
 
 use self::validation::{Destination, Emitted, Unit};
 use crate::args::InputArgs;
@@ -81,6 +82,9 @@ struct LoopArgs {
     /// Limit for the CPU time of the search for invariants and proofs, together with --check.
     #[arg(long, value_name = "TIME", default_value = "60s")]
     timelimit: String,
+    /// Limit on the work of each search, such as 20G. It gives the same results on every machine.
+    #[arg(long, value_name = "STEPS")]
+    steplimit: Option<String>,
     /// Do not print the report.
     #[arg(long, short)]
     quiet: bool,
@@ -94,10 +98,12 @@ impl LoopArgs {
     }
 }
 
-/// The fraction of the remaining time for the strategies that are preferred to memory abstraction.
-const SHARE_BEFORE_MEMORY: f64 = 0.1;
-/// The same for the proof of the program with memory abstraction.
-const SHARE_OF_MEMORY: f64 = 0.4;
+/// The steps for the strategies that are preferred to memory abstraction.
+const SHARE_BEFORE_MEMORY: Steps = Steps::giga(2);
+/// The steps for the proof of the program with memory abstraction.
+const SHARE_OF_MEMORY: Steps = Steps::giga(20);
+/// The value of the option `loopabs.steps`. Only an abstraction can be emitted, so each is tried for long.
+const PHASE_STEPS: Steps = Steps::giga(30);
 
 /// A strategy for each loop, and the summaries that they refer to.
 type Abstraction = (Vec<Strategy>, Loops);
@@ -121,13 +127,16 @@ impl Clock {
 
     /// A context for a search, which leaves time for the output and for `--check`.
     fn search(self, config: &Config) -> Cx {
-        context(&self.share(config, if self.is_checked { 0.7 } else { 0.9 }), CancelToken::new())
+        let (rest, part) = (self.rest(config), if self.is_checked { 0.7 } else { 0.9 });
+        context(&Config { time_cpu: rest.time_cpu.map(|left| left.mul_f64(part)), ..rest })
     }
 
-    /// `config` with a fraction of the time that is left.
-    fn share(self, config: &Config, fraction: f64) -> Config {
-        let rest = self.rest(config);
-        Config { time_cpu: rest.time_cpu.map(|left| left.mul_f64(fraction)), ..rest }
+    /// `config` with the time that is left, and with at most these steps.
+    fn share(self, config: &Config, steps: Steps) -> Config {
+        Config {
+            steps: Some(config.steps.map_or(steps, |own| own.min(steps))),
+            ..self.rest(config)
+        }
     }
 }
 
@@ -233,6 +242,8 @@ impl<'a> Job<'a> {
         let clock = Clock { inherited: limits::cpu_time(), is_checked: args.check };
         let mut config = Config::preset(args.preset.as_deref().unwrap_or("bmc"))?;
         config.set("limits.time.cpu", &args.timelimit)?;
+        args.steplimit.iter().try_for_each(|limit| config.set("limits.steps", limit))?;
+        config.loop_steps = PHASE_STEPS;
         let wanted = match &args.strategies {
             Some(list) => list.split(',').map(strategy).collect::<Result<_, _>>()?,
             None => config.loop_strategies.clone(),
@@ -410,10 +421,11 @@ impl<'a> Job<'a> {
         if let Some(chosen) = self.with_memory(reports) {
             let mut simple = Config {
                 loop_fallback: false,
+                loop_steps: SHARE_BEFORE_MEMORY,
                 ..self.clock.share(&self.config, SHARE_BEFORE_MEMORY)
             };
             simple.loop_strategies.retain(|strategy| *strategy != Strategy::Invariant);
-            if let Some(found) = self.search(&simple, &mut context(&simple, CancelToken::new()))? {
+            if let Some(found) = self.search(&simple, &mut context(&simple))? {
                 return Ok(Some(found));
             }
             if self.is_proved(&chosen)? {
@@ -473,8 +485,7 @@ impl<'a> Job<'a> {
         let preset = Config::preset(self.args.preset.as_deref().unwrap_or("default"))?;
         let verifier = Verifier {
             until: Until::FirstViolation,
-            preemption: Preemption::Signal,
-            ..Verifier::new(Config { time_cpu: limit.time_cpu, ..preset })
+            ..Verifier::new(Config { time_cpu: limit.time_cpu, steps: limit.steps, ..preset })
         };
         let checks = Check::all(program, &self.input.property);
         Ok(verifier.verify(program, &checks, &CancelToken::new())?.outcome.verdict().clone())

@@ -41,6 +41,7 @@ impl StageProgress {
                 self.unrolled = *bound;
                 self.last = format!("loops are unrolled {bound} times");
             }
+            Progress::Interpreting { pass } => self.last = format!("pass {pass}"),
             Progress::Interpreted { passes } => self.last = format!("pass {passes} has ended"),
             Progress::Convergence(_) => {}
             Progress::FinalQuery => {

@@ -290,8 +290,11 @@ impl Results<'_> {
         summary: &Summary,
         config: &Config,
     ) -> Result<(), Failure> {
-        let extras =
-            Extras { options: config.values(), explored: self.views().picture, log: self.log() };
+        let extras = Extras {
+            options: config.effective_values(),
+            explored: self.views().picture,
+            log: self.log(),
+        };
         let kept = crate::limits::time_after_graphs(self.args, self.ledger);
         let has_time = |layout| self.limits.has_time(kept + layout);
         write(path, &html::report(self.program, summary, &extras, has_time))

@@ -16,8 +16,8 @@ use report::verdict::VerdictLine;
 use verifier::resources::memory_used;
 use verifier::schedule::Schedule;
 use verifier::{
-    Activity, Config, IncrementalRun, Preemption, Record, SearchReport, SelfCheck, Tested, Until,
-    Verification, Verifier,
+    Activity, Config, IncrementalRun, Record, SearchReport, SelfCheck, Tested, Until, Verification,
+    Verifier,
 };
 
 use crate::args::{Args, Dump, DumpFormat, SourceLine};
@@ -192,11 +192,9 @@ impl Session {
             until: Until::FirstViolation,
             invariants: false,
             shutdown_grace: Some(Duration::ZERO),
-            preemption: Preemption::Signal,
             observer: self.monitor.clone(),
             self_check: self.self_check.get().cloned(),
             skipped_functions: Vec::new(),
-            time_before: self.limits.cpu_time(),
             incremental: None,
         }
     }
@@ -271,7 +269,9 @@ impl Session {
             ledger.alarms = std::mem::take(alarms);
             ledger.facts = facts.clone();
         }
-        self.limit_reached.get().inspect(|limit| ledger.explain_cancellation(limit));
+        if self.cancel.is_cancelled() || self.limit_reached.get().is_some() {
+            ledger.explain_cancellation(&self.stop());
+        }
         ledger.is_closed = true;
         Some(ledger.clone())
     }
@@ -328,7 +328,7 @@ impl Session {
             && program.options.unwinding == cfa::Unwinding::default()
         {
             let earlier = cache.record(input, &self.config).filter(|it| self.can_resume_from(it));
-            let incremental = IncrementalRun::new(program, &checks, self.config.time_cpu, earlier);
+            let incremental = IncrementalRun::new(program, &checks, &self.config, earlier);
             self.incremental.get_or_init(|| Arc::new(incremental));
         }
         if args.self_check {
@@ -376,7 +376,7 @@ impl Session {
         let observed = &self.begin_phase(Phase::Output, "writing the results");
         let stopped = || Outcome::unknown(Reason::Stopped(self.stop()));
         let search = &match search {
-            Some(search) if is_cancelled(&search.outcome) => {
+            Some(search) if self.cancel.is_cancelled() && is_cancelled(&search.outcome) => {
                 SearchReport { outcome: stopped(), ..search }
             }
             Some(search) => search,
@@ -423,7 +423,7 @@ impl Session {
         }
         if summary.verdict == VerdictLine::True && args.input.spec.is_none() {
             self.begin_phase(Phase::Validation, "checking for vacuity");
-            vacuity::check(self, program, &mut summary)?;
+            vacuity::check(self, program, ledger.efforts.steps(), &mut summary)?;
         }
         summary.resumption = self.incremental.get().and_then(|it| it.note()).map(String::from);
         summary.notes.extend(summary.resumption.clone());
@@ -448,7 +448,7 @@ impl Session {
         }
         self.begin_phase(Phase::Output, "writing the results");
         summary.times = self.times();
-        let statistics = self.statistics(program, search);
+        let statistics = self.statistics(ledger, search);
         summary.statistics.extend(statistics.iter().map(|(k, v)| (k.into(), v.to_string())));
         if config.is_portfolio() {
             summary.found_by = search.found_by.clone();
@@ -528,7 +528,8 @@ impl Session {
         Ok(Summary { verdict, ..summary })
     }
 
-    fn statistics(&self, program: &Program, search: &SearchReport) -> Statistics {
+    fn statistics(&self, ledger: &Ledger, search: &SearchReport) -> Statistics {
+        let program = &ledger.program;
         let setup = self.monitor.timeline().setup_time();
         let mut all = Statistics::default()
             .with("Number of program locations", program.nodes.len())
@@ -541,7 +542,9 @@ impl Session {
             }
             all = all.and(stage.statistics.clone());
         }
-        all.with("Total CPU time for cpa-verify", self.limits.cpu_time())
+        let is_decided = |id| !matches!(ledger.verdict(id), Verdict::Unknown(_));
+        all.and(ledger.efforts.statistics(is_decided))
+            .with("Total CPU time for cpa-verify", self.limits.cpu_time())
             .with("Memory of the process", Metric::Bytes(memory_used().unwrap_or(0)))
     }
 }

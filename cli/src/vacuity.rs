@@ -2,39 +2,31 @@
 //! What a verdict does not say about a harness: unsatisfiable assumptions, and coverage goals.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use cfa::{Mark, Op, Program};
 use cpa_core::Facts;
 use report::coverage::{Goal, GoalStatus};
 use report::source::SourceMap;
 use report::summary::Summary;
+use steps::Steps;
 use verifier::Condition;
 
 use crate::Failure;
 use crate::session::Session;
 
-/// The most CPU time for deciding whether a proof is vacuous.
-const VACUITY_TIME: Duration = Duration::from_secs(2);
-
-/// If it is not, single assumptions get this part of the time so far, or else the least time.
+/// Unless a proof is vacuous, its single assumptions get this part of its steps, or else the least steps.
 const BRANCH_PART: f64 = 0.1;
-const LEAST_BRANCH_TIME: Duration = Duration::from_millis(250);
-
-/// The part of the remaining time for coverage goals.
-const COVER_PART: f64 = 0.8;
+const LEAST_BRANCH_STEPS: Steps = Steps::mega(250);
 
 /// Adds warnings about the assumptions of a proof.
 pub(crate) fn check(
     session: &Session,
     program: &Arc<Program>,
+    steps_of_proof: Steps,
     summary: &mut Summary,
 ) -> Result<(), Failure> {
-    let mut verifier = session.verifier();
-    let left = verifier.config.time_cpu;
-    verifier.config.time_cpu = Some(left.map_or(VACUITY_TIME, |left| VACUITY_TIME.min(left / 2)));
-    let for_branches = session.limits.cpu_time().mul_f64(BRANCH_PART).max(LEAST_BRANCH_TIME);
-    let vacuity = verifier.vacuity(program, for_branches, &session.cancel)?;
+    let for_branches = steps_of_proof.mul_f64(BRANCH_PART).max(LEAST_BRANCH_STEPS);
+    let vacuity = session.verifier().vacuity(program, for_branches, &session.cancel)?;
     if vacuity.is_total {
         let entry = &program.func(program.main).name;
         let subject = match &**entry {
@@ -93,10 +85,8 @@ pub(crate) fn cover(
     facts: &Facts,
     summary: &mut Summary,
 ) -> Result<(), Failure> {
-    let mut verifier = session.verifier();
-    verifier.config.time_cpu = verifier.config.time_cpu.map(|left| left.mul_f64(COVER_PART));
     let sources = SourceMap::new(program);
-    for (span, outcome) in verifier.cover(program, facts, &session.cancel)? {
+    for (span, outcome) in session.verifier().cover(program, facts, &session.cancel)? {
         let goal = Goal::new(&sources, span, &outcome);
         if !matches!(goal.status, GoalStatus::Satisfied(_)) {
             summary.warnings.push(goal.headline());

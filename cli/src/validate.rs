@@ -8,7 +8,6 @@
 
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Duration;
 
 use c_syntax::tokens::tokenize;
 use cfa::{Contract, Options, Program, Property, Source, Span};
@@ -18,11 +17,17 @@ use report::lint::{self, Waypoint, Witness};
 use report::observer::{Orders, Product};
 use report::verdict::VerdictLine;
 use report::witness::file_hash;
+use steps::Steps;
 use verifier::Config;
 
 use crate::Failure;
 use crate::entry::MARKER;
 use crate::session::Session;
+
+/// The most work for showing that the invariants of a witness are inductive.
+const INDUCTION_STEPS: Steps = Steps::giga(4);
+/// The most work for each other attempt to prove them.
+const ATTEMPT_STEPS: Steps = Steps::giga(30);
 
 /// The result of a validation.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -136,10 +141,12 @@ impl Validator<'_> {
         both.calls.extend(invariants.calls.iter().cloned());
         let (own, mut induction) = (&self.session.config, Config::preset("kinduction-plain")?);
         induction.max_iterations_upper = 1;
-        if let Validity::Proof { .. } = self.decide(&induction, &program, &both, 5)? {
+        if let Validity::Proof { .. } =
+            self.decide(&induction, &program, &both, Some(INDUCTION_STEPS))?
+        {
             return Ok(Validity::Proof { inductive: true });
         }
-        match self.decide(own, &program, &both, 3)? {
+        match self.decide(own, &program, &both, Some(ATTEMPT_STEPS))? {
             // The arithmetic of invariants wraps around, so a fault in one refutes nothing.
             Validity::Unknown(_) | Validity::Rejected(_) if program.checks_run_time_errors() => {
                 let options = Options { faults: Default::default(), ..program.options.clone() };
@@ -149,30 +156,26 @@ impl Validator<'_> {
             decided => return Ok(decided),
         }
         // If the invariants are weak, the uninstrumented program may be easier to prove.
-        match self.decide(own, &program, &invariants, 3)? {
+        match self.decide(own, &program, &invariants, Some(ATTEMPT_STEPS))? {
             Validity::Proof { .. } => {
-                self.decide(own, self.program, &self.session.input.property, 1)
+                self.decide(own, self.program, &self.session.input.property, None)
             }
             other => Ok(other),
         }
     }
 
-    /// Verifies a property with an analysis in `1 / divisor` of the remaining time.
+    /// Verifies a property with an analysis within the limits of the run, and within `max_steps`.
     fn decide(
         &self,
         analysis: &Config,
         program: &Arc<Program>,
         property: &Property,
-        divisor: u32,
+        max_steps: Option<Steps>,
     ) -> Result<Validity, Failure> {
         let mut verifier = self.session.verifier();
-        let Config { time_cpu, time_wall, memory, .. } = verifier.config;
-        verifier.config = Config { time_cpu, time_wall, memory, ..analysis.clone() };
-        let config = &mut verifier.config;
-        if divisor > 1 {
-            let left = config.time_cpu.into_iter().chain(config.time_wall).min();
-            config.time_cpu = Some(left.map_or(Duration::from_secs(30), |left| left / divisor));
-        }
+        let Config { time_cpu, time_wall, steps, memory, .. } = verifier.config;
+        let steps = steps.into_iter().chain(max_steps).min();
+        verifier.config = Config { time_cpu, time_wall, steps, memory, ..analysis.clone() };
         let answer = self.session.search(&verifier, program, property)?;
         Ok(match answer.outcome.verdict() {
             Verdict::True => Validity::Proof { inductive: false },

@@ -12,6 +12,7 @@ use std::sync::Arc;
 
 use cfa::ids::NodeId;
 use rustc_hash::FxHasher;
+use steps::Cost;
 
 use crate::cpa::{Adjusted, At, Cpa, Fingerprint, Merge, PartitionKey, Rank, Target};
 use crate::cx::{Cx, Stop};
@@ -166,6 +167,7 @@ impl Composite {
         step: Step,
         precision: &Precision,
     ) -> Result<Vec<State>, Stop> {
+        steps::charge(Cost::CPA_TRANSFER, 1);
         let mut product: Vec<Vec<DynState>> = vec![Vec::with_capacity(self.components.len())];
         for (index, cpa) in self.components.iter_mut().enumerate() {
             let successors = cpa.transfer(cx, &state.0[index], step, &precision.0[index])?;
@@ -224,6 +226,7 @@ impl Composite {
     /// # Errors
     /// If the budget is exhausted or a component fails.
     pub fn leq(&mut self, cx: &mut Cx, lesser: &State, greater: &State) -> Result<bool, Stop> {
+        steps::charge(Cost::CPA_COMPARISON, 1);
         for (index, cpa) in self.components.iter_mut().enumerate() {
             if !cpa.leq(cx, &lesser.0[index], &greater.0[index])? {
                 return Ok(false);
@@ -251,6 +254,7 @@ impl Composite {
         reached: &State,
         precision: &Precision,
     ) -> Result<Merge<State>, Stop> {
+        steps::charge(Cost::CPA_COMPARISON, 1);
         let mut changed: Option<Vec<DynState>> = None;
         let mut contained = false;
         let mut separate = Vec::new();

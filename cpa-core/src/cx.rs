@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The context passed to every operation: budget, cancellation and progress reports.
 //!
-//! This crate reads no clock; the caller supplies a [`Budget`] that does.
+//! An analysis divides its effort in [steps](steps), so its results do not depend on the machine. It
+//! cannot see how much of a limit is left: the [`Budget`] of the caller only cuts it off.
 
 use std::fmt;
 use std::rc::Rc;
@@ -10,6 +11,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use cfa::ids::NodeId;
+use steps::{Deadline, Steps, Stopwatch};
 
 use crate::arg::ArgId;
 
@@ -19,6 +21,12 @@ pub enum Stop {
     /// The time budget is used up.
     #[error("the time limit was reached")]
     Timeout,
+    /// The run has taken all the steps that it may.
+    #[error("the step limit was reached")]
+    StepLimit,
+    /// A [share](Cx::share) is used up, while the run may go on.
+    #[error("the search has used up its share of the steps")]
+    ShareUsed,
     /// The memory budget is used up.
     #[error("the memory limit was reached")]
     MemoryOut,
@@ -33,16 +41,26 @@ pub enum Stop {
     Internal(String),
 }
 
-/// How much time and memory is left.
+impl Stop {
+    /// Whether more time or more steps would have let the computation go on.
+    pub fn is_lack_of_effort(&self) -> bool {
+        matches!(self, Self::Timeout | Self::StepLimit | Self::ShareUsed)
+    }
+}
+
+/// The limits of a run.
 pub trait Budget {
-    /// Called once per expanded state, so it must be cheap.
+    /// Called once per expanded state, so it must be cheap. It may suspend the thread.
     ///
     /// # Errors
     /// If the budget is exhausted.
     fn check(&self) -> Result<(), Stop>;
-    /// The time that is left, if it is limited.
-    fn remaining(&self) -> Option<Duration>;
-    /// The time consumed so far; zero if it is not measured.
+    /// The most work that may be done before the next check. Only a solver that cannot make checks
+    /// needs to know.
+    fn allowance(&self) -> Steps {
+        Steps::MAX
+    }
+    /// The CPU time consumed so far, for statistics only; zero if it is not measured.
     fn elapsed(&self) -> Duration {
         Duration::ZERO
     }
@@ -55,9 +73,6 @@ pub struct Unlimited;
 impl Budget for Unlimited {
     fn check(&self) -> Result<(), Stop> {
         Ok(())
-    }
-    fn remaining(&self) -> Option<Duration> {
-        None
     }
 }
 
@@ -123,6 +138,11 @@ pub enum Progress {
         /// The new bound.
         bound: u32,
     },
+    /// A pass of abstract interpretation begins.
+    Interpreting {
+        /// Its name in statistics.
+        pass: &'static str,
+    },
     /// A pass of abstract interpretation has ended, and its result is in the [`Facts`](crate::Facts).
     Interpreted {
         /// Its number, from 1.
@@ -149,28 +169,6 @@ pub enum Progress {
     },
 }
 
-/// A part of a budget.
-struct Share {
-    budget: Rc<dyn Budget>,
-    end: Duration,
-}
-
-impl Budget for Share {
-    fn check(&self) -> Result<(), Stop> {
-        self.budget.check()?;
-        if self.budget.elapsed() >= self.end { Err(Stop::Timeout) } else { Ok(()) }
-    }
-
-    fn remaining(&self) -> Option<Duration> {
-        let share = self.end.saturating_sub(self.budget.elapsed());
-        Some(self.budget.remaining().map_or(share, |left| left.min(share)))
-    }
-
-    fn elapsed(&self) -> Duration {
-        self.budget.elapsed()
-    }
-}
-
 /// The means to do a part of an analysis on further threads.
 #[derive(Clone)]
 pub struct Workers {
@@ -178,7 +176,7 @@ pub struct Workers {
     pub count: usize,
     /// The stack size of each, in bytes.
     pub stack_size: usize,
-    /// Called on such a thread: a budget that charges it to the run and measures its own time.
+    /// Called on such a thread: a budget that charges its CPU time to the run. It counts no steps.
     pub budget: Arc<dyn Fn() -> Box<dyn Budget> + Send + Sync>,
 }
 
@@ -187,8 +185,10 @@ type Listener = Box<dyn FnMut(&Progress)>;
 /// The context of a run.
 pub struct Cx {
     budget: Rc<dyn Budget>,
-    /// Whether the budget is a share, whose expiry triggers no cancellation.
-    is_share: bool,
+    /// Started with the budget.
+    watch: Stopwatch,
+    /// The end of its share, if the context is one.
+    deadline: Option<Deadline>,
     cancel: CancelToken,
     listener: Option<Listener>,
 }
@@ -196,15 +196,26 @@ pub struct Cx {
 impl Cx {
     /// A context with the given limits.
     pub fn new(budget: Box<dyn Budget>, cancel: CancelToken) -> Self {
-        Self { budget: Rc::from(budget), is_share: false, cancel, listener: None }
+        Self {
+            budget: Rc::from(budget),
+            watch: Stopwatch::start(),
+            deadline: None,
+            cancel,
+            listener: None,
+        }
     }
 
-    /// A context that shares budget and cancellation with this one and ends after the given time at
-    /// the latest.
-    pub fn share(&self, time: Duration) -> Self {
-        let end = self.elapsed() + time;
-        let share = Share { budget: Rc::clone(&self.budget), end };
-        Self { budget: Rc::new(share), is_share: true, cancel: self.cancel.clone(), listener: None }
+    /// A context with the budget and the cancellation of this one, which ends with [`Stop::ShareUsed`]
+    /// after this much more work.
+    pub fn share(&self, steps: Steps) -> Self {
+        let steps = self.left_of_share().map_or(steps, |left| left.min(steps));
+        Self {
+            budget: Rc::clone(&self.budget),
+            watch: self.watch,
+            deadline: Some(Deadline::after(steps)),
+            cancel: self.cancel.clone(),
+            listener: None,
+        }
     }
 
     /// A context without limits.
@@ -222,25 +233,42 @@ impl Cx {
     /// # Errors
     /// If it is cancelled or its budget is exhausted.
     pub fn check(&self) -> Result<(), Stop> {
+        self.budget.check()?;
         if self.cancel.is_cancelled() {
             return Err(Stop::Cancelled);
         }
-        self.budget.check()
+        if self.deadline.is_some_and(Deadline::is_over) {
+            return Err(Stop::ShareUsed);
+        }
+        Ok(())
     }
 
-    /// The time that is left, if it is limited.
-    pub fn remaining(&self) -> Option<Duration> {
-        self.budget.remaining()
+    /// The work that is left, if this context is a share.
+    pub fn left_of_share(&self) -> Option<Steps> {
+        self.deadline.map(Deadline::left)
     }
 
-    /// A probe for the remaining time if this context is a share. Nothing interrupts a solver when
-    /// a share expires, so its caller must set a timeout.
-    pub fn left_of_share(&self) -> Option<impl Fn() -> Duration + 'static> {
-        let budget = Rc::clone(&self.budget);
-        self.is_share.then_some(move || budget.remaining().unwrap_or(Duration::MAX))
+    /// Makes a check, and returns the most work that may be done before the next one. That is zero if the
+    /// check fails.
+    pub fn allowance(&self) -> Steps {
+        if self.check().is_err() {
+            return Steps::ZERO;
+        }
+        self.budget.allowance().min(self.left_of_share().unwrap_or(Steps::MAX))
     }
 
-    /// The time consumed so far; zero if it is not measured.
+    /// [`Cx::allowance`] as a function that a solver can keep.
+    pub fn allowance_probe(&self) -> impl Fn() -> Steps + 'static {
+        let cx = self.share(Steps::MAX);
+        move || cx.allowance()
+    }
+
+    /// The work of this thread under the budget so far.
+    pub fn steps(&self) -> Steps {
+        self.watch.elapsed()
+    }
+
+    /// The CPU time consumed so far, for statistics only; zero if it is not measured.
     pub fn elapsed(&self) -> Duration {
         self.budget.elapsed()
     }
@@ -283,27 +311,12 @@ mod tests {
 
     #[test]
     fn a_share_ends_by_itself() {
-        struct Clock(std::cell::Cell<u64>);
-        impl Budget for Clock {
-            fn check(&self) -> Result<(), Stop> {
-                Ok(())
-            }
-            fn remaining(&self) -> Option<Duration> {
-                None
-            }
-            fn elapsed(&self) -> Duration {
-                // Each reading advances the clock by a second.
-                self.0.set(self.0.get() + 1);
-                Duration::from_secs(self.0.get())
-            }
-        }
-        let whole = Cx::new(Box::new(Clock(std::cell::Cell::new(0))), CancelToken::new());
-        assert!(whole.left_of_share().is_none());
-        let share = whole.share(Duration::from_secs(3));
-        let left = share.left_of_share().expect("this is a share");
-        assert_eq!(left(), Duration::from_secs(2));
-        assert_eq!(share.check(), Ok(()));
-        assert_eq!(left(), Duration::ZERO);
-        assert_eq!((share.check(), whole.check()), (Err(Stop::Timeout), Ok(())));
+        let whole = Cx::unlimited();
+        let share = whole.share(Steps::mega(3));
+        let inner = share.share(Steps::mega(9));
+        steps::advance(Steps::mega(1));
+        assert_eq!((share.check(), inner.allowance()), (Ok(()), Steps::mega(2)));
+        steps::advance(Steps::mega(2));
+        assert_eq!((inner.check(), whole.check()), (Err(Stop::ShareUsed), Ok(())));
     }
 }

@@ -9,6 +9,7 @@ use cfa::{BinOp, CmpOp, Expr, ExprId, ExprKind, Exprs, FloatTy, IntTy, VarId};
 use numeric::machine::Undefined;
 use numeric::{FloatInterval, ValueInterval, floats};
 use rustc_hash::FxHashMap;
+use steps::Cost;
 
 /// The number of operators after which results are memoised. Small expressions need no
 /// allocation, and those with heavy sharing take linear time.
@@ -118,6 +119,7 @@ struct Traversal<'a, D: Evaluator> {
 
 impl<D: Evaluator> Traversal<'_, D> {
     fn value(&mut self, id: ExprId, format: Option<FloatTy>) -> D::Value {
+        steps::charge(Cost::EXPRESSION, 1);
         let expr = self.exprs.get(id);
         if let Some(known) = self.memo.get(&id) {
             return known.clone();

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The store through which the engines that search one program cooperate.
 //!
-//! Facts are only added, and reading never blocks, so an engine may be suspended at any time.
+//! Facts are only added. Each engine of a portfolio works on a [copy](Facts::copy), and the scheduler
+//! exchanges what is new between time slices. So what an engine sees does not depend on timing.
 
 use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
@@ -61,6 +62,31 @@ impl Facts {
         Self(Arc::new(Store { targets, results, ..Store::default() }))
     }
 
+    /// A separate store with the same contents.
+    #[must_use]
+    pub fn copy(&self) -> Self {
+        let copy = Self::new(self.0.targets.keys().copied());
+        copy.absorb(self);
+        copy
+    }
+
+    /// Adds all that another store of the same program knows. A closed target stays as it is.
+    pub fn absorb(&self, other: &Self) {
+        for (&target, closed) in &other.0.targets {
+            if let Some(&why) = closed.get() {
+                self.close([target], why);
+            }
+        }
+        if let Some(bounds) = other.candidates() {
+            self.0.bounds.get_or_init(|| bounds.clone());
+        }
+        for result in other.all_results() {
+            if !self.all_results().any(|known| Arc::ptr_eq(known, result)) {
+                self.append(Arc::clone(result));
+            }
+        }
+    }
+
     /// The open targets.
     pub fn open(&self) -> BTreeSet<NodeId> {
         self.0.targets.keys().copied().filter(|&target| self.is_open(target)).collect()
@@ -115,7 +141,11 @@ impl Facts {
     /// Keeps a result that holds for the program whatever its targets are, such as its invariants.
     /// Others find it by its type, so that they need not compute it again.
     pub fn publish<T: Any + Send + Sync>(&self, result: Arc<T>) {
-        let (mut list, mut last) = (&*self.0.results, (result as _, Box::default()));
+        self.append(result);
+    }
+
+    fn append(&self, result: Arc<dyn Any + Send + Sync>) {
+        let (mut list, mut last) = (&*self.0.results, (result, Box::default()));
         while let Err(rejected) = list.0.set(last) {
             last = rejected;
             list = &list.0.get().expect("it has rejected a value").1;
@@ -124,8 +154,12 @@ impl Facts {
 
     /// The published results of a type, oldest first.
     pub fn results<T: Any + Send + Sync>(&self) -> impl Iterator<Item = Arc<T>> {
+        self.all_results().filter_map(|result| Arc::clone(result).downcast().ok())
+    }
+
+    fn all_results(&self) -> impl Iterator<Item = &Arc<dyn Any + Send + Sync>> {
         let all = std::iter::successors(self.0.results.0.get(), |(_, rest)| rest.0.get());
-        all.filter_map(|(result, _)| Arc::clone(result).downcast().ok())
+        all.map(|(result, _)| result)
     }
 }
 
@@ -141,6 +175,21 @@ mod tests {
         facts.prove([a, b, other]);
         assert_eq!([a, b, c, other].map(|n| facts.is_unreachable(n)), [false, true, false, false]);
         assert_eq!((facts.open(), facts.closed()), ([c].into(), 2));
+    }
+
+    #[test]
+    fn a_copy_is_separate_until_it_is_absorbed() {
+        let [a, b] = [1, 2].map(NodeId::new);
+        let facts = Facts::new([a, b]);
+        facts.publish(Arc::new(1u8));
+        let copy = facts.copy();
+        copy.prove([a, b]);
+        copy.publish(Arc::new(2u8));
+        facts.drop_targets([a]);
+        assert_eq!((facts.open(), facts.results::<u8>().count()), ([b].into(), 1));
+        facts.absorb(&copy);
+        assert_eq!([a, b].map(|target| facts.is_unreachable(target)), [false, true]);
+        assert_eq!(facts.results::<u8>().count(), 2);
     }
 
     #[test]

@@ -4,6 +4,8 @@
 use std::fmt;
 use std::time::Duration;
 
+use steps::Steps;
+
 /// The value of one statistic.
 #[derive(Clone, PartialEq, Debug)]
 pub enum Metric {
@@ -13,6 +15,8 @@ pub enum Metric {
     Ratio(f64),
     /// A duration.
     Time(Duration),
+    /// An amount of work.
+    Steps(Steps),
     /// An amount of memory.
     Bytes(u64),
     /// A name, such as that of a back end.
@@ -29,7 +33,7 @@ macro_rules! metric_from {
     )*};
 }
 metric_from!(u32 => Count, u64 => Count, usize => Count);
-metric_from!(f64 => Ratio, Duration => Time, String => Text);
+metric_from!(f64 => Ratio, Duration => Time, Steps => Steps, String => Text);
 
 impl fmt::Display for Metric {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -37,6 +41,7 @@ impl fmt::Display for Metric {
             Metric::Count(count) => write!(f, "{count}"),
             Metric::Ratio(ratio) => write!(f, "{ratio:.2}"),
             Metric::Time(time) => write!(f, "{:.3}s", time.as_secs_f64()),
+            Metric::Steps(steps) => write!(f, "{steps:.1}"),
             Metric::Bytes(bytes) => write!(f, "{} MB", bytes / 1_000_000),
             Metric::Text(text) => f.write_str(text),
         }

@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cfa::ir::FloatTy;
+use steps::Cost;
 
 /// Beyond this many terms, the smallest ones move into the error interval.
 const MAX_TERMS: usize = 512;
@@ -164,6 +165,7 @@ impl AffineForm {
 
     /// The concretisation as an interval.
     pub(crate) fn bounds(&self, symbols: &Symbols) -> (f64, f64) {
+        steps::charge(Cost::AFFINE_TERM, self.terms.len());
         let (mut low, mut high) = (self.low, self.high);
         for &(number, coef) in &self.terms {
             let symbol = symbols[&number];

@@ -10,6 +10,7 @@ use cfa_analysis::CallGraph;
 use cpa_core::Step;
 use numeric::machine::Undefined;
 use numeric::{Interval, ValueInterval};
+use steps::Cost;
 
 use crate::state::{IntervalState, Value};
 
@@ -125,6 +126,7 @@ impl Transfer {
         mut state: E,
         step: Step,
     ) -> Result<Vec<E>, Undefined> {
+        steps::charge(Cost::INTERVAL_TRANSFER, 1);
         let program = &*self.program;
         match &program.edge(step.edge()).op {
             Op::Assume { cond, truth } => return state.assume(program, *cond, *truth),

@@ -10,6 +10,7 @@ use cfa::{EdgeId, IntTy, Module, ObjectId, Scope, VarId};
 use cpa_core::domain::{Detail, Origin, Setting};
 use indexmap::{IndexMap, IndexSet};
 use rustc_hash::{FxBuildHasher, FxHashMap};
+use steps::Cost;
 
 use crate::contents::{Contents, END, Grid, Places};
 use crate::form::{Form, Symbol};
@@ -210,6 +211,7 @@ impl Context {
     }
 
     pub(crate) fn charge(&self, steps: usize) {
+        steps::charge(Cost::MEMORY_WORK, steps);
         self.steps.set(self.steps.get() + steps as u64);
     }
 

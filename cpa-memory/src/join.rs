@@ -10,6 +10,7 @@ use cfa::{IntTy, VarId};
 use itertools::Itertools;
 use numeric::Interval;
 use rustc_hash::FxHashMap;
+use steps::Cost;
 
 use crate::bits::Bits;
 use crate::contents::{Cell, Contents, Places, Segment, clamped};
@@ -91,6 +92,7 @@ pub(crate) struct Joined {
 impl State {
     /// An upper bound of two states.
     pub(crate) fn join(mut self, context: &Context, mut other: Self) -> Self {
+        steps::charge(Cost::MEMORY_JOIN, self.size() + self.memory.0.len());
         self.generalise(context, &mut other, Symbol::MAX, None).state
     }
 

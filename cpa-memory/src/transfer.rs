@@ -4,6 +4,7 @@
 use cfa::objects::Query;
 use cfa::{AllocKind, EdgeId, ExprId, HavocOrigin, IntTy, ObjectOp, Op, VarId};
 use cpa_core::domain::{Detail, Env};
+use steps::Cost;
 
 use crate::assume::Branches;
 use crate::checks::ClosesStandardStream;
@@ -32,6 +33,7 @@ pub(crate) struct Transfer<'a, 'e> {
 impl Transfer<'_, '_> {
     /// Appends the successors of a state for an operation that belongs to the edge.
     pub(crate) fn transfer(&mut self, op: &Op, mut state: State, next: &mut Vec<State>) {
+        steps::charge(Cost::MEMORY_STATE, state.size() + state.memory.0.len());
         match *op {
             Op::Assign { var, .. } | Op::Havoc { var, .. }
                 if !self.context.tables.is_read[var.index()] =>

@@ -7,6 +7,8 @@
 
 use std::ops::Neg;
 
+use steps::Cost;
+
 use crate::bound::{Bound, LIMIT};
 
 /// A dimension with a sign: `+x` or `-x`.
@@ -92,6 +94,7 @@ impl<E: Bound> Octagon<E> {
 
     /// Relaxes row i of the half matrix by the paths through two intermediate nodes.
     fn lower_row(&mut self, i: usize, (to_one, one): (E, &[E]), (to_two, two): (E, &[E])) {
+        steps::charge(Cost::OCTAGON_ENTRY, i);
         let width = (i | 1) + 1;
         let entries = &mut self.entries[row(i)..row(i) + width];
         let pairs = one[..width].iter().zip(&two[..width]);
@@ -285,6 +288,7 @@ impl<E: Bound> Octagon<E> {
 
     /// The octagon over some of the dimensions, in the given order. O(n²).
     pub fn project(&self, dims: &[usize]) -> Self {
+        steps::charge(Cost::OCTAGON_ENTRY, self.entries.len());
         let mut result = Self::top(dims.len());
         result.empty = self.empty;
         for i in 0..2 * dims.len() {

@@ -6,10 +6,10 @@
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
-use std::time::Duration;
 
 use cfa::{Op, VarId};
 use cpa_core::{Arg, ArgId, ComponentPrecision, Cut, Cx, Handle, Refinement, Refiner, Step, Stop};
+use steps::Steps;
 
 use crate::cpa::OctagonCpa;
 use crate::transfer::{Tracked, Transfer};
@@ -21,13 +21,17 @@ const MAX_STATES: usize = 256;
 pub struct OctagonRefiner {
     transfer: Rc<Transfer>,
     handle: Handle<OctagonCpa>,
-    time: Option<Duration>,
+    max_steps: Option<Steps>,
 }
 
 impl OctagonRefiner {
-    /// A refiner for the component with the given handle. It spends at most `time` on a path.
-    pub fn new(transfer: Rc<Transfer>, handle: Handle<OctagonCpa>, time: Option<Duration>) -> Self {
-        Self { transfer, handle, time }
+    /// A refiner for the component with the given handle. It spends at most `max_steps` on a path.
+    pub fn new(
+        transfer: Rc<Transfer>,
+        handle: Handle<OctagonCpa>,
+        max_steps: Option<Steps>,
+    ) -> Self {
+        Self { transfer, handle, max_steps }
     }
 
     /// The precision of the target with more variables.
@@ -110,14 +114,14 @@ impl Refiner for OctagonRefiner {
 
     fn refine(&mut self, cx: &mut Cx, arg: &Arg, target: ArgId) -> Result<Refinement, Stop> {
         let path = arg.path_to(target);
-        let limited = self.time.map(|time| cx.share(time));
+        let limited = self.max_steps.map(|max_steps| cx.share(max_steps));
         let end = match self.refuted(limited.as_ref().unwrap_or(cx), &path.steps, &None) {
             Ok(Some(end)) => end,
             Ok(None) => return Ok(Refinement::Inconclusive),
             Err(stop) => {
-                // Distinguish the time limit of this path from the global one.
+                // Distinguish the limit of this path from the global one.
                 cx.check()?;
-                return if stop == Stop::Timeout {
+                return if stop == Stop::ShareUsed {
                     Ok(Refinement::Inconclusive)
                 } else {
                     Err(stop)

@@ -12,6 +12,7 @@ use cfa::{CmpOp, EdgeId, ExprId, ExprKind, HavocOrigin, Op, Program, RegionId, S
 use cpa_core::Step;
 use cpa_core::evaluator::Evaluator;
 use numeric::Interval;
+use steps::Cost;
 
 use crate::constants::Lvalue;
 use crate::domain::DomainKind;
@@ -143,6 +144,7 @@ impl Transfer {
     /// The successors along a step; empty if it is infeasible. A floating-point input splits the
     /// state into the finite case, NaN and the two infinities.
     pub fn post(&self, state: &OctagonState, step: Step, tracked: &Tracked) -> Vec<OctagonState> {
+        steps::charge(Cost::OCTAGON_TRANSFER, 1);
         let (program, mut next) = (&self.program, state.clone());
         let mut dead = self.dying.after(step.edge());
         let op = &program.edge(step.edge()).op;

@@ -11,10 +11,10 @@
 //! later abstractions of the same block, since evaluation is much cheaper than solving.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 use cpa_core::{Cx, Stop};
 use indexmap::IndexSet;
+use steps::Steps;
 
 use smt::path::PathFormula;
 use smt::solver::{CheckResult, Limits, Solver};
@@ -56,7 +56,7 @@ const MAX_TIMEOUTS: u32 = 2;
 
 /// The CPU time for a nonlinear query whose answer is dispensable. Rewriting refutes such a formula
 /// quickly or not at all, and a model can take any time.
-const NONLINEAR_TIMEOUT: Duration = Duration::from_millis(150);
+const NONLINEAR_STEPS: Steps = Steps::mega(150);
 
 /// The capacity of each block's model cache.
 const MODELS_PER_BLOCK: usize = 4096;
@@ -83,7 +83,7 @@ struct AllSatQuery {
     atoms: Vec<TermId>,
     /// The values of the slots in the models found.
     found: IndexSet<Vec<bool>>,
-    timeout: Option<Duration>,
+    max_steps: Option<Steps>,
 }
 
 impl AllSatQuery {
@@ -145,7 +145,7 @@ impl Manager {
         }
         // Refinement decides it from the whole path, where more variables are constants.
         let is_hard = start != Terms::tru() && smt_algebra::has_product(&self.terms, block);
-        let limits = if is_hard { limits(cx).at_most(NONLINEAR_TIMEOUT) } else { limits(cx) };
+        let limits = if is_hard { limits(cx).at_most(NONLINEAR_STEPS) } else { limits(cx) };
         let answer = self.check(cx, &[path.pc, start], &limits, |_, _| {})?;
         if answer.is_none() {
             self.undecided.insert(block);
@@ -202,7 +202,7 @@ impl Manager {
         if result.is_none() {
             self.stats.result_false += 1;
         }
-        // A result weakened by a timeout may improve on the next attempt.
+        // A result weakened by a step limit may improve on the next attempt.
         if self.stats.unanswered == unanswered && self.settings.cache {
             self.abstractions.insert(key, result);
         }
@@ -222,12 +222,12 @@ impl Manager {
         self.solver.assert(&self.terms, start);
         let mut contained = slots.clone();
         contained.push(block);
-        let mut timeout = self.settings.query_timeout;
+        let mut max_steps = self.settings.query_steps;
         if smt_algebra::has_product(&self.terms, start) {
-            timeout = timeout.map(|timeout| timeout.min(NONLINEAR_TIMEOUT));
+            max_steps = max_steps.map(|max_steps| max_steps.min(NONLINEAR_STEPS));
         }
         let mut query = AllSatQuery {
-            timeout,
+            max_steps,
             start: Evaluator::new(&self.terms, &[start]),
             slots: Evaluator::new(&self.terms, &slots),
             instances: self.terms.symbols_of_all(&contained).into_iter().collect(),
@@ -315,7 +315,7 @@ impl Manager {
         cx.check()?;
         self.stats.checks += 1;
 
-        let limits = Limits { timeout: query.timeout, ..limits(cx) };
+        let limits = Limits { steps: query.max_steps, ..limits(cx) };
         let model = match self.solver.check(&mut self.terms, &[], &limits) {
             CheckResult::Sat(model) => {
                 Valuation::new(&self.terms, &model, query.instances.iter().copied())

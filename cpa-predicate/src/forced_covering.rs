@@ -8,16 +8,16 @@
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::rc::Rc;
-use std::time::Duration;
 
 use cpa_core::{Arg, ArgId, Cx, Forced, ForcedCovering, Handle, Stop, Strengthening};
 use smt::TermId;
 use smt::solver::Limits;
 use smt_itp::{Budget, PathQuery, PathResult, Portfolio};
+use steps::Steps;
 
 use crate::abstract_path::{ArgView, assumption};
 use crate::cpa::PredicateCpa;
-use crate::impact::{ATTEMPT_TIMEOUT, EndStates, Strengthener, holds, sufficient_suffix};
+use crate::impact::{ATTEMPT_STEPS, EndStates, Strengthener, holds, sufficient_suffix};
 use crate::manager::{Manager, limits};
 use crate::stats::Times;
 
@@ -27,7 +27,7 @@ const MAX_STATEMENTS: u32 = 400;
 
 /// Forced covering only saves refinements, so it gets this time and one in `PARTS` parts of the run.
 /// Coverings that strengthen no other state are free.
-const ALLOWANCE: Duration = Duration::from_millis(100);
+const ALLOWANCE: Steps = Steps::mega(100);
 const PARTS: u32 = 3;
 
 /// The forced-covering operator fcover^IMPACT.
@@ -96,7 +96,7 @@ impl ForcedCovering for ImpactCovering {
         let start = cx.elapsed();
         let manager = &mut *self.manager.borrow_mut();
         let strengthened = manager.stats.strengthened;
-        let limits = attempt.within(&limits(cx).at_most(ATTEMPT_TIMEOUT));
+        let limits = attempt.within(&limits(cx).at_most(ATTEMPT_STEPS));
         let view = ArgView { arg, handle: self.handle };
         let answer = self.search(cx, manager, view, node, candidates, &limits);
         if !matches!(answer, Ok(Some(_))) || manager.stats.strengthened > strengthened + 1 {

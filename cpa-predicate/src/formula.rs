@@ -150,7 +150,7 @@ impl Manager {
 
     fn implied_by_solver(&mut self, cx: &mut Cx, f: TermId, g: TermId) -> Result<bool, Stop> {
         let negated = self.terms.not(g);
-        let limits = Limits { timeout: self.settings.query_timeout, ..limits(cx) };
+        let limits = Limits { steps: self.settings.query_steps, ..limits(cx) };
         let mut sample = None;
         let satisfiable = self.check(cx, &[f, negated], &limits, |terms, model| {
             sample = Some(Valuation::new(terms, model, terms.symbols_of_all(&[f, g])));

@@ -7,12 +7,12 @@
 //! strengthened, `cpa-core` returns the states it covered to the waitlist.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 use cpa_core::{ArgId, Cx, Stop, Strengthening};
 use rustc_hash::FxHashMap;
 use smt::solver::Limits;
 use smt::{PathFormula, SymId, TermId, Terms, Value};
+use steps::Steps;
 
 use crate::abstract_path::ArgView;
 use crate::manager::Manager;
@@ -153,5 +153,5 @@ pub(crate) fn sufficient_suffix(
     Ok(None)
 }
 
-/// The timeout of one entailment or interpolation query.
-pub(crate) const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(1);
+/// The step limit of one entailment or interpolation query.
+pub(crate) const ATTEMPT_STEPS: Steps = Steps::giga(1);

@@ -10,10 +10,11 @@ use cpa_core::{Cx, Step, Stop};
 use indexmap::IndexSet;
 use rustc_hash::{FxHashMap, FxHashSet};
 use smt::path::PathFormula;
-use smt::solver::{CheckResult, Limits, Model, Recorded, Solver, TimeLeft, Timed};
+use smt::solver::{Allowance, CheckResult, Limits, Model, Recorded, Solver, Timed};
 use smt::{TermId, Terms};
 use smt_bv::{LayeredSolver, Sums};
 use smt_z3::Z3Config;
+use steps::Steps;
 
 use crate::abstract_path::Context;
 use crate::formula::{Implications, Representation};
@@ -46,8 +47,8 @@ pub struct Settings {
     pub representation: Representation,
     /// Whether abstractions and models are cached.
     pub cache: bool,
-    /// The timeout of one abstraction or coverage query; expiry only loses precision.
-    pub query_timeout: Option<Duration>,
+    /// The step limit of one abstraction or coverage query; expiry only loses precision.
+    pub query_steps: Option<Steps>,
 }
 
 impl Default for Settings {
@@ -56,7 +57,7 @@ impl Default for Settings {
             computation: Computation::default(),
             representation: Representation::default(),
             cache: true,
-            query_timeout: None,
+            query_steps: None,
         }
     }
 }
@@ -261,13 +262,11 @@ impl Manager {
     }
 }
 
-/// Limits for one solver query. The overall budget is enforced through cancellation, since it may
-/// count CPU time while the solver counts wall time. A share of the budget has no watchdog and
-/// becomes a solver limit.
+/// The limits of one solver query that the budget and the cancellation of `cx` impose.
 pub fn limits(cx: &Cx) -> Limits {
     Limits {
-        timeout: None,
-        left: cx.left_of_share().map(TimeLeft::new),
+        steps: None,
+        allowance: Some(Allowance::new(cx.allowance_probe())),
         interrupt: Some(cx.cancel_token().flag()),
     }
 }

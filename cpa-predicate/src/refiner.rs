@@ -22,7 +22,7 @@ use smt_itp::{Hints, PathQuery, PathResult, Portfolio, Sequence, Witness};
 
 use crate::abstract_path::{ArgView, Block};
 use crate::cpa::PredicateCpa;
-use crate::impact::{ATTEMPT_TIMEOUT, Strengthener};
+use crate::impact::{ATTEMPT_STEPS, Strengthener};
 use crate::manager::{Manager, limits};
 use crate::precision::{Precision, PredId, Scope, Sharing};
 use crate::stats::Times;
@@ -171,7 +171,7 @@ impl PredicateRefiner {
     /// An execution of consecutive blocks, if one is found quickly.
     fn confirm(&self, cx: &Cx, manager: &mut Manager, blocks: &[&Block]) -> Option<Counterexample> {
         let query = PathQuery { blocks: blocks.iter().map(|block| block.dag.clone()).collect() };
-        let limits = limits(cx).at_most(ATTEMPT_TIMEOUT);
+        let limits = limits(cx).at_most(ATTEMPT_STEPS);
         let witness = self.portfolio.borrow_mut().witness(&mut manager.terms, &query, &limits);
         Some(self.counterexample(manager, blocks, &witness.ok()??))
     }

@@ -7,12 +7,12 @@
 //! iterations of one of its loops.
 
 use std::ops::Range;
-use std::time::Duration;
 
 use cpa_core::Cx;
 use rustc_hash::FxHashMap;
 use smt::Terms;
 use smt_itp::{Budget, PathQuery, Portfolio, Witness};
+use steps::Steps;
 
 use crate::abstract_path::Block;
 use crate::manager::limits;
@@ -22,7 +22,7 @@ const SHARE: u32 = 3;
 /// The most statements of an unwound path.
 const MAX_STATEMENTS: usize = 50_000;
 /// The CPU time for the first query; it doubles when it does not suffice.
-const FIRST_TIMEOUT: Duration = Duration::from_millis(100);
+const FIRST_STEPS: Steps = Steps::mega(100);
 
 /// The progress of the search.
 pub(crate) struct Unwinder {
@@ -40,7 +40,7 @@ struct Tried {
 
 impl Unwinder {
     pub(crate) fn new() -> Self {
-        Unwinder { tried: FxHashMap::default(), budget: Budget::new(Duration::ZERO, SHARE) }
+        Unwinder { tried: FxHashMap::default(), budget: Budget::new(Steps::ZERO, SHARE) }
     }
 
     /// A feasible unwinding of the last cycle of a path, as positions in `blocks`, with its witness.
@@ -66,7 +66,7 @@ impl Unwinder {
             }
             let query =
                 PathQuery { blocks: order.iter().map(|&at| blocks[at].dag.clone()).collect() };
-            let limits = limits(cx).at_most(FIRST_TIMEOUT * (1 << tried.timeouts.min(10)));
+            let limits = limits(cx).at_most(FIRST_STEPS * (1 << tried.timeouts.min(10)));
             match portfolio.witness(terms, &query, &limits) {
                 Ok(Some(witness)) => found = Some(witness),
                 Ok(None) => tried.length = order.len(),

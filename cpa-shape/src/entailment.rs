@@ -6,6 +6,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use steps::Cost;
+
 use crate::memory_graph::{Cell, Graph, Object, ObjectId, ObjectKind, Pointer, Symbol, Value};
 use crate::range::Range;
 use crate::summary_nodes::ValueSet;
@@ -13,6 +15,7 @@ use crate::summary_nodes::ValueSet;
 impl Graph {
     /// Whether `lesser` entails this graph. Sound but incomplete.
     pub(crate) fn covers(&self, lesser: &Graph) -> bool {
+        steps::charge(Cost::SHAPE_COMPARISON, self.vars.len() + self.objects.len());
         let mut mapping = Mapping::new(self, lesser);
         let fixed = self.objects.keys().filter(|id| matches!(id, ObjectId::Fixed(_)));
         self.vars.iter().all(|(var, &value)| {

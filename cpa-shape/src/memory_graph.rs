@@ -6,6 +6,7 @@ use std::fmt;
 use std::rc::Rc;
 
 use cfa::{EdgeId, IntTy, VarId};
+use steps::Cost;
 
 use crate::content_language::Language;
 use crate::range::{Range, types};
@@ -272,6 +273,7 @@ impl Graph {
     }
 
     pub(crate) fn object_mut(&mut self, id: ObjectId) -> &mut Object {
+        steps::charge(Cost::SHAPE_CELL, self.object(id).cells.len());
         Rc::make_mut(self.objects.get_mut(&id).expect("pointers lead to objects of the graph"))
     }
 

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use cfa::liveness::DeadVars;
 use cfa::{EdgeId, ExprId, ExprKind, FuncId, HavocOrigin, Op, Program, Scope, VarId};
 use cpa_core::{Step, Stop};
+use steps::Cost;
 
 use crate::checks::{freed, is_leak_free, shadow_place};
 use crate::cpa::ShapeOptions;
@@ -62,6 +63,10 @@ impl Transfer {
 
     /// The abstract successors of a step, as a disjunction.
     pub(crate) fn post(&self, graph: &Graph, step: Step) -> Result<Vec<Graph>, Stop> {
+        steps::charge(
+            Cost::SHAPE_TRANSFER,
+            graph.vars.len() + graph.objects.len() + graph.symbols.len(),
+        );
         let mut next = graph.clone();
         let edge = step.edge();
         let mut graphs = match (step, &self.program.edge(edge).op) {

@@ -15,6 +15,7 @@ use cfa_analysis::CallGraph;
 use cpa_core::Step;
 use cpa_core::evaluator::{Evaluator, Intervals};
 use numeric::ValueInterval;
+use steps::Cost;
 
 use crate::assume::{Assume, Contradiction};
 use crate::lvalue::{Cell, Lvalue, Lvalues, Slot, var_slot};
@@ -121,6 +122,7 @@ impl ValueTransfer {
 
     /// The successor along a step; `None` if it is infeasible. Only tracked lvalues receive values.
     pub fn post(&self, state: &ValueState, step: Step, tracked: Tracked<'_>) -> Option<ValueState> {
+        steps::charge(Cost::VALUE_TRANSFER, 1);
         let mut next = state.clone();
         let edge = step.edge();
         match (step, &self.program.edge(edge).op) {

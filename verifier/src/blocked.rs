@@ -6,11 +6,11 @@
 //! that it may hide in another operand of its expression.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::time::Duration;
 
 use algo_absint::{Feasible, PassResult};
 use cfa::{Edge, Fault, FuncId, NodeId, Op, Operands, Program, Span};
 use cpa_core::{Check, CheckId, CheckKind, Cx, Outcome, Reason, Verdict};
+use steps::Steps;
 
 use crate::paths::{Labels, Paths};
 use crate::search::Run;
@@ -18,8 +18,8 @@ use crate::unsequenced::hiding_checks;
 use crate::vacuity::goal_kind;
 use crate::{AlarmCause, Error, Until, Verifier};
 
-/// The most time for the search whether executions get to the proved checks after a violation.
-const DEAD_CODE_TIME: Duration = Duration::from_secs(2);
+/// The most work for the search whether executions get to the proved checks after a violation.
+const DEAD_CODE_STEPS: Steps = Steps::giga(2);
 
 /// Why the real program may go on from a location to code that is dead in the analysis. Of several
 /// causes, the least is reported.
@@ -136,20 +136,20 @@ impl<'a> Run<'a> {
             doubtful.iter().flat_map(|check| &check.tests).copied().collect();
         tests.retain(|test| !self.decisions.proved_targets.contains(test));
 
-        let time = cx.remaining().map_or(DEAD_CODE_TIME, |left| DEAD_CODE_TIME.min(left / 2));
-        let mut verifier = Verifier {
+        let verifier = Verifier {
             self_check: None,
             incremental: None,
             skipped_functions: Vec::new(),
             ..self.verifier.clone()
         };
-        verifier.config.time_cpu = Some(time);
-        if verifier.config.time_wall.is_some() {
-            verifier.config.time_wall = cx.remaining();
-        }
         let goals = tests.iter().map(|&test| vec![test]).collect();
-        let outcomes =
-            verifier.reach(self.decisions.program, goals, &self.facts, cx.cancel_token())?;
+        let outcomes = verifier.reach(
+            &cx.share(DEAD_CODE_STEPS),
+            &self.meter,
+            self.decisions.program,
+            goals,
+            &self.facts,
+        )?;
         let live = std::iter::zip(tests, outcomes)
             .filter(|(_, outcome)| matches!(outcome.verdict(), Verdict::False(_)));
         self.block(&live.map(|(test, _)| test).collect());

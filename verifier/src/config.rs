@@ -2,12 +2,14 @@
 //! The configuration, and the presets and TOML files that set it.
 
 mod options;
+mod scope;
 mod values;
 
 use cfa_analysis::Partitioning;
 use toml::{Table, Value};
 
 pub use self::options::Config;
+use self::scope::Scope;
 pub use self::values::*;
 use crate::error::{Error, require};
 use crate::schedule::{Schedule, Stage};
@@ -45,7 +47,7 @@ impl Config {
         let unknown = || Error::unknown("preset", name, PRESETS.iter().map(|preset| preset.0));
         let (_, text) = PRESETS.iter().find(|preset| preset.0 == name).ok_or_else(unknown)?;
         let mut config = Self::default();
-        config.apply_toml(text).map(|()| config)
+        config.apply_toml(text).map(|_| config)
     }
 
     /// A preset that is not a portfolio.
@@ -55,27 +57,61 @@ impl Config {
         Ok(config)
     }
 
-    /// Applies `KEY=VALUE`.
+    /// Applies `KEY=VALUE`, and returns the key.
     ///
     /// # Errors
     /// If the text has another form, or as for [`Config::set`].
-    pub fn assign(&mut self, assignment: &str) -> Result<(), Error> {
+    pub fn assign(&mut self, assignment: &str) -> Result<String, Error> {
         let malformed = || Error::Incompatible("expected KEY=VALUE").within(assignment);
         let (key, value) = assignment.split_once('=').ok_or_else(malformed)?;
-        self.set(key.trim(), value.trim())
+        self.set(key.trim(), value.trim())?;
+        Ok(key.trim().to_owned())
     }
 
-    /// Applies the options of a TOML document; table names are key prefixes.
+    /// Applies the options of a TOML document, and returns their keys. Table names are key prefixes.
     ///
     /// # Errors
     /// If the text is not TOML, or as for [`Config::set`].
-    pub fn apply_toml(&mut self, text: &str) -> Result<(), Error> {
-        text.parse::<Table>()?.iter().try_for_each(|(key, value)| self.apply(key, value))
+    pub fn apply_toml(&mut self, text: &str) -> Result<Vec<String>, Error> {
+        let mut keys = Vec::new();
+        for (key, value) in &text.parse::<Table>()? {
+            self.apply(key, value, &mut keys)?;
+        }
+        Ok(keys)
     }
 
-    fn apply(&mut self, key: &str, value: &Value) -> Result<(), Error> {
+    /// Checks that a run with this configuration reads an option.
+    ///
+    /// # Errors
+    /// [`Error::WithoutEffect`] if it does not.
+    pub fn require_effect(&self, key: &str) -> Result<(), Error> {
+        match Self::scope(key) {
+            Some(scope) if !scope.is_used_by(self) => {
+                Err(Error::WithoutEffect { key: key.into(), scope: scope.to_string() })
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Whether an option is read by the run as a whole, and so has no effect in a stage of a schedule.
+    pub(crate) fn concerns_whole_run(key: &str) -> bool {
+        matches!(Self::scope(key), Some(Scope::Run | Scope::Schedule | Scope::Slicing))
+    }
+
+    /// The [values](Self::values) of the options that have an effect.
+    pub fn effective_values(&self) -> Vec<(String, String)> {
+        self.values().into_iter().filter(|(key, _)| self.require_effect(key).is_ok()).collect()
+    }
+
+    /// Sets the option or the table of options at `key`, and adds their keys to `keys`.
+    fn apply(&mut self, key: &str, value: &Value, keys: &mut Vec<String>) -> Result<(), Error> {
+        if let Value::Table(table) = value {
+            return table
+                .iter()
+                .try_for_each(|(name, value)| self.apply(&format!("{key}.{name}"), value, keys));
+        }
+        keys.push(key.to_owned());
         match value {
-            Value::Table(t) => t.iter().try_for_each(|(k, v)| self.apply(&format!("{key}.{k}"), v)),
             Value::String(text) => self.set(key, text),
             Value::Integer(number) => self.set(key, &number.to_string()),
             Value::Float(number) => self.set(key, &number.to_string()),
@@ -129,6 +165,30 @@ mod tests {
             let (preset, mut config) = (Config::preset(name).unwrap(), Config::default());
             preset.values().iter().for_each(|(key, value)| config.set(key, value).unwrap());
             assert_eq!(config, preset);
+        }
+    }
+
+    #[test]
+    fn each_option_of_a_preset_has_an_effect() {
+        let mut errors = Vec::new();
+        for (name, text) in PRESETS {
+            let mut config = Config::default();
+            for key in config.apply_toml(text).unwrap() {
+                errors.extend(config.require_effect(&key).err().map(|error| error.within(name)));
+            }
+        }
+        assert!(errors.is_empty(), "{errors:#?}");
+    }
+
+    #[test]
+    fn the_preset_that_an_error_suggests_reads_the_option() {
+        let portfolio = Config::preset("default").unwrap();
+        assert!(portfolio.require_effect("cpa.predicate.blk.threshold").is_err());
+        for (key, _) in portfolio.values() {
+            if let Err(error) = portfolio.require_effect(&key) {
+                let preset = Config::preset(error.to_string().rsplit(' ').next().unwrap());
+                preset.unwrap().require_effect(&key).unwrap();
+            }
         }
     }
 

@@ -24,6 +24,14 @@ pub enum Error {
         /// A description of the valid values.
         expected: String,
     },
+    /// An option was set that the configuration does not read.
+    #[error("the option '{key}' has no effect in this configuration; it applies to {scope}")]
+    WithoutEffect {
+        /// The option.
+        key: String,
+        /// The configurations that read it, as a noun phrase.
+        scope: String,
+    },
     /// Options contradict each other.
     #[error("{0}")]
     Incompatible(&'static str),

@@ -18,14 +18,34 @@ use cfa_analysis::outline::{Correspondence, Name, Namer, Outline};
 use cpa_core::{Check, CheckId, Facts, Outcome, Reason, Verdict};
 use cpa_heap::{FixpointStore, SavedFixpoint};
 use serde::{Deserialize, Serialize};
+use steps::Steps;
 
-use crate::Alarm;
 use crate::concretise::SavedRun;
+use crate::{Alarm, Config};
 
 /// A run does not resume if more functions were edited or added, as by the change of a structure.
 const MAX_EDITED_FUNCTIONS: usize = 8;
 /// The most counterexamples in a record. Each costs a compilation of the program for the interpreter.
 const MAX_VIOLATIONS: usize = 16;
+
+/// The limits of a run.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+struct Limits {
+    cpu_time: Duration,
+    steps: Steps,
+}
+
+impl Limits {
+    fn of(config: &Config) -> Self {
+        let cpu_time = config.time_cpu.unwrap_or(Duration::MAX);
+        Self { cpu_time, steps: config.steps.unwrap_or(Steps::MAX) }
+    }
+
+    /// Whether a run may get further than one with the `other` limits.
+    fn exceed(self, other: Self) -> bool {
+        self.cpu_time > other.cpu_time || self.steps > other.steps
+    }
+}
 
 /// What a run from nothing leaves for the runs on later versions of its program. It means something only
 /// to the same build.
@@ -33,8 +53,7 @@ const MAX_VIOLATIONS: usize = 16;
 pub struct Record {
     outline: Outline,
     fixpoints: Vec<Arc<SavedFixpoint>>,
-    /// Its CPU time limit.
-    time_limit: Option<Duration>,
+    limits: Limits,
     /// The number of its passes that have ended.
     passes: usize,
     decided: BTreeSet<Name>,
@@ -53,14 +72,8 @@ impl Record {
     }
 
     /// Why a run after an edit must start from nothing, if so.
-    fn obstacle(
-        &self,
-        program: &Program,
-        edit: &Correspondence,
-        time_limit: Option<Duration>,
-    ) -> Option<String> {
-        let unlimited = |limit: Option<Duration>| limit.unwrap_or(Duration::MAX);
-        if !self.is_complete() && unlimited(time_limit) > unlimited(self.time_limit) {
+    fn obstacle(&self, program: &Program, edit: &Correspondence, limits: Limits) -> Option<String> {
+        if !self.is_complete() && limits.exceed(self.limits) {
             return Some("the cached run had less time".into());
         }
         let edited = edit.edited_functions().filter(|&func| is_users(program, func)).count();
@@ -103,7 +116,7 @@ impl Expectations {
 /// The part of one run that concerns earlier and later ones.
 pub struct IncrementalRun {
     outline: Outline,
-    time_limit: Option<Duration>,
+    limits: Limits,
     /// By the checks, in their order.
     names: Vec<Name>,
     definitions: cfa::Definitions,
@@ -114,12 +127,12 @@ pub struct IncrementalRun {
 }
 
 impl IncrementalRun {
-    /// Prepares a run on the `checks` of a program with a CPU time limit. It resumes from an `earlier` one
+    /// Prepares a run on the `checks` of a program within the limits of `config`. It resumes from an `earlier` one
     /// with the same options, unless that would lose too much.
     pub fn new(
         program: &Program,
         checks: &[Check],
-        time_limit: Option<Duration>,
+        config: &Config,
         earlier: Option<Record>,
     ) -> Self {
         let (definitions, mut namer) = (cfa::Definitions::of(program), Namer::default());
@@ -130,7 +143,7 @@ impl IncrementalRun {
         };
         let mut incremental = Self {
             outline: Outline::of(program),
-            time_limit,
+            limits: Limits::of(config),
             names: checks.iter().map(name).collect(),
             definitions,
             store: Arc::new(FixpointStore::empty(program)),
@@ -145,7 +158,7 @@ impl IncrementalRun {
 
     fn resume(&mut self, program: &Program, checks: &[Check], earlier: Record) {
         let edit = Correspondence::between(&earlier.outline, &self.outline);
-        if let Some(why) = earlier.obstacle(program, &edit, self.time_limit) {
+        if let Some(why) = earlier.obstacle(program, &edit, self.limits) {
             self.note = Some(format!("the analysis has started from nothing: {why}"));
             return;
         }
@@ -196,7 +209,7 @@ impl IncrementalRun {
         let mut record = Record {
             outline: self.outline.clone(),
             fixpoints: self.store.fixpoints(),
-            time_limit: self.time_limit,
+            limits: self.limits,
             passes: facts.results::<PassResult>().count(),
             decided,
             violations,

@@ -4,12 +4,12 @@
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
 
 use algo_absint::{PassResult, SelfCheck};
 use algo_exec::FuzzerOptions;
 use cfa::Program;
 use cpa_core::{CancelToken, Cx, Facts, Stop};
+use steps::Steps;
 
 use crate::resources::Meter;
 use crate::search::Run;
@@ -20,9 +20,8 @@ const FUZZED_RUNS: u64 = 2_000;
 const KEPT_RUNS: usize = 64;
 /// The longest of them, in back edges and calls.
 const RUN_LENGTH: u64 = 1 << 12;
-/// The part of the time limit for finding them, and the most time.
-const FUZZING_PART: f64 = 0.1;
-const MAX_FUZZING_TIME: Duration = Duration::from_secs(10);
+/// The most work for finding them.
+const FUZZING_STEPS: Steps = Steps::giga(1);
 /// The passes that describe a line: those over the whole program, up to the one with modes.
 const DESCRIBING_PASSES: RangeInclusive<usize> = 2..=4;
 
@@ -33,17 +32,18 @@ impl Verifier {
         program: &Arc<Program>,
         cancel: &CancelToken,
     ) -> Arc<SelfCheck> {
-        let meter = Meter::new(&self.config);
-        let cx = Cx::new(Box::new(meter.attach()), cancel.clone());
-        let time = cx
-            .remaining()
-            .map_or(MAX_FUZZING_TIME, |left| left.mul_f64(FUZZING_PART).min(MAX_FUZZING_TIME));
+        let (cx, _) = self.start(cancel);
         let options = FuzzerOptions {
             max_runs: FUZZED_RUNS,
             max_length: RUN_LENGTH,
             ..FuzzerOptions::default()
         };
-        let runs = algo_exec::sample_runs(&cx.share(time), Arc::clone(program), options, KEPT_RUNS);
+        let runs = algo_exec::sample_runs(
+            &cx.share(FUZZING_STEPS),
+            Arc::clone(program),
+            options,
+            KEPT_RUNS,
+        );
         Arc::new(SelfCheck::new(&cx, program, runs))
     }
 
@@ -59,8 +59,7 @@ impl Verifier {
         line: u32,
         cancel: &CancelToken,
     ) -> Result<Option<Vec<Vec<String>>>, Stop> {
-        let meter = Meter::new(&self.config);
-        let cx = Cx::new(Box::new(meter.attach()), cancel.clone());
+        let (cx, meter) = self.start(cancel);
         let line = Some((file.to_owned(), line));
         match self.interpret(&cx, &meter, program, DESCRIBING_PASSES, line) {
             Ok(Some(result)) => Ok(result.states.clone()),

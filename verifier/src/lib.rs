@@ -34,7 +34,7 @@
 //! | `decisions` | the outcome of each check; proofs that hold only up to an unwinding bound |
 //! | `blocked`, `paths`, `undefined` | dead code that only a failing check cuts off; what may follow a location, or a call of a function without a body |
 //! | `unsequenced` | checks that an open one in another operand of their expression may hide |
-//! | `opening` | the turns in which abstract interpretation proves most checks at once; the time that they leave to the search |
+//! | `opening` | the turns in which abstract interpretation proves most checks at once, and the searches between them |
 //! | `threads` | the turns of the analyses of a program that starts threads |
 //! | `inspection` | its self-check, and its states at a line |
 //! | `portfolio` | time slicing of stages, one thread each |
@@ -74,8 +74,7 @@ pub use cfa_interp::{Need, PossibleViolation};
 pub use config::Config;
 pub use error::Error;
 pub use incremental::{IncrementalRun, Record};
-pub use observer::{Activity, Observer, QueryLog};
-pub use portfolio::Preemption;
+pub use observer::{Activity, Observer, QueryLog, Work};
 pub use results::{Outlook, SearchReport, StageReport, Verification, object_invariants, rankings};
 pub use run::{Until, Verifier};
 pub use task::Task;

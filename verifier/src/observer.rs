@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use cfa::Program;
 use cpa_core::{Check, CheckId, Engine, Facts, Outcome, Progress};
+use steps::Steps;
 
 use crate::{Alarm, Outlook, PossibleViolation};
 
@@ -22,8 +23,21 @@ pub enum Activity {
     Search,
 }
 
+/// Some steps of one stage.
+#[derive(Clone, Copy, Debug)]
+pub struct Work<'a> {
+    /// The name of the stage.
+    pub stage: &'a str,
+    /// The pass of abstract interpretation to which the steps belong, if any.
+    pub pass: Option<&'static str>,
+    /// Their number.
+    pub steps: Steps,
+    /// Whether they complete that pass.
+    pub ends_pass: bool,
+}
+
 /// Watches a run. Most methods are called on the threads of stages, possibly concurrently, and count
-/// towards their time; a thread may be suspended within them. The program passed to them may be a
+/// towards their CPU time. The program passed to them may be a
 /// slice of the verified one.
 pub trait Observer: Send + Sync {
     /// Checks have an outcome, which is final unless it is unknown. Called on the caller's thread.
@@ -51,6 +65,10 @@ pub trait Observer: Send + Sync {
 
     /// The run turns to another activity. Called on the caller's thread.
     fn begins(&self, _activity: Activity) {}
+
+    /// A stage has taken more steps. The checks that are [decided](Self::decided) before the next call are
+    /// its results. Called on the caller's thread.
+    fn worked(&self, _work: &Work<'_>) {}
 
     /// A stage has used this much more CPU time. Called on the caller's thread.
     fn charged(&self, _stage: &str, _time: Duration) {}

@@ -8,17 +8,16 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::Duration;
 
 use cfa::{Op, Program};
 use cpa_core::{Check, CheckId, Cx, Outcome};
+use steps::Steps;
 
 use crate::Error;
 use crate::search::{Run, is_limitation};
 
-/// The part of the remaining time for that analysis, and the most time.
-const PART: f64 = 0.15;
-const MAX_TIME: Duration = Duration::from_secs(5);
+/// The most work of that analysis.
+const MAX_STEPS: Steps = Steps::giga(1);
 /// The number of its passes.
 const PASSES: usize = 4;
 
@@ -35,7 +34,7 @@ impl Run<'_> {
             }
         }
         let program = Arc::new(program);
-        let cx = cx.share(cx.remaining().map_or(MAX_TIME, |left| left.mul_f64(PART).min(MAX_TIME)));
+        let cx = cx.share(cx.left_of_share().map_or(MAX_STEPS, |left| MAX_STEPS.min(left / 4)));
         let result = self.verifier.interpret(&cx, &self.meter, &program, 1..=PASSES, None)?;
         let Some(result) = result else { return Ok(BTreeSet::new()) };
         let is_obstructed = |check: &&Check| {

@@ -4,18 +4,18 @@
 //! The passes are one stage, which the portfolio runs alone or among the stages of a search. It
 //! publishes a [`PassResult`] in the facts of the run after each pass.
 //!
-//! The passes leave a part of the time to the search for bugs. If the program is too large to set up all
-//! stages in that time, one fallback stage gets it, and the run ends once neither can gain anything.
+//! Passes and searches take turns of fixed numbers of steps. If the program is too large to set up all
+//! stages within a turn, one fallback stage gets that turn.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
-use std::time::Duration;
 
 use algo_absint::{PRECISIONS, PassResult};
 use cfa::{Fault, NodeId};
 use cpa_core::domain::Domain;
 use cpa_core::{Check, CheckId, CheckKind, Cx, Outcome, Reason, Stop, Verdict};
 use cpa_memory::MemoryDomain;
+use steps::Steps;
 
 use crate::decisions::under_assumptions;
 use crate::features::{Feature, MANY_OPERATIONS};
@@ -24,30 +24,22 @@ use crate::schedule::{Opening, Stage, Turn};
 use crate::search::Run;
 use crate::{Activity, Alarm, AlarmCause, Error, SearchReport};
 
-/// The time of which a turn gets its share, if there is more.
-const MAX_TIME: Duration = Duration::from_secs(600);
-/// The part of the time within which a run that resumes may repeat the passes of the earlier one.
-const SHARE_OF_REPETITION: f64 = 0.7;
-/// The part of the remaining time for the checks that an earlier run has left open.
-const SHARE_OF_SET_ASIDE: f64 = 0.05;
-/// The time that it takes to slice a program and to start all stages on it.
+/// The steps within which a run that resumes may repeat the passes of the earlier one.
+const REPETITION_STEPS: Steps = Steps::giga(60);
+/// The steps for the checks that an earlier run has left open.
+const SET_ASIDE_STEPS: Steps = Steps::giga(1);
+/// The work that it takes to slice a program and to start all stages on it.
 struct SetUp {
     /// It is no concern up to this many edges.
     small_program: usize,
-    time_per_edge: Duration,
+    steps_per_edge: Steps,
 }
 
 /// For few open checks, whose slice may be small.
-const SET_UP_FOR_FEW: SetUp =
-    SetUp { small_program: 100_000, time_per_edge: Duration::from_micros(30) };
+const SET_UP_FOR_FEW: SetUp = SetUp { small_program: 100_000, steps_per_edge: Steps::new(30_000) };
 /// From so many open checks on, the slice is most of the program, which each stage has to take in.
 const MANY_CHECKS: usize = 500;
-const SET_UP_FOR_MANY: SetUp =
-    SetUp { small_program: 40_000, time_per_edge: Duration::from_micros(100) };
-/// The time that it takes to stop a pass and to read its result.
-const HANDOVER_PER_EDGE: Duration = Duration::from_micros(2);
-/// Whatever has gone before the run, the search is guaranteed no more than this part of its time.
-const MAX_GUARANTEE: f64 = 1.0 / 3.0;
+const SET_UP_FOR_MANY: SetUp = SetUp { small_program: 40_000, steps_per_edge: Steps::new(100_000) };
 /// A search of a large program is expected to prove no more checks than this.
 const FEW_CHECKS: usize = 16;
 /// A pass gains if it proves this percentage of the open checks.
@@ -56,14 +48,12 @@ const GAIN: usize = 1;
 /// How far abstract interpretation has come in a run.
 #[derive(Default)]
 pub(crate) struct Passes<'a> {
-    /// The number of passes that the opening consists of; 0 once it is over.
+    /// The number of passes that the opening consists of; 0 once it is over. Later passes only prove
+    /// targets, and do not decide which code counts as dead.
     pub(crate) awaited: usize,
-    /// The number of passes that a turn has asked for. Later ones race with the other stages of a
-    /// search, so they only prove targets, and do not decide which code counts as dead.
-    requested: usize,
     /// While the passes of an earlier run are repeated, the number of their results.
     repeated: Option<usize>,
-    /// The result of the latest requested pass.
+    /// The result of the latest pass of the opening.
     pub(crate) latest: Option<Arc<PassResult>>,
     /// The checks that they have proved.
     pub(crate) proved: Vec<&'a Check>,
@@ -102,61 +92,33 @@ impl Run<'_> {
         self.set_aside = self.expectations().map(|it| it.open.clone()).unwrap_or_default();
         self.passes.awaited = opening.passes();
         let stage = self.schedule.stages.iter().find(|stage| stage.name == opening.stage);
-        self.make_resident(cx, stage.expect("a schedule has the stage of its opening").clone());
+        self.make_resident(stage.expect("a schedule has the stage of its opening").clone());
         self.passes.is_large = self.decisions.program.edges.len() >= MANY_OPERATIONS;
         self.outlook.passes = (self.completed_passes(), opening.passes());
-        let guaranteed = cx.remaining().map_or(Duration::ZERO, |limit| {
-            let whole = limit + self.verifier.time_before;
-            let handover = HANDOVER_PER_EDGE * self.decisions.program.edges.len() as u32;
-            (whole.mul_f64(opening.search) + handover).min(limit.mul_f64(MAX_GUARANTEE))
-        });
         self.repeat_passes(cx, opening)?;
         // A run that has left checks open has taken all turns, so further passes would only take the search's time.
         let has_all_passes = !self.set_aside.is_empty() && self.completed_passes() > 0;
         for turn in opening.turns(features) {
-            if has_all_passes || self.has_read_all_passes(opening) || self.is_finished() {
+            let are_passes_over =
+                has_all_passes || self.has_read_all_passes(opening) || self.resident.is_none();
+            if are_passes_over || self.is_finished() || cx.check().is_err() {
                 break;
             }
-            let left = cx.remaining().unwrap_or(Duration::MAX);
-            let share = left.min(MAX_TIME).mul_f64(turn.share);
-            let owed = match self.passes.fallback {
-                Fallback::Ready(0) => guaranteed.saturating_sub(self.outlook.search_time),
-                Fallback::Ready(_) | Fallback::Stuck => Duration::ZERO,
+            let cx = &cx.share(self.steps_of(&turn));
+            let Some(passes) = turn.passes else {
+                self.search_pending(cx, opening)?;
+                continue;
             };
-            if let Some(passes) = turn.passes {
-                let mut time = left.saturating_sub(owed);
-                // What a share leaves is of no use if it is too little for a search.
-                if !(turn.required && self.is_too_large(left - share)) {
-                    time = time.min(share);
-                }
-                time = time.max(self.least_time(turn).min(left));
-                self.passes.requested = self.passes.requested.max(passes);
-                let cx = &cx.share(time);
-                self.run_resident(cx, passes)?;
-                if self.completed_passes() < passes && cx.check().is_ok() {
-                    // They have not ended for lack of time.
-                    self.outlook.are_passes_gaining = false;
-                    self.update_outlook();
-                }
-                if turn.required && self.completed_passes() < passes && !self.is_finished() {
-                    self.skip_to_pass(opening.passes());
-                    // A modular pass keeps the functions that it has completed.
-                    self.read_passes();
-                    break;
-                }
-            } else {
-                // The passes beside a search use as much CPU time again.
-                let factor = if self.has_core_for_passes() { 2 } else { 1 };
-                if self.is_too_large(share) {
-                    // Each search compiles the program again, so one long search is best.
-                    self.fall_back(&cx.share(share.max(owed) * factor), opening)?;
-                } else {
-                    self.search_rest(&cx.share(share * factor))?;
-                }
+            self.run_resident(cx, passes)?;
+            if self.completed_passes() < passes && cx.check().is_ok() {
+                // It is not for lack of steps that they have not ended.
+                self.outlook.are_passes_gaining = false;
+                self.update_outlook();
             }
         }
+        self.read_passes();
         self.passes.awaited = 0;
-        self.search_pending(cx, opening)?;
+        self.search_to_the_end(cx, Some(opening))?;
         self.search_set_aside(cx, opening)
     }
 
@@ -167,14 +129,13 @@ impl Run<'_> {
         if set_aside.is_empty() {
             return Ok(());
         }
-        let left = cx.remaining().unwrap_or(Duration::MAX).min(MAX_TIME);
-        self.search_pending(&cx.share(left.mul_f64(SHARE_OF_SET_ASIDE)), opening)?;
+        self.search_pending(&cx.share(SET_ASIDE_STEPS), opening)?;
         let is_cut_short = |check: &&Check| {
             let verdict = self.decisions.outcomes[&check.id].verdict();
             set_aside.contains(&check.id)
                 && matches!(
                     verdict,
-                    Verdict::Unknown(Reason::Skipped | Reason::Stopped(Stop::Timeout))
+                    Verdict::Unknown(Reason::Skipped | Reason::Stopped(Stop::ShareUsed))
                 )
         };
         let cut_short = Vec::from_iter(self.decisions.open().filter(is_cut_short));
@@ -184,11 +145,12 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Searches the pending checks with all stages or, if they cannot be set up in time, with one.
-    fn search_pending(&mut self, cx: &Cx, opening: &Opening) -> Result<(), Error> {
+    /// Searches the pending checks with all stages or, if they cannot be set up within the share, with one.
+    pub(crate) fn search_pending(&mut self, cx: &Cx, opening: &Opening) -> Result<(), Error> {
         if self.is_finished() {
             Ok(())
-        } else if self.is_too_large(cx.remaining().unwrap_or(Duration::MAX)) {
+        } else if cx.check().is_err() || self.is_too_large(cx.left_of_share().unwrap_or(Steps::MAX))
+        {
             self.fall_back(cx, opening)
         } else {
             self.search_rest(cx)
@@ -199,10 +161,11 @@ impl Run<'_> {
         self.passes.latest.as_ref().is_some_and(|result| result.passes >= opening.passes())
     }
 
-    /// The time that a turn gets at least, for the size of the program.
-    fn least_time(&self, turn: &Turn) -> Duration {
-        let edges = self.decisions.program.edges.len().min(SET_UP_FOR_MANY.small_program);
-        turn.least.unwrap_or_default().mul_f64(edges as f64 / SET_UP_FOR_MANY.small_program as f64)
+    /// The most steps of a turn, for the size of the program.
+    fn steps_of(&self, turn: &Turn) -> Steps {
+        let large = SET_UP_FOR_MANY.small_program;
+        let part = self.decisions.program.edges.len().min(large) as f64 / large as f64;
+        turn.steps.unwrap_or(Steps::MAX).max(turn.if_large.unwrap_or_default().mul_f64(part))
     }
 
     /// The number of passes that have ended, in this run or in one whose facts it has.
@@ -216,13 +179,9 @@ impl Run<'_> {
         let Some(expectations) = self.expectations().filter(|it| it.passes > 0) else {
             return Ok(());
         };
-        self.passes.requested = opening.passes();
         self.passes.repeated = Some(expectations.passes);
-        let left = cx.remaining().unwrap_or(Duration::MAX).min(MAX_TIME);
-        let result =
-            self.run_resident(&cx.share(left.mul_f64(SHARE_OF_REPETITION)), opening.passes());
+        let result = self.run_resident(&cx.share(REPETITION_STEPS), opening.passes());
         self.passes.repeated = None;
-        self.passes.requested = self.completed_passes();
         result
     }
 
@@ -242,7 +201,7 @@ impl Run<'_> {
     pub(crate) fn read_passes(&mut self) {
         let read = self.passes.latest.as_ref().map_or(0, |result| result.passes);
         let is_wanted =
-            |result: &Arc<PassResult>| (read..=self.passes.requested).contains(&result.passes);
+            |result: &Arc<PassResult>| (read..=self.passes.awaited).contains(&result.passes);
         let Some(result) = self.facts.results().filter(is_wanted).last() else { return };
         if self.passes.latest.as_ref().is_some_and(|latest| Arc::ptr_eq(latest, &result)) {
             return;
@@ -363,27 +322,24 @@ impl Run<'_> {
         self.verifier.observer.expects(&self.outlook);
     }
 
-    /// Whether this time is too short to set up a search by all stages.
-    fn is_too_large(&self, time: Duration) -> bool {
+    /// Whether these steps are too few to set up a search by all stages.
+    pub(crate) fn is_too_large(&self, steps: Steps) -> bool {
         let program = self.decisions.program;
         let is_bounded = program.options.unwinding.default.is_some();
         let has_many = !is_bounded && self.pending().len() > MANY_CHECKS;
         let set_up = if has_many { SET_UP_FOR_MANY } else { SET_UP_FOR_FEW };
         let edges = program.edges.len();
-        edges > set_up.small_program && time < set_up.time_per_edge * edges as u32
+        edges > set_up.small_program && steps < set_up.steps_per_edge * edges as u32
     }
 
     /// Searches with the fallback stage of the opening, unless that can find nothing more.
     fn fall_back(&mut self, cx: &Cx, opening: &Opening) -> Result<(), Error> {
+        self.wants_more_steps = true;
         let is_fallback = |stage: &&Stage| Some(&stage.name) == opening.fallback.as_ref();
         let stage = self.schedule.stages.iter().find(is_fallback).map(Stage::to_completion);
         let stop = match (cx.check(), stage, self.passes.fallback) {
             (Err(stop), ..) => stop,
-            (Ok(()), None, _) => Stop::Timeout,
-            (Ok(()), Some(stage), Fallback::Stuck) => Stop::GaveUp(format!(
-                "{} makes no more progress, and the program is too large for the other stages",
-                stage.name
-            )),
+            (Ok(()), None, _) | (Ok(()), _, Fallback::Stuck) => Stop::ShareUsed,
             (Ok(()), Some(mut stage), Fallback::Ready(earlier)) => {
                 // With the same seed it would only repeat its runs.
                 stage.config.execution_seed = stage.config.execution_seed.wrapping_add(earlier);

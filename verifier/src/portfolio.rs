@@ -1,55 +1,54 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The portfolio: runs stages in time slices until their checks are settled.
 //!
-//! Each stage gets a thread with its first time slice, and at most one stage per core runs at a
-//! time. The others are suspended wherever they happen to be, even within a solver query. `policy`
-//! decides which stage runs next and which gives up its memory.
+//! Each stage is a [coroutine], and [policy] decides which one runs next. Time slices are counted in
+//! steps, so the order of all events is the same in each run.
 //!
-//! The stages share one store of [`Facts`](cpa_core::Facts). A violation drops the targets of its
-//! check from it: incremental engines go on, and each other stage starts again at its next turn.
-//! They end with the portfolio, except for the `resident` one.
+//! A stage has its own copy of the [`Facts`], which it exchanges with those of the portfolio at the end
+//! of each of its quanta. Its next quantum thus depends on nothing that happens later, and a spare core
+//! can run that quantum *ahead* of its turn. The result is looked at only when the turn has come, so the
+//! number of cores changes the wall time and nothing else.
+//!
+//! A violation drops the targets of its check: incremental engines go on, and each other stage starts
+//! again at its next turn. The stages end with the portfolio, except for the [resident] one.
 
+mod coroutine;
 mod policy;
 mod possible;
-mod preemption;
 mod problem;
 mod resident;
 mod worker;
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
-use std::sync::atomic::Ordering::Relaxed;
-use std::thread;
+use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use algo_absint::Wanted;
 use cfa::Program;
-use cpa_core::{Assurance, Check, Cx, Invariants, Outcome, Reason, Stop, Verdict};
+use cpa_core::{Assurance, Check, Cx, Facts, Invariants, Outcome, Reason, Stop, Verdict};
+use steps::Steps;
 
-use self::policy::{Account, Status};
+use self::coroutine::{Coroutine, Event, Quantum};
+use self::policy::Account;
 use self::possible::Collected;
-pub use self::preemption::Preemption;
-use self::preemption::{Gate, Heartbeat, PATIENCE, Preemptible};
 pub(crate) use self::problem::Problem;
-pub(crate) use self::resident::Handover;
-use self::worker::{Event, Message, Signals, Worker};
+use self::worker::Worker;
 use crate::decisions::under_assumptions;
 use crate::resources::{memory_used, stack_size, trim_heap};
 use crate::schedule::Stage;
 use crate::search::Run;
-use crate::{Error, SearchReport, StageReport};
+use crate::{Error, SearchReport, StageReport, Work};
 
 /// The percentage of the memory limit above which stages are dropped.
 const MEMORY_PRESSURE: u64 = 75;
-/// How often the scheduler looks at clocks and memory.
-const TICK: Duration = PATIENCE.checked_div(4).expect("the divisor is not zero");
-/// The precision of time slices.
-const MIN_WAIT: Duration = Duration::from_millis(1);
+/// How often the scheduler looks at the limits, and for idle cores.
+const TICK: Duration = Duration::from_millis(5);
 /// How long a run without a verdict waits at least for the reports of cancelled stages.
 const SHUTDOWN_GRACE: Duration = Duration::from_millis(500);
-/// After a violation, the stages get as much time again as they have had, and at least this much,
+/// After a violation, the stages get as many steps again as they have had, and at least these,
 /// before the program is sliced for the remaining checks.
-const SLICING_DELAY: Duration = Duration::from_millis(250);
+const SLICING_DELAY: Steps = Steps::mega(250);
 /// That slice replaces the program if it has less than this percentage of its operations.
 const SMALLER_SLICE: usize = 75;
 
@@ -66,31 +65,23 @@ pub(crate) enum Ending {
     Obstructed,
 }
 
-/// Why a stage is to start again.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Restart {
-    Evicted,
-    TargetsDropped,
-}
-
 /// The thread and the results of a stage.
 #[derive(Default)]
-struct Runner {
+pub(crate) struct Runner {
     stage: Stage,
-    signals: Arc<Signals>,
-    /// From its first time slice until its memory is freed.
-    thread: Option<Preemptible>,
-    /// Whether its thread has yet to send its last event.
-    is_pending: bool,
+    /// From its first time slice until its last event.
+    coroutine: Option<Coroutine>,
+    /// The facts of that coroutine.
+    facts: Facts,
+    /// See [`cpa_core::Engine::is_incremental`].
+    is_incremental: bool,
+    /// The growth of the process in bytes while that coroutine ran.
+    memory: u64,
     report: StageReport,
     /// Why the scheduler has cancelled it.
     dropped: Option<Stop>,
-    /// Whether it starts again when its thread has ended.
-    restart: Option<Restart>,
     /// The problem of the resident stage, which is not that of the portfolio.
-    own_problem: Option<Arc<Problem>>,
-    /// The CPU time of its thread in earlier portfolios.
-    earlier: Duration,
+    own_problem: Option<Problem>,
 }
 
 impl Runner {
@@ -102,26 +93,38 @@ impl Runner {
     fn is_resident(&self) -> bool {
         self.own_problem.is_some()
     }
+
+    fn is_busy(&self) -> bool {
+        self.coroutine.as_ref().is_some_and(Coroutine::is_busy)
+    }
+
+    /// Whether a spare core may start its next quantum. The resident stage has no facts of its own.
+    fn may_run_ahead(&self) -> bool {
+        self.stage.takes_turns()
+            && !self.is_resident()
+            && self.coroutine.as_ref().is_some_and(|coroutine| !coroutine.has_grant())
+    }
 }
 
 /// One run of a list of stages, which are identified by their index.
 pub(crate) struct Portfolio<'a, 'd> {
     run: &'a mut Run<'d>,
-    problem: Arc<Problem>,
+    problem: Problem,
     cores: usize,
     runners: Vec<Runner>,
     accounts: Vec<Account>,
-    heartbeat: Heartbeat,
+    /// The threads of stages that have ended, until they have freed their memory.
+    retired: Vec<JoinHandle<()>>,
     errors: Vec<Error>,
-    /// The wall time and the resident bytes of the last observation.
-    observed: (Instant, u64),
+    /// The resident bytes at the last observation.
+    memory: u64,
     /// The number of closed targets when proofs were last collected.
     closed: usize,
     collected: Collected,
     /// Whether it may end in favour of a smaller slice.
     may_slice: bool,
-    /// When to slice for the open checks, as the sum of the stages' times.
-    slice_at: Option<Duration>,
+    /// When to slice for the open checks, as the sum of the stages' steps.
+    slice_at: Option<Steps>,
     /// The number of passes after which it ends, if the resident stage runs alone.
     goal: Option<usize>,
     /// Set as soon as no stage is to go on.
@@ -131,17 +134,16 @@ pub(crate) struct Portfolio<'a, 'd> {
 
 impl<'a, 'd> Portfolio<'a, 'd> {
     pub(crate) fn new(run: &'a mut Run<'d>, problem: Problem, stages: Vec<Stage>) -> Self {
-        let (cores, stages) = (run.cores(), run.with_passes_beside(stages));
         let accounts = Account::of(&stages);
         let cancelled = Outcome::unknown(Reason::Stopped(Stop::Cancelled));
         Self {
-            cores,
-            runners: stages.into_iter().map(|stage| run.handover.runner(stage)).collect(),
+            cores: run.cores(),
+            runners: stages.into_iter().map(|stage| run.runner(stage)).collect(),
             run,
             accounts,
-            heartbeat: Heartbeat::default(),
+            retired: Vec::new(),
             errors: Vec::new(),
-            observed: (Instant::now(), memory_used().unwrap_or(0)),
+            memory: memory_used().unwrap_or(0),
             closed: 0,
             collected: Collected::default(),
             may_slice: true,
@@ -149,7 +151,7 @@ impl<'a, 'd> Portfolio<'a, 'd> {
             goal: None,
             ending: None,
             result: SearchReport::new(problem.facts.open(), cancelled),
-            problem: Arc::new(problem),
+            problem,
         }
     }
 
@@ -187,27 +189,17 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         let awaits_obstacle = self.run.decisions.obstacle.is_none() && self.runners.len() > 1;
         self.read_passes();
         self.collect_proofs();
-        while self.ending.is_none() && cx.check().is_ok() {
-            self.end_slices();
-            self.drop_stages(cx);
-            while self.running().count() < self.cores
-                && let Some(index) = policy::next(&self.accounts)
-            {
-                self.start_slice(index)?;
+        while self.ending.is_none()
+            && cx.check().is_ok()
+            && let Some(index) = policy::next(&self.accounts)
+        {
+            self.start_quantum(cx, index)?;
+            if let Some(quantum) = self.await_quantum(cx, index) {
+                self.commit(index, quantum);
             }
-            for (runner, account) in self.runners.iter().zip(&self.accounts) {
-                if let (Some(thread), Status::Waiting) = (&runner.thread, account.status) {
-                    thread.suspend();
-                }
+            if self.runners[index].stage.max_steps() <= self.accounts[index].steps {
+                self.drop_stages(&[index], &Stop::ShareUsed, SHUTDOWN_GRACE);
             }
-            let restarts = self.runners.iter().any(|runner| runner.restart.is_some());
-            let Some(left) = self.running().min().or(restarts.then_some(MIN_WAIT)) else { break };
-            let message = self.run.handover.receiver.recv_timeout(left.clamp(MIN_WAIT, TICK));
-            self.observe();
-            if let Ok(message) = message {
-                self.receive(message);
-            }
-            self.collect_proofs();
             self.collect_possible(cx);
             self.consider_slicing();
             if awaits_obstacle && self.run.decisions.obstacle.is_some() {
@@ -217,162 +209,188 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         Ok(())
     }
 
-    /// The CPU time that is left of the time slice of each running stage.
-    fn running(&self) -> impl Iterator<Item = Duration> {
-        self.accounts.iter().filter_map(Account::left_of_slice)
-    }
-
     pub(crate) fn log(&mut self, text: String) {
         self.result.log.push((self.run.meter.start.elapsed(), text));
     }
 
-    /// Updates the accounts. The change in resident memory is split among the running stages.
-    fn observe(&mut self) {
-        self.run.meter.poll();
-        let now = (Instant::now(), memory_used().unwrap_or(0));
-        let (then, before) = std::mem::replace(&mut self.observed, now);
-        let is_freeing = self.is_freeing();
-        let growth = (now.1 as i64 - before as i64) / self.running().count().max(1) as i64;
-        // The opening must not lose its passes to an eviction, so their memory is not charged.
-        let is_exempt = self.run.completed_passes() < self.run.passes.awaited;
-        let mut is_blocked = false;
-        for (runner, account) in self.runners.iter_mut().zip(&mut self.accounts) {
-            let is_running = account.left_of_slice().is_some();
-            if runner.is_pending {
-                let by_wall = account.time + (now.0 - then) * u32::from(is_running);
-                let own = runner.signals.cpu_time().map(|time| time.saturating_sub(runner.earlier));
-                let time = own.map_or(by_wall, |time| account.lost + time);
-                is_blocked |= is_running && time == account.time;
-                runner.report.convergence = runner.signals.convergence();
-                account.observe(runner.report.convergence);
-                self.run
-                    .verifier
-                    .observer
-                    .charged(&runner.stage.name, time.saturating_sub(account.time));
-                account.charge(time);
-                runner.report.cpu_time = time;
-            }
-            if is_running && (growth > 0 || !is_freeing) && !(is_exempt && runner.is_resident()) {
-                account.memory = account.memory.saturating_add_signed(growth);
+    /// Gives a stage its turn. It may have run the quantum already.
+    fn start_quantum(&mut self, cx: &Cx, index: usize) -> Result<(), Error> {
+        let account = &mut self.accounts[index];
+        if !account.is_in_slice() {
+            account.start_slice();
+            // The log grows with the logarithm of the time.
+            if account.slices.is_power_of_two() {
+                let text = format!("Starting stage {}, {account}", self.runners[index].stage.name);
+                self.log(text);
             }
         }
-        if !is_blocked {
-            self.heartbeat.beat();
+        if self.runners[index].coroutine.is_none() {
+            self.spawn(cx, index)?;
         }
-    }
-
-    /// Whether the thread of a stage that has ended may still hold memory.
-    fn is_freeing(&self) -> bool {
-        let mut stages = self.runners.iter().zip(&self.accounts);
-        stages.any(|(runner, account)| account.status == Status::Ended && runner.thread.is_some())
-    }
-
-    fn end_slices(&mut self) {
-        for index in 0..self.accounts.len() {
-            let is_confirming = self.runners[index].signals.is_confirming.load(Relaxed);
-            if is_confirming || self.accounts[index].left_of_slice() != Some(Duration::ZERO) {
-                continue;
-            }
-            self.accounts[index].status = Status::Waiting;
-            let Stage { once, time_slice, .. } = self.runners[index].stage;
-            if once && time_slice.is_some_and(|limit| self.accounts[index].time >= limit) {
-                self.drop_stage(index, Stop::Timeout);
-            }
+        let mut steps = self.accounts[index].next_quantum();
+        if self.runners.len() == 1 {
+            // Nothing has run ahead, so the quantum can end with the budget.
+            steps = steps.min(cx.allowance());
         }
-    }
-
-    fn start_slice(&mut self, index: usize) -> Result<(), Error> {
-        let stack = stack_size(self.runners.len());
-        let cores = if self.runners.len() == 1 { self.cores } else { 1 };
-        let (runner, account) = (&mut self.runners[index], &mut self.accounts[index]);
-        account.start_slice();
-        if let Some(thread) = &runner.thread {
-            thread.resume();
-        } else {
-            runner.signals = Arc::default();
-            runner.dropped = None;
-            runner.earlier = Duration::ZERO;
-            let (gate, wanted) = if runner.is_resident() {
-                (Gate::without_heartbeat(), self.run.wanted.clone())
-            } else {
-                (Gate::new(self.run.verifier.preemption, &self.heartbeat), Wanted::default())
-            };
-            let worker = Worker {
-                is_resident: runner.is_resident(),
-                wanted,
-                cores,
-                stage: runner.stage.clone(),
-                problem: Arc::clone(runner.own_problem.as_ref().unwrap_or(&self.problem)),
-                verifier: self.run.verifier.clone(),
-                meter: Arc::clone(&self.run.meter),
-                gate: Arc::clone(&gate),
-                signals: Arc::clone(&runner.signals),
-                events: self.run.handover.sender.clone(),
-            };
-            let builder = thread::Builder::new().name(runner.stage.name.clone()).stack_size(stack);
-            let thread = Preemptible::spawn(builder, gate, || worker.run());
-            runner.thread = Some(thread.map_err(Error::Thread)?);
-            runner.is_pending = true;
-        }
-        // The log grows with the logarithm of the time.
-        if account.slices.is_power_of_two() {
-            let text = format!("Starting stage {}, {account}", runner.stage.name);
-            self.log(text);
-        }
+        self.runners[index].coroutine.as_mut().expect("it has been spawned").grant(steps);
         Ok(())
     }
 
-    fn receive(&mut self, (sender, event): Message) {
-        // The stages of earlier portfolios may still be ending.
-        let is_sender = |runner: &Runner| Arc::ptr_eq(&runner.signals, &sender);
-        let Some(index) = self.runners.iter().position(is_sender) else {
-            // So may the resident stage, if it does not take part in this search.
-            if let Event::Ended(_) = event
-                && self.run.handover.resident.as_ref().is_some_and(is_sender)
-            {
-                self.run.stop_resident();
-            }
-            return;
+    fn spawn(&mut self, cx: &Cx, index: usize) -> Result<(), Error> {
+        let (stack, is_alone) = (stack_size(self.runners.len()), self.runners.len() == 1);
+        let runner = &mut self.runners[index];
+        let has_all_cores = runner.is_resident() || is_alone && runner.stage.time_slice.is_none();
+        let worker = Worker {
+            wanted: if runner.is_resident() { self.run.wanted.clone() } else { Wanted::default() },
+            cores: if has_all_cores { self.cores } else { 1 },
+            max_steps: runner.stage.max_steps().min(cx.allowance()),
+            stage: runner.stage.clone(),
+            problem: runner.own_problem.clone().unwrap_or_else(|| self.problem.for_stage()),
+            verifier: self.run.verifier.clone(),
+            meter: Arc::clone(&self.run.meter),
         };
-        // The target may have been proved while its violation was on the way.
-        if let Some(run) = event.violation()
-            && let target = run.end(&self.problem.original)
-            && self.problem.facts.is_unreachable(target)
-        {
-            self.errors.push(self.problem.contradiction(target));
-            self.ending = Some(Ending::Finished);
-        }
-        match event {
-            Event::Violation(_) if self.ending == Some(Ending::Finished) => {}
-            Event::Violation(outcome) => {
-                self.record_violation(index, outcome);
-                self.restart_stages(index);
-                self.accounts[index].prolong_slice();
-                let time = self.time();
-                self.slice_at = self.may_slice.then(|| time + time.max(SLICING_DELAY));
+        runner.facts = worker.problem.facts.clone();
+        runner.dropped = None;
+        let builder = thread::Builder::new().name(runner.stage.name.clone()).stack_size(stack);
+        let coroutine = Coroutine::spawn(builder, |yielder| worker.run(yielder));
+        runner.coroutine = Some(coroutine.map_err(Error::Thread)?);
+        Ok(())
+    }
+
+    /// Waits for the quantum of a stage. There is none if the run is cut off or the stage is dropped.
+    fn await_quantum(&mut self, cx: &Cx, index: usize) -> Option<Quantum> {
+        loop {
+            self.run_ahead();
+            let quantum = self.runners[index].coroutine.as_mut()?.receive(TICK);
+            self.observe(index);
+            if quantum.is_some() {
+                return quantum;
             }
-            Event::Spurious => _ = self.ending.get_or_insert(Ending::Spurious),
-            Event::PassEnded => {
-                self.read_passes();
-                self.collect_proofs();
-                if self.ending.is_none() && self.accounts[index].status != Status::Waiting {
-                    self.runners[index].thread.iter().for_each(Preemptible::resume);
-                }
-            }
-            Event::Ended(result) => self.end_stage(index, result),
+            self.relieve_memory_pressure();
+            cx.check().ok()?;
         }
     }
 
-    /// The CPU time of all stages.
-    fn time(&self) -> Duration {
-        self.accounts.iter().map(|account| account.time).sum()
+    /// Lets the idle cores run the quanta whose turns come next.
+    fn run_ahead(&mut self) {
+        while self.cores > 1
+            && self.runners.iter().filter(|runner| runner.is_busy()).count() < self.cores
+            && let Some(index) =
+                policy::furthest_behind(&self.accounts, |index| self.runners[index].may_run_ahead())
+            && let Some(coroutine) = &mut self.runners[index].coroutine
+        {
+            coroutine.grant(self.accounts[index].next_quantum());
+        }
+    }
+
+    /// Measures CPU time and memory. The change in resident memory is split between the stage whose turn
+    /// it is and those that run ahead.
+    fn observe(&mut self, current: usize) {
+        self.run.meter.poll();
+        let is_running = |&index: &usize| index == current || self.runners[index].is_busy();
+        let running = Vec::from_iter((0..self.runners.len()).filter(is_running));
+        let before = std::mem::replace(&mut self.memory, memory_used().unwrap_or(0));
+        let growth = (self.memory as i64 - before as i64) / running.len() as i64;
+        for index in running {
+            let runner = &mut self.runners[index];
+            let Some(coroutine) = &mut runner.coroutine else { continue };
+            let time = coroutine.take_cpu_time();
+            runner.report.cpu_time += time;
+            self.run.verifier.observer.charged(&runner.stage.name, time);
+            if growth > 0 || self.retired.is_empty() {
+                runner.memory = runner.memory.saturating_add_signed(growth);
+            }
+        }
+    }
+
+    /// Returns the memory of stages that have ended. Near the memory limit, drops the largest stage
+    /// unless it is the last.
+    fn relieve_memory_pressure(&mut self) {
+        let was_freeing = !self.retired.is_empty();
+        self.retired.retain(|thread| !thread.is_finished());
+        if was_freeing && self.retired.is_empty() {
+            trim_heap();
+            self.memory = memory_used().unwrap_or(0);
+        }
+        let Some(limit) = self.run.verifier.config.memory else { return };
+        if self.memory > limit.0 {
+            self.run.meter.note_memory_out();
+        }
+        let live = self.accounts.iter().filter(|account| !account.has_ended).count();
+        let largest = (0..self.runners.len()).max_by_key(|&index| self.runners[index].memory);
+        if self.memory > limit.0 / 100 * MEMORY_PRESSURE
+            && self.retired.is_empty()
+            && live > 1
+            && let Some(index) = largest.filter(|&index| self.runners[index].memory > 0)
+        {
+            self.log(format!("Memory pressure: dropping stage {}", self.runners[index].stage.name));
+            self.drop_stages(&[index], &Stop::MemoryOut, SHUTDOWN_GRACE);
+        }
+    }
+
+    /// Takes over the results of a quantum, and tells its stage what the other stages have found.
+    fn commit(&mut self, index: usize, Quantum { steps, status, event }: Quantum) {
+        steps::advance(steps);
+        self.accounts[index].charge(steps, status.convergence);
+        let runner = &mut self.runners[index];
+        runner.is_incremental = status.is_incremental;
+        runner.report.convergence = status.convergence;
+        self.run.verifier.observer.worked(&Work {
+            stage: &runner.stage.name,
+            pass: status.pass,
+            steps,
+            ends_pass: matches!(event, Event::PassResult { is_complete: true }),
+        });
+
+        // The stage may not know yet that another one has closed the target.
+        let reached = event.violation().map(|run| run.end(&self.problem.original));
+        let is_new = reached.is_some_and(|target| self.problem.facts.is_open(target));
+        if let Some(target) = reached.filter(|&target| self.problem.facts.is_unreachable(target)) {
+            self.errors.push(self.problem.contradiction(target));
+            self.ending = Some(Ending::Finished);
+        }
+        if !runner.is_resident() {
+            self.problem.facts.absorb(&runner.facts);
+            runner.facts.absorb(&self.problem.facts);
+        }
+        match event {
+            Event::Violation(outcome) if is_new && self.ending != Some(Ending::Finished) => {
+                self.record_violation(index, outcome);
+                self.restart_stages(index);
+                self.accounts[index].prolong_slice();
+                let steps = self.steps();
+                self.slice_at = self.may_slice.then(|| steps + steps.max(SLICING_DELAY));
+            }
+            Event::Progress | Event::Violation(_) => {}
+            Event::Spurious => _ = self.ending.get_or_insert(Ending::Spurious),
+            Event::PassResult { .. } => self.read_passes(),
+            Event::Ended(result) => self.end_stage(index, result),
+        }
+        if self.awaits_verdict(index) {
+            self.record_proofs(Outcome::proof(), |check| !check.targets.is_empty());
+        } else {
+            self.collect_proofs();
+        }
+    }
+
+    /// Whether a stage has proved all its targets and is about to end, with its report and its invariants.
+    fn awaits_verdict(&self, index: usize) -> bool {
+        self.accounts[index].is_in_slice()
+            && !self.runners[index].is_resident()
+            && self.result.reached.is_empty()
+            && self.problem.facts.closed() == self.result.targets.len()
+    }
+
+    /// The work of all stages.
+    fn steps(&self) -> Steps {
+        self.accounts.iter().map(|account| account.steps).sum()
     }
 
     fn record_violation(&mut self, index: usize, outcome: Outcome) {
         let Verdict::False(run) = outcome.verdict() else {
             unreachable!("callers pass violations")
         };
-        let Problem { original, checks, .. } = &*self.problem;
+        let Problem { original, checks, .. } = &self.problem;
         let target = run.end(original);
         let outcome = under_assumptions(original, outcome);
         let name = self.runners[index].stage.name.clone();
@@ -388,7 +406,7 @@ impl<'a, 'd> Portfolio<'a, 'd> {
 
     /// Records the open checks that `is_proved` accepts and whose targets are all unreachable.
     fn record_proofs(&mut self, proof: Outcome, is_proved: impl Fn(&Check) -> bool) {
-        let Problem { original, checks, facts, .. } = &*self.problem;
+        let Problem { original, checks, facts, .. } = &self.problem;
         let proved = Vec::from_iter(checks.iter().filter(|check| {
             is_proved(check)
                 && !self.run.decisions.is_settled(check)
@@ -405,9 +423,6 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         }
         self.record_proofs(Outcome::proof(), |check| !check.targets.is_empty());
         if closed == self.result.targets.len() {
-            while let Ok(message) = self.run.handover.receiver.try_recv() {
-                self.receive(message);
-            }
             if self.ending != Some(Ending::Finished) && self.result.reached.is_empty() {
                 self.conclude(Outcome::proof());
             }
@@ -427,28 +442,30 @@ impl<'a, 'd> Portfolio<'a, 'd> {
     /// that have given up, and those that cannot drop a target. The finder sees to itself.
     fn restart_stages(&mut self, finder: usize) {
         for index in 0..self.runners.len() {
-            let Runner { signals, is_pending, restart, .. } = &self.runners[index];
-            let adapts = index == finder
-                || signals.is_incremental.load(Relaxed)
-                || signals.is_confirming.load(Relaxed);
-            let is_stale = match self.accounts[index].status {
-                Status::Ended => restart.is_none(),
-                Status::Waiting | Status::Running(_) => *is_pending && !adapts,
-            };
-            if is_stale && self.ending.is_none() && !self.runners[index].is_resident() {
-                self.runners[index].restart = Some(Restart::TargetsDropped);
-                self.drop_stage(index, Stop::Cancelled);
+            let runner = &self.runners[index];
+            let adapts = runner.is_incremental && !self.accounts[index].has_ended;
+            let is_cancelled = runner.dropped.is_some() && runner.coroutine.is_some();
+            if index != finder && !adapts && !is_cancelled && !runner.is_resident() {
+                self.retire(index);
+                self.accounts[index].has_ended = false;
             }
         }
     }
 
+    /// Ends a stage without a report. It frees its memory beside the running stages.
+    fn retire(&mut self, index: usize) {
+        self.accounts[index].end();
+        self.runners[index].memory = 0;
+        self.retired.extend(self.runners[index].coroutine.take().map(Coroutine::retire));
+    }
+
     /// Ends a search that makes no progress if the open checks have a much smaller slice.
     fn consider_slicing(&mut self) {
-        let time = self.time();
-        if self.slice_at.take_if(|at| *at <= time).is_none() || self.ending.is_some() {
+        let steps = self.steps();
+        if self.slice_at.take_if(|at| *at <= steps).is_none() || self.ending.is_some() {
             return;
         }
-        let Problem { original, program, facts, .. } = &*self.problem;
+        let Problem { original, program, facts, .. } = &self.problem;
         let size = |program: &Program| {
             let live = program.nodes.iter().flat_map(|node| &node.leaving);
             live.filter(|&&edge| program.edge(edge).op != cfa::Op::Skip).count()
@@ -462,10 +479,8 @@ impl<'a, 'd> Portfolio<'a, 'd> {
 
     fn end_stage(&mut self, index: usize, result: Result<(StageReport, Invariants), Error>) {
         let is_finished = self.ending == Some(Ending::Finished);
-        self.accounts[index].status = Status::Ended;
+        self.retire(index);
         let runner = &mut self.runners[index];
-        runner.is_pending = false;
-        runner.thread.iter().for_each(Preemptible::resume);
         let name = runner.stage.name.clone();
         let (mut report, invariants) = match result {
             Ok(result) => result,
@@ -486,14 +501,11 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         if is_cancelled && let Some(stop) = runner.dropped.clone() {
             *outcome = Outcome::unknown(Reason::Stopped(stop));
         }
-        report.cpu_time =
-            self.accounts[index].lost + report.cpu_time.saturating_sub(runner.earlier);
-        let (outcome, cpu) = (outcome.clone(), report.cpu_time.as_secs_f64());
-        let uncharged = report.cpu_time.saturating_sub(self.accounts[index].time);
-        self.run.verifier.observer.charged(&name, uncharged);
-        self.accounts[index].charge(report.cpu_time);
-        runner.report = report;
-        self.log(format!("Stage {name}: {}, after {cpu:.3} s of CPU time", outcome.verdict()));
+        let outcome = outcome.clone();
+        let StageReport { cpu_time, convergence, .. } = runner.report;
+        runner.report = StageReport { cpu_time, convergence, ..report };
+        let steps = self.accounts[index].steps;
+        self.log(format!("Stage {name}: {}, after {steps:.1} steps", outcome.verdict()));
         match outcome.verdict() {
             _ if is_finished => return,
             // Its verdict is about the whole program, and its proofs are in the facts of the run.
@@ -520,87 +532,59 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         self.problem.program.edges.iter().any(|edge| edge.op == op)
     }
 
-    /// Returns the memory of stages that have ended, and selects further ones to end.
-    fn drop_stages(&mut self, cx: &Cx) {
-        let mut freed = 0;
-        for (runner, account) in self.runners.iter_mut().zip(&mut self.accounts) {
-            if !runner.is_pending && runner.thread.take_if(|t| t.is_finished()).is_some() {
-                freed += account.memory;
-            }
-            match runner.restart.take_if(|_| runner.thread.is_none()) {
-                Some(Restart::Evicted) => account.evict(),
-                Some(Restart::TargetsDropped) => account.restart(),
-                None => {}
+    /// Cancels stages, and takes the reports that arrive within `grace`.
+    fn drop_stages(&mut self, stages: &[usize], why: &Stop, grace: Duration) {
+        for &index in stages {
+            let runner = &mut self.runners[index];
+            if let Some(coroutine) = &mut runner.coroutine {
+                coroutine.cancel();
+                runner.dropped = Some(why.clone());
             }
         }
-        if freed > policy::SMALL_MEMORY {
-            trim_heap();
-            self.observed.1 = memory_used().unwrap_or(0);
-        }
-        let (used, limit) = (self.observed.1, self.run.verifier.config.memory.map(|limit| limit.0));
-        self.run.meter.memory_out.fetch_or(limit.is_some_and(|limit| used > limit), Relaxed);
-        if limit.is_some_and(|limit| used > limit / 100 * MEMORY_PRESSURE)
-            && !self.is_freeing()
-            && let Some(index) = policy::largest(&self.accounts)
-        {
-            self.log(format!("Memory pressure: dropping stage {}", self.runners[index].stage.name));
-            self.drop_stage(index, Stop::MemoryOut);
-        }
-        // A limit on wall time leaves that much CPU time to each core.
-        let late =
-            || policy::late(&self.accounts, cx.remaining()?.saturating_mul(self.cores as u32));
-        if let Some(index) = late().or_else(|| policy::over_allowance(&self.accounts))
-            && !self.runners[index].signals.is_confirming.load(Relaxed)
-        {
-            let (runner, account) = (&mut self.runners[index], &self.accounts[index]);
-            runner.restart = Some(Restart::Evicted);
-            let text = format!("Evicting stage {}, {account}", runner.stage.name);
-            self.log(text);
-            self.drop_stage(index, Stop::Timeout);
-        }
-    }
-
-    /// Cancels a stage. It unwinds and frees its memory beside the running stages.
-    fn drop_stage(&mut self, index: usize, why: Stop) {
-        self.accounts[index].status = Status::Ended;
-        let runner = &mut self.runners[index];
-        runner.dropped = Some(why);
-        runner.signals.cancel.cancel();
-        runner.thread.iter().for_each(Preemptible::resume);
-    }
-
-    /// Suspends the resident stage, cancels the others, and collects the reports that arrive within
-    /// the grace period.
-    fn shut_down(&mut self, stop: &Stop) {
-        let (staying, ending): (Vec<usize>, Vec<usize>) =
-            (0..self.runners.len()).partition(|&index| self.outlives(index));
-        for index in staying {
-            self.accounts[index].status = Status::Waiting;
-            self.runners[index].thread.iter().for_each(Preemptible::suspend);
-        }
-        ending.iter().for_each(|&index| self.runners[index].signals.cancel.cancel());
-        let least = SHUTDOWN_GRACE * u32::from(self.ending.is_none());
-        let grace =
-            self.run.verifier.shutdown_grace.map_or(Duration::MAX, |grace| grace.max(least));
-        // Otherwise suspended threads end a little later, unless the process has exited by then.
-        if !grace.is_zero() {
-            for &index in &ending {
-                let why = self.runners[index].dropped.clone().unwrap_or_else(|| stop.clone());
-                self.drop_stage(index, why);
-            }
-            let start = Instant::now();
-            while ending.iter().any(|&index| self.runners[index].is_pending)
-                && let Ok(message) =
-                    self.run.handover.receiver.recv_timeout(grace.saturating_sub(start.elapsed()))
+        let start = Instant::now();
+        for &index in stages {
+            // A stage that never runs ahead stops at the same point in each run, and may have partial
+            // results. How far any other has come depends on the cores.
+            let is_reproducible = self.runners.len() == 1 || self.runners[index].is_resident();
+            let awaits_results = is_reproducible && self.ending.is_none();
+            let grace = if awaits_results { Duration::MAX } else { grace };
+            while let Some(coroutine) = &mut self.runners[index].coroutine
+                && let Some(quantum) = coroutine.receive(grace.saturating_sub(start.elapsed()))
             {
-                self.receive(message);
-            }
-        }
-        if self.run.verifier.shutdown_grace.is_none() {
-            for index in 0..self.runners.len() {
-                if !self.outlives(index) {
-                    self.runners[index].stop(true);
+                self.observe(index);
+                if awaits_results || *why == Stop::Timeout {
+                    self.commit(index, quantum);
+                } else if let Event::Ended(result) = quantum.event {
+                    self.keep_statistics(index, result.ok().map(|(report, _)| report));
                 }
+            }
+            let runner = &mut self.runners[index];
+            if let Some(why) = runner.dropped.clone().filter(|_| runner.coroutine.is_some()) {
+                runner.report.outcome = Some(Outcome::unknown(Reason::Stopped(why)));
+            }
+            self.retire(index);
+        }
+    }
+
+    /// Ends a cancelled stage, and takes all from its report but the outcome.
+    fn keep_statistics(&mut self, index: usize, report: Option<StageReport>) {
+        let name = self.runners[index].stage.name.clone();
+        let outcome = Some(Outcome::unknown(Reason::Stopped(Stop::Cancelled)));
+        let report = StageReport { name, outcome, ..report.unwrap_or_default() };
+        self.end_stage(index, Ok((report, Invariants::new())));
+    }
+
+    /// Cancels the stages. The resident one stays suspended unless the whole run is cut off.
+    fn shut_down(&mut self, stop: &Stop) {
+        let run_goes_on = self.ending.is_some() || *stop == Stop::ShareUsed;
+        let stays = |index: usize| run_goes_on && self.runners[index].is_resident();
+        let ending = Vec::from_iter((0..self.runners.len()).filter(|&index| !stays(index)));
+        let least = if self.ending.is_none() { SHUTDOWN_GRACE } else { Duration::ZERO };
+        let grace = self.run.verifier.shutdown_grace;
+        self.drop_stages(&ending, stop, grace.map_or(Duration::MAX, |grace| grace.max(least)));
+        if grace.is_none() {
+            for thread in self.retired.drain(..) {
+                thread.join().expect("workers catch panics");
             }
         }
         self.log("Stopping analysis".into());
@@ -618,16 +602,18 @@ impl<'a, 'd> Portfolio<'a, 'd> {
             self.is_obstacle(reason)
                 || self.runners.len() == 1 && matches!(reason, Reason::Unsupported { .. })
         });
-        let expired = (cx.remaining() == Some(Duration::ZERO)).then_some(Stop::Timeout);
+        let expired = cx.check().err().filter(Stop::is_lack_of_effort);
         let mut dropped = self.runners.iter().filter_map(|runner| runner.dropped.clone());
         let evicted = dropped.find(|stop| *stop == Stop::MemoryOut);
-        let limit = expired.clone().or(cx.check().err()).or(evicted).map(Reason::Stopped);
+        let limit = cx.check().err().or(evicted).map(Reason::Stopped);
         // A rejected counterexample explains why the other stages ran into the limit.
         let unconfirmed = reasons.clone().find_map(|reason| match (reason, &limit) {
-            (Reason::Unconfirmed(why), Some(limit)) => {
+            (Reason::Unconfirmed(why), Some(limit))
+                if *limit != Reason::Stopped(Stop::ShareUsed) =>
+            {
                 Some(Reason::Unconfirmed(format!("{why}; then {limit}")))
             }
-            (reason @ Reason::Unconfirmed(_), None) => Some(reason),
+            (reason @ Reason::Unconfirmed(_), _) => Some(reason),
             _ => None,
         });
         // No proof is possible unless the remaining unsupported constructs are unreachable.

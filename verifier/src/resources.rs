@@ -4,6 +4,7 @@
 //! CPU time is charged per run, from the clocks of its own threads. Memory can be measured only for
 //! the whole process, so a memory limit counts the memory of concurrent runs too.
 
+use std::cell::Cell;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, Weak};
 use std::time::{Duration, Instant};
@@ -13,8 +14,14 @@ use cpa_core::{Budget, CancelToken, Cx, Stop};
 use rustix::process::{Resource, getrlimit};
 use rustix::time::{ClockId, clock_gettime};
 use smt::solver::ThreadClock;
+use steps::{Deadline, Steps};
 
 use crate::Config;
+
+/// The least wall time between two readings of the CPU clock, each of which is a system call.
+const READING_INTERVAL: Duration = Duration::from_micros(500);
+/// How often a [`context`] compares the time of its thread with the limits.
+const WATCH_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The CPU time of the calling thread.
 pub(crate) fn thread_time() -> Duration {
@@ -52,18 +59,31 @@ pub fn stack_size(threads: usize) -> usize {
     share.clamp(8 * MIB, 256 * MIB) as usize
 }
 
-/// A context for running an engine on the calling thread, under the time limits of `config`.
-pub fn context(config: &Config, cancel: CancelToken) -> Cx {
-    Cx::new(Box::new(Meter::new(config).attach()), cancel)
+/// A context for running an engine on the calling thread, under the limits of `config`.
+pub fn context(config: &Config) -> Cx {
+    let (meter, cancel) = (Meter::new(config), CancelToken::new());
+    let (watched, interrupt) = (Arc::downgrade(&meter), cancel.clone());
+    // Z3 makes no checks of the budget, so it has to be interrupted. The thread ends with the context.
+    std::thread::spawn(move || {
+        while let Some(meter) = watched.upgrade() {
+            meter.poll();
+            if meter.is_out_of_time() {
+                return interrupt.cancel();
+            }
+            std::thread::sleep(WATCH_INTERVAL);
+        }
+    });
+    Cx::new(Box::new(meter.attach()), cancel)
 }
 
 /// The limits and the consumption of one run.
 pub(crate) struct Meter {
     cpu_limit: Option<Duration>,
     wall_limit: Option<Duration>,
+    step_limit: Steps,
     pub(crate) start: Instant,
     /// Set by the scheduler; measuring memory is too slow for every step.
-    pub(crate) memory_out: AtomicBool,
+    memory_out: AtomicBool,
     nanos: AtomicU64,
     threads: Mutex<Vec<Weak<ThreadAccount>>>,
 }
@@ -79,6 +99,7 @@ impl Meter {
         Arc::new(Self {
             cpu_limit: config.time_cpu,
             wall_limit: config.time_wall,
+            step_limit: config.steps.unwrap_or(Steps::MAX),
             start: Instant::now(),
             memory_out: AtomicBool::new(false),
             nanos: AtomicU64::new(0),
@@ -91,7 +112,23 @@ impl Meter {
         let charged = AtomicU64::new(thread_time().as_nanos() as u64);
         let account = Arc::new(ThreadAccount { clock: ThreadClock::of_this_thread(), charged });
         self.threads.lock().expect("no holder panics").push(Arc::downgrade(&account));
-        RunBudget { meter: Arc::clone(self), account }
+        RunBudget {
+            meter: Arc::clone(self),
+            account,
+            deadline: Deadline::after(self.step_limit),
+            next_reading: Cell::new(Instant::now()),
+        }
+    }
+
+    pub(crate) fn note_memory_out(&self) {
+        self.memory_out.store(true, Relaxed);
+    }
+
+    /// Whether a time limit is reached, by the CPU time that has been charged.
+    fn is_out_of_time(&self) -> bool {
+        let cpu_time = Duration::from_nanos(self.nanos.load(Relaxed));
+        self.cpu_limit.is_some_and(|limit| cpu_time >= limit)
+            || self.wall_limit.is_some_and(|limit| self.start.elapsed() >= limit)
     }
 
     /// Charges all threads, including those that are inside a long solver call.
@@ -115,21 +152,29 @@ impl Meter {
 pub(crate) struct RunBudget {
     meter: Arc<Meter>,
     account: Arc<ThreadAccount>,
+    /// The step limit. The scheduler adds the steps of all stages to those of its own thread.
+    deadline: Deadline,
+    next_reading: Cell<Instant>,
 }
 
 impl Budget for RunBudget {
     fn check(&self) -> Result<(), Stop> {
-        match self.remaining() {
-            _ if self.meter.memory_out.load(Relaxed) => Err(Stop::MemoryOut),
-            Some(Duration::ZERO) => Err(Stop::Timeout),
-            _ => Ok(()),
+        if self.meter.memory_out.load(Relaxed) {
+            return Err(Stop::MemoryOut);
         }
+        if self.deadline.is_over() {
+            return Err(Stop::StepLimit);
+        }
+        let now = Instant::now();
+        if now >= self.next_reading.get() {
+            self.next_reading.set(now + READING_INTERVAL);
+            self.meter.charge(&self.account, thread_time());
+        }
+        if self.meter.is_out_of_time() { Err(Stop::Timeout) } else { Ok(()) }
     }
 
-    fn remaining(&self) -> Option<Duration> {
-        let Meter { cpu_limit, wall_limit, start, .. } = &*self.meter;
-        let cpu = cpu_limit.map(|limit| limit.saturating_sub(self.elapsed()));
-        cpu.into_iter().chain(wall_limit.map(|limit| limit.saturating_sub(start.elapsed()))).min()
+    fn allowance(&self) -> Steps {
+        self.deadline.left()
     }
 
     fn elapsed(&self) -> Duration {

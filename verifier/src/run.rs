@@ -7,18 +7,20 @@ use std::time::Duration;
 
 use algo_absint::{INVARIANT_PASS, PassResult, SelfCheck};
 use cfa::{NodeId, Program, Slice};
-use cpa_core::{CancelToken, Check, Counterexample, Cx, Facts, Outcome, Verdict};
+use cpa_core::{CancelToken, Check, Counterexample, Cx, Facts, Outcome, Reason, Stop, Verdict};
+use steps::{Cost, Steps};
 
 use crate::concretise::SavedRun;
+use crate::decisions::under_assumptions;
 use crate::features::{Feature, features, run_features};
 use crate::resources::Meter;
 use crate::schedule::Schedule;
 use crate::search::Run;
 use crate::threads;
-use crate::{Config, Error, IncrementalRun, Observer, Preemption, SearchReport, Verification};
+use crate::{Config, Error, IncrementalRun, Observer, SearchReport, Verification};
 
-/// Timeout for finding invariants after a proof.
-const INVARIANT_TIMEOUT: Duration = Duration::from_secs(2);
+/// The most work for finding invariants after a proof.
+const INVARIANT_STEPS: Steps = Steps::giga(2);
 
 /// When [`Verifier::verify`] returns.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -42,8 +44,6 @@ pub struct Verifier {
     /// How long to wait for cancelled stages after a verdict before detaching their threads. By
     /// default (`None`) all threads are joined; set it only in a process that is about to exit.
     pub shutdown_grace: Option<Duration>,
-    /// How stages are suspended. By default no signal is used.
-    pub preemption: Preemption,
     /// Watches each run.
     pub observer: Arc<dyn Observer>,
     /// Tests each pass of abstract interpretation over its program; see [`Verifier::prepare_self_check`].
@@ -51,9 +51,6 @@ pub struct Verifier {
     /// The functions whose effects are left out. A check in dead code that may follow a call of one
     /// is blocked instead of unreachable, which does not change the verdict.
     pub skipped_functions: Vec<String>,
-    /// The part of the user's time limit that has gone before the run, as for loading the program.
-    /// The share that a schedule guarantees to the search is one of the whole limit.
-    pub time_before: Duration,
     /// Lets the run on its program and checks resume from an earlier one, or prepare later ones.
     pub incremental: Option<Arc<IncrementalRun>>,
 }
@@ -66,17 +63,15 @@ impl Verifier {
             until: Until::AllDecided,
             invariants: true,
             shutdown_grace: None,
-            preemption: Preemption::Cooperative,
             observer: Arc::new(()),
             self_check: None,
             skipped_functions: Vec::new(),
-            time_before: Duration::ZERO,
             incremental: None,
         }
     }
 
     /// Decides the `checks` of `program`. Checks that are still open when a limit is reached or
-    /// `cancel` is triggered are unknown. Time limits count from this call.
+    /// `cancel` is triggered are unknown. Limits count from this call.
     ///
     /// For loop abstraction, load `program` as [`Config::needs_loop_sites`] says.
     ///
@@ -88,29 +83,18 @@ impl Verifier {
         checks: &[Check],
         cancel: &CancelToken,
     ) -> Result<Verification, Error> {
-        self.verify_with(program, checks, &Facts::default(), cancel)
+        let (cx, meter) = self.start(cancel);
+        self.verify_with(&cx, &meter, program, checks, &Facts::default())
     }
 
-    /// The same with the facts of an earlier run on the same program.
-    pub(crate) fn verify_with(
-        &self,
-        program: &Arc<Program>,
-        checks: &[Check],
-        known: &Facts,
-        cancel: &CancelToken,
-    ) -> Result<Verification, Error> {
+    /// The context and the accounts of a run that starts now, on this thread.
+    pub(crate) fn start(&self, cancel: &CancelToken) -> (Cx, Arc<Meter>) {
         let meter = Meter::new(&self.config);
-        let cx = Cx::new(Box::new(meter.attach()), cancel.clone());
-        // A preset names one analysis, which is then the only one.
-        if threads::applies(program) && Schedule::of(&self.config)?.opening.is_some() {
-            self.verify_threads(&cx, &meter, program, checks, known)
-        } else {
-            self.verify_sequential(&cx, &meter, program, checks, known)
-        }
+        (Cx::new(Box::new(meter.attach()), cancel.clone()), meter)
     }
 
-    /// Follows the schedule of the configuration, whose stages know nothing of threads.
-    pub(crate) fn verify_sequential(
+    /// Decides `checks` within a run that has started, given facts about the same program.
+    pub(crate) fn verify_with(
         &self,
         cx: &Cx,
         meter: &Arc<Meter>,
@@ -118,37 +102,12 @@ impl Verifier {
         checks: &[Check],
         known: &Facts,
     ) -> Result<Verification, Error> {
-        let all = Vec::from_iter(checks);
-        let mut run = Run::new(self, meter, program, checks, known)?;
-        let decided = run.follow_schedule(cx, &all).and_then(|()| run.add_invariants(cx));
-        run.stop_resident();
-        decided?;
-        run.block_at_the_end(cx)?;
-        let outcome = run.outcome();
-        let Run { decisions, mut searches, unreachable, facts, passes, possible, outlook, .. } =
-            run;
-        let mut infeasible = BTreeSet::new();
-        if let Some(result) = passes.latest
-            && *outcome.verdict() == Verdict::True
-            && decisions.blocked.is_empty()
-        {
-            infeasible.extend(program.edge_ids().filter(|&edge| !result.feasible.contains(edge)));
+        // A preset names one analysis, which is then the only one.
+        if threads::applies(program) && Schedule::of(&self.config)?.opening.is_some() {
+            self.verify_threads(cx, meter, program, checks, known)
+        } else {
+            Run::new(self, meter, program, checks, known)?.verify(cx)
         }
-        if searches.is_empty() {
-            searches.push(SearchReport::new(targets(&all), outcome.clone()));
-        }
-        Ok(Verification {
-            checks: decisions.outcomes,
-            unreachable,
-            infeasible,
-            alarms: passes.alarms,
-            possible,
-            outlook,
-            outcome,
-            searches,
-            facts,
-            cpu_time: cx.elapsed(),
-        })
     }
 
     /// Executes the program `to` on the inputs of a counterexample of `from`, which has about the same source
@@ -161,8 +120,7 @@ impl Verifier {
         targets: &BTreeSet<NodeId>,
         cancel: &CancelToken,
     ) -> Option<Counterexample> {
-        let meter = Meter::new(&self.config);
-        let cx = Cx::new(Box::new(meter.attach()), cancel.clone());
+        let (cx, _) = self.start(cancel);
         SavedRun::of(from, run).tried_on(&cx, to, targets)
     }
 
@@ -189,13 +147,51 @@ impl Verifier {
 
     /// The slice to analyse, if slicing is enabled and removes something.
     pub(crate) fn slice(&self, program: &Program, targets: &BTreeSet<NodeId>) -> Option<Slice> {
-        let slice = self.config.slice.then(|| program.slice(targets));
-        slice.filter(|slice| slice.branches + slice.steps > 0)
+        if !self.config.slice {
+            return None;
+        }
+        steps::charge(Cost::SLICED_EDGE, program.edges.len());
+        Some(program.slice(targets)).filter(|slice| slice.branches + slice.steps > 0)
     }
 }
 
 impl Run<'_> {
-    fn follow_schedule(&mut self, cx: &Cx, checks: &[&Check]) -> Result<(), Error> {
+    /// Follows the schedule of the configuration, whose stages know nothing of threads.
+    pub(crate) fn verify(mut self, cx: &Cx) -> Result<Verification, Error> {
+        let (program, all) = (self.decisions.program, Vec::from_iter(self.decisions.checks));
+        let decided = self.follow_schedule(cx).and_then(|()| self.add_invariants(cx));
+        self.stop_resident();
+        decided?;
+        self.block_at_the_end(cx)?;
+        self.name_limit(cx);
+        let outcome = self.outcome();
+        let Run { decisions, mut searches, unreachable, facts, passes, possible, outlook, .. } =
+            self;
+        let mut infeasible = BTreeSet::new();
+        if let Some(result) = passes.latest
+            && *outcome.verdict() == Verdict::True
+            && decisions.blocked.is_empty()
+        {
+            infeasible.extend(program.edge_ids().filter(|&edge| !result.feasible.contains(edge)));
+        }
+        if searches.is_empty() {
+            searches.push(SearchReport::new(targets(&all), outcome.clone()));
+        }
+        Ok(Verification {
+            checks: decisions.outcomes,
+            unreachable,
+            infeasible,
+            alarms: passes.alarms,
+            possible,
+            outlook,
+            outcome,
+            searches,
+            facts,
+            cpu_time: cx.elapsed(),
+        })
+    }
+
+    fn follow_schedule(&mut self, cx: &Cx) -> Result<(), Error> {
         let program = self.decisions.program;
         if let Some(opening) = self.schedule.opening.clone() {
             let features = run_features(program, self.verifier.until);
@@ -203,7 +199,19 @@ impl Run<'_> {
                 return self.open_and_search(cx, &opening, &features);
             }
         }
-        self.decide(cx, program, checks)
+        self.search_to_the_end(cx, None)
+    }
+
+    /// If the run was cut off, gives that as the reason for the checks whose next search has not come.
+    fn name_limit(&mut self, cx: &Cx) {
+        let Err(limit) = cx.check() else { return };
+        let is_waiting = |check: &&Check| {
+            *self.decisions.outcomes[&check.id].verdict()
+                == Verdict::Unknown(Reason::Stopped(Stop::ShareUsed))
+        };
+        let waiting = Vec::from_iter(self.decisions.open().filter(is_waiting));
+        let outcome = Outcome::unknown(Reason::Stopped(limit));
+        self.decisions.report(&waiting, &under_assumptions(self.decisions.program, outcome));
     }
 
     /// The outcome of the whole run.
@@ -228,7 +236,7 @@ impl Run<'_> {
             && let Some(last) = self.searches.iter().rposition(|search| is_proof(&search.outcome))
             && self.searches[last].invariants.locations().next().is_none()
         {
-            self.await_passes(&cx.share(INVARIANT_TIMEOUT), INVARIANT_PASS..=INVARIANT_PASS)?;
+            self.await_passes(&cx.share(INVARIANT_STEPS), INVARIANT_PASS..=INVARIANT_PASS)?;
             let mut results = self.facts.results::<PassResult>();
             if let Some(result) = results.find(|result| result.passes == INVARIANT_PASS) {
                 self.searches[last].invariants = result.invariants.clone();

@@ -5,10 +5,10 @@
 
 use std::collections::BTreeSet;
 use std::fmt;
-use std::time::Duration;
 
 use algo_absint::PRECISIONS;
 use serde::{Deserialize, Deserializer, de::Error as _};
+use steps::Steps;
 
 use crate::config::{OptionValue, Technique, parse};
 use crate::error::require;
@@ -17,7 +17,7 @@ use crate::{Config, Error};
 
 const DEFAULT: &str = include_str!("../schedules/default.toml");
 
-/// One analysis of a schedule. All times are CPU times.
+/// One analysis of a schedule.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Stage {
@@ -30,11 +30,11 @@ pub struct Stage {
     #[serde(skip)]
     pub config: Config,
     /// Its first time slice, which precedes the rounds unless there is a `first_round`.
-    #[serde(default, deserialize_with = "duration")]
-    pub probe: Option<Duration>,
-    /// Its time in each round, while its convergence is unknown. `None` runs to completion.
-    #[serde(default, deserialize_with = "duration")]
-    pub time_slice: Option<Duration>,
+    #[serde(default, deserialize_with = "amount")]
+    pub probe: Option<Steps>,
+    /// Its steps in each round, while its convergence is unknown. `None` runs to completion.
+    #[serde(default, deserialize_with = "amount")]
+    pub time_slice: Option<Steps>,
     /// The number of rounds that pass before it starts.
     #[serde(default)]
     pub first_round: u32,
@@ -70,14 +70,23 @@ impl Conditions {
     }
 }
 
-fn duration<'de, D: Deserializer<'de>>(input: D) -> Result<Option<Duration>, D::Error> {
-    parse("time", &String::deserialize(input)?).map_err(D::Error::custom)
+fn amount<'de, D: Deserializer<'de>>(input: D) -> Result<Option<Steps>, D::Error> {
+    parse("steps", &String::deserialize(input)?).map_err(D::Error::custom)
 }
 
 impl Stage {
     fn resolve(&mut self) -> Result<(), Error> {
         self.config = Config::single_analysis(&self.preset)?;
-        self.options.iter().try_for_each(|option| self.config.assign(option))
+        let keys = self.options.iter().map(|option| self.config.assign(option));
+        for key in keys.collect::<Result<Vec<_>, _>>()? {
+            require(
+                !Config::concerns_whole_run(&key),
+                "it is an option of the run, not of a stage",
+            )
+            .map_err(|error| error.within(&key))?;
+            self.config.require_effect(&key)?;
+        }
+        Ok(())
     }
 
     /// Abstract interpretation with the memory domain, from the pass with the index `first`.
@@ -87,9 +96,14 @@ impl Stage {
         Ok(Self { name: "abstract interpretation".into(), config, ..Self::default() })
     }
 
-    /// The same stage with a first time slice that has no end.
-    pub(crate) fn on_own_core(&self) -> Self {
-        Self { probe: Some(Duration::MAX), first_round: 0, ..self.clone() }
+    /// Whether it alternates with other stages.
+    pub(crate) fn takes_turns(&self) -> bool {
+        self.time_slice.is_some() && !self.once
+    }
+
+    /// The steps after which it is ended.
+    pub(crate) fn max_steps(&self) -> Steps {
+        self.time_slice.filter(|_| self.once).unwrap_or(Steps::MAX)
     }
 
     /// The same stage without time slices.
@@ -101,11 +115,11 @@ impl Stage {
 impl fmt::Display for Stage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.time_slice {
-            Some(time) if self.once => write!(f, "{} runs for {time:?}", self.name),
-            Some(time) => write!(f, "{} runs in time slices of {time:?}", self.name),
+            Some(steps) if self.once => write!(f, "{} runs for {steps} steps", self.name),
+            Some(steps) => write!(f, "{} runs in time slices of {steps} steps", self.name),
             None => write!(f, "{} runs to completion", self.name),
         }?;
-        self.probe.iter().try_for_each(|time| write!(f, ", probe {time:?}"))?;
+        self.probe.iter().try_for_each(|steps| write!(f, ", probe {steps} steps"))?;
         if self.first_round > 0 {
             write!(f, ", from round {}", self.first_round)?;
         }
@@ -126,13 +140,13 @@ pub struct Opening {
     /// The programs that get the opening.
     #[serde(default)]
     pub when: Conditions,
-    /// The fraction of the time limit that the turns of that stage leave to the other stages.
-    #[serde(default)]
-    pub search: f64,
-    /// The name of the stage that searches alone if the program is too large to set up all in time.
+    /// The name of the stage that searches alone if the program is too large to set up all within a turn.
     pub fallback: Option<String>,
     /// The turns, in order.
     pub turns: Vec<Turn>,
+    /// The turns that follow again and again, each time with twice the steps.
+    #[serde(default)]
+    pub repeated: Vec<Turn>,
 }
 
 /// A part of an [`Opening`].
@@ -141,18 +155,24 @@ pub struct Opening {
 pub struct Turn {
     /// The stage runs alone until so many passes have ended. `None` is a search by all stages.
     pub passes: Option<usize>,
-    /// The most time, as a fraction of what is left.
-    pub share: f64,
-    /// The time that the passes over a large program get if it is left, even if it exceeds the share or is
-    /// owed to the search. A small program gets a part of it, in proportion to its size.
-    #[serde(default, deserialize_with = "duration")]
-    pub least: Option<Duration>,
-    /// Whether the opening and its remaining passes are given up if these passes do not end in time.
-    #[serde(default)]
-    pub required: bool,
+    /// The most steps. Without a limit, the passes run until they have ended.
+    #[serde(default, deserialize_with = "amount")]
+    pub steps: Option<Steps>,
+    /// The most steps on a large program. A smaller one gets a part of them, in proportion to its size,
+    /// if that part exceeds `steps`.
+    #[serde(default, deserialize_with = "amount")]
+    pub if_large: Option<Steps>,
     /// The programs that get this turn.
     #[serde(default)]
     pub when: Conditions,
+}
+
+impl Turn {
+    /// The same turn with a multiple of its steps.
+    fn times(&self, factor: u32) -> Self {
+        let [steps, if_large] = [self.steps, self.if_large].map(|steps| Some(steps? * factor));
+        Self { steps, if_large, ..self.clone() }
+    }
 }
 
 impl Opening {
@@ -163,7 +183,7 @@ impl Opening {
                 if config.algorithm == Technique::AbstractInterpretation && !config.loop_abstraction),
             "it must name one stage, which has the preset absint and does not run only once",
         )?;
-        let turns = self.turns.iter().flat_map(|turn| &turn.when.0);
+        let turns = self.all_turns().flat_map(|turn| &turn.when.0);
         let is_of_run = |name: &String| {
             RUN_FEATURES.iter().any(|feature| feature.show() == name.trim_start_matches('!'))
         };
@@ -171,10 +191,12 @@ impl Opening {
             self.when.0.iter().chain(turns).all(is_of_run),
             "it can depend only on the features unwind, first-violation and many-checks",
         )?;
-        let has_share = |turn: &Turn| (0.0..=1.0).contains(&turn.share);
+        let has_end = |turn: &Turn| turn.steps.is_some() || turn.passes.is_some();
+        require(self.all_turns().all(has_end), "a search must have a number of steps")?;
+        let completes = |turn: &Turn| turn.passes == Some(self.passes()) && turn.when.0.is_empty();
         require(
-            self.turns.iter().all(has_share) && (0.0..=1.0).contains(&self.search),
-            "a share must lie between 0 and 1",
+            self.repeated.is_empty() || self.repeated.iter().any(completes),
+            "a repeated turn without conditions must ask for the last pass",
         )?;
         let is_other_stage =
             |name: &String| *name != self.stage && stages.iter().any(|stage| stage.name == *name);
@@ -189,14 +211,22 @@ impl Opening {
         self.when.unmet(features).is_none()
     }
 
-    /// The turns for a program with these features.
-    pub(crate) fn turns(&self, features: &BTreeSet<Feature>) -> impl Iterator<Item = &Turn> {
-        self.turns.iter().filter(move |turn| turn.when.unmet(features).is_none())
+    fn all_turns(&self) -> impl Iterator<Item = &Turn> {
+        self.turns.iter().chain(&self.repeated)
+    }
+
+    /// The turns for a program with these features, with all repetitions.
+    pub(crate) fn turns(&self, features: &BTreeSet<Feature>) -> impl Iterator<Item = Turn> {
+        let factors = std::iter::successors(Some(1u32), |factor| factor.checked_mul(2));
+        let repeated =
+            factors.flat_map(|factor| self.repeated.iter().map(move |it| it.times(factor)));
+        let all = self.turns.iter().cloned().chain(repeated);
+        all.filter(move |turn| turn.when.unmet(features).is_none())
     }
 
     /// The most passes that a turn asks for.
     pub(crate) fn passes(&self) -> usize {
-        self.turns.iter().filter_map(|turn| turn.passes).max().unwrap_or(0)
+        self.all_turns().filter_map(|turn| turn.passes).max().unwrap_or(0)
     }
 
     /// A line for each turn, or why there is none.
@@ -204,20 +234,23 @@ impl Opening {
         if let Some(unmet) = self.when.unmet(features) {
             return vec![format!("There is no opening: it requires {unmet}")];
         }
-        let line = |turn: &Turn| {
-            let what = match turn.passes {
-                Some(passes) => format!("{} up to pass {passes}", self.stage),
-                None => "all stages".into(),
-            };
-            let share = format!("{:.0} % of the time left", turn.share * 100.0);
-            match turn.least {
-                Some(least) => {
-                    format!("Opening: {what}, for {share}, or up to {least:?} on a large program")
+        let mut lines = Vec::new();
+        for (title, turns) in [("Opening", &self.turns), ("Repeated and doubled", &self.repeated)] {
+            for turn in turns.iter().filter(|turn| turn.when.unmet(features).is_none()) {
+                let mut line = match turn.passes {
+                    Some(passes) => format!("{title}: {} up to pass {passes}", self.stage),
+                    None => format!("{title}: all stages"),
+                };
+                if let Some(steps) = turn.steps {
+                    line += &format!(", for at most {steps} steps");
                 }
-                None => format!("Opening: {what}, for at most {share}"),
+                if let Some(steps) = turn.if_large {
+                    line += &format!(", or {steps} on a large program");
+                }
+                lines.push(line);
             }
-        };
-        self.turns(features).map(line).collect()
+        }
+        lines
     }
 }
 
@@ -238,6 +271,16 @@ impl Schedule {
     /// # Errors
     /// If the schedule does not exist, cannot be read, or has an invalid stage.
     pub fn of(config: &Config) -> Result<Self, Error> {
+        let mut schedule = Self::named_by(config)?;
+        if config.execution_seed != Config::default().execution_seed {
+            for stage in &mut schedule.stages {
+                stage.config.execution_seed = config.execution_seed;
+            }
+        }
+        Ok(schedule)
+    }
+
+    fn named_by(config: &Config) -> Result<Self, Error> {
         match (&config.restart, config.schedule.as_deref()) {
             (Some(presets), _) => Self::sequential(presets),
             (_, Some("default")) => Self::parse(DEFAULT),
@@ -253,11 +296,11 @@ impl Schedule {
         }
     }
 
-    /// The restart algorithm (Stieglmaier, 2014, section 2.3.4): `PRESET[:TIME], ...` in sequence.
+    /// The restart algorithm (Stieglmaier, 2014, section 2.3.4): `PRESET[:STEPS], ...` in sequence.
     fn sequential(presets: &str) -> Result<Self, Error> {
         let stage = |part: &str| {
             let (name, limit) = part.trim().split_once(':').unwrap_or((part.trim(), "0"));
-            let time_slice: Option<Duration> = parse(name, limit)?;
+            let time_slice: Option<Steps> = parse(name, limit)?;
             let (config, once) = (Config::single_analysis(name)?, time_slice.is_some());
             Ok(Stage { name: name.into(), config, time_slice, once, ..Stage::default() })
         };
@@ -314,19 +357,19 @@ mod tests {
     #[test]
     fn restart_runs_presets_in_sequence() {
         let lines = Schedule::sequential("value:100s, bmc").unwrap().explain(&BTreeSet::new());
-        assert_eq!(lines[1..], ["Stage value runs for 100s", "Stage bmc runs to completion"]);
+        assert_eq!(lines[1..], ["Stage value runs for 100G steps", "Stage bmc runs to completion"]);
         assert!(matches!(Schedule::sequential("bmc:soon"), Err(Error::InvalidValue { .. })));
     }
 
     #[test]
     fn conditions_select_stages() {
-        let stage = |when| format!("{STAGE}probe = '1s'\ntime_slice = '2s'\nwhen = [{when}]\n");
+        let stage = |when| format!("{STAGE}probe = '1G'\ntime_slice = '2G'\nwhen = [{when}]\n");
         let schedule = Schedule::parse(&["'!loops'", "'loops'", ""].map(stage).concat()).unwrap();
         let expected = [
             "Features: loops",
             "Stage a does not run: it requires !loops",
-            "Stage a runs in time slices of 2s, probe 1s, because: loops",
-            "Stage a runs in time slices of 2s, probe 1s",
+            "Stage a runs in time slices of 2G steps, probe 1G steps, because: loops",
+            "Stage a runs in time slices of 2G steps, probe 1G steps",
         ];
         assert_eq!(schedule.explain(&[Feature::Loops].into()), expected);
     }
@@ -341,19 +384,17 @@ mod tests {
             ("stage = []".to_owned(), "there is no stage"),
             (format!("{STAGE}when = ['lops']"), "invalid value 'lops'"),
             (format!("{STAGE}probe = 'soon'"), "invalid value 'soon'"),
+            (format!("{STAGE}options = ['cpa.shape.holes=true']"), "has no effect"),
+            (format!("{STAGE}options = ['limits.steps=1G']"), "not of a stage"),
             (format!("{STAGE}slices = 1"), "line 4"),
             (STAGE.replace("value", "valve"), "stage a: there is no preset 'valve'"),
             (STAGE.replace("value", "default"), "single analysis"),
-            (opening("value", "passes = 1, share = 0.5"), "the preset absint"),
-            (opening("absint", "passes = 1, share = 2"), "between 0 and 1"),
-            (opening("absint", "passes = 1, share = 1, when = ['loops']"), "only on the features"),
-            (opening("absint", "share = 0.5"), "must ask for a pass"),
+            (opening("value", "passes = 1"), "the preset absint"),
+            (opening("absint", ""), "a number of steps"),
+            (opening("absint", "passes = 1, when = ['loops']"), "only on the features"),
+            (opening("absint", "steps = '1G'"), "must ask for a pass"),
             (
-                opening("absint", "passes = 1, share = 1").replacen(
-                    "turns",
-                    "fallback = 'b', turns",
-                    1,
-                ),
+                opening("absint", "passes = 1").replacen("turns", "fallback = 'b', turns", 1),
                 "fallback",
             ),
         ] {

@@ -2,45 +2,52 @@
 //! Decides checks in groups, each by a portfolio on a slice of the program.
 //!
 //! All checks are first searched jointly, and the search goes on after a violation. The rest of a
-//! group whose search is inconclusive in its share of the time is bisected (compare Apel, Beyer,
+//! group whose search is inconclusive in its share of the steps is bisected (compare Apel, Beyer,
 //! Mordan, Mutilin, Stahlbauer, 2016). Leaks start in a group of their own, and limitations get one
 //! as soon as a search is inconclusive, as do the checks with a possible violation.
+//!
+//! The shares are those of an *epoch*, and not of a limit. If a search has used up its share, a longer
+//! epoch follows for the checks that are still open.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
-use std::time::Duration;
 
 use algo_absint::{Feasible, Wanted};
 use cfa::{Program, Slice};
 use cpa_core::{Check, CheckId, CheckKind, Convergence, Cx, Facts, Outcome, Reason, Stop, Verdict};
 use itertools::Itertools;
+use steps::Steps;
 
 use crate::config::Technique;
 use crate::decisions::{Decisions, under_assumptions};
 use crate::features::Feature;
 use crate::incremental::Expectations;
 use crate::opening::Passes;
-use crate::portfolio::{Ending, Handover, Portfolio, Problem};
+use crate::portfolio::{Ending, Portfolio, Problem, Runner};
 use crate::resources::{Meter, trim_heap};
 use crate::run::targets;
-use crate::schedule::{Schedule, Stage};
+use crate::schedule::{Opening, Schedule, Stage};
 use crate::{Activity, Error, Outlook, PossibleViolation, SearchReport, Until, Verifier};
 
-/// The least and the greatest time for the first search of one of several groups.
-const MIN_SHARE: Duration = Duration::from_millis(250);
-const FIRST_SHARE: Duration = Duration::from_secs(20);
+/// The steps of the first epoch, and the factor by which each is longer than the one before.
+const FIRST_EPOCH: Steps = Steps::giga(8);
+const EPOCH_FACTOR: u32 = 4;
+/// The first epoch if all stages decide checks one by one anyway, and would only lose their work.
+const FIRST_INCREMENTAL_EPOCH: Steps = Steps::giga(40);
+/// The fewest steps for the search of one of several groups.
+const MIN_SHARE: Steps = Steps::mega(250);
 
 /// Checks that are searched jointly.
 #[derive(Default)]
 struct Group<'c> {
     checks: Vec<&'c Check>,
-    /// The time in which their search has failed.
-    spent: Duration,
+    /// The steps in which their search has failed.
+    spent: Steps,
 }
 
 impl<'c> Group<'c> {
     fn new(checks: Vec<&'c Check>) -> Self {
-        Self { checks, spent: Duration::ZERO }
+        Self { checks, spent: Steps::ZERO }
     }
 
     /// Up to two non-empty groups.
@@ -52,6 +59,10 @@ impl<'c> Group<'c> {
 
 pub(crate) fn is_limitation(check: &Check) -> bool {
     check.kind.limitation().is_some()
+}
+
+fn is_leak(check: &Check) -> bool {
+    matches!(check.kind, CheckKind::Fault(fault) if fault.is_leak())
 }
 
 /// The state of one call of [`Verifier::verify`].
@@ -66,7 +77,10 @@ pub(crate) struct Run<'a> {
     /// What the resident stage is to publish there.
     pub(crate) wanted: Wanted,
     pub(crate) passes: Passes<'a>,
-    pub(crate) handover: Handover,
+    /// The resident stage, while no portfolio has it.
+    pub(crate) resident: Option<Runner>,
+    /// Whether a search of the current epoch has lacked steps.
+    pub(crate) wants_more_steps: bool,
     /// The dead checks that follow no check which may fail.
     pub(crate) unreachable: BTreeSet<CheckId>,
     /// The checks that cannot fail before an unsupported construct, once one is known to be reachable.
@@ -96,7 +110,8 @@ impl<'a> Run<'a> {
             facts: known.with_targets(targets(&Vec::from_iter(checks))),
             wanted: Wanted { all_passes: true, invariants: verifier.invariants, line: None },
             passes: Passes::default(),
-            handover: Handover::new(),
+            resident: None,
+            wants_more_steps: false,
             unreachable: BTreeSet::new(),
             obstructed: None,
             possible: BTreeMap::new(),
@@ -136,6 +151,49 @@ impl<'a> Run<'a> {
             && self.decisions.outcomes.values().any(is_violated)
     }
 
+    /// Searches the pending checks in ever longer epochs, until more steps are of no use.
+    pub(crate) fn search_to_the_end(
+        &mut self,
+        cx: &Cx,
+        opening: Option<&Opening>,
+    ) -> Result<(), Error> {
+        let is_incremental = |stage: &Stage| {
+            matches!(
+                stage.config.algorithm,
+                Technique::AbstractInterpretation | Technique::BmcSat | Technique::Execution
+            )
+        };
+        let mut steps = if self.schedule.stages.iter().all(is_incremental) {
+            FIRST_INCREMENTAL_EPOCH
+        } else {
+            FIRST_EPOCH
+        };
+        loop {
+            let is_last = self.is_one_group() && !(opening.is_some() && self.is_too_large(steps));
+            let share = cx.share(steps);
+            let epoch = if is_last { cx } else { &share };
+            self.wants_more_steps = false;
+            match opening {
+                Some(opening) => self.search_pending(epoch, opening)?,
+                None => self.decide(epoch, self.decisions.program, &self.pending())?,
+            }
+            let is_cut_short = self.wants_more_steps || epoch.check().is_err();
+            if is_last || !is_cut_short || self.is_finished() || cx.check().is_err() {
+                return Ok(());
+            }
+            steps = steps * EPOCH_FACTOR;
+        }
+    }
+
+    /// Whether one joint search of the pending checks gets all steps.
+    fn is_one_group(&self) -> bool {
+        let pending = self.pending();
+        match self.verifier.until {
+            Until::AllDecided => pending.len() <= 1,
+            Until::FirstViolation => pending.into_iter().map(is_leak).all_equal(),
+        }
+    }
+
     /// Gives each check an outcome, unless the run is to stop at the first violation.
     pub(crate) fn decide(
         &mut self,
@@ -148,7 +206,6 @@ impl<'a> Run<'a> {
             return self.search(cx, program, &mut Vec::new()).map(drop);
         }
         let decides_all = self.verifier.until == Until::AllDecided;
-        let is_leak = |check: &Check| matches!(check.kind, CheckKind::Fault(it) if it.is_leak());
         let mut open = Group::split(checks, is_leak);
         while let Some(Group { mut checks, spent }) = open.pop_front() {
             // A pass may have ended during the search of another group.
@@ -157,20 +214,18 @@ impl<'a> Run<'a> {
                 continue;
             }
             let size = checks.len();
-            // No time is kept for a group that has already failed with as much as it would get.
-            let fair = cx.remaining().unwrap_or(Duration::MAX) / (open.len() as u32 + 1);
+            // No steps are kept for a group that has already failed with as many as it would get.
+            let left = cx.left_of_share().unwrap_or(Steps::MAX);
+            let fair = left / (open.len() as u32 + 1);
             let waiting = open.iter().filter(|group| group.spent < fair).count();
             let shares = waiting as u32 + 1 + u32::from(decides_all && size > 1);
-            let mut time = cx.remaining().map_or(Duration::MAX, |t| (t / shares).max(MIN_SHARE));
-            if shares > 1 {
-                time = time.min(FIRST_SHARE.max(spent.saturating_mul(4)));
-            }
-            if time <= spent && !open.is_empty() {
+            let steps = (left / shares).max(MIN_SHARE);
+            if steps <= spent && !open.is_empty() {
                 continue;
             }
             let outcome = match cx.check() {
                 Err(stop) => Outcome::unknown(Reason::Stopped(stop)),
-                Ok(()) if shares > 1 => self.search(&cx.share(time), program, &mut checks)?,
+                Ok(()) if shares > 1 => self.search(&cx.share(steps), program, &mut checks)?,
                 Ok(()) => self.search(cx, program, &mut checks)?,
             };
             if self.is_refuted() {
@@ -201,8 +256,8 @@ impl<'a> Run<'a> {
             } else if decides_all && size > 1 {
                 let halves = checks.chunks(checks.len().div_ceil(2));
                 open.extend(halves.map(|half| Group::new(half.to_vec())));
-            } else if *reason == Reason::Stopped(Stop::Timeout) {
-                open.push_back(Group { checks: checks.clone(), spent: time });
+            } else if *reason == Reason::Stopped(Stop::ShareUsed) && shares > 1 {
+                open.push_back(Group { checks: checks.clone(), spent: steps });
             }
             self.decisions.report(&checks, &outcome);
         }
@@ -253,8 +308,7 @@ impl<'a> Run<'a> {
         checks: &mut Vec<&Check>,
     ) -> Result<(Outcome, Ending), Error> {
         let analysed = slice.map_or(program, |slice| &slice.program);
-        let problem =
-            Problem::new(cx, &self.decisions, program, analysed, checks, self.verifier.until);
+        let problem = Problem::new(&self.decisions, program, analysed, checks, self.verifier.until);
         let features = self.verifier.features(analysed);
         let stages = self.schedule.applicable(&features);
         if self.decisions.open().count() <= 2 * checks.len() {
@@ -270,6 +324,7 @@ impl<'a> Run<'a> {
                 .log(format!("The slice leaves out {branches} branches and {steps} other steps"));
         }
         let (mut report, ending) = portfolio.run(cx)?;
+        self.wants_more_steps |= ending == Ending::Finished && cx.check().is_err();
         checks.retain(|check| !self.decisions.is_settled(check));
         if self.verifier.until == Until::FirstViolation && !report.reached.is_empty() {
             // One limitation suffices to explain an unknown verdict.
@@ -288,8 +343,7 @@ impl<'a> Run<'a> {
     /// cut short while it could still find something.
     pub(crate) fn search_with(&mut self, cx: &Cx, stage: Stage) -> Result<bool, Error> {
         let (program, mut open) = (self.decisions.program, self.searchable());
-        let problem =
-            Problem::new(cx, &self.decisions, program, program, &open, self.verifier.until);
+        let problem = Problem::new(&self.decisions, program, program, &open, self.verifier.until);
         self.verifier.observer.begins(Activity::Search);
         let (mut report, _) =
             Portfolio::new(self, problem, vec![stage]).without_slicing().run(cx)?;
@@ -319,7 +373,9 @@ impl<'a> Run<'a> {
                     && searched.outcome.as_ref().is_none_or(|outcome| {
                         matches!(
                             outcome.verdict(),
-                            Verdict::Unknown(Reason::Stopped(Stop::Timeout | Stop::Cancelled))
+                            Verdict::Unknown(Reason::Stopped(
+                                Stop::Timeout | Stop::StepLimit | Stop::ShareUsed | Stop::Cancelled
+                            ))
                         )
                     });
             }

@@ -101,7 +101,7 @@ impl Task {
             computation: config.computation,
             representation: config.formula_type,
             cache: config.abstraction_cache,
-            query_timeout: config.query_timeout,
+            query_steps: config.query_steps,
         });
         Ok(Rc::new(RefCell::new(manager)))
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The run on a program that starts threads.
 //!
-//! Three analyses take turns on its checks:
+//! Three analyses take turns on its checks, in ever longer epochs:
 //!
 //! | Analysis | Finds | Proves |
 //! |---|---|---|
@@ -11,32 +11,36 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::time::Duration;
 
 use algo_absint::{Analyser, INLINING, Precision};
 use algo_schedules::{Explorer, Gap, Obstacle, Progress};
 use cfa::{Construct, Fault, Mark, NodeId, Program};
 use cpa_core::{Assurance, Check, CheckId, CheckKind, Cx, Facts, Outcome, Reason, Stop, Verdict};
 use cpa_threads::{SharedObject, ThreadDomain};
+use steps::{Steps, Stopwatch};
 
 use crate::decisions::{is_bound, limitation_reached, under_assumptions};
 use crate::resources::Meter;
 use crate::run::targets;
-use crate::{Alarm, AlarmCause, Error, SearchReport, StageReport, Until, Verification, Verifier};
+use crate::search::Run;
+use crate::{
+    Alarm, AlarmCause, Error, SearchReport, StageReport, Until, Verification, Verifier, Work,
+};
 
 /// The names of the first two analyses in reports.
 const SCHEDULES: &str = "schedules";
 const THREAD_MODULAR: &str = "thread-modular";
 
-/// The parts of the remaining time for the turns, in their order. The search of schedules gets the rest.
-const FIRST_SEARCH: f64 = 0.03;
-const MODULAR_PASSES: f64 = 0.35;
-const SECOND_SEARCH: f64 = 0.3;
-const PORTFOLIO: f64 = 0.3;
-/// The part for the portfolio if no execution has started a thread by then.
-const PORTFOLIO_WITHOUT_THREADS: f64 = 0.9;
-/// The time of which a turn gets its part, if there is more.
-const MAX_TIME: Duration = Duration::from_secs(600);
+/// The steps of the turns of the first epoch, in their order.
+const FIRST_SEARCH: Steps = Steps::mega(200);
+const MODULAR_PASSES: Steps = Steps::giga(3);
+const SECOND_SEARCH: Steps = Steps::mega(1500);
+const PORTFOLIO: Steps = Steps::giga(2);
+const THIRD_SEARCH: Steps = Steps::giga(4);
+/// The steps of the portfolio if no execution has started a thread by then.
+const PORTFOLIO_WITHOUT_THREADS: Steps = Steps::giga(20);
+/// The turns of an epoch have so many times the steps of those before.
+const EPOCH_FACTOR: u32 = 4;
 
 /// The precision of the last thread-modular pass, which follows short counted loops iteration by iteration.
 const UNROLLING: Precision = Precision { unrolled: 33, unrolling_steps: 20_000, ..INLINING };
@@ -77,10 +81,6 @@ fn is_race(check: &Check) -> bool {
     check.kind == CheckKind::Fault(Fault::DataRace)
 }
 
-fn part(cx: &Cx, part: f64) -> Cx {
-    cx.share(cx.remaining().unwrap_or(MAX_TIME).min(MAX_TIME).mul_f64(part))
-}
-
 struct ThreadRun<'a> {
     verifier: &'a Verifier,
     program: &'a Arc<Program>,
@@ -88,6 +88,12 @@ struct ThreadRun<'a> {
     explorer: Explorer<'a>,
     /// Whether the explorer has nothing left to do.
     is_explored: bool,
+    /// The same for the thread-modular passes.
+    is_interpreted: bool,
+    /// The same for the portfolio.
+    is_searched: bool,
+    /// The results of the turns of the portfolio.
+    sequential: Option<Verification>,
     /// The outcomes that are final.
     settled: BTreeMap<CheckId, Outcome>,
     /// The proofs of checks that no execution gets to. They count once no other check may be the reason.
@@ -121,6 +127,9 @@ impl Verifier {
             checks,
             explorer: Explorer::new(program, searched, self.config.execution_seed.into()),
             is_explored: false,
+            is_interpreted: false,
+            is_searched: false,
+            sequential: None,
             settled: BTreeMap::new(),
             vacuous: BTreeMap::new(),
             alarms: BTreeMap::new(),
@@ -132,23 +141,27 @@ impl Verifier {
             stages: [SCHEDULES, THREAD_MODULAR]
                 .map(|name| StageReport { name: name.into(), ..StageReport::default() }),
         };
-        run.explore(&part(cx, FIRST_SEARCH));
-        run.interpret(&part(cx, MODULAR_PASSES));
-        let has_threads = run.explorer.has_seen_threads();
-        run.explore(&part(cx, if has_threads { SECOND_SEARCH } else { FIRST_SEARCH }));
-
-        let mut sequential = None;
-        if !run.is_finished() {
-            let share =
-                if run.explorer.has_seen_threads() { PORTFOLIO } else { PORTFOLIO_WITHOUT_THREADS };
-            let cx = &part(cx, if run.is_explored { 1.0 } else { share });
-            let open = Vec::from_iter(run.open().cloned());
-            let result = self.verify_sequential(cx, meter, program, &open, known)?;
-            run.adopt(&result);
-            sequential = Some(result);
+        let mut factor = 1;
+        loop {
+            let turn = |steps: Steps| cx.share(steps * factor);
+            run.explore(&turn(FIRST_SEARCH));
+            run.interpret(&turn(MODULAR_PASSES));
+            let has_threads = run.explorer.has_seen_threads();
+            run.explore(&turn(if has_threads { SECOND_SEARCH } else { FIRST_SEARCH }));
+            if run.is_explored && run.is_interpreted {
+                run.search_sequentially(cx, meter, known)?;
+            } else if run.explorer.has_seen_threads() {
+                run.search_sequentially(&turn(PORTFOLIO), meter, known)?;
+            } else {
+                run.search_sequentially(&turn(PORTFOLIO_WITHOUT_THREADS), meter, known)?;
+            }
+            run.explore(&turn(THIRD_SEARCH));
+            let have_all_ended = run.is_explored && run.is_interpreted && run.is_searched;
+            if have_all_ended || run.is_finished() || cx.check().is_err() {
+                return Ok(run.conclude(cx, known));
+            }
+            factor = factor.saturating_mul(EPOCH_FACTOR);
         }
-        run.explore(cx);
-        Ok(run.conclude(cx, sequential, known))
     }
 }
 
@@ -199,11 +212,14 @@ impl<'a> ThreadRun<'a> {
         self.proved_by = Some(stage);
     }
 
-    /// Searches schedules until the time is up, or there is no more to find.
+    /// Searches schedules until the turn is over, or there is no more to find.
     fn explore(&mut self, cx: &Cx) {
         let start = cx.elapsed();
         while !self.is_explored && !self.is_finished() {
-            match self.explorer.run(cx) {
+            let watch = Stopwatch::start();
+            let progress = self.explorer.run(cx);
+            self.report_work(SCHEDULES, watch);
+            match progress {
                 Err(_) => break,
                 Ok(Progress::Violation(run)) => self.note_violation(run),
                 Ok(Progress::Finished) => self.is_explored = true,
@@ -253,7 +269,10 @@ impl<'a> ThreadRun<'a> {
 
     /// Runs thread-modular passes while checks are open. If none is, the first still tells what protects the shared objects.
     fn interpret(&mut self, cx: &Cx) {
-        if self.is_refuted() || self.is_finished() && !self.checks.iter().any(is_race) {
+        if self.is_interpreted
+            || self.is_refuted()
+            || self.is_finished() && !self.checks.iter().any(is_race)
+        {
             return;
         }
         let start = cx.elapsed();
@@ -277,8 +296,9 @@ impl<'a> ThreadRun<'a> {
                 "the thread-modular analysis gives up at {}: {construct}",
                 self.program.location(*span)
             );
-            self.stages[1].notes.push(note);
+            self.stages[1].notes = vec![note];
         }
+        self.is_interpreted = cx.check().is_ok() || self.distrusts_modular_passes;
         self.stages[1].cpu_time += cx.elapsed() - start;
     }
 
@@ -289,7 +309,9 @@ impl<'a> ThreadRun<'a> {
         analyser: &mut Analyser<ThreadDomain>,
         precision: Precision,
     ) -> bool {
+        let watch = Stopwatch::start();
         let (program, result) = (self.program, analyser.refine(cx, precision));
+        self.report_work(THREAD_MODULAR, watch);
         if let Some((construct, span)) = analyser.domain().obstacle().cloned() {
             self.modular_obstacle = Some(Obstacle { construct, span });
             return false;
@@ -323,6 +345,45 @@ impl<'a> ThreadRun<'a> {
             self.alarms.insert(check.id, alarm);
         }
         true
+    }
+
+    fn report_work(&self, stage: &str, watch: Stopwatch) {
+        let work = Work { stage, pass: None, steps: watch.elapsed(), ends_pass: false };
+        self.verifier.observer.worked(&work);
+    }
+
+    /// Gives the portfolio a turn. It repeats no pass of abstract interpretation that has ended.
+    fn search_sequentially(
+        &mut self,
+        cx: &Cx,
+        meter: &Arc<Meter>,
+        known: &Facts,
+    ) -> Result<(), Error> {
+        if self.is_searched || self.is_finished() {
+            return Ok(());
+        }
+        // The checks that an earlier turn has found violated still block the proofs that follow them.
+        let was_refuted = |check: &Check| {
+            let earlier = self.sequential.as_ref().and_then(|it| it.checks.get(&check.id));
+            earlier.is_some_and(Outcome::is_violation)
+        };
+        let refuted = Vec::from_iter(self.checks.iter().filter(|check| was_refuted(check)));
+        let mut checks = Vec::from_iter(self.open().chain(refuted.iter().copied()).cloned());
+        checks.sort_by_key(|check| check.id);
+        let mut run = Run::new(self.verifier, meter, self.program, &checks, known)?;
+        for check in refuted {
+            run.decisions.reached(check, &self.settled[&check.id]);
+        }
+        let mut result = run.verify(cx)?;
+        self.is_searched = cx.check().is_ok();
+        if let Some(earlier) = self.sequential.take() {
+            result.unreachable.extend(earlier.unreachable);
+            result.possible.extend(earlier.possible);
+            result.searches.splice(0..0, earlier.searches);
+        }
+        self.adopt(&result);
+        self.sequential = Some(result);
+        Ok(())
     }
 
     /// Takes over what the portfolio has decided.
@@ -376,7 +437,7 @@ impl<'a> ThreadRun<'a> {
                 match self.checks.iter().find(|check| is_bound(check)).filter(|_| self.is_explored)
                 {
                     Some(bound) => return Reason::Bounded(place(bound.span)),
-                    None => return Reason::Stopped(cx.check().err().unwrap_or(Stop::Timeout)),
+                    None => return Reason::Stopped(cx.check().err().unwrap_or(Stop::ShareUsed)),
                 }
             }
         };
@@ -391,12 +452,7 @@ impl<'a> ThreadRun<'a> {
         ))
     }
 
-    fn conclude(
-        mut self,
-        cx: &Cx,
-        sequential: Option<Verification>,
-        known: &Facts,
-    ) -> Verification {
+    fn conclude(mut self, cx: &Cx, known: &Facts) -> Verification {
         for check in Vec::from_iter(self.open()) {
             let outcome = Outcome::unknown(self.reason(cx, Some(check)));
             self.settle(&[check], &under_assumptions(self.program, outcome));
@@ -427,7 +483,7 @@ impl<'a> ThreadRun<'a> {
         (report.reached, report.stages) = (self.reached, self.stages.into());
 
         let mut result =
-            sequential.unwrap_or_else(|| Verification::empty(outcome.clone(), known.clone()));
+            self.sequential.unwrap_or_else(|| Verification::empty(outcome.clone(), known.clone()));
         result.unreachable.extend(unreachable);
         // An alarm of the portfolio holds for any interference, and so says little.
         result.alarms = self.alarms;

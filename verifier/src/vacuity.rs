@@ -4,13 +4,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::time::Duration;
 
 use cfa::{FuncId, Mark, NodeId, Program, Span};
 use cfa_analysis::CallGraph;
-use cpa_core::{CancelToken, Check, CheckId, CheckKind, Facts, Outcome, Reason, Verdict};
+use cpa_core::{CancelToken, Check, CheckId, CheckKind, Cx, Facts, Outcome, Reason, Verdict};
+use steps::Steps;
 
+use crate::resources::Meter;
 use crate::{Config, Error, Until, Verifier};
+
+/// The most work for deciding whether a proof is vacuous.
+const VACUITY_STEPS: Steps = Steps::giga(2);
 
 /// What is established about the assumptions of a proof.
 #[derive(Clone, Debug, Default)]
@@ -83,39 +87,38 @@ impl Verifier {
     /// the limits leave open is not reported.
     ///
     /// The first search is for an execution that ends. It also shows that the assumptions on its way
-    /// are satisfiable. If there is one, the other assumptions get only the time `for_branches`.
+    /// are satisfiable. If there is one, the other assumptions get only the steps `for_branches`.
     ///
     /// # Errors
     /// As for [`Verifier::verify`].
     pub fn vacuity(
         &self,
         program: &Arc<Program>,
-        for_branches: Duration,
+        for_branches: Steps,
         cancel: &CancelToken,
     ) -> Result<Vacuity, Error> {
         let mut open = conditions(program, &Mark::RESTRICTIONS);
         if program.calls.iter().all(|call| &*call.0 != "__VERIFIER_assume") {
             return Ok(Vacuity::default());
         }
-        let preset = Config::preset("bmc-sat")?;
-        let mut verifier =
-            Self { config: Config { time_cpu: self.config.time_cpu, ..preset }, ..self.clone() };
-        let facts = &Facts::default();
-        let end = verifier.reach(program, vec![ends(program)], facts, cancel)?.remove(0);
+        let verifier = Self { config: Config::preset("bmc-sat")?, ..self.clone() };
+        let (cx, meter) = self.start(cancel);
+        let mut cx = cx.share(VACUITY_STEPS);
+        let reach = |cx: &Cx, goals| verifier.reach(cx, &meter, program, goals, &Facts::default());
+        let end = reach(&cx, vec![ends(program)])?.remove(0);
         let is_total = is_unreachable(&end);
         if let Verdict::False(run) = end.verdict() {
             let visited = BTreeSet::from_iter(run.steps.iter().map(|it| it.destination(program)));
             open.retain(|it| !it.satisfied.iter().any(|node| visited.contains(node)));
         }
         if !is_total {
-            let left = verifier.config.time_cpu;
-            verifier.config.time_cpu = Some(left.map_or(for_branches, |it| it.min(for_branches)));
+            cx = cx.share(for_branches);
         }
         let satisfied = open.iter().map(|it| it.satisfied.clone()).collect();
-        let mut outcomes = verifier.reach(program, satisfied, facts, cancel)?.into_iter();
+        let mut outcomes = reach(&cx, satisfied)?.into_iter();
         open.retain(|_| outcomes.next().is_some_and(|it| is_unreachable(&it)));
         let marked = open.iter().map(|it| it.marked.clone()).collect();
-        let mut outcomes = verifier.reach(program, marked, facts, cancel)?.into_iter();
+        let mut outcomes = reach(&cx, marked)?.into_iter();
         open.retain(|_| {
             outcomes.next().is_some_and(|it| matches!(it.verdict(), Verdict::False(_)))
         });
@@ -135,17 +138,19 @@ impl Verifier {
     ) -> Result<Vec<(Span, Outcome)>, Error> {
         let goals = conditions(program, &[Mark::Cover]);
         let satisfied = goals.iter().map(|goal| goal.satisfied.clone()).collect();
-        let outcomes = self.clone().reach(program, satisfied, facts, cancel)?;
+        let (cx, meter) = self.start(cancel);
+        let outcomes = self.reach(&cx, &meter, program, satisfied, facts)?;
         Ok(goals.iter().map(|goal| goal.span).zip(outcomes).collect())
     }
 
-    /// Whether each set of locations is unreachable. The time is deducted from the limit.
+    /// Whether each set of locations is unreachable.
     pub(crate) fn reach(
-        &mut self,
+        &self,
+        cx: &Cx,
+        meter: &Arc<Meter>,
         program: &Arc<Program>,
         goals: Vec<Vec<NodeId>>,
         facts: &Facts,
-        cancel: &CancelToken,
     ) -> Result<Vec<Outcome>, Error> {
         if goals.is_empty() {
             return Ok(Vec::new());
@@ -158,11 +163,9 @@ impl Verifier {
             targets,
         };
         let checks = Vec::from_iter((0..).zip(goals).map(check));
-        self.until = if checks.len() == 1 { Until::FirstViolation } else { Until::AllDecided };
-        (self.invariants, self.observer) = (false, Arc::new(()));
-        let verification = self.verify_with(program, &checks, facts, cancel)?;
-        self.config.time_cpu =
-            self.config.time_cpu.map(|left| left.saturating_sub(verification.cpu_time));
+        let until = if checks.len() == 1 { Until::FirstViolation } else { Until::AllDecided };
+        let silent = Self { until, invariants: false, observer: Arc::new(()), ..self.clone() };
+        let verification = silent.verify_with(cx, meter, program, &checks, facts)?;
         Ok(verification.checks.into_values().collect())
     }
 }

@@ -6,8 +6,12 @@ use std::collections::BTreeSet;
 
 use crate::{Finding, manifests::Workspace};
 
+/// Any crate may charge its work to this one.
+const STEPS: &str = "steps";
+
 /// Each crate with its permitted dependencies, in topological order. Tests may use any crate.
 const ALLOWED: &[(&str, &[&str])] = &[
+    (STEPS, &[]),
     ("numeric", &[]),
     ("smt", &["numeric"]),
     ("sat-circuit", &["numeric"]),
@@ -244,6 +248,7 @@ pub(crate) fn check(workspace: &Workspace) -> Vec<Finding> {
             if !dependency.dev
                 && members.contains(known)
                 && known != member.name
+                && known != STEPS
                 && !allowed.contains(&known)
             {
                 findings.push(Finding::new(

@@ -43,8 +43,6 @@ const IO_NAMES: &[&str] = &[
 const EXCEPTIONS: &[(&str, &str)] = &[
     // The timing decorator.
     ("solvers/smt/src/solver/timed.rs", "Instant"),
-    // Solver limits on systems without per-thread CPU clocks.
-    ("solvers/smt/src/solver/clock.rs", "Instant"),
 ];
 
 /// A source file.

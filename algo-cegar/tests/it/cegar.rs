@@ -262,9 +262,6 @@ impl Budget for Fuel {
         *left = left.checked_sub(1).ok_or(Stop::Timeout)?;
         Ok(())
     }
-    fn remaining(&self) -> Option<std::time::Duration> {
-        None
-    }
 }
 
 #[test]

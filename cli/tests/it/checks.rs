@@ -153,7 +153,7 @@ fn check_in_a_small_function_has_a_status_for_each_call() {
           int second = at(small, i & 3);
           return first ^ second ^ at(small, i);
         }";
-    let printed = verify_text(text, &["--json", "--timelimit", "3s"]).0;
+    let printed = verify_text(text, &["--json", "--steplimit", "1G"]).0;
     let calls = &printed.parse::<Value>().unwrap()["checks"][0]["calls"];
     assert_eq!(column(calls, "line"), json!([6, 7, 8]));
     assert_eq!(column(calls, "status"), json!(["proved", "proved", "unknown"]));

@@ -13,7 +13,7 @@ fn verify(text: &str, arguments: &[&str]) -> String {
     if !arguments.contains(&"--spec") && !arguments.contains(&"--checks") {
         command.args(["--checks", "assertions"]);
     }
-    command.args(["--confirm", "--timelimit", "60s", "--cores", "1"]).args(arguments).arg(&file);
+    command.args(["--confirm", "--steplimit", "60G", "--cores", "1"]).args(arguments).arg(&file);
     let output = command.output().unwrap();
     String::from_utf8(output.stdout).unwrap()
 }

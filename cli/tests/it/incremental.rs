@@ -69,7 +69,7 @@ fn run(root: &Path, limit: &str) -> Run {
     std::thread::sleep(Duration::from_millis(50));
     let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
     command.args(["a.c", "--64", "--json", "--cache", "cache", "--cc", "./counting-cc"]);
-    let output = command.args(["--timelimit", limit]).current_dir(root).output().unwrap();
+    let output = command.args(["--steplimit", limit]).current_dir(root).output().unwrap();
     let result: Value = serde_json::from_slice(&output.stdout).unwrap();
     let lines = |status: &str| {
         let checks = result["checks"].as_array().unwrap().iter();
@@ -87,21 +87,21 @@ fn run(root: &Path, limit: &str) -> Run {
 fn a_run_resumes_and_finds_what_an_edit_breaks_elsewhere() {
     let folder = create();
     let root = folder.path();
-    assert_eq!(run(root, "60s"), Run { note: String::new(), open: vec![13], violated: vec![] });
+    assert_eq!(run(root, "60G"), Run { note: String::new(), open: vec![13], violated: vec![] });
 
     edit(root, "a.c", "void push(void) {", "int pushes;\nvoid push(void) { pushes = 1;");
-    let resumed = run(root, "60s");
+    let resumed = run(root, "60G");
     assert!(resumed.note.contains("has resumed"), "{resumed:?}");
     assert_eq!((resumed.open, resumed.violated), (vec![14], vec![]));
 
     edit(root, "sizes.h", "4", "3");
-    let resumed = run(root, "60s");
+    let resumed = run(root, "60G");
     assert!(resumed.note.contains("has resumed"), "{resumed:?}");
     assert_eq!(resumed.violated, [12]);
 
     // The smaller size has not stayed in the cache.
     edit(root, "sizes.h", "3", "4");
-    let resumed = run(root, "60s");
+    let resumed = run(root, "60G");
     assert_eq!((resumed.open, resumed.violated), (vec![14], vec![]));
 }
 
@@ -109,11 +109,11 @@ fn a_run_resumes_and_finds_what_an_edit_breaks_elsewhere() {
 fn an_open_check_can_be_mended_and_more_time_starts_from_nothing() {
     let folder = create();
     let root = folder.path();
-    run(root, "60s");
-    assert!(run(root, "90s").note.ends_with("the cached run had less time"));
+    run(root, "60G");
+    assert!(run(root, "90G").note.ends_with("the cached run had less time"));
 
     edit(root, "a.c", "getpgrp() - 1", "getpgrp() | 1");
-    let mended = run(root, "30s");
+    let mended = run(root, "30G");
     assert!(mended.note.contains("has resumed") && mended.open.is_empty(), "{mended:?}");
 }
 
@@ -122,10 +122,10 @@ fn an_edit_where_knowledge_was_lost_starts_from_nothing() {
     let folder = create();
     let root = folder.path();
     edit(root, "a.c", "int unknown(void) { return 100 / (getpgrp() - 1); }", LOSS);
-    assert_eq!(run(root, "60s").open, [14]);
+    assert_eq!(run(root, "60G").open, [14]);
 
     edit(root, "a.c", "= getpgrp()", "= getpgrp() & 3");
-    let mended = run(root, "60s");
+    let mended = run(root, "60G");
     assert!(mended.note.contains("from nothing: 'set' was edited"), "{mended:?}");
     assert!(mended.open.is_empty());
 }
@@ -135,7 +135,7 @@ fn a_unit_is_preprocessed_again_only_after_a_change() {
     let folder = create();
     let root = folder.path();
     let calls = || {
-        run(root, "60s");
+        run(root, "60G");
         fs::read(root.join("calls")).unwrap().len()
     };
     assert_eq!([calls(), calls()], [1, 1]);
@@ -154,9 +154,9 @@ fn an_open_check_is_searched_again_after_an_edit_of_its_caller() {
         "unknown(int x) { return 100 / (x - 1)",
     );
     edit(root, "a.c", "unknown()", "unknown(getpgrp())");
-    assert_eq!(run(root, "60s").open, [13]);
+    assert_eq!(run(root, "60G").open, [13]);
     edit(root, "a.c", "unknown(getpgrp())", "unknown(1)");
-    assert_eq!(run(root, "60s").violated, [13]);
+    assert_eq!(run(root, "60G").violated, [13]);
 }
 
 #[test]
@@ -167,7 +167,7 @@ fn the_options_that_a_wrapper_adds_count() {
     edit(root, "sizes.h", "4", "OPTION");
     for (options, violated) in [("-DOPTION=4", vec![]), ("-DOPTION=3", vec![11])] {
         fs::write(root.join("options"), options).unwrap();
-        assert_eq!(run(root, "60s").violated, violated);
+        assert_eq!(run(root, "60G").violated, violated);
     }
 }
 
@@ -176,7 +176,7 @@ fn the_inputs_of_a_violation_are_tried_again() {
     let folder = create();
     let root = folder.path();
     edit(root, "a.c", "(getpgrp() - 1)", "(nondet_int() * 2654435761u != 305419896u)");
-    assert_eq!(run(root, "60s").violated, [13]);
+    assert_eq!(run(root, "60G").violated, [13]);
     edit(root, "a.c", "void push(void) {", "int pushes; void push(void) { pushes = 1;");
     let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
     command.args([
@@ -186,8 +186,8 @@ fn the_inputs_of_a_violation_are_tried_again() {
         "cache",
         "--cc",
         "./counting-cc",
-        "--timelimit",
-        "60s",
+        "--steplimit",
+        "60G",
     ]);
     let output =
         command.args(["--cores", "1", "--stop-on-fail"]).current_dir(root).output().unwrap();

@@ -9,7 +9,7 @@ use crate::folder::Folder;
 fn verify(arguments: &[&str], files: &[&PathBuf]) -> Output {
     let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
     command
-        .args(["--exit-code-verdict", "--timelimit", "60s", "--cores", "1"])
+        .args(["--exit-code-verdict", "--steplimit", "60G", "--cores", "1"])
         .args(arguments)
         .args(files);
     command.output().unwrap()

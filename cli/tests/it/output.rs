@@ -9,7 +9,7 @@ use std::process::{Command, Stdio};
 use crate::folder::Folder;
 
 fn verify(folder: &Folder, arguments: &[&str]) -> String {
-    let output = folder.run(&["--checks", "assertions", "--timelimit", "60s"], arguments);
+    let output = folder.run(&["--checks", "assertions", "--steplimit", "60G"], arguments);
     String::from_utf8(output.stdout).unwrap()
 }
 

@@ -100,8 +100,8 @@ int main(void) { unsigned x = 1 << 30; while (x > 0) x -= 2; if (x) reach_error(
         "--emit-program",
         text(&out),
         "--quiet",
-        "--timelimit",
-        "5s",
+        "--steplimit",
+        "2G",
     ]);
     assert_eq!(output.status.code(), Some(2), "there is no proof");
 }

@@ -12,7 +12,7 @@ fn report(text: &str) -> String {
 
 fn report_with(text: &str, arguments: &[&str]) -> String {
     let folder = Folder::with_program(text);
-    let status = folder.run(&["--report", "r.html", "--timelimit", "20s"], arguments).status;
+    let status = folder.run(&["--report", "r.html", "--steplimit", "20G"], arguments).status;
     assert!(matches!(status.code(), Some(0 | 10)));
     folder.read("r.html")
 }

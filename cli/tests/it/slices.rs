@@ -10,8 +10,7 @@ const HEAD: &str = "extern void reach_error(void); extern unsigned __VERIFIER_no
 /// Standard output and the log of a run; the folder has the program `p.c`.
 fn run(text: &str, options: &[&str]) -> (String, String, Folder) {
     let folder = Folder::with_program(&format!("{HEAD}{text}"));
-    let common =
-        ["--checks", "assertions", "--option", "limits.time.cpu=60s", "--output-path", "out"];
+    let common = ["--checks", "assertions", "--option", "limits.steps=60G", "--output-path", "out"];
     let output = folder.run(&common, options);
     let log = folder.read("out/CPALog.txt");
     (String::from_utf8(output.stdout).unwrap(), log, folder)
@@ -40,7 +39,7 @@ fn sliced_inputs_do_not_shift_the_others() {
 fn an_error_after_an_infinite_loop_is_unreachable() {
     // The slice drops the loop. The limit only shortens the failing concretisation.
     let text = "int main(void) {\n  unsigned x = 1;\n  while (x) { x = x * 3 | 1; }\n  reach_error();\n  return 0; }\n";
-    let (printed, log, _) = run(text, &["--timelimit", "8s"]);
+    let (printed, log, _) = run(text, &["--steplimit", "8G"]);
     assert!(log.contains("Counterexample not reproduced"), "{log}");
     assert!(printed.contains("Verification result: TRUE"), "{printed}\n{log}");
 }
@@ -62,7 +61,7 @@ fn evidence_is_about_the_program() {
         "{witness}"
     );
     let mut check = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
-    check.args(["--timelimit", "60s", "--validate-witness", "w.yml", "p.c"]).current_dir(&*folder);
+    check.args(["--steplimit", "60G", "--validate-witness", "w.yml", "p.c"]).current_dir(&*folder);
     let printed = String::from_utf8(check.output().unwrap().stdout).unwrap();
     assert!(printed.contains("the witness is accepted"), "{printed}");
 }

@@ -27,8 +27,8 @@ fn a_stage_continues_where_it_was_suspended() {
           for (i = 0; i < 300; i++) for (j = 0; j < 200; j++) a[i][j] = __VERIFIER_nondet_int();\n\
           for (i = 0; i < 300; i++) for (j = 0; j < 200; j++) b[i][j] = a[i][j];\n\
           for (i = 0; i < 300; i++) for (j = 0; j < 200; j++) if (a[i][j] != b[i][j]) reach_error();\n}\n";
-    let stages = [("summaries", "summaries", "1us"), ("paths", "symexec", "1us")];
-    let (printed, log) = run(&stages, copied, &["--timelimit", "60s"]);
+    let stages = [("summaries", "summaries", "1k"), ("paths", "symexec", "1k")];
+    let (printed, log) = run(&stages, copied, &["--steplimit", "60G"]);
     assert!(printed.contains("Verification result: TRUE"), "{printed}");
     assert!(printed.contains("Number of attempts to summarise loops: 1\n"), "{printed}");
     assert!(log.contains("Starting stage summaries, time slice 2"), "{log}");
@@ -45,11 +45,11 @@ fn k_induction_uses_the_bounds_of_an_inconclusive_octagon_analysis() {
           if ((j ^ 1) > (n | 1)) reach_error();
         }";
     let stages =
-        [("octagons", "octagon-widening", "1000s"), ("plain", "kinduction-plain", "1000s")];
-    let (printed, log) = run(&stages, text, &["--timelimit", "60s"]);
+        [("octagons", "octagon-widening", "1000G"), ("plain", "kinduction-plain", "1000G")];
+    let (printed, log) = run(&stages, text, &["--steplimit", "60G"]);
     assert!(printed.contains("Verification result: TRUE"), "{printed}\n{log}");
     assert!(printed.contains("Found by: plain"), "{printed}");
-    let (printed, _) = run(&stages[1..], text, &["--timelimit", "2s"]);
+    let (printed, _) = run(&stages[1..], text, &["--steplimit", "500M"]);
     assert!(printed.contains("Verification result: UNKNOWN"), "{printed}");
 }
 
@@ -59,7 +59,7 @@ fn memory_pressure_drops_one_stage() {
     let text = "extern void reach_error(void);\n\
         int main(void) {\n  unsigned i = 0, even = 0;\n\
           while (1) { i++; even += 2; if (even & 1) reach_error(); }\n}\n";
-    let stages = [("values", "value-nocegar", "1000s"), ("induction", "kinduction", "1000s")];
+    let stages = [("values", "value-nocegar", "1000G"), ("induction", "kinduction", "1000G")];
     let (printed, log) =
         run(&stages, text, &["--option", "cfa.slice=false", "--memlimit", "200MB"]);
     assert!(log.contains("Memory pressure: dropping stage values"), "{log}");

@@ -23,7 +23,7 @@ pub(crate) fn verify(text: &str, arguments: &[&str]) -> String {
 
 pub(crate) fn run(folder: &Path, arguments: &[&str]) -> String {
     let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
-    command.current_dir(folder).args(["--timelimit", "120s", "--cores", "1"]).args(arguments);
+    command.current_dir(folder).args(["--steplimit", "120G", "--cores", "1"]).args(arguments);
     let output = command.output().unwrap();
     String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
 }

@@ -67,7 +67,7 @@ fn validate_on(program: &str, waypoints: &[&str], options: &[&str]) -> String {
     std::fs::write(folder.path().join("p.c"), program).unwrap();
     std::fs::write(folder.path().join("w.yml"), witness.to_string()).unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
-    command.args(["--checks", "assertions,memory", "--timelimit", "60s", "--cores", "1"]);
+    command.args(["--checks", "assertions,memory", "--steplimit", "60G", "--cores", "1"]);
     command.args(options).args(["--validate-witness", "w.yml", "p.c"]).current_dir(&folder);
     let output = command.output().unwrap();
     String::from_utf8([output.stdout, output.stderr].concat()).unwrap()

@@ -10,7 +10,7 @@ use report::instrument::{VIOLATED, with_checks};
 use crate::folder::Folder;
 
 fn verify(folder: &Folder, arguments: &[&str]) -> String {
-    let output = folder.run(&["--checks", "assertions", "--timelimit", "20s"], arguments);
+    let output = folder.run(&["--checks", "assertions", "--steplimit", "20G"], arguments);
     String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
 }
 
@@ -292,7 +292,7 @@ fn invariants_of_tasks_are_in_scope() {
         let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
         command.args(["--checks", "assertions"]);
         command
-            .args(["--timelimit", "4s", "--cores", "1", "--witness"])
+            .args(["--steplimit", "4G", "--cores", "1", "--witness"])
             .arg(&witness)
             .arg(&program);
         let printed = String::from_utf8(command.output().unwrap().stdout).unwrap();

@@ -4,7 +4,6 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::Duration;
 
 use cfa::liveness::DeadVars;
 use cfa::{NodeId, Program};
@@ -62,8 +61,8 @@ impl Encoding {
 
     /// Lets the solver give up when `cx` stops.
     pub(crate) fn stop_with(&mut self, cx: &Cx) {
-        let polled = cx.share(Duration::MAX / 2);
-        self.oracle.solver.sat().stop_when(move || polled.check().is_err());
+        let allowance = cx.allowance_probe();
+        self.oracle.solver.sat().stop_when(move || allowance().is_zero());
     }
 
     /// Unrolls the program. The first costly unrolling that partitions states competes with one

@@ -9,6 +9,7 @@ use cfa::{EdgeId, ExprId, Fault, Loop, NodeId, Op, Program, Scope};
 use cpa_core::{Cx, Stop};
 use rustc_hash::{FxHashMap, FxHashSet};
 use sat_circuit::{Circuit, Word};
+use steps::Cost;
 
 use crate::block_loops::BlockLoop;
 use crate::cursors::{CursorCells, Cursors};
@@ -312,6 +313,7 @@ impl<'e> Executor<'e> {
         let program = self.program;
         self.cx.check()?;
         self.blocks += 1;
+        steps::charge(Cost::SYMBOLIC_BLOCK, 1);
         if self.circuit.size() > MAX_WORDS || self.exceeds_limit() {
             return Err(Stop::GaveUp("the unrolled program is too large".into()));
         }

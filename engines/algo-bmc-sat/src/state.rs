@@ -6,6 +6,7 @@ use std::rc::Rc;
 
 use cfa::{Scope, VarId};
 use sat_circuit::Word;
+use steps::Cost;
 
 use crate::executor::Executor;
 use crate::memory::{Block, Location};
@@ -68,6 +69,7 @@ impl Executor<'_> {
     }
 
     fn merge_memory(&mut self, selector: Word, state: &mut State, other: &State) {
+        steps::charge(Cost::SYMBOLIC_MERGE, state.memory.len());
         let differs = |a: &State, b: &State| {
             let changed = a.memory.iter().filter(|(at, block)| {
                 b.memory.get(at).is_none_or(|other| !Rc::ptr_eq(block, other))
@@ -98,6 +100,7 @@ impl Executor<'_> {
     }
 
     fn merge_values(&mut self, selector: Word, ours: &mut Values, theirs: &Values) {
+        steps::charge(Cost::SYMBOLIC_MERGE, theirs.len());
         for (&var, &value) in theirs {
             ours.entry(var).or_insert_with(|| self.fresh(self.circuit.width(value)));
         }

@@ -35,6 +35,7 @@ pub use cfa_interp::threads::Obstacle;
 use cfa_interp::threads::{Pause, Question, Runner, World};
 use cpa_core::interleaving::ThreadId;
 use cpa_core::{Counterexample, Cx, Statistics, Stop};
+use steps::Cost;
 
 use self::exhaustive::Search;
 use self::sampling::Sampler;
@@ -100,6 +101,7 @@ struct Executor<'p> {
 impl<'p> Executor<'p> {
     /// Advances a world, to which `schedule` has led, up to the next decision. `None` if its execution ends.
     fn next_decision(&mut self, world: &mut World<'p>, schedule: &[ThreadId]) -> Option<Decision> {
+        steps::charge(Cost::SCHEDULING_DECISION, 1);
         self.decisions += 1;
         loop {
             let (before, pause) = (self.runner.steps(), self.runner.advance(world));

@@ -77,6 +77,7 @@ use cpa_core::PartitionKey;
 use cpa_core::domain::{Cfg, Domain, Env, Level, Passes, Setting, Simple};
 use numeric::Interval;
 use rustc_hash::{FxHashMap, FxHashSet};
+use steps::Cost;
 
 use self::block::Block;
 use self::hints::Hints;
@@ -175,6 +176,7 @@ impl Domain for ThreadDomain {
     }
 
     fn post(&mut self, env: &mut Env<'_>, state: State, step: Step, next: &mut Vec<State>) {
+        steps::charge(Cost::THREAD_TRANSFER, 1);
         let ir = Arc::clone(&self.ir);
         let mut transfer = Transfer {
             domain: self,
@@ -204,10 +206,12 @@ impl Domain for ThreadDomain {
     }
 
     fn join(&mut self, one: State, other: State) -> State {
+        steps::charge(Cost::THREAD_JOIN, 1);
         one.combine(&other, Widening::NONE)
     }
 
     fn widen(&mut self, old: State, new: State, earlier: u32) -> State {
+        steps::charge(Cost::THREAD_JOIN, 1);
         let thresholds = if earlier < self.fine_widenings { &*self.thresholds } else { &LIMITS };
         old.combine(&new, Widening::to(thresholds))
     }

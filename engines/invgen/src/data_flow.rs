@@ -3,7 +3,7 @@
 //! *Boosting k-Induction with Continuously-Refined Invariants*, 2015).
 //!
 //! With a spare core it runs on a thread of its own. Otherwise it is interleaved with the induction
-//! and gets a share of the time. In both cases the induction waits for the basic rounds when it
+//! and gets a share of the steps. In both cases the induction waits for the basic rounds when it
 //! needs them, and takes later ones as they become available.
 
 pub(crate) mod rounds;
@@ -16,11 +16,12 @@ use std::time::Duration;
 
 use cfa::{NodeId, Program};
 use cpa_core::{CancelToken, Cx, Statistics, Stop, Workers};
+use steps::Steps;
 
 use self::rounds::{Refinement, Round};
 
-/// On one core, the rounds that are not waited for get this fraction of the time.
-const TIME_DIVISOR: u32 = 5;
+/// On one core, the rounds that are not waited for get this fraction of the steps.
+const SHARE_DIVISOR: u32 = 5;
 /// The wall time between two checks of the budget while a round is waited for.
 const WAIT_INTERVAL: Duration = Duration::from_millis(5);
 
@@ -43,14 +44,14 @@ pub struct DataFlow {
     proof: Arc<OnceLock<Round>>,
     /// The number of rounds that have been taken.
     taken: u32,
-    /// The time of the analysis up to the last round that was taken.
-    time: Duration,
+    /// The steps of the analysis up to the last round that was taken.
+    steps: Steps,
 }
 
-/// A completed round, with the time of all rounds so far.
+/// A completed round, with the steps of all rounds so far.
 struct Report {
     round: Round,
-    time: Duration,
+    steps: Steps,
 }
 
 /// The side that computes.
@@ -60,9 +61,9 @@ struct Producer {
     /// Created with the first round, which many proofs do not need.
     refinement: Option<Refinement>,
     rounds_left: u32,
-    time: Duration,
-    /// The time of the last attempt at the next round, which was interrupted and is lost.
-    lost: Duration,
+    steps: Steps,
+    /// The steps of the last attempt at the next round, which was interrupted and is lost.
+    lost: Steps,
     rounds: Sender<Report>,
     proof: Arc<OnceLock<Round>>,
 }
@@ -70,20 +71,20 @@ struct Producer {
 impl Producer {
     /// Computes and sends a round. Returns whether there may be another.
     fn advance(&mut self, cx: &Cx) -> Result<bool, Stop> {
-        let begin = cx.elapsed();
+        let begin = cx.steps();
         let refinement = self
             .refinement
             .get_or_insert_with(|| Refinement::new(self.program.clone(), self.targets.clone()));
         let round = refinement.next_round(cx);
-        let spent = cx.elapsed().saturating_sub(begin);
-        self.time += spent;
-        self.lost = if round.is_err() { spent } else { Duration::ZERO };
+        let spent = cx.steps().saturating_sub(begin);
+        self.steps += spent;
+        self.lost = if round.is_err() { spent } else { Steps::ZERO };
         let Some(round) = round? else { return Ok(false) };
         if round.is_safe {
             self.proof.get_or_init(|| round.clone());
         }
         self.rounds_left -= 1;
-        let is_wanted = self.rounds.send(Report { round, time: self.time }).is_ok();
+        let is_wanted = self.rounds.send(Report { round, steps: self.steps }).is_ok();
         Ok(is_wanted && self.rounds_left > 0 && self.proof.get().is_none())
     }
 }
@@ -97,12 +98,12 @@ impl DataFlow {
             targets: targets.clone(),
             refinement: None,
             rounds_left: max_rounds,
-            time: Duration::ZERO,
-            lost: Duration::ZERO,
+            steps: Steps::ZERO,
+            lost: Steps::ZERO,
             rounds: sender,
             proof: Arc::clone(&proof),
         });
-        Self { producer, thread: None, rounds, proof, taken: 0, time: Duration::ZERO }
+        Self { producer, thread: None, rounds, proof, taken: 0, steps: Steps::ZERO }
     }
 
     /// Moves the analysis to a thread, which ends with the last round, with its budget, or when
@@ -143,11 +144,11 @@ impl DataFlow {
     }
 
     /// The most precise round that has not been taken, without waiting for one. An interleaved
-    /// analysis first uses the time that is due to it, once that is twice what has not sufficed.
+    /// analysis first uses the steps that are due to it, once they are twice what has not sufficed.
     pub(crate) fn latest(&mut self, cx: &Cx) -> Result<Option<Round>, Stop> {
         if let Some(producer) = &self.producer
-            && let due = (cx.elapsed() / TIME_DIVISOR).saturating_sub(producer.time)
-            && due >= 2 * producer.lost
+            && let due = (cx.steps() / SHARE_DIVISOR).saturating_sub(producer.steps)
+            && due >= producer.lost * 2
         {
             let share = cx.share(due);
             while self.producer.is_some() && share.check().is_ok() && self.advance(&share).is_ok() {
@@ -171,18 +172,18 @@ impl DataFlow {
         Ok(())
     }
 
-    fn take(&mut self, Report { round, time }: Report) -> Round {
+    fn take(&mut self, Report { round, steps }: Report) -> Round {
         self.taken += 1;
-        self.time = time;
+        self.steps = steps;
         round
     }
 
-    /// The rounds that were taken and their time.
+    /// The rounds that were taken and their steps.
     pub fn statistics(&self) -> Statistics {
-        let time = self.producer.as_ref().map_or(self.time, |producer| producer.time);
+        let steps = self.producer.as_ref().map_or(self.steps, |producer| producer.steps);
         Statistics::default()
             .with("Number of data-flow rounds", self.taken)
-            .with("Time for data-flow analysis", time)
+            .with("Steps of data-flow analysis", steps)
             .with("Number of data-flow threads", usize::from(self.thread.is_some()))
     }
 }

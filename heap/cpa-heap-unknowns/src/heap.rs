@@ -18,6 +18,7 @@ use cpa_heap_values::templates::Relation;
 use numeric::Interval;
 use rustc_hash::FxHashMap;
 use serde::{Deserialize, Serialize};
+use steps::Cost;
 
 use crate::classes::{ClassData, Kind, Site, declared_classes};
 use crate::divisions::Divisions;
@@ -230,6 +231,7 @@ impl Heap {
 
     /// All fields of a class.
     pub fn fields_of(&mut self, class: Class) -> Vec<FieldId> {
+        steps::charge(Cost::HEAP_FIELD, 1 + self.classes[class.index()].fields.len());
         let data = &mut self.classes[class.index()];
         self.schedule.read(&mut data.field_readers);
         data.fields.clone()
@@ -472,6 +474,7 @@ impl Heap {
 
     /// The fields that a write to a place may change.
     pub fn fields_over(&mut self, place: Place) -> smallvec::SmallVec<[FieldId; 4]> {
+        steps::charge(Cost::HEAP_PLACE, 1);
         let own = self.field_at(place);
         self.schedule.read(&mut self.fields[own.index()].overlap_readers);
         let overlapping = self.field(own).overlapping.iter().copied();

@@ -14,6 +14,7 @@ use linear_forms::form::Form;
 use linear_forms::generalisation::{Generalisation, Guesses, Purpose, Witness};
 use linear_forms::numbers::{FAR, HUGE};
 use numeric::Interval;
+use steps::Cost;
 
 use crate::state::{Cell, Frame, Object, ObjectIndex, Pending, Sharing, State, Value};
 
@@ -62,6 +63,7 @@ struct Join<'a> {
 impl State {
     /// An upper bound of two states. The dirty cells that it lacks are committed in them.
     pub(crate) fn join(heap: &mut Heap, mut sides: [&mut Self; 2], purpose: Purpose) -> Self {
+        steps::charge(Cost::HEAP_JOIN, 1 + sides[0].objects.len() + sides[0].cells.len());
         for side in &mut sides {
             side.commit_consistent_cells(heap);
             side.normalise();

@@ -14,6 +14,7 @@ use cpa_heap_values::hull::Values;
 use linear_forms::form::Form;
 use linear_forms::numbers::{Infeasible, Range};
 use numeric::Interval;
+use steps::Cost;
 
 use crate::blocks::Block;
 use crate::state::{State, Value};
@@ -86,6 +87,7 @@ fn has_cases(heap: &Heap, mut id: ExprId) -> bool {
 
 impl Transfer<'_, '_> {
     pub(crate) fn transfer(&mut self, op: &Op, mut state: State) -> Result<(), Infeasible> {
+        steps::charge(Cost::HEAP_STATE, state.objects.len() + state.cells.len());
         let heap = &mut *self.heap;
         match *op {
             Op::Skip => {}

@@ -11,6 +11,7 @@ use cfa::ir::{HavocOrigin, Op, Scope};
 use cfa_analysis::CallGraph;
 use indexmap::IndexSet;
 use rustc_hash::{FxHashMap, FxHashSet};
+use steps::Cost;
 
 use crate::code::{Instr, Reg, RegTy, Registers};
 use crate::definite_assignment::{DefiniteAssignment, gives_value, lazy_value};
@@ -56,6 +57,7 @@ impl Code {
     ///
     /// If it needs more than 2^16 registers.
     pub fn new(program: &Program, setup: &Setup<'_>) -> Result<Code, TooLarge> {
+        steps::charge(Cost::COMPILED_EDGE, program.edges.len());
         let mut compiler = Compiler::new(program, setup)?;
         compiler.program()?;
         Ok(compiler.finish())

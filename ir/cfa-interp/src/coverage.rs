@@ -2,6 +2,7 @@
 //! What a run has covered: the feedback of a fuzzer.
 
 use cfa::EdgeId;
+use steps::Cost;
 
 use crate::Code;
 
@@ -52,6 +53,7 @@ impl Coverage {
     }
 
     pub(crate) fn clear(&mut self) {
+        steps::charge(Cost::FUZZING_FEATURE, self.taken.len() + self.evaluated.len());
         self.taken.drain(..).for_each(|branch| self.counts[branch as usize] = 0);
         self.evaluated.drain(..).for_each(|number| self.margins[number as usize] = u64::MAX);
     }

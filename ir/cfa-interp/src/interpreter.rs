@@ -10,6 +10,7 @@ use cfa::Step;
 use cfa::floats;
 use cfa::ids::{EdgeId, NodeId, VarId};
 use cfa::ir::{CmpOp, IntTy};
+use steps::Cost;
 
 use self::operations::{compare, is_signed, load, store};
 pub(crate) use self::operations::{divide, shift_amount};
@@ -397,6 +398,21 @@ impl Interpreter {
         inputs: &mut dyn Inputs,
         fuel: &mut u64,
     ) -> Pause {
+        let mut executed = 0;
+        let pause = self.dispatch::<WATCH, SINGLE>(inputs, fuel, &mut executed);
+        steps::charge(Cost::INTERPRETER_CALL, 1);
+        steps::charge(Cost::INSTRUCTION, executed);
+        pause
+    }
+
+    /// The loop of [`Self::execute`]. It is inlined so that the count of instructions stays in a register.
+    #[inline(always)]
+    fn dispatch<const WATCH: bool, const SINGLE: bool>(
+        &mut self,
+        inputs: &mut dyn Inputs,
+        fuel: &mut u64,
+        executed: &mut usize,
+    ) -> Pause {
         let code = Rc::clone(&self.code);
         let instrs = &code.instrs[..];
         let mut pc = self.pc;
@@ -437,6 +453,7 @@ impl Interpreter {
         loop {
             let at = pc;
             pc += 1;
+            *executed += 1;
             match instrs[at] {
                 Instr::Copy(d, a) => reg!(d) = reg!(a),
                 Instr::AddI32(d, a, b) => {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use rustc_hash::FxHashMap;
+use steps::Cost;
 use thiserror::Error;
 
 use crate::shadow::ShadowMemory;
@@ -128,6 +129,7 @@ impl Memory {
 
     /// Returns to a snapshot, keeping the capacity of the tables.
     pub(crate) fn restore(&mut self, snapshot: &Self) {
+        steps::charge(Cost::RESTORED_OBJECT, self.pages.len() + snapshot.placed.len());
         self.pages.clear();
         self.pages.extend(snapshot.pages.iter().map(|(&number, page)| (number, Rc::clone(page))));
         self.on_demand.clone_from(&snapshot.on_demand);

@@ -15,6 +15,7 @@ use std::rc::Rc;
 
 use cfa::ir::{AllocKind, HavocOrigin, Op};
 use cfa::{EdgeId, IntTy, NodeId, Program, VarId};
+use steps::Cost;
 
 use crate::{
     Code, Dependence, End, Fault, InputRequest, Inputs, Interpreter, NanSign, Need,
@@ -177,6 +178,7 @@ impl ReplayError {
 ///
 /// The first discrepancy between the counterexample and the execution.
 pub fn replay(program: &Program, cex: &Counterexample, target: NodeId) -> Result<(), ReplayError> {
+    steps::charge(Cost::REPLAYED_STEP, cex.steps.len());
     let targets = BTreeSet::from([target]);
     let setup = Setup { steps: true, ..Setup::new(&targets, Storage::Inputs) };
     let on_objects = |run: &Replayed| {

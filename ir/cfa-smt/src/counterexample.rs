@@ -14,6 +14,7 @@ use cfa::ir::{Op, Scope};
 use cpa_core::{Counterexample, Step};
 use rustc_hash::FxHashMap;
 use smt::{ArrayValue, SymId, Terms, Value};
+use steps::Cost;
 
 use super::Encoder;
 
@@ -63,6 +64,7 @@ impl Encoder {
             result.inputs.extend(consumed.map(|value| (index, value)));
         }
         result.inputs.extend_from_slice(&inputs[next..]);
+        steps::charge(Cost::MODEL_BYTE, run.written.len());
         result.memory = run.read;
         result
     }

@@ -8,6 +8,7 @@ use itertools::Itertools;
 use num_integer::{div_floor, gcd};
 use numeric::Interval;
 use serde::{Deserialize, Serialize};
+use steps::Cost;
 
 use crate::form::{Form, Symbol};
 
@@ -196,6 +197,7 @@ impl Numbers {
 
     /// An upper bound by up to `steps` inequalities. The search ends once it is at most `enough`.
     pub fn upper(&self, form: &Form, steps: u32, enough: i128) -> i128 {
+        steps::charge(Cost::LINEAR_BOUND, 1);
         let mut best = self.plain_upper(form);
         let terms = form.terms();
         if steps == 0 || terms.is_empty() {

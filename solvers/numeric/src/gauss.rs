@@ -7,6 +7,7 @@
 
 pub use dashu_int::IBig;
 use dashu_int::ops::Gcd;
+use steps::Cost;
 
 /// A matrix entry. The default value is zero.
 pub trait Scalar: Clone + Default + PartialEq {
@@ -67,6 +68,7 @@ impl<T: Scalar> Echelon<T> {
     /// Clears the pivot columns of `row`, scaling it by a positive factor. Entries beyond the
     /// width of the basis are only scaled, so an appended 1 records that factor.
     pub fn reduce(&self, row: &mut [T]) {
+        steps::charge(Cost::MATRIX_ENTRY, self.rows.len() * row.len());
         for (by, &pivot) in self.rows.iter().zip(&self.pivots) {
             if row[pivot] != T::default() {
                 T::eliminate(row, by, pivot);

@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::ops::Deref;
 
+use steps::Cost;
+
 use crate::ring::Ring;
 
 /// A product of variables in ascending order, repeated for powers. Its length is its degree.
@@ -98,6 +100,7 @@ impl<V: Copy + Ord, C: Copy + Eq + From<bool>> Polynomial<V, C> {
         b: C,
         monomial: Monomial<V>,
     ) -> Option<()> {
+        steps::charge(Cost::MONOMIAL, 1);
         let zero = C::from(false);
         match self.0.entry(monomial) {
             Entry::Vacant(entry) => {

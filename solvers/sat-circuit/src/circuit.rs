@@ -2,6 +2,7 @@
 //! Words and their concrete semantics.
 
 use rustc_hash::FxHashMap;
+use steps::Cost;
 
 use crate::Facts;
 
@@ -129,6 +130,7 @@ impl Circuit {
 
     /// The simplified word for a request.
     pub(crate) fn build(&mut self, kind: Kind, width: u32) -> Word {
+        steps::charge(Cost::WORD, 1);
         if let Some(&word) = self.table.get(&(kind, width)) {
             return word;
         }
@@ -158,6 +160,7 @@ impl Circuit {
         width: u32,
         of: impl Fn(Word) -> Option<u64>,
     ) -> Option<u64> {
+        steps::charge(Cost::WORD_VALUE, 1);
         let signed =
             |word| Some((of(word)? << (64 - self.width(word))) as i64 >> (64 - self.width(word)));
         let value = match kind {

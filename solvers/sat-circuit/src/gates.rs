@@ -4,6 +4,7 @@
 use std::ops::Not;
 
 use rustc_hash::FxHashMap;
+use steps::Cost;
 
 use crate::{Literal, Sat};
 
@@ -86,6 +87,7 @@ impl Gates {
     }
 
     fn gate(&mut self, function: Function, operands: [Bit; 3]) -> Bit {
+        steps::charge(Cost::GATE, 1);
         let next = Bit(2 * self.gates.len() as u32);
         let bit = *self.table.entry((function, operands)).or_insert(next);
         if bit == next { self.push((function, operands)) } else { bit }

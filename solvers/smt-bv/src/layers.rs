@@ -2,11 +2,11 @@
 //! The order of the layers.
 
 use std::rc::Rc;
-use std::time::Duration;
 
 use smt::solver::{CheckResult, Core, Limits, Model, Solver};
 use smt::{TermId, Terms};
 use smt_z3::{Z3Config, Z3Solver};
+use steps::Steps;
 
 use crate::fragment::{Fragment, Fragments};
 use crate::instance::{Decision, Effort, Instances, Values};
@@ -16,8 +16,8 @@ use crate::translate::Sums;
 const FEW_CONFLICTS: i32 = 1_000;
 /// The widths to which variables are narrowed in the search for a model of a nonlinear formula.
 const NARROW_WIDTHS: [u32; 2] = [3, 8];
-/// The CPU time for a query in linear integer arithmetic.
-const INTEGER_TIMEOUT: Duration = Duration::from_millis(300);
+/// The work for a query in linear integer arithmetic.
+const INTEGER_STEPS: Steps = Steps::mega(300);
 
 /// An incremental solver that is fastest if the first assertion of many queries is the same.
 pub struct LayeredSolver {
@@ -88,7 +88,7 @@ impl LayeredSolver {
         let relaxed = smt_algebra::in_integers(terms, conjunction)?;
         self.integers.push();
         self.integers.assert(terms, relaxed.formula);
-        let decision = match self.integers.check(terms, &[], &limits.at_most(INTEGER_TIMEOUT)) {
+        let decision = match self.integers.check(terms, &[], &limits.at_most(INTEGER_STEPS)) {
             CheckResult::Unsat(_) => Some(whole_core(formulas)),
             CheckResult::Sat(model) => relaxed
                 .model_of_bits(terms, &model)
@@ -180,7 +180,7 @@ impl Solver for LayeredSolver {
                     core.into_iter().filter_map(|at| at.checked_sub(skipped)).collect(),
                 )),
                 None if limits.interrupted() => CheckResult::Unknown("interrupted".into()),
-                None => CheckResult::Unknown("timeout".into()),
+                None => CheckResult::Unknown("out of steps".into()),
             },
         }
     }

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Configuration of the interpolation portfolio.
 
-use std::time::Duration;
-
 use smt_z3::{Z3Config, Z3Logic};
+use steps::Steps;
 
 /// The engines.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -50,16 +49,16 @@ pub struct PortfolioConfig {
     pub simplify_attempts: usize,
     /// This many atoms at a location that differ only in constants indicate divergence.
     pub family: usize,
-    /// CPU time that each engine may waste, besides its share of the run.
-    pub engine_allowance: Duration,
+    /// Steps that each engine may waste, besides its share of the run.
+    pub engine_allowance: Steps,
     /// The same for IC3's search for a fixpoint.
-    pub fixpoint_allowance: Duration,
+    pub fixpoint_allowance: Steps,
     /// The logic of all formulas; `None` selects the general solver.
     pub logic: Option<Z3Logic>,
-    /// CPU time per solver call that an engine depends on.
-    pub engine_timeout: Duration,
-    /// CPU time per solver call that only improves a result.
-    pub attempt_timeout: Duration,
+    /// Steps per solver call that an engine depends on.
+    pub engine_steps: Steps,
+    /// Steps per solver call that only improves a result.
+    pub attempt_steps: Steps,
 }
 
 impl Default for PortfolioConfig {
@@ -69,11 +68,11 @@ impl Default for PortfolioConfig {
             core_attempts: 8,
             simplify_attempts: 12,
             family: 3,
-            engine_allowance: Duration::from_secs(1),
-            fixpoint_allowance: Duration::from_millis(400),
+            engine_allowance: Steps::giga(1),
+            fixpoint_allowance: Steps::mega(400),
             logic: None,
-            engine_timeout: Duration::from_secs(10),
-            attempt_timeout: Duration::from_millis(500),
+            engine_steps: Steps::giga(10),
+            attempt_steps: Steps::mega(500),
         }
     }
 }

@@ -6,11 +6,11 @@
 //! program. If it is too weak to refute the path, IC3 continues from it.
 
 use std::collections::VecDeque;
-use std::time::Duration;
 
 use itertools::Itertools;
 use rustc_hash::FxHashMap;
 use smt::{PathFormula, TermId, Terms};
+use steps::Steps;
 
 use crate::generalise::{needed, worst_first};
 use crate::hoare::HoareChecker;
@@ -19,7 +19,7 @@ use crate::task::{Proposal, Task};
 use crate::templates::{Facts, invariant_candidates};
 
 /// The CPU time for one nonlinear candidate on one transition.
-const NONLINEAR_TIMEOUT: Duration = Duration::from_millis(40);
+const NONLINEAR_STEPS: Steps = Steps::mega(40);
 
 /// The engine. It remembers the invariants of each path program.
 #[derive(Default)]
@@ -52,7 +52,7 @@ impl PathInvariants {
 
 /// The greatest inductive subset of the candidates, unless the solver gives up on some.
 fn houdini(task: &mut Task<'_>, transitions: &[Transition], mut facts: Facts) -> Facts {
-    let brief = task.attempt.at_most(NONLINEAR_TIMEOUT);
+    let brief = task.attempt.at_most(NONLINEAR_STEPS);
     let relaxed = transitions.iter().map(|it| without_products(task.terms, it.formula));
     let relaxed = relaxed.collect_vec();
     let order = (0..transitions.len()).sorted_by_key(|&at| transitions[at].block);

@@ -2,9 +2,9 @@
 //! The portfolio: decides feasibility, then runs engines in order until one yields a good sequence.
 //!
 //! Each proposal is checked. If it appears to diverge, further engines are tried and the best
-//! sequence wins. The time of an engine whose sequence is not taken is charged to its [`Budget`], so
-//! the engines that work on a program get nearly all of the time. If no engine succeeds within its
-//! budget, those that lacked time run again with doubling limits.
+//! sequence wins. The work of an engine whose sequence is not taken is charged to its [`Budget`], so
+//! the engines that work on a program get nearly all steps. If no engine succeeds within its
+//! budget, those that lacked steps run again with doubling limits.
 
 use std::ops::ControlFlow;
 use std::time::Duration;
@@ -12,6 +12,7 @@ use std::time::Duration;
 use smt::solver::{Limits, Recorded, Solver, Timed};
 use smt::{TermId, Terms};
 use smt_bv::LayeredSolver;
+use steps::Steps;
 
 use crate::budget::{Attempt, Budget};
 use crate::checker::{Rejection, check};
@@ -46,8 +47,8 @@ pub struct EngineStats {
     pub taken: u64,
     /// Sequences that appeared to diverge.
     pub diverging: u64,
-    /// CPU time, with that for checking and simplifying its proposals.
-    pub time: Duration,
+    /// Its work, including that of checking and simplifying its proposals.
+    pub steps: Steps,
 }
 
 /// The portfolio. Keeps its solver between calls; all calls must use the same term store.
@@ -59,7 +60,7 @@ pub struct Portfolio {
     stats: Vec<EngineStats>,
 }
 
-/// The time that the engines may waste.
+/// The steps that the engines may waste.
 struct Budgets {
     /// Per engine, in configuration order.
     engines: Vec<Budget>,
@@ -182,7 +183,7 @@ struct Run {
     /// Whether there was a sequence already.
     is_alternative: bool,
     attempt: Attempt,
-    time: Duration,
+    steps: Steps,
 }
 
 struct Best {
@@ -220,9 +221,9 @@ impl Selection<'_> {
         if let Some(limits) = full_check.take_if(|_| self.best.is_none()) {
             self.decide(task, limits)?;
         }
-        let mut granted = task.config.engine_allowance.max(Duration::from_millis(1));
+        let mut granted = task.config.engine_allowance.max(Steps::mega(1));
         while self.best.is_none() && !postponed.is_empty() && !limits.interrupted() {
-            granted = granted.saturating_mul(2);
+            granted = granted * 2;
             postponed.retain(|&i| self.best.is_none() && !self.run(task, i, Attempt::new(granted)));
         }
         ControlFlow::Continue(())
@@ -239,9 +240,9 @@ impl Selection<'_> {
 
     /// Charges the engines whose sequences are not taken, and returns the best sequence.
     fn finish(self, task: Task<'_>) -> PathResult {
-        for Run { engine, is_alternative, attempt, time } in self.runs {
+        for Run { engine, is_alternative, attempt, steps } in self.runs {
             if self.best.as_ref().is_none_or(|best| best.engine != engine) {
-                self.budgets.of(engine, is_alternative).waste(attempt, time);
+                self.budgets.of(engine, is_alternative).waste(attempt, steps);
             }
         }
         match (self.best, self.undecided) {
@@ -258,7 +259,7 @@ impl Selection<'_> {
         }
     }
 
-    /// Runs an engine. Returns `false` if it gave up for lack of time.
+    /// Runs an engine. Returns `false` if it gave up for lack of steps.
     fn run(&mut self, task: &mut Task<'_>, engine: usize, attempt: Attempt) -> bool {
         let is_alternative = self.best.is_some();
         task.limit(Some(&attempt.within(&task.outer)));
@@ -269,7 +270,7 @@ impl Selection<'_> {
             EngineKind::Newton => newton::interpolate(task),
         };
         task.limit(None);
-        let had_time = outcome.is_ok() || !attempt.is_over();
+        let had_steps = outcome.is_ok() || !attempt.is_over();
         let stats = &mut self.stats[engine];
         stats.asked += 1;
         match outcome {
@@ -279,10 +280,10 @@ impl Selection<'_> {
                 self.failures.push(format!("{}: {why}", stats.name));
             }
         }
-        let time = attempt.elapsed();
-        self.stats[engine].time += time;
-        self.runs.push(Run { engine, is_alternative, attempt, time });
-        had_time
+        let steps = attempt.elapsed();
+        self.stats[engine].steps += steps;
+        self.runs.push(Run { engine, is_alternative, attempt, steps });
+        had_steps
     }
 
     /// Checks, simplifies and rates a proposal.

@@ -46,8 +46,8 @@ impl<'a> Task<'a> {
         config: &'a PortfolioConfig,
         outer: &Limits,
     ) -> Self {
-        let limits = outer.at_most(config.engine_timeout);
-        let attempt = outer.at_most(config.attempt_timeout);
+        let limits = outer.at_most(config.engine_steps);
+        let attempt = outer.at_most(config.attempt_steps);
         let (outer, found) = (outer.clone(), SharedResults::default());
         Task {
             terms,
@@ -66,8 +66,8 @@ impl<'a> Task<'a> {
     /// Derives the limits of solver calls from `limits`, or from the caller's if there are none.
     pub(crate) fn limit(&mut self, limits: Option<&Limits>) {
         let limits = limits.unwrap_or(&self.outer);
-        self.limits = limits.at_most(self.config.engine_timeout);
-        self.attempt = limits.at_most(self.config.attempt_timeout);
+        self.limits = limits.at_most(self.config.engine_steps);
+        self.attempt = limits.at_most(self.config.attempt_steps);
     }
 
     /// Asserts a formula for optional queries, until the result is dropped.

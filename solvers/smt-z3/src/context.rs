@@ -6,7 +6,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Mutex, PoisonError};
 
 use smt::Error;
-use smt::solver::Limits;
+use steps::Cost;
 use z3::ast::Ast;
 use z3_sys::*;
 
@@ -79,6 +79,7 @@ ref_counted! {
     Z3_model: Z3_model_inc_ref, Z3_model_dec_ref;
     Z3_params: Z3_params_inc_ref, Z3_params_dec_ref;
     Z3_solver: Z3_solver_inc_ref, Z3_solver_dec_ref;
+    Z3_stats: Z3_stats_inc_ref, Z3_stats_dec_ref;
     Z3_tactic: Z3_tactic_inc_ref, Z3_tactic_dec_ref;
 }
 
@@ -98,13 +99,14 @@ impl<T: RefCounted> Drop for Owned<T> {
 /// A Z3 context whose calls can be interrupted.
 pub(crate) struct Context {
     /// Declared first, so that its thread is joined before the context is deleted.
-    watchdog: Watchdog,
+    pub(crate) watchdog: Watchdog,
     pub(crate) z3: z3::Context,
 }
 
 impl Context {
     /// Fails if no memory is left.
     pub(crate) fn new() -> Result<Self, Error> {
+        steps::charge(Cost::Z3_CONTEXT, 1);
         let _guard = CREATION.lock().unwrap_or_else(PoisonError::into_inner);
         // SAFETY: the configuration is deleted after its use; `z3::Context` takes ownership.
         unsafe {
@@ -191,21 +193,5 @@ impl Context {
     pub(crate) fn symbol(&self, name: &str) -> Result<Z3_symbol, Error> {
         // SAFETY: the string outlives the call; symbols are not reference-counted.
         self.checked(unsafe { Z3_mk_string_symbol(self.raw(), c_string(name).as_ptr()) })
-    }
-
-    /// Runs a long Z3 call under `limits`. `Ok(None)` means that it gave no answer although it was
-    /// neither interrupted nor failed.
-    pub(crate) fn limited<T>(
-        &self,
-        limits: &Limits,
-        call: impl FnOnce() -> Option<T>,
-    ) -> Result<Option<T>, Error> {
-        let (answer, cause) = self.watchdog.guard(limits, call)?;
-        match (answer, self.error(), cause) {
-            (Some(answer), Ok(()), _) => Ok(Some(answer)),
-            (_, Err(Error::OutOfMemory), _) => Err(Error::OutOfMemory),
-            (_, _, Some(cause)) => Err(cause),
-            (_, error, None) => error.map(|()| None),
-        }
     }
 }

@@ -20,7 +20,8 @@
 //! | `solver`, `stack`, `model` | the incremental solver and its recovery from failures |
 //! | `translate` | terms to Z3 (Ackermann's reduction, floating point) |
 //! | `tactic` | tactics under resource limits |
-//! | `context`, `watchdog` | errors, reference counting, timeouts and interrupts |
+//! | `context` | errors and reference counting |
+//! | `resources`, `watchdog` | limits in steps; interrupts |
 //!
 //! # `z3` and `z3-sys`
 //!
@@ -61,6 +62,7 @@
 mod config;
 mod context;
 mod model;
+mod resources;
 mod solver;
 mod stack;
 mod tactic;

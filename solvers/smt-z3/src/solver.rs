@@ -7,8 +7,10 @@
 
 use smt::solver::{CheckResult, Limits, Model, Solver};
 use smt::{Error, Sort, TermId, Terms};
+use steps::Steps;
 
 use crate::config::Z3Config;
+use crate::resources::{INTERRUPTED, OUT_OF_STEPS};
 use crate::stack::{Answer, AssertionStack, NOT_TRANSLATED};
 
 /// An incremental Z3 solver in a context of its own.
@@ -109,7 +111,30 @@ impl Z3Solver {
         Ok(())
     }
 
-    fn check_inner(
+    /// Z3 cannot be suspended within a check. So a check that outlasts the caller's allowance is ended,
+    /// and starts again with the next one.
+    fn check_in_attempts(
+        &mut self,
+        terms: &Terms,
+        assumptions: &[TermId],
+        limits: &Limits,
+    ) -> Result<Answer, Error> {
+        let own = limits.steps.unwrap_or(Steps::MAX);
+        loop {
+            let allowed = limits.allowed();
+            if allowed.is_zero() {
+                return Err(Error::GaveUp(INTERRUPTED.into()));
+            }
+            match self.attempt(terms, assumptions, &limits.at_most(allowed)) {
+                Err(Error::GaveUp(reason)) if reason == OUT_OF_STEPS && allowed < own => {
+                    self.stale = self.stale.max(Stale::Solver);
+                }
+                answer => return answer,
+            }
+        }
+    }
+
+    fn attempt(
         &mut self,
         terms: &Terms,
         assumptions: &[TermId],
@@ -151,11 +176,11 @@ impl Solver for Z3Solver {
         assumptions: &[TermId],
         limits: &Limits,
     ) -> CheckResult<'s> {
-        let mut answer = self.check_inner(terms, assumptions, limits);
+        let mut answer = self.check_in_attempts(terms, assumptions, limits);
         if matches!(&answer, Err(Error::GaveUp(reason)) if reason.contains("cancel")) {
             // A late interrupt meant for an earlier call has cancelled this one.
             self.stale = Stale::Context;
-            answer = self.check_inner(terms, assumptions, limits);
+            answer = self.check_in_attempts(terms, assumptions, limits);
         }
         if matches!(&answer, Err(Error::Solver(reason)) if reason.contains(NOT_TRANSLATED))
             && self.config.logic.is_some()
@@ -164,7 +189,7 @@ impl Solver for Z3Solver {
             // can.
             self.config.logic = None;
             self.stale = self.stale.max(Stale::Solver);
-            answer = self.check_inner(terms, assumptions, limits);
+            answer = self.check_in_attempts(terms, assumptions, limits);
         }
         match answer {
             Ok(Answer::Unsat(core)) => CheckResult::Unsat(core),

@@ -12,6 +12,7 @@ use z3_sys::*;
 use crate::config::{Z3Config, Z3Logic};
 use crate::context::{Context, Owned, catching, classify, text};
 use crate::model::Z3Model;
+use crate::resources::ResourceCounter;
 use crate::translate::{Translator, cast};
 
 /// Maximum number of Ackermann constraints per formula.
@@ -53,6 +54,7 @@ struct Trail {
 
 pub(crate) struct AssertionStack {
     solver: Owned<Z3_solver>,
+    resources: ResourceCounter,
     trail: Trail,
     proxies: FxHashMap<TermId, Proxy>,
     translator: Translator,
@@ -62,7 +64,14 @@ impl AssertionStack {
     pub(crate) fn new(config: &Z3Config) -> Result<Self, Error> {
         let translator = Translator::new(config)?;
         let solver = new_solver(&translator.context, config)?;
-        Ok(Self { solver, trail: Trail::default(), proxies: FxHashMap::default(), translator })
+        let resources = translator.context.resource_counter()?;
+        Ok(Self {
+            solver,
+            resources,
+            trail: Trail::default(),
+            proxies: FxHashMap::default(),
+            translator,
+        })
     }
 
     /// Replaces the solver by an empty one in the same context.
@@ -217,12 +226,10 @@ impl AssertionStack {
         // SAFETY: the solver and the assumptions are alive.
         let check =
             || unsafe { Z3_solver_check_assumptions(c, solver, asts.len() as u32, asts.as_ptr()) };
-        match context.limited(limits, || Some(check()).filter(|&answer| answer != Z3_L_UNDEF))? {
+        match context.metered(&self.resources, limits, check)? {
             // SAFETY: the solver is alive.
-            Some(Z3_L_TRUE) => {
-                unsafe { context.own(Z3_solver_get_model(c, solver)) }.map(Answer::Sat)
-            }
-            Some(Z3_L_FALSE) => {
+            Z3_L_TRUE => unsafe { context.own(Z3_solver_get_model(c, solver)) }.map(Answer::Sat),
+            Z3_L_FALSE => {
                 let index: FxHashMap<_, _> = asts.iter().zip(&positions).rev().collect();
                 let position = |ast: &Bool| index.get(&ast.get_z3_ast()).map(|&&i| i);
                 let core: Option<_> = self.unsat_core()?.iter().map(position).collect();

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Application of Z3 tactics under resource limits.
+//! Application of Z3 tactics.
 
 use std::ffi::CStr;
 
 use smt::Error;
-use smt::solver::Limits;
 use z3::ast::{Ast, Bool};
 use z3_sys::*;
 
@@ -16,7 +15,6 @@ impl Context {
         &self,
         tactics: &[&CStr],
         formulas: &[Bool],
-        limits: &Limits,
     ) -> Result<Owned<Z3_goal>, Error> {
         let c = self.raw();
         // SAFETY: every object is owned from its creation until after its last use.
@@ -31,13 +29,7 @@ impl Context {
                 let next = self.own(Z3_mk_tactic(c, name.as_ptr()))?;
                 sequence = self.own(Z3_tactic_and_then(c, sequence.raw, next.raw))?;
             }
-            // Withholding the answer makes any interrupt an error: the goal may be incomplete then.
-            let mut result = None;
-            self.limited(limits, || {
-                result = Z3_tactic_apply(c, sequence.raw, goal.raw);
-                None::<()>
-            })?;
-            let result = self.own(result)?;
+            let result = self.own(Z3_tactic_apply(c, sequence.raw, goal.raw))?;
             let goal = self.own(Z3_apply_result_get_subgoal(c, result.raw, 0))?;
             if Z3_apply_result_get_num_subgoals(c, result.raw) != 1
                 || Z3_goal_precision(c, goal.raw) != GoalPrec::Precise

@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The table of options: key, typed field, default and documentation.
+//! The table of options: key, scope, typed field, default and documentation.
 //!
 //! An option that corresponds to one of CPAchecker has the same key.
 
 use std::time::Duration;
 
 use bytesize::ByteSize;
+use steps::Steps;
 
+use super::scope::Scope::{self, *};
 use super::values::*;
 use crate::Error;
 use crate::domains::Domain;
 
 macro_rules! options {
-    ($($(#[doc = $doc:literal])+ $key:literal $field:ident : $ty:ty = $default:literal;)+) => {
+    ($($(#[doc = $doc:literal])+ $key:literal in $scope:expr, $field:ident : $ty:ty = $default:literal;)+) => {
         /// The options of a run. The default is plain predicate abstraction; the portfolio is the
         /// [preset](Config::preset) `default`.
         #[derive(Clone, PartialEq, Debug)]
@@ -25,11 +27,11 @@ macro_rules! options {
         }
 
         impl Config {
-            /// A paragraph for each option: key, default, meaning and valid values.
+            /// A paragraph for each option: key, default, meaning, valid values and scope.
             pub fn documentation() -> Vec<String> {
                 vec![$(format!(
-                    "{} = {}\n   {}\n    values: {}\n",
-                    $key, $default, concat!($($doc),+), <$ty>::expected()
+                    "{} = {}\n   {}\n    values: {}\n    applies to: {}\n",
+                    $key, $default, concat!($($doc),+), <$ty>::expected(), $scope
                 )),+]
             }
 
@@ -45,6 +47,14 @@ macro_rules! options {
                 Ok(())
             }
 
+            /// The configurations in which an option has an effect; `None` if there is no such key.
+            pub(super) fn scope(key: &str) -> Option<Scope> {
+                match key {
+                    $($key => Some($scope),)+
+                    _ => None,
+                }
+            }
+
             /// All keys with their values, in the form that [`Config::set`] accepts.
             pub fn values(&self) -> Vec<(String, String)> {
                 vec![$(($key.into(), self.$field.show())),+]
@@ -55,174 +65,254 @@ macro_rules! options {
 
 options! {
     /// Limit on the CPU time of the run; 0 means no limit.
-    "limits.time.cpu" time_cpu: Option<Duration> = "0";
+    "limits.time.cpu" in Run,
+    time_cpu: Option<Duration> = "0";
     /// Limit on the wall time of the run; 0 means no limit.
-    "limits.time.wall" time_wall: Option<Duration> = "0";
+    "limits.time.wall" in Run,
+    time_wall: Option<Duration> = "0";
+    /// Limit on the work of the analysis; 0 means no limit. Unlike a time limit, it gives the same results
+    /// on every machine. 1G steps take about a second.
+    "limits.steps" in Run,
+    steps: Option<Steps> = "0";
     /// Limit on the resident memory of the process; 0 means no limit. Unless it is set,
     /// `cpa-verify` takes 80 % of the memory that the machine and its control group have left.
-    "limits.memory" memory: Option<ByteSize> = "0";
+    "limits.memory" in Run,
+    memory: Option<ByteSize> = "0";
     /// The portfolio schedule: `default`, or a `.toml` file in the format of
     /// `verifier/schedules/default.toml`. With `none`, the other options describe one analysis.
-    "analysis.schedule" schedule: Option<String> = "none";
+    "analysis.schedule" in Schedule,
+    schedule: Option<String> = "none";
     /// How many stages run in parallel; 0 means one per core. k-induction alone uses up to two.
-    "analysis.cores" cores: u32 = "0";
-    /// Presets to run in sequence until one has a verdict, each with an optional CPU time limit, as
-    /// in `octagon-widening-cex:100s, octagon-refiner`. Overrides the schedule.
-    "restartAlgorithm.configFiles" restart: Option<String> = "none";
+    "analysis.cores" in Run,
+    cores: u32 = "0";
+    /// Presets to run in sequence until one has a verdict, each with an optional limit of steps, as
+    /// in `octagon-widening-cex:100G, octagon-refiner`. Overrides the schedule.
+    "restartAlgorithm.configFiles" in Run,
+    restart: Option<String> = "none";
     /// The preset that checks counterexamples of non-predicate domains on their path program. A
     /// refuted counterexample ends the analysis without a verdict.
-    "counterexample.checker.config" cex_checker: Option<String> = "none";
-    /// If states are merged and no checker is set, the CPU time in which bounded model checking
-    /// searches for an execution to an abstract error state; at most half of the time that is left.
-    "counterexample.searchTime" cex_search_time: Option<Duration> = "2s";
+    "counterexample.checker.config" in PathCheck,
+    cex_checker: Option<String> = "none";
+    /// If states are merged and no checker is set, the steps in which bounded model checking
+    /// searches for an execution to an abstract error state.
+    "counterexample.searchTime" in PathCheck,
+    cex_search_steps: Option<Steps> = "1G";
     /// The entry function, used when the program is loaded.
-    "analysis.entryFunction" entry_function: String = "main";
+    "analysis.entryFunction" in Run,
+    entry_function: String = "main";
     /// The verification technique.
-    "analysis.algorithm" algorithm: Technique = "CEGAR";
+    "analysis.algorithm" in Analysis,
+    algorithm: Technique = "CEGAR";
     /// The abstract domains of CPA, CEGAR and BAM, in addition to locations and call stacks.
-    "CompositeCPA.cpas" domains: Vec<Domain> = "predicate";
+    "CompositeCPA.cpas" in Exploration,
+    domains: Vec<Domain> = "predicate";
     /// The order in which states are explored.
-    "analysis.traversal.order" traversal: Traversal = "DFS";
+    "analysis.traversal.order" in Exploration,
+    traversal: Traversal = "DFS";
     /// Explore in reverse post-order, so that branches merge before their successors are explored.
-    "analysis.traversal.useReversePostorder" use_rpo: bool = "true";
+    "analysis.traversal.useReversePostorder" in Exploration,
+    use_rpo: bool = "true";
     /// With reverse post-order, explore deeper call stacks first.
-    "analysis.traversal.useCallstack" use_callstack: bool = "true";
+    "analysis.traversal.useCallstack" in Exploration,
+    use_callstack: bool = "true";
     /// Large-block encoding by summarising the CFA before the analysis. Requires predicate analysis
     /// with CEGAR and overrides `cpa.predicate.blk.*`.
-    "cfa.summarize" summarize: bool = "false";
+    "cfa.summarize" in Analysis,
+    summarize: bool = "false";
     /// Analyse a backward slice of the program. If a counterexample cannot be reproduced on the
-    /// original, the analysis restarts there. Ignored with loop abstraction.
-    "cfa.slice" slice: bool = "false";
+    /// original, the analysis restarts there.
+    "cfa.slice" in Slicing,
+    slice: bool = "false";
     /// The first precision of relational abstract interpretation, from 0 to 8.
-    "absint.precision" absint_precision: u32 = "0";
+    "absint.precision" in AbstractInterpretation,
+    absint_precision: u32 = "0";
     /// A round of a heap pass with n * n times so many steps is divided into n groups of functions, which run
     /// on all cores.
-    "absint.groupSteps" absint_group_steps: u32 = "7000";
+    "absint.groupSteps" in HeapPasses,
+    absint_group_steps: u32 = "7000";
     /// The domain of the technique ABSINT.
-    "absint.domain" absint_domain: Domain = "memory";
+    "absint.domain" in AbstractInterpretation,
+    absint_domain: Domain = "memory";
     /// Replace loops by abstractions, and refine those that are too coarse.
-    "loopabs.enabled" loop_abstraction: bool = "false";
+    "loopabs.enabled" in Analysis,
+    loop_abstraction: bool = "false";
     /// The allowed loop abstractions: h (havoc), n (naive), c (constant extrapolation), o (output
     /// abstraction), p (phase extrapolation); after those m (memory abstraction), and last i
     /// (invariants from k-induction).
-    "loopabs.strategies" loop_strategies: Vec<loopabs::Strategy> = "h,n,c,o,p,m,i";
+    "loopabs.strategies" in LoopAbstraction,
+    loop_strategies: Vec<loopabs::Strategy> = "h,n,c,o,p,m,i";
     /// The precision order of loop abstractions; the most abstract are tried first.
-    "loopabs.order" loop_order: String = "b<p<i<o<c<n<h";
+    "loopabs.order" in LoopAbstraction,
+    loop_order: String = "b<p<i<o<c<n<h";
+    /// The steps of which each phase of loop abstraction gets a part before it gives way to the next.
+    "loopabs.steps" in LoopAbstraction,
+    loop_steps: Steps = "10G";
     /// Analyse the program itself if no abstraction of its loops decides it.
-    "loopabs.fallback" loop_fallback: bool = "true";
+    "loopabs.fallback" in LoopAbstraction,
+    loop_fallback: bool = "true";
     /// Fuzz programs that read inputs. Otherwise execution decides only programs without inputs.
-    "execution.random.enabled" execution_random: bool = "true";
+    "execution.random.enabled" in Fuzzer,
+    execution_random: bool = "true";
     /// The maximum number of fuzzing runs; 0 means no limit.
-    "execution.random.runs" execution_runs: u32 = "0";
+    "execution.random.runs" in Fuzzer,
+    execution_runs: u32 = "0";
     /// The maximum length of a fuzzing run, in loop iterations and calls.
-    "execution.random.length" execution_length: u32 = "4000000";
-    /// The seed of the fuzzer.
-    "execution.random.seed" execution_seed: u32 = "1";
+    "execution.random.length" in Fuzzer,
+    execution_length: u32 = "4000000";
+    /// The seed of the fuzzer, and of the search for schedules of threads.
+    "execution.random.seed" in Randomness,
+    execution_seed: u32 = "1";
     /// The memory limit of the interpreter, including shadow memory.
-    "execution.memory" execution_memory: ByteSize = "1GB";
+    "execution.memory" in Interpreter,
+    execution_memory: ByteSize = "1GB";
     /// The directory into which `cpa-verify` writes SMT queries, one file per solver.
-    "solver.queryFolder" query_folder: Option<String> = "none";
+    "solver.queryFolder" in Run,
+    query_folder: Option<String> = "none";
     /// The SMT encoding of machine integers. `integer` falls back to bit-vectors for programs that
     /// it cannot represent exactly.
-    "cpa.predicate.encoding" encoding: cfa_smt::Encoding = "bitvector";
+    "cpa.predicate.encoding" in Smt,
+    encoding: cfa_smt::Encoding = "bitvector";
     /// Abstract at loop heads.
-    "cpa.predicate.blk.alwaysAtLoops" blk_at_loops: bool = "true";
+    "cpa.predicate.blk.alwaysAtLoops" in PredicateBlocks,
+    blk_at_loops: bool = "true";
     /// Abstract after function calls and returns.
-    "cpa.predicate.blk.alwaysAtFunctions" blk_at_functions: bool = "false";
+    "cpa.predicate.blk.alwaysAtFunctions" in PredicateBlocks,
+    blk_at_functions: bool = "false";
     /// Abstract as soon as the longest path of a block has this many edges (1 is single-block
     /// encoding); 0 means never.
-    "cpa.predicate.blk.threshold" blk_threshold: u32 = "0";
+    "cpa.predicate.blk.threshold" in PredicateBlocks,
+    blk_threshold: u32 = "0";
     /// Abstract at any location once the threshold is reached, not only at loops or functions.
-    "cpa.predicate.blk.alwaysAfterThreshold" blk_after_threshold: bool = "true";
+    "cpa.predicate.blk.alwaysAfterThreshold" in PredicateBlocks,
+    blk_after_threshold: bool = "true";
     /// Abstract at loop heads if the threshold is reached (with `alwaysAtLoops` off: loops are
     /// unrolled inside a block).
-    "cpa.predicate.blk.loops" blk_loops: bool = "false";
+    "cpa.predicate.blk.loops" in PredicateBlocks,
+    blk_loops: bool = "false";
     /// Abstract after function calls and returns if the threshold is reached.
-    "cpa.predicate.blk.functions" blk_functions: bool = "false";
+    "cpa.predicate.blk.functions" in PredicateBlocks,
+    blk_functions: bool = "false";
     /// Abstract at control-flow joins.
-    "cpa.predicate.blk.alwaysAtJoin" blk_at_join: bool = "false";
+    "cpa.predicate.blk.alwaysAtJoin" in PredicateBlocks,
+    blk_at_join: bool = "false";
     /// How states inside a block are merged. Cartesian abstraction in depth-first order merges none.
-    "cpa.predicate.merge" predicate_merge: PredicateMerge = "ABE";
+    "cpa.predicate.merge" in PredicatesWithoutBam,
+    predicate_merge: PredicateMerge = "ABE";
     /// Check the satisfiability of a path at branches, when this many edges were added since the
     /// last check; 0 means never.
-    "cpa.predicate.satCheck" sat_check: u32 = "0";
+    "cpa.predicate.satCheck" in PredicatesWithoutBam,
+    sat_check: u32 = "0";
     /// How the abstraction of a block is computed.
-    "cpa.predicate.abstraction.computation" computation: cpa_predicate::Computation = "COMBINED";
+    "cpa.predicate.abstraction.computation" in Domain("predicate"),
+    computation: cpa_predicate::Computation = "COMBINED";
     /// The representation of abstraction formulas. Entailment between formulas needs the solver.
-    "cpa.predicate.abstraction.type" formula_type: cpa_predicate::Representation = "BDD";
+    "cpa.predicate.abstraction.type" in Domain("predicate"),
+    formula_type: cpa_predicate::Representation = "BDD";
     /// Cache abstractions and their models across equal blocks.
-    "cpa.predicate.abs.useCache" abstraction_cache: bool = "true";
-    /// The timeout of one abstraction or coverage query. On expiry the abstraction is weaker, or
+    "cpa.predicate.abs.useCache" in Domain("predicate"),
+    abstraction_cache: bool = "true";
+    /// The most steps of one abstraction or coverage query. Beyond them the abstraction is weaker, or
     /// the state is not covered.
-    "cpa.predicate.abstraction.queryTimeout" query_timeout: Option<Duration> = "1s";
+    "cpa.predicate.abstraction.queryTimeout" in Domain("predicate"),
+    query_steps: Option<Steps> = "1G";
     /// The library for binary decision diagrams.
-    "cpa.predicate.bdd" bdd: BddChoice = "oxidd";
+    "cpa.predicate.bdd" in Domain("predicate"),
+    bdd: BddChoice = "oxidd";
     /// Whether interpolants yield predicates, strengthen the states of the path (IMPACT), or both.
-    "cpa.predicate.refinement.strategy" strategy: cpa_predicate::Strategy = "PREDICATE";
+    "cpa.predicate.refinement.strategy" in Domain("predicate"),
+    strategy: cpa_predicate::Strategy = "PREDICATE";
     /// Try abstract counterexamples with more iterations of their loops before refining them. The
-    /// search gets a share of the CPU time, so the number of refinements may vary between runs.
-    "cpa.predicate.refinement.unwindLoops" unwind_loops: bool = "false";
+    /// search gets a share of the steps.
+    "cpa.predicate.refinement.unwindLoops" in Domain("predicate"),
+    unwind_loops: bool = "false";
     /// The scope of a discovered predicate. The strategy BOTH shares at least by location.
-    "cpa.predicate.precision.sharing" predicate_sharing: cpa_predicate::Sharing = "PATH";
+    "cpa.predicate.precision.sharing" in Domain("predicate"),
+    predicate_sharing: cpa_predicate::Sharing = "PATH";
     /// The forced-covering operator, applied before a state is expanded.
-    "cpa.predicate.forcedCovering" forced_covering: ForcedCoverings = "NONE";
+    "cpa.predicate.forcedCovering" in Domain("predicate"),
+    forced_covering: ForcedCoverings = "NONE";
     /// The interpolation engines, in the order in which they are tried. On a path through calls that
     /// repeats no loop, `stepwise` is first.
-    "cpa.predicate.refinement.engines"
+    "cpa.predicate.refinement.engines" in Domain("predicate"),
     engines: Vec<smt_itp::EngineKind> = "invariants,ic3,newton,stepwise";
     /// The maximum number of solver calls for minimising the unsatisfiable core of a path.
-    "cpa.predicate.refinement.coreAttempts" core_attempts: u32 = "8";
+    "cpa.predicate.refinement.coreAttempts" in Domain("predicate"),
+    core_attempts: u32 = "8";
     /// The maximum number of solver calls for simplifying one interpolant, in each of two passes.
-    "cpa.predicate.refinement.simplifyAttempts" simplify_attempts: u32 = "12";
+    "cpa.predicate.refinement.simplifyAttempts" in Domain("predicate"),
+    simplify_attempts: u32 = "12";
     /// Which parts of the program are BAM blocks. Recursive functions always are.
-    "cpa.bam.blockHeuristic" bam_blocks: BlockHeuristic = "FunctionAndLoopPartitioning";
+    "cpa.bam.blockHeuristic" in Bam,
+    bam_blocks: BlockHeuristic = "FunctionAndLoopPartitioning";
     /// The minimum number of locations of a BAM block.
-    "cpa.bam.minBlockSize" bam_min_size: u32 = "10";
+    "cpa.bam.minBlockSize" in Bam,
+    bam_min_size: u32 = "10";
     /// Use copy-on-write refinement instead of in-place refinement.
-    "cpa.bam.useCopyOnWriteRefinement" bam_copy: bool = "true";
+    "cpa.bam.useCopyOnWriteRefinement" in Bam,
+    bam_copy: bool = "true";
     /// The numerical domain of the octagon analysis. Over the integers, `polyhedra-strict` equals
     /// `polyhedra`.
-    "cpa.numeric.domain" numeric_domain: cpa_octagon::domain::DomainKind = "octagon";
+    "cpa.numeric.domain" in Numerical,
+    numeric_domain: cpa_octagon::domain::DomainKind = "octagon";
     /// How states of the octagon analysis are merged.
-    "cpa.octagon.mergeop.type" octagon_merge: cpa_octagon::MergeKind = "SEP";
+    "cpa.octagon.mergeop.type" in Domain("octagon"),
+    octagon_merge: cpa_octagon::MergeKind = "SEP";
     /// Whether octagons are merged at loop heads only.
-    "cpa.octagon.mergeop.onlyMergeAtLoopHeads" octagon_heads: bool = "false";
+    "cpa.octagon.mergeop.onlyMergeAtLoopHeads" in Domain("octagon"),
+    octagon_heads: bool = "false";
     /// Which variables the octagon analysis tracks initially.
-    "cpa.octagon.initialPrecisionType" octagon_precision: InitialPrecision = "STATIC_FULL";
+    "cpa.octagon.initialPrecisionType" in Domain("octagon"),
+    octagon_precision: InitialPrecision = "STATIC_FULL";
     /// Track floating-point variables in octagons, with outward rounding.
-    "cpa.octagon.handleFloats" octagon_floats: bool = "false";
+    "cpa.octagon.handleFloats" in Numerical,
+    octagon_floats: bool = "false";
     /// Widen with thresholds taken from the program's comparisons, if there are few.
-    "cpa.octagon.wideningThresholds" octagon_thresholds: bool = "true";
-    /// The CPU time that the refinement of octagons spends on one path; 0 means no limit.
-    "cpa.octagon.refiner.timeForOctagonFeasibilityCheck" octagon_time: Option<Duration> = "0";
+    "cpa.octagon.wideningThresholds" in Numerical,
+    octagon_thresholds: bool = "true";
+    /// The steps that the refinement of octagons spends on one path; 0 means no limit.
+    "cpa.octagon.refiner.timeForOctagonFeasibilityCheck" in OctagonRefinement,
+    octagon_steps: Option<Steps> = "0";
     /// Shape analysis: track disequalities with constants in addition to intervals.
-    "cpa.shape.holes" shape_holes: bool = "true";
+    "cpa.shape.holes" in Domain("shape"),
+    shape_holes: bool = "true";
     /// Shape analysis: the number of objects above which those that no variable points to are
     /// folded into summary nodes. Decreases as states accumulate at a loop head.
-    "cpa.shape.maxExactObjects" shape_max_exact: u32 = "24";
+    "cpa.shape.maxExactObjects" in Domain("shape"),
+    shape_max_exact: u32 = "24";
     /// Shape analysis: the initial abstraction level, from 0 (finest) to 3. Increases as states
     /// accumulate at a loop head.
-    "cpa.shape.coarseness" shape_coarse: u32 = "0";
+    "cpa.shape.coarseness" in Domain("shape"),
+    shape_coarse: u32 = "0";
     /// Let the value analysis remember that a variable of unknown value is not zero.
-    "cpa.value.trackNonZero" value_non_zero: bool = "false";
+    "cpa.value.trackNonZero" in Domain("value"),
+    value_non_zero: bool = "false";
     /// Where the value analysis continues after a refinement: at the first state of the path that
     /// lacks a value, or at the entry of the program. BAM requires PIVOT.
-    "cpa.value.refinement.restartStrategy" value_restart: cpa_value::Restart = "PIVOT";
+    "cpa.value.refinement.restartStrategy" in Domain("value"),
+    value_restart: cpa_value::Restart = "PIVOT";
     /// The initial unrolling bound, for iterations per loop entry and for recursion depth.
-    "cpa.loopbound.maxLoopIterations" max_iterations: u32 = "1";
+    "cpa.loopbound.maxLoopIterations" in Unrolling,
+    max_iterations: u32 = "1";
     /// How the bound grows after an inconclusive unrolling.
-    "cpa.loopbound.maxLoopIterationAdjusterFactory" adjuster: algo_bmc::Increase = "DOUBLE";
+    "cpa.loopbound.maxLoopIterationAdjusterFactory" in Unrolling,
+    adjuster: algo_bmc::Increase = "DOUBLE";
     /// The maximum bound; 0 means no limit.
-    "cpa.loopbound.maxLoopIterationsUpperBound" max_iterations_upper: u32 = "0";
+    "cpa.loopbound.maxLoopIterationsUpperBound" in Unrolling,
+    max_iterations_upper: u32 = "0";
     /// Check the forward condition. Without it, BMC proves only programs whose loops are bounded by
     /// constant propagation.
-    "bmc.boundingAssertions" bounding_assertions: bool = "true";
+    "bmc.boundingAssertions" in Unrolling,
+    bounding_assertions: bool = "true";
     /// The auxiliary invariants of k-induction: none, data-flow analysis, or also Houdini.
-    "bmc.invariantGenerationStrategy" invariant_strategy: invgen::Strategy = "INDUCTION";
+    "bmc.invariantGenerationStrategy" in KInduction,
+    invariant_strategy: invgen::Strategy = "INDUCTION";
     /// A numerical preset that proposes candidate invariants to k-induction.
-    "invariantGeneration.config" invariant_config: Option<String> = "none";
+    "invariantGeneration.config" in KInduction,
+    invariant_config: Option<String> = "none";
     /// Whether the satisfiability of target states is checked.
-    "bmc.checkTargetStates" check_targets: bool = "true";
+    "bmc.checkTargetStates" in Unrolling,
+    check_targets: bool = "true";
     /// Whether the atoms of interpolants become predicates, not the interpolants as a whole.
-    "cpa.predicate.refinement.splitItpAtoms" split_atoms: bool = "true";
+    "cpa.predicate.refinement.splitItpAtoms" in Domain("predicate"),
+    split_atoms: bool = "true";
 }

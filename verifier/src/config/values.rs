@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use bytesize::ByteSize;
+use steps::Steps;
 
 use crate::Error;
 
@@ -75,6 +76,22 @@ fn duration(text: &str) -> Option<Duration> {
     time.ok().filter(|time| time.as_secs() <= 1_000_000_000)
 }
 
+/// Parses an amount of work. A time with a unit stands for one step in each nanosecond, since the papers
+/// and CPAchecker give such limits as times.
+fn amount_of_work(text: &str) -> Option<Steps> {
+    let from_time = || u64::try_from(humantime::parse_duration(text).ok()?.as_nanos()).ok();
+    // For `humantime`, "5m" would be minutes.
+    let is_time = text.ends_with('s') || text.ends_with("min");
+    if is_time { from_time().map(Steps::new) } else { text.parse().ok() }
+}
+
+value!(
+    Steps,
+    "a number of steps such as 500M or 20G",
+    amount_of_work,
+    Steps::to_string,
+    none = "0"
+);
 value!(bool, "true or false");
 value!(u32, "a non-negative integer");
 value!(String, "a name");

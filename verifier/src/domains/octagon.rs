@@ -59,7 +59,7 @@ pub(crate) fn add(task: &Task, assembly: &mut Assembly) -> Handle<OctagonCpa> {
         assembly.refiners.push(Box::new(OctagonRefiner::new(
             transfer,
             handle,
-            config.octagon_time,
+            config.octagon_steps,
         )));
     }
     assembly.exporters.push(Box::new(move |state, exprs, facts| {

@@ -127,14 +127,8 @@ fn statistics(
         .with("BDD library", manager.bdd_library().to_string());
     itp.stats().iter().fold(all, |all, e| {
         let counts = format!(
-            "asked {}, answered {}, taken {}, rejected {}, gave up {}, diverging {}, time {:.3}s",
-            e.asked,
-            e.answered,
-            e.taken,
-            e.rejected,
-            e.given_up,
-            e.diverging,
-            e.time.as_secs_f64()
+            "asked {}, answered {}, taken {}, rejected {}, gave up {}, diverging {}, steps {:.1}",
+            e.asked, e.answered, e.taken, e.rejected, e.given_up, e.diverging, e.steps
         );
         all.with(format!("Interpolation engine {}", e.name), counts)
     })

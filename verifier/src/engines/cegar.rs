@@ -33,11 +33,11 @@ fn install(task: &Task, assembly: &mut Assembly) -> Result<Box<dyn Refiner>, Err
     if assembly.predicate.is_none() {
         if let Some(preset) = &task.config.cex_checker {
             assembly.refiners.push(Box::new(PathProgramCheck::new(task, preset)?));
-        } else if let Some(time) = task.config.cex_search_time
+        } else if let Some(steps) = task.config.cex_search_steps
             && matches!(assembly.remerge, Remerge::Keep)
             && assembly.bam.is_none()
         {
-            assembly.refiners.push(Box::new(ExecutionSearch::new(task, time)?));
+            assembly.refiners.push(Box::new(ExecutionSearch::new(task, steps)?));
         }
         assembly.refiners.push(Box::new(PathCheck::new(task.program.clone(), task.manager()?)));
     }

@@ -12,13 +12,13 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::Duration;
 
 use cfa::{NodeId, Op, Program, Property};
 use cpa_core::{
     Counterexample, Cx, Engine, Invariants, Outcome, Reason, Statistics, Step, Stop, Verdict,
 };
 use loopabs::{Augmented, Fidelity, Guess, Loops, Obligations, Order, Purpose, Strategy};
+use steps::Steps;
 
 use super::loop_phases::Phase;
 use super::{CegarAnalysis, InductionProof, Strategies, bmc, build};
@@ -40,8 +40,8 @@ pub struct LoopAbstraction {
     /// The current attempt.
     attempt: Option<Attempt>,
     phase: Phase,
-    /// The end of this phase, in terms of [`Cx::elapsed`].
-    deadline: Option<Duration>,
+    /// The end of this phase, in terms of [`Cx::steps`].
+    deadline: Option<Steps>,
     /// The strategies of all loops in the program that was proved.
     proof: Option<Vec<Strategy>>,
     /// The source of stronger invariants, for emission.
@@ -194,7 +194,8 @@ impl LoopAbstraction {
         if !self.wants_invariants() {
             return Ok(());
         }
-        let mut shared = cx.share(Phase::WithInvariants.time(cx, self.purpose));
+        let mut shared =
+            cx.share(Phase::WithInvariants.steps(self.task.config.loop_steps, self.purpose));
         let found =
             InductionProof::find(&mut shared, &self.task_on(&self.task.program), &self.loops)?;
         let Some(mut proof) = found else { return Ok(()) };
@@ -212,8 +213,8 @@ impl LoopAbstraction {
     }
 
     /// Looks for stronger invariants until `deadline`; returns whether they are now in use.
-    fn strengthen(&mut self, cx: &Cx, deadline: Duration) -> bool {
-        let mut shared = cx.share(deadline.saturating_sub(cx.elapsed()));
+    fn strengthen(&mut self, cx: &Cx, deadline: Steps) -> bool {
+        let mut shared = cx.share(deadline.saturating_sub(cx.steps()));
         let stronger =
             |proof: &mut InductionProof| proof.strengthen(&mut shared).then(|| proof.invariants());
         let Some(known) = self.induction.as_mut().and_then(stronger) else { return false };
@@ -311,9 +312,13 @@ impl LoopAbstraction {
             || (self.phase == Phase::Abstractions && !self.wants_memory());
         let is_last =
             only_invariants_follow && !self.task.config.loop_fallback && !self.wants_invariants();
-        let time = if is_last { Duration::MAX / 4 } else { self.phase.time(cx, self.purpose) };
-        let deadline = *self.deadline.get_or_insert(cx.elapsed() + time);
-        let outcome = attempt.analysis.run(&mut cx.share(deadline.saturating_sub(cx.elapsed())));
+        let steps = if is_last {
+            Steps::MAX
+        } else {
+            self.phase.steps(self.task.config.loop_steps, self.purpose)
+        };
+        let deadline = *self.deadline.get_or_insert(cx.steps() + steps);
+        let outcome = attempt.analysis.run(&mut cx.share(deadline.saturating_sub(cx.steps())));
         match outcome.verdict() {
             Verdict::True => return Ok(Some(outcome)),
             Verdict::Unknown(_) => cx.check()?,

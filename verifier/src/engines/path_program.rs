@@ -9,10 +9,10 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::Duration;
 
 use cfa::{EdgeId, NodeId, Program};
 use cpa_core::{Arg, ArgId, Cx, Outcome, Reason, Refinement, Refiner, Stop, Target, Verdict};
+use steps::Steps;
 
 use crate::error::require;
 use crate::{Error, Task};
@@ -47,7 +47,11 @@ impl Refiner for PathProgramCheck {
             }
             Verdict::False(cex) => Ok(Refinement::Feasible(cex.clone())),
             Verdict::Unknown(Reason::Stopped(
-                stop @ (Stop::Timeout | Stop::MemoryOut | Stop::Cancelled),
+                stop @ (Stop::Timeout
+                | Stop::StepLimit
+                | Stop::ShareUsed
+                | Stop::MemoryOut
+                | Stop::Cancelled),
             )) => Err(stop.clone()),
             Verdict::Unknown(_) => Ok(Refinement::Inconclusive),
         }
@@ -58,15 +62,15 @@ impl Refiner for PathProgramCheck {
 /// whole program. Its failure leaves the path to the next refiner.
 pub(super) struct ExecutionSearch {
     task: Task,
-    time: Duration,
+    steps: Steps,
     /// The edges of the last path program, which a refinement without effect yields again.
     searched: Option<BTreeSet<EdgeId>>,
 }
 
 impl ExecutionSearch {
-    pub(super) fn new(task: &Task, time: Duration) -> Result<Self, Error> {
+    pub(super) fn new(task: &Task, steps: Steps) -> Result<Self, Error> {
         let task = task.nested("counterexample.searchTime", "bmc-sat")?;
-        Ok(Self { task, time, searched: None })
+        Ok(Self { task, steps, searched: None })
     }
 }
 
@@ -85,8 +89,7 @@ impl Refiner for ExecutionSearch {
         }
         let path_program = Arc::new(self.task.program.path_program(&edges));
         self.searched = Some(edges);
-        // A false alarm is to be reported as one, and not as the end of the time.
-        let mut share = cx.share(cx.remaining().map_or(self.time, |left| self.time.min(left / 2)));
+        let mut share = cx.share(self.steps);
         if let Verdict::False(cex) = check(&mut share, &self.task, path_program, node)?.verdict() {
             return Ok(Refinement::Feasible(cex.clone()));
         }

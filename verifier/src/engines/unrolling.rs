@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Configures bounded model checking and k-induction.
 
-use std::time::Duration;
-
 use algo_bmc::Bmc;
 use algo_kind::KInduction;
 use cpa_core::cpa_algorithm::{never, run};
@@ -10,14 +8,15 @@ use cpa_core::{Counting, Cx, Exploration, Stop};
 use invgen::generators::octagons::encode_bounds;
 use invgen::generators::{CandidateGenerator, LoopContext};
 use invgen::houdini::Candidates;
+use steps::Steps;
 
 use super::loop_bounds::loop_bounds;
 use crate::domains::{Assembly, octagon, waitlist};
 use crate::error::require;
 use crate::{Config, Error, Task};
 
-/// Default timeout of the numerical analysis; under a limit it gets a fifth of the remaining time.
-const NUMERICAL_TIMEOUT: Duration = Duration::from_secs(10);
+/// The most work of the numerical analysis.
+const NUMERICAL_STEPS: Steps = Steps::giga(2);
 
 fn options(config: &Config, counting: Counting) -> Result<algo_bmc::Options, Error> {
     require(config.max_iterations > 0, "cpa.loopbound.maxLoopIterations must be at least 1")?;
@@ -69,7 +68,7 @@ struct NumericalCandidates(Task);
 impl CandidateGenerator for NumericalCandidates {
     fn generate(&mut self, cx: &Cx, context: &mut LoopContext) -> Result<Candidates, Stop> {
         let Task { program, config, .. } = &self.0;
-        let mut share = cx.share(cx.remaining().map_or(NUMERICAL_TIMEOUT, |left| left / 5));
+        let mut share = cx.share(NUMERICAL_STEPS);
         let mut assembly = Assembly::new(&self.0, None);
         let handle = octagon::add(&self.0, &mut assembly);
         let mut exploration = Exploration::new(waitlist(config), assembly.remerge);

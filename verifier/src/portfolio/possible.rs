@@ -3,34 +3,34 @@
 //! values are as they need them. They settle nothing, so the stages go on.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use cfa_interp::PossibleViolation;
 use cpa_core::Cx;
+use steps::Steps;
 
 use super::{Portfolio, Problem};
 use crate::concretise::Concretisation;
 use crate::search::is_limitation;
 
-/// Reproducing those of a slice may take this long, and a part of the time of the stages.
-const FREE_TIME: Duration = Duration::from_secs(1);
-const TIME_DIVISOR: u32 = 8;
+/// Reproducing those of a slice may take these steps, and a part of the steps of the stages.
+const FREE_STEPS: Steps = Steps::giga(1);
+const SHARE_DIVISOR: u32 = 8;
 
 /// How far a portfolio has come with them.
 #[derive(Default)]
 pub(super) struct Collected {
     /// The number of published ones that it has looked at.
     count: usize,
-    time: Duration,
+    steps: Steps,
 }
 
 impl Portfolio<'_, '_> {
     /// Reports the first possible violation of each open check, as one of the unsliced program.
     pub(super) fn collect_possible(&mut self, cx: &Cx) {
-        let problem = Arc::clone(&self.problem);
-        let Problem { original, program, checks, facts, .. } = &*problem;
+        let problem = self.problem.clone();
+        let Problem { original, program, checks, facts, .. } = &problem;
         for found in facts.results::<PossibleViolation>().skip(self.collected.count) {
-            if self.collected.time > FREE_TIME + self.time() / TIME_DIVISOR {
+            if self.collected.steps > FREE_STEPS + self.steps() / SHARE_DIVISOR {
                 return;
             }
             self.collected.count += 1;
@@ -47,11 +47,11 @@ impl Portfolio<'_, '_> {
             let possible = if Arc::ptr_eq(program, original) {
                 Some(found)
             } else {
-                let (start, targets) = (cx.elapsed(), &[target].into());
+                let (start, targets) = (cx.steps(), &[target].into());
                 let rerun =
                     Concretisation { from: program, run: &found.run, to: original, targets };
                 let possible = rerun.of_possible(cx);
-                self.collected.time += cx.elapsed() - start;
+                self.collected.steps += cx.steps().saturating_sub(start);
                 possible.map(Arc::new)
             };
             if let Some(possible) = possible {

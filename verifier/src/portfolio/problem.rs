@@ -3,10 +3,10 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::Duration;
 
 use cfa::{NodeId, Program};
 use cpa_core::{Check, Counterexample, Cx, Facts};
+use steps::Steps;
 
 use crate::concretise::Concretisation;
 use crate::decisions::Decisions;
@@ -14,27 +14,27 @@ use crate::run::targets;
 use crate::search::is_limitation;
 use crate::{Error, Until};
 
-/// Default timeout for reproducing a slice's counterexample on the original program.
-const CONCRETISATION_TIMEOUT: Duration = Duration::from_secs(60);
+/// Reproducing the counterexample of a slice on the original program may take these steps, and twice
+/// those of the stage that has found it.
+const CONCRETISATION_STEPS: Steps = Steps::mega(1500);
 
+#[derive(Clone)]
 pub(crate) struct Problem {
     /// The program with all its guards, also the proved ones.
     complete: Arc<Program>,
     /// Its targets that were proved unreachable before this search.
-    proved: BTreeSet<NodeId>,
+    proved: Arc<BTreeSet<NodeId>>,
     /// The program before slicing.
     pub(super) original: Arc<Program>,
     /// The program to analyse: the original, or a slice with the same locations and edges.
     pub(super) program: Arc<Program>,
-    pub(super) checks: Vec<Check>,
+    pub(super) checks: Arc<[Check]>,
     pub(super) facts: Facts,
     until: Until,
-    concretisation_time: Duration,
 }
 
 impl Problem {
     pub(crate) fn new(
-        cx: &Cx,
         decisions: &Decisions<'_>,
         original: &Arc<Program>,
         program: &Arc<Program>,
@@ -43,20 +43,24 @@ impl Problem {
     ) -> Self {
         Self {
             complete: Arc::clone(decisions.program),
-            proved: decisions.proved_targets.clone(),
+            proved: Arc::new(decisions.proved_targets.clone()),
             original: Arc::clone(original),
             program: Arc::clone(program),
             checks: checks.iter().copied().cloned().collect(),
             facts: Facts::new(targets(checks)),
             until,
-            concretisation_time: cx.remaining().map_or(CONCRETISATION_TIMEOUT, |left| left / 4),
         }
     }
 
     /// The whole program with the targets of `facts`, for a stage that finds no violations.
-    pub(super) fn whole(cx: &Cx, decisions: &Decisions<'_>, facts: Facts) -> Self {
+    pub(super) fn whole(decisions: &Decisions<'_>, facts: Facts) -> Self {
         let program = decisions.program;
-        Self { facts, ..Self::new(cx, decisions, program, program, &[], Until::AllDecided) }
+        Self { facts, ..Self::new(decisions, program, program, &[], Until::AllDecided) }
+    }
+
+    /// The same problem with facts of its own.
+    pub(super) fn for_stage(&self) -> Self {
+        Self { facts: self.facts.copy(), ..self.clone() }
     }
 
     /// The execution of the original program for a counterexample that an engine has replayed on
@@ -73,7 +77,7 @@ impl Problem {
         let mut targets = self.facts.open();
         targets.insert(run.end(analysed));
         let found = Concretisation { from: analysed, run, to: &self.original, targets: &targets };
-        found.of_slice(&cx.share(self.time_to_concretise(cx))).ok().flatten()
+        found.of_slice(&share_to_concretise(cx)).ok().flatten()
     }
 
     /// Executes the complete program on the inputs of a counterexample of `analysed`. It is an error
@@ -85,7 +89,7 @@ impl Problem {
         run: &Counterexample,
     ) -> Result<(), Error> {
         let searched = self.checks.iter().flat_map(|check| &check.targets).copied();
-        let mut targets = self.proved.clone();
+        let mut targets = BTreeSet::clone(&self.proved);
         targets.extend(searched.filter(|&target| self.facts.is_unreachable(target)));
         // Of several uses of a pointer whose object is unknown, only the first need stay open. The guard
         // of a reservation fails whenever it is reached.
@@ -100,7 +104,7 @@ impl Problem {
             return Ok(());
         }
         let rerun = Concretisation { from: analysed, run, to: &self.complete, targets: &targets };
-        match rerun.if_short(&cx.share(self.time_to_concretise(cx))) {
+        match rerun.if_short(&share_to_concretise(cx)) {
             Ok(Some(found)) => Err(self.contradiction(found.end(&self.complete))),
             Ok(None) | Err(_) => Ok(()),
         }
@@ -109,10 +113,6 @@ impl Problem {
     /// The error for an execution that reaches a proved target.
     pub(super) fn contradiction(&self, target: NodeId) -> Error {
         Error::Contradiction(self.complete.place(target).to_string())
-    }
-
-    fn time_to_concretise(&self, cx: &Cx) -> Duration {
-        self.concretisation_time.min(cx.remaining().unwrap_or(Duration::MAX) / 4)
     }
 
     /// The open targets that are still of interest once `target` is reached, and the others.
@@ -126,6 +126,10 @@ impl Problem {
         let wanted = targets(&rest);
         self.facts.open().into_iter().partition(|target| wanted.contains(target))
     }
+}
+
+fn share_to_concretise(cx: &Cx) -> Cx {
+    cx.share(CONCRETISATION_STEPS + cx.steps() * 2)
 }
 
 #[cfg(test)]
@@ -143,7 +147,7 @@ mod tests {
         let mut decisions = Decisions::new(&program, &checks, &());
         decisions.proved(&[&checks[0]], &Outcome::proof());
         let cx = Cx::unlimited();
-        let problem = Problem::new(&cx, &decisions, &program, &program, &[], Until::AllDecided);
+        let problem = Problem::new(&decisions, &program, &program, &[], Until::AllDecided);
         problem.test_proofs(&cx, &program, &Counterexample::default())
     }
 

@@ -4,67 +4,28 @@
 //! Any other stage works on the slice of one search, and ends with it. The resident stage works on
 //! the whole program and on the facts of the run, so each portfolio takes it over from the one before.
 //! It waits after each pass of abstract interpretation until the scheduler has read the result.
-//! Given a second core, it goes on with the passes of the opening during a search.
 
 use std::ops::RangeInclusive;
-use std::sync::Arc;
-use std::sync::mpsc::{self, Receiver, Sender};
 use std::thread;
 
 use cpa_core::{Cx, Outcome, Reason, Stop};
 
-use super::policy::Status;
-use super::worker::Message;
 use super::{Ending, Portfolio, Problem, Runner};
-use crate::resources::trim_heap;
 use crate::schedule::Stage;
 use crate::search::Run;
-use crate::{Activity, Error, StageReport};
+use crate::{Activity, Error};
 
-/// What one portfolio of a run leaves to the next.
-pub(crate) struct Handover {
-    /// The resident stage, while no portfolio has it.
-    pub(super) resident: Option<Runner>,
-    pub(super) sender: Sender<Message>,
-    pub(super) receiver: Receiver<Message>,
-}
-
-impl Handover {
-    pub(crate) fn new() -> Self {
-        let (sender, receiver) = mpsc::channel();
-        Self { resident: None, sender, receiver }
+impl Run<'_> {
+    /// Makes a stage the resident one. It starts with its first time slice.
+    pub(crate) fn make_resident(&mut self, stage: Stage) {
+        let problem = Problem::whole(&self.decisions, self.facts.clone());
+        self.resident = Some(Runner { own_problem: Some(problem), ..Runner::new(stage) });
     }
 
     /// The runner of a stage: the resident one, or else a new one.
     pub(super) fn runner(&mut self, stage: Stage) -> Runner {
         let resident = self.resident.take_if(|runner| runner.stage.name == stage.name);
         resident.unwrap_or_else(|| Runner::new(stage))
-    }
-}
-
-impl Runner {
-    /// The same stage before its first time slice.
-    fn unstarted(&self) -> Self {
-        Self { own_problem: self.own_problem.clone(), ..Self::new(self.stage.clone()) }
-    }
-
-    /// Cancels its thread, and waits for the end of that if `joins`.
-    pub(super) fn stop(&mut self, joins: bool) {
-        self.signals.cancel.cancel();
-        let Some(thread) = self.thread.take() else { return };
-        thread.resume();
-        if joins {
-            thread.join().expect("workers catch panics");
-        }
-    }
-}
-
-impl Run<'_> {
-    /// Makes a stage the resident one. It starts with its first time slice.
-    pub(crate) fn make_resident(&mut self, cx: &Cx, stage: Stage) {
-        let problem = Problem::whole(cx, &self.decisions, self.facts.clone());
-        self.handover.resident =
-            Some(Runner { own_problem: Some(Arc::new(problem)), ..Runner::new(stage) });
     }
 
     /// The number of stages that may run at the same time.
@@ -75,30 +36,12 @@ impl Run<'_> {
         }
     }
 
-    /// Whether the passes of the opening go on during a search, on a core of their own.
-    pub(crate) fn has_core_for_passes(&self) -> bool {
-        self.cores() > 1
-            && self.handover.resident.is_some()
-            && self.completed_passes() < self.passes.awaited
-    }
-
-    /// The stages of a search. If the resident one has a core of its own, it comes first.
-    pub(super) fn with_passes_beside(&self, mut stages: Vec<Stage>) -> Vec<Stage> {
-        if let Some(Runner { stage, .. }) = &self.handover.resident
-            && self.has_core_for_passes()
-        {
-            stages.retain(|other| other.name != stage.name);
-            stages.insert(0, stage.on_own_core());
-        }
-        stages
-    }
-
     /// Runs the resident stage alone, until so many passes have ended or nothing is left to do.
     pub(crate) fn run_resident(&mut self, cx: &Cx, passes: usize) -> Result<(), Error> {
         self.verifier.observer.begins(Activity::Search);
-        let resident = self.handover.resident.iter();
+        let resident = self.resident.iter();
         let stages = resident.map(|runner| runner.stage.to_completion()).collect();
-        let problem = Problem::whole(cx, &self.decisions, self.facts.with_targets([]));
+        let problem = Problem::whole(&self.decisions, self.facts.with_targets([]));
         Portfolio { goal: Some(passes), ..Portfolio::new(self, problem, stages) }.run(cx).map(drop)
     }
 
@@ -109,25 +52,20 @@ impl Run<'_> {
         cx: &Cx,
         passes: RangeInclusive<usize>,
     ) -> Result<(), Error> {
-        if self.handover.resident.is_none() {
-            self.make_resident(cx, Stage::of_passes(passes.start() - 1)?);
+        if self.resident.is_none() {
+            self.make_resident(Stage::of_passes(passes.start() - 1)?);
         }
         self.run_resident(cx, *passes.end())
     }
 
-    /// Gives up the current pass. The next time slice starts the pass with this index.
-    pub(crate) fn skip_to_pass(&mut self, pass: usize) {
-        let Some(runner) = &mut self.handover.resident else { return };
-        runner.stop(true);
-        runner.stage.config.absint_precision = pass as u32;
-        *runner = runner.unstarted();
-        trim_heap();
-    }
-
     /// Ends the resident stage, if there is one.
     pub(crate) fn stop_resident(&mut self) {
-        if let Some(mut runner) = self.handover.resident.take() {
-            runner.stop(self.verifier.shutdown_grace.is_none());
+        let Some(coroutine) = self.resident.take().and_then(|runner| runner.coroutine) else {
+            return;
+        };
+        let thread = coroutine.retire();
+        if self.verifier.shutdown_grace.is_none() {
+            thread.join().expect("workers catch panics");
         }
     }
 }
@@ -157,27 +95,18 @@ impl Portfolio<'_, '_> {
         }
     }
 
-    /// Whether a stage goes on after this portfolio.
-    pub(super) fn outlives(&self, index: usize) -> bool {
-        self.runners[index].is_resident() && self.accounts[index].status != Status::Ended
-    }
-
     /// Leaves the resident stage to the next portfolio, or removes it from the schedule if it has
     /// ended for good. Its report stays here.
     pub(super) fn hand_over(&mut self, stop: Stop) {
         let Some(index) = self.runners.iter().position(Runner::is_resident) else { return };
-        let (outlives, runner) = (self.outlives(index), &mut self.runners[index]);
-        if outlives {
-            let outcome = Some(Outcome::unknown(Reason::Stopped(stop)));
-            let report = StageReport { outcome, ..runner.report.clone() };
-            let rest = Runner { report, ..Runner::new(runner.stage.clone()) };
-            let mut resident = std::mem::replace(runner, rest);
-            resident.earlier += self.accounts[index].time - self.accounts[index].lost;
-            self.run.handover.resident = Some(resident);
-        } else if runner.restart.is_some() {
-            self.run.handover.resident = Some(runner.unstarted());
-        } else {
+        let runner = &mut self.runners[index];
+        if self.accounts[index].has_ended {
             self.run.schedule.stages.retain(|stage| stage.name != runner.stage.name);
+            return;
         }
+        let mut resident = std::mem::replace(runner, Runner::new(runner.stage.clone()));
+        std::mem::swap(&mut resident.report, &mut runner.report);
+        runner.report.outcome = Some(Outcome::unknown(Reason::Stopped(stop)));
+        self.run.resident = Some(resident);
     }
 }

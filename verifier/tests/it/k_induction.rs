@@ -217,9 +217,6 @@ impl cpa_core::Budget for Fuel {
         self.0.set(left);
         Ok(())
     }
-    fn remaining(&self) -> Option<std::time::Duration> {
-        None
-    }
 }
 
 #[test]

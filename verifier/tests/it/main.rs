@@ -5,6 +5,7 @@
 mod absint;
 mod bam;
 mod bmc;
+mod determinism;
 mod k_induction;
 mod library;
 mod loop_abstraction;

@@ -2,7 +2,6 @@
 //! The configurations of Stieglmaier (2014): merge operators and counterexample checks.
 
 use std::cell::Cell;
-use std::time::Duration;
 
 use crate::analysis;
 use cpa_core::{Budget, CancelToken, Cx, Stop, Verdict};
@@ -125,9 +124,6 @@ impl Budget for Expansions {
     fn check(&self) -> Result<(), Stop> {
         self.0.set(self.0.get().saturating_sub(1));
         if self.0.get() == 0 { Err(Stop::Timeout) } else { Ok(()) }
-    }
-    fn remaining(&self) -> Option<Duration> {
-        None
     }
 }
 

@@ -76,7 +76,7 @@ fn the_stage_goes_on_to_the_pass_with_the_invariants() {
 
 #[test]
 fn no_pass_is_repeated_by_turns_or_searches() {
-    let turns = "{ passes = 1, share = 1 }, { share = 0 }, { passes = 3, share = 1 }";
+    let turns = "{ passes = 1 }, { steps = '1k' }, { passes = 3 }";
     let (result, passes) = run(BITS, &schedule("turns", turns));
     assert_eq!(passes, [1, 2, 2, 2, 3, 4, 5, 6, 7, 8, 9]);
     assert!(result.checks.values().any(|outcome| *outcome.verdict() == Verdict::True));
@@ -93,35 +93,33 @@ fn no_pass_is_repeated_by_the_search_for_dead_code_after_a_violation() {
 
 #[test]
 fn a_pass_that_ends_within_a_search_proves_its_checks() {
-    let (result, passes) = run(SQUARES, &schedule("search", "{ passes = 1, share = 1 }"));
+    let (result, passes) = run(SQUARES, &schedule("search", "{ passes = 1 }"));
     assert!(passes.len() > 1, "{passes:?}");
     assert_eq!(*result.outcome.verdict(), Verdict::True);
     assert_eq!(result.into_decisive().found_by.as_deref(), Some("passes"));
 }
 
 #[test]
-fn required_passes_without_time_are_skipped() {
-    let turns = "{ passes = 1, share = 1 }, { passes = 7, share = 0, required = true }";
-    assert_eq!(run(BITS, &schedule("required", turns)).1, [1, 8, 9]);
+fn repeated_turns_grow_until_the_passes_have_ended() {
+    let turns = "{ passes = 1 }], repeated = [{ passes = 7, steps = '1k' }";
+    assert_eq!(run(BITS, &schedule("repeated", turns)).1, [1, 2, 2, 2, 3, 4, 5, 6, 7, 8, 9]);
 }
 
 #[test]
-fn the_fallback_gets_the_guaranteed_time_if_a_search_cannot_be_set_up() {
+fn the_fallback_gets_the_turn_if_a_search_cannot_be_set_up() {
     let path = format!("{}/opening-fallback.toml", env!("CARGO_TARGET_TMPDIR"));
     let text = "stage = [{ name = 'passes', preset = 'absint' }, { name = 'fuzzer', preset = 'execution' }]
         [opening]
         stage = 'passes'
-        search = 0.2
         fallback = 'fuzzer'
-        turns = [{ share = 0 }, { passes = 1, share = 1 }]";
+        turns = [{ steps = '2G' }, { passes = 1 }]";
     std::fs::write(&path, text).unwrap();
     let property = Property::of(&Category::DEFAULT);
     let options = Options { faults: property.faults.clone(), ..Options::default() };
     let divisions = "sum ^= 100 / __VERIFIER_nondet_uint();\n".repeat(11_000);
     let source = format!("{HEADER}int main(void) {{ unsigned sum = 0; {divisions} return sum; }}");
     let program = Arc::new(load_with(&source, &options));
-    let mut config = config("default", &[("analysis.schedule", &path), ("analysis.cores", "1")]);
-    config.time_cpu = Some(std::time::Duration::from_secs(600));
+    let config = config("default", &[("analysis.schedule", &path), ("analysis.cores", "1")]);
     let verifier = Verifier { until: Until::FirstViolation, ..Verifier::new(config) };
     let checks = Check::all(&program, &property);
     let result = verifier.verify(&program, &checks, &CancelToken::new()).unwrap();

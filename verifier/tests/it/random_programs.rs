@@ -187,10 +187,6 @@ impl cpa_core::Budget for Fuel {
         self.0.get().checked_sub(1).map(|left| self.0.set(left)).ok_or(Stop::Timeout)
     }
 
-    fn remaining(&self) -> Option<std::time::Duration> {
-        None
-    }
-
     fn elapsed(&self) -> std::time::Duration {
         std::time::Duration::ZERO
     }

@@ -1,5 +1,5 @@
 // expect: TRUE
-// run: --timelimit 20s
+// run: --steplimit 20G
 // output: Found by: abstract interpretation
 // Only the width of the number bounds the loop, which may exit in each iteration.
 unsigned long long nondet_ulonglong(void);

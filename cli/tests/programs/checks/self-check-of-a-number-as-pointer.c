@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --self-check --preset absint --timelimit 6s
+// run: --self-check --preset absint --steplimit 1G
 // output: the self-check accepted
 // After an unsupported operation, the modular pass knows `ap` only as a number.
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --replace-call-with-contract use --timelimit 3s
+// run: --replace-call-with-contract use --steplimit 600M
 // output: pointer predicate with an assignment in an argument
 _Bool are_fresh(int **all, int count) {
   int at = 0;

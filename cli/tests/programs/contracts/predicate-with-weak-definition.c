@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --replace-call-with-contract use --timelimit 3s
+// run: --replace-call-with-contract use --steplimit 600M
 // output: __CPROVER_is_fresh
 // The other file has the definition that counts, and it needs more bytes than the caller has.
 __attribute__((weak)) _Bool is_word(int *p) { return __CPROVER_is_fresh(p, 4); }

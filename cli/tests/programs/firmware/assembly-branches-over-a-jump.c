@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --target arm-none-eabi --interrupt handler --timelimit 3s
+// run: --target arm-none-eabi --interrupt handler --steplimit 600M
 // output: jumps to the label '1'
 static volatile unsigned char index, counts[2];
 void from_task(void) {}

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --target riscv64-unknown-elf --timelimit 3s
+// run: --target riscv64-unknown-elf --steplimit 600M
 // output: result of inline assembly
 void reach_error(void);
 static struct { unsigned short owner, next; } lock;

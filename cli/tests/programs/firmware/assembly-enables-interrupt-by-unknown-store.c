@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000 --timelimit 2s --interrupt handler,irq=3
+// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000 --steplimit 400M --interrupt handler,irq=3
 // output: may store to a device
 void reach_error(void);
 #define REG(address) (*(volatile unsigned *)(address))

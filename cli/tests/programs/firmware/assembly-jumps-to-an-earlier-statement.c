@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --target arm-none-eabi --verbose --timelimit 3s
+// run: --target arm-none-eabi --verbose --steplimit 600M
 // output: the label 'again'
 // no-output: proved [out-of-bounds-write]
 static char counts[2];

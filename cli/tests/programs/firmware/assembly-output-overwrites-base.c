@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --target arm-none-eabi --timelimit 2s
+// run: --target arm-none-eabi --steplimit 400M
 // output: an output without '&'
 void reach_error(void);
 // The compiler may give `first` the register of `pair`.

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --cc avr-gcc -mmcu=atmega328p --timelimit 3s
+// run: --cc avr-gcc -mmcu=atmega328p --steplimit 600M
 // output: the range of an analog input
 // The converter has ten bits.
 #include <avr/io.h>

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --cc avr-gcc -mmcu=atmega328p --timelimit 2s
+// run: --cc avr-gcc -mmcu=atmega328p --steplimit 400M
 // output: a handler that is called unmasks
 #include <avr/interrupt.h>
 static volatile unsigned char index, counts[2];

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --cc avr-gcc -mmcu=atmega328p --timelimit 3s
+// run: --cc avr-gcc -mmcu=atmega328p --steplimit 600M
 // output: a branch in inline assembly
 #include <avr/interrupt.h>
 static volatile unsigned char index, counts[2];

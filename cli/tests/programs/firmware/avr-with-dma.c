@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --cc avr-gcc -mmcu=at90scr100 --timelimit 2s
+// run: --cc avr-gcc -mmcu=at90scr100 --steplimit 400M
 // output: as by DMA
 #include <avr/io.h>
 static unsigned char index, counts[2];

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --target arm-none-eabi --interrupt tick --timelimit 2s
+// run: --target arm-none-eabi --interrupt tick --steplimit 400M
 // output: whether its priority lets a handler run
 void __VERIFIER_assert(int);
 static volatile int is_busy;

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --target arm-none-eabi --device-memory 0x40000000+0x100,0xe000e000+0x1000 --interrupt handler,irq=0 --timelimit 2s
+// run: --target arm-none-eabi --device-memory 0x40000000+0x100,0xe000e000+0x1000 --interrupt handler,irq=0 --steplimit 400M
 // output: whether a device has been told to interrupt
 struct uart { volatile unsigned events, mask; } *port;
 static int count, *next;

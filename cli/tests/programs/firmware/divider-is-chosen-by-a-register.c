@@ -1,6 +1,6 @@
 // expect: UNKNOWN
-// run: --target arm-none-eabi --device-memory 0x40000000+0x100 --timelimit 2s
-// run: --target arm-none-eabi --device-memory 0x40000000+0x100 --timelimit 2s -DBY_ARRAY
+// run: --target arm-none-eabi --device-memory 0x40000000+0x100 --steplimit 400M
+// run: --target arm-none-eabi --device-memory 0x40000000+0x100 --steplimit 400M -DBY_ARRAY
 // output: the register of a divider
 #define REGISTERS ((volatile unsigned *)0x40000000)
 static unsigned settings[4];

@@ -1,6 +1,6 @@
 // expect: UNKNOWN
-// run: --target arm-none-eabi --device-memory 0x40000000+0x100 --timelimit 2s
-// run: --target arm-none-eabi --device-memory 0x40000000+0x100 --timelimit 2s -DBY_POINTER
+// run: --target arm-none-eabi --device-memory 0x40000000+0x100 --steplimit 400M
+// run: --target arm-none-eabi --device-memory 0x40000000+0x100 --steplimit 400M -DBY_POINTER
 // output: the register of a divider
 struct clocks { unsigned crystal, divider; };
 

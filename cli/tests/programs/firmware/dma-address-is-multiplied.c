@@ -1,8 +1,8 @@
 // expect: UNKNOWN
-// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff --timelimit 2s -DGIVEN=(unsigned)frame*3
-// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff --timelimit 2s -DGIVEN=(unsigned)frame%251
-// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff --timelimit 2s -DGIVEN=-(unsigned)frame
-// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff --timelimit 2s -DGIVEN=both.bytes[1]
+// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff --steplimit 400M -DGIVEN=(unsigned)frame*3
+// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff --steplimit 400M -DGIVEN=(unsigned)frame%251
+// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff --steplimit 400M -DGIVEN=-(unsigned)frame
+// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff --steplimit 400M -DGIVEN=both.bytes[1]
 // output: as by DMA
 void reach_error(void);
 static unsigned char frame[64];

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --target arm-none-eabi --device-memory 0x40000000+0x100 --timelimit 2s --verbose
+// run: --target arm-none-eabi --device-memory 0x40000000+0x100 --steplimit 400M --verbose
 // output: unchecked-output
 // output: proved [out-of-bounds-read] `table[*chosen & 3]`
 static unsigned char received[8], *chosen = received;

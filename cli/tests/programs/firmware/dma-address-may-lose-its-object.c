@@ -1,7 +1,7 @@
 // expect: UNKNOWN
-// run: --target arm-none-eabi --device-memory 0x40000000+0x100 --timelimit 2s -DMASK
-// run: --target arm-none-eabi --device-memory 0x40000000+0x100 --timelimit 2s -DDIFFERENCE
-// run: --target arm-none-eabi --device-memory 0x40000000+0x100 --timelimit 2s -DDESCRIPTOR
+// run: --target arm-none-eabi --device-memory 0x40000000+0x100 --steplimit 400M -DMASK
+// run: --target arm-none-eabi --device-memory 0x40000000+0x100 --steplimit 400M -DDIFFERENCE
+// run: --target arm-none-eabi --device-memory 0x40000000+0x100 --steplimit 400M -DDESCRIPTOR
 // output: unchecked-output
 #define ADDRESS (*(volatile unsigned *)0x40000010)
 static unsigned char received[8], pool[8];

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --target arm-none-eabi --device-memory 0x40000000+0x100 --timelimit 2s
+// run: --target arm-none-eabi --device-memory 0x40000000+0x100 --steplimit 400M
 // output: what a device may write to memory
 extern unsigned char received[8];
 static int table[4];

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff --timelimit 2s
+// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff --steplimit 400M
 // output: as by DMA
 void reach_error(void);
 #define REG(address) (*(volatile unsigned *)(address))

@@ -1,6 +1,6 @@
 // expect: UNKNOWN
-// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000 --timelimit 2s -DSTORED=(unsigned)frame -DGIVEN=own->to>>2
-// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000 --timelimit 2s -DSTORED=(unsigned)frame>>2 -DGIVEN=(unsigned)own
+// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000 --steplimit 400M -DSTORED=(unsigned)frame -DGIVEN=own->to>>2
+// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000 --steplimit 400M -DSTORED=(unsigned)frame>>2 -DGIVEN=(unsigned)own
 // output: as by DMA
 void reach_error(void);
 #define REG(address) (*(volatile unsigned *)(address))

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --target arm-none-eabi --device-memory 0x40000000+0x1000,0xe000e000+0x1000 --timelimit 6s
+// run: --target arm-none-eabi --device-memory 0x40000000+0x1000,0xe000e000+0x1000 --steplimit 1G
 // output: whether a device has been told to interrupt
 // The timer raises no interrupt before the last store, but nothing says which store that is.
 #include <stdint.h>

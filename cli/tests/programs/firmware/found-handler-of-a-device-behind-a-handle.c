@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000 --timelimit 3s
+// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000 --steplimit 600M
 // output: whether a device has been told to interrupt
 // The timer is enabled in the NVIC at once, but by its own bit only when the handler can run.
 struct handle { volatile unsigned *registers; } converter, timer;

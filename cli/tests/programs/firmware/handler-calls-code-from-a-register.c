@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --target arm-none-eabi --device-memory 0x40000000+4 --interrupt handler --verbose --timelimit 3s
+// run: --target arm-none-eabi --device-memory 0x40000000+4 --interrupt handler --verbose --steplimit 600M
 // output: call through an invalid
 // no-output: proved [out-of-bounds-write]
 unsigned char index, counts[2];

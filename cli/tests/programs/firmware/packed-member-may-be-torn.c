@@ -1,5 +1,5 @@
 // expect: FALSE
-// run: --target arm-none-eabi --interrupt tick --timelimit 2s
+// run: --target arm-none-eabi --interrupt tick --steplimit 400M
 // output: tick() interrupts
 void reach_error(void);
 volatile struct __attribute__((packed)) { char kind; short position; } report;

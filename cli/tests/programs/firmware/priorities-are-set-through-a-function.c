@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000 --timelimit 2s --interrupt reader,irq=0,priority=1 --interrupt writer,irq=1
+// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000 --steplimit 400M --interrupt reader,irq=0,priority=1 --interrupt writer,irq=1
 // output: a change of interrupt priorities
 void reach_error(void);
 #define REG(address) (*(volatile unsigned *)(address))

@@ -1,7 +1,7 @@
 // expect: UNKNOWN
-// run: --target avr --timelimit 2s -DPLACE=__flash
-// run: --target avr --timelimit 2s -DPLACE=__attribute__((section(".progmem.data")))
-// run: --target avr --timelimit 2s -DPLACE=__attribute__((section(".eeprom")))
+// run: --target avr --steplimit 400M -DPLACE=__flash
+// run: --target avr --steplimit 400M -DPLACE=__attribute__((section(".progmem.data")))
+// run: --target avr --steplimit 400M -DPLACE=__attribute__((section(".eeprom")))
 // output: a read that confuses program memory with data memory
 static const PLACE unsigned char indices[2] = {0, 1};
 static int table[2];

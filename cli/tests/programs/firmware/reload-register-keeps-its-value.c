@@ -1,5 +1,5 @@
 // expect: TRUE
-// run: --target arm-none-eabi --device-memory 0xe000e000+0x1000 --timelimit 2s
+// run: --target arm-none-eabi --device-memory 0xe000e000+0x1000 --steplimit 400M
 void reach_error(void);
 #define RELOAD (*(volatile unsigned *)0xe000e014)
 int main(void) {

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --target riscv32-unknown-elf --timelimit 2s
+// run: --target riscv32-unknown-elf --steplimit 400M
 // output: inline assembly
 void reach_error(void);
 int main(void) {

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: -DFAILS=__start_weights[0]!=1 --timelimit 2s
+// run: -DFAILS=__start_weights[0]!=1 --steplimit 400M
 // output: the order of the objects
 void reach_error(void);
 static const int light __attribute__((section("weights"), used)) = 1;

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --target arm-none-eabi --interrupt tick --interrupt tock --critical-section lock,unlock --timelimit 2s
+// run: --target arm-none-eabi --interrupt tick --interrupt tock --critical-section lock,unlock --steplimit 400M
 // output: may mask only some of the handlers
 void reach_error(void);
 volatile int busy;

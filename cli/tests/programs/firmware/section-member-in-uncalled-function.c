@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --timelimit 2s
+// run: --steplimit 400M
 // output: members in functions that are not called
 void reach_error(void);
 extern const int __start_commands[], __stop_commands[];

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000 --function reset -DBEFORE=last=0 -DCOMPARED=< --timelimit 2s
+// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000 --function reset -DBEFORE=last=0 -DCOMPARED=< --steplimit 2G
 // output: other than their initialisation
 extern unsigned _sidata, _sdata, _edata, _sbss, _ebss, _estack;
 static unsigned char table[4];

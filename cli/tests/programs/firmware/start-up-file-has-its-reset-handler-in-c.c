@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --cc arm-none-eabi-gcc -mcpu=cortex-m3 -mthumb -DHAS_RESET_IN_C start-up.s --timelimit 2s
+// run: --cc arm-none-eabi-gcc -mcpu=cortex-m3 -mthumb -DHAS_RESET_IN_C start-up.s --steplimit 400M
 // output: the only interrupt handlers are 'UART_IRQHandler';
 static volatile unsigned char index, counts[2];
 void UART_IRQHandler(void) { index = 2; }

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --cc arm-none-eabi-gcc -mcpu=cortex-m3 -mthumb -DTABLE=.reset start-up.s --timelimit 2s
+// run: --cc arm-none-eabi-gcc -mcpu=cortex-m3 -mthumb -DTABLE=.reset start-up.s --steplimit 400M
 // output: 'UART_IRQHandler'
 static volatile unsigned char index, counts[2];
 void UART_IRQHandler(void) { index = 2; }

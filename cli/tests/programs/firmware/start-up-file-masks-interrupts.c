@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --cc arm-none-eabi-gcc -mcpu=cortex-m3 -mthumb -DMASKS start-up.s --timelimit 2s
+// run: --cc arm-none-eabi-gcc -mcpu=cortex-m3 -mthumb -DMASKS start-up.s --steplimit 400M
 // output: whether the start-up code leaves interrupts masked
 static int count, *next;
 void UART_IRQHandler(void) { *next = 1; }

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --cc arm-none-eabi-gcc -mcpu=cortex-m3 -mthumb start-up.s --timelimit 2s
+// run: --cc arm-none-eabi-gcc -mcpu=cortex-m3 -mthumb start-up.s --steplimit 400M
 // output: 'set_clock'
 // output: possible out-of-bounds read
 __attribute__((section(".fast"))) int counter;

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --cc clang --target=riscv32-unknown-elf -march=rv32imac start-up-riscv.s --timelimit 2s
+// run: --cc clang --target=riscv32-unknown-elf -march=rv32imac start-up-riscv.s --steplimit 400M
 // output: whether the start-up code leaves interrupts masked
 static int count, *next;
 __attribute__((interrupt)) void uart(void) { *next = 1; }

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --target avr --timelimit 2s
+// run: --target avr --steplimit 400M
 // output: when and how the C library calls
 #include <stdio.h>
 static char sent[32];

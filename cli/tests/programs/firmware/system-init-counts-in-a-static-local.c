@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --target arm-none-eabi --timelimit 3s
+// run: --target arm-none-eabi --steplimit 600M
 // output: whether the static objects get their values after 'SystemInit'
 static int next(void) {
   static unsigned char count;

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --target arm-none-eabi --timelimit 2s
+// run: --target arm-none-eabi --steplimit 400M
 // output: whether the static objects get their values after 'SystemInit'
 static int mode = 9, speeds[2];
 void by_default(void) { mode = 0; }

@@ -1,5 +1,5 @@
 // expect: TRUE
-// run: --timelimit 8s --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000 --interrupt systick_handler
+// run: --steplimit 2G --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000 --interrupt systick_handler
 // output: 'systick_handler' is the handler of SysTick
 #include <stdint.h>
 #define REG(address) (*(volatile uint32_t *)(address))

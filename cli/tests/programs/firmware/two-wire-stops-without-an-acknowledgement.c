@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --cc avr-gcc -mmcu=atmega328p --timelimit 3s
+// run: --cc avr-gcc -mmcu=atmega328p --steplimit 600M
 // output: a status of the two-wire interface that does not follow from the last one
 // Only a device that ignores TWEA reports a fifth byte.
 #include <avr/interrupt.h>

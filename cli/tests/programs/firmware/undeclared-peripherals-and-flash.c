@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --cc arm-none-eabi-gcc -mcpu=cortex-m3 -mthumb --verbose --timelimit 3s
+// run: --cc arm-none-eabi-gcc -mcpu=cortex-m3 -mthumb --verbose --steplimit 600M
 // output: neither --device-memory nor --svd declares
 // output: proved [out-of-bounds-write]
 // no-output: error[

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --target arm-none-eabi --device-memory 0x40000000+4 --verbose --timelimit 3s
+// run: --target arm-none-eabi --device-memory 0x40000000+4 --verbose --steplimit 600M
 // output: :14:3: proved [out-of-bounds-write]
 // output: :15:18: blocked [out-of-bounds-write]
 // output: :16:3: blocked [out-of-bounds-write]

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000 -DMODULO= --timelimit 2s
+// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000 -DMODULO= --steplimit 400M
 // output: when and how the C library calls
 #include <stdio.h>
 static char sent[8];

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --timelimit 1s
+// run: --steplimit 300M
 // output: 'sqrt' without its declaration in <math.h>
 // gcc 12 uses the prototype of its builtin, so the result is no `int`.
 #include <assert.h>

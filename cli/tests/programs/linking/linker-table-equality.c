@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --timelimit 3s
+// run: --steplimit 600M
 // output: the linker may place anywhere
 #include <assert.h>
 struct entry { long key, value; };

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --timelimit 6s
+// run: --steplimit 1G
 // output: the memory around 'first'
 #include <assert.h>
 struct entry { long key, value; };

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --timelimit 3s
+// run: --steplimit 600M
 // output: padding of a structure
 #include <assert.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --verbose --timelimit 6s
+// run: --verbose --steplimit 1G
 // output: may change
 // no-output: proved [assertion]
 #include <assert.h>

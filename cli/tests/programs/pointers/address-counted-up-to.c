@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --64 --checks division --timelimit 2s
+// run: --64 --checks division --steplimit 400M
 // output: unknown [division-by-zero] `1 / x`
 // The loop counts up to an address that it reads from a union, so the store changes `x`.
 int x = 1;

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --64 --timelimit 3s
+// run: --64 --steplimit 600M
 // output: bits of an address
 // The assertion fails if the program is not position-independent.
 #include <assert.h>

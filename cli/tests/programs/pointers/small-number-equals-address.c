@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --64 --checks division --timelimit 2s
+// run: --64 --checks division --steplimit 400M
 // output: comparison of an address with an input
 // The address of `x` fits into an `int` in some placements, as in a program that is linked with -no-pie.
 int __VERIFIER_nondet_int(void);

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --preset absint --verbose -D_DEFAULT_SOURCE --timelimit 6s
+// run: --preset absint --verbose -D_DEFAULT_SOURCE --steplimit 1G
 // output: unknown [null-dereference] `user->pw_dir[0]`
 // no-output: unknown [null-dereference] `user->pw_name[0]`
 // For the line `+` in /etc/passwd, glibc gives only a name.

@@ -1,7 +1,7 @@
 // expect: UNKNOWN
 // run: --explain-unknown
 // output: call of 'getcontext'
-// no-output: the time limit was reached
+// no-output: limit was reached
 // Nothing is left to search, although the loop has no bound.
 #include <stdio.h>
 #include <stdlib.h>

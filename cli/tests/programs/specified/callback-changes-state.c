@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --64 --preset absint --timelimit 6s
+// run: --64 --preset absint --steplimit 1G
 // output: assert(!seen)
 #include <assert.h>
 #include <ftw.h>

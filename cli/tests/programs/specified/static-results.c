@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --64 --preset absint --checks assertions --timelimit 6s
+// run: --64 --preset absint --checks assertions --steplimit 1G
 // output: 5 open lines
 // Two results may or may not be one object, and the second call may overwrite the first result.
 #include <assert.h>

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --cc arm-none-eabi-gcc -mcpu=cortex-m3 -mthumb --verbose --timelimit 5s
+// run: --cc arm-none-eabi-gcc -mcpu=cortex-m3 -mthumb --verbose --steplimit 1G
 // output: the deletion of another task
 // no-output: proved [out-of-bounds-write] `counts
 #include "tasks.h"

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --cc arm-none-eabi-gcc -mcpu=cortex-m3 -mthumb --stop-on-fail -DtraceTASK_SWITCHED_IN()=switches++ --timelimit 3s
+// run: --cc arm-none-eabi-gcc -mcpu=cortex-m3 -mthumb --stop-on-fail -DtraceTASK_SWITCHED_IN()=switches++ --steplimit 600M
 // output: the macro 'traceTASK_SWITCHED_IN'
 #include "tasks.h"
 int switches;

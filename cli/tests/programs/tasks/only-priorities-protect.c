@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --cc arm-none-eabi-gcc -mcpu=cortex-m3 -mthumb --stop-on-fail --timelimit 3s
+// run: --cc arm-none-eabi-gcc -mcpu=cortex-m3 -mthumb --stop-on-fail --steplimit 600M
 // output: priorities of tasks
 #include "tasks.h"
 // The urgent task needs no critical section, but no proof relies on that.

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --cc arm-none-eabi-gcc -mcpu=cortex-m3 -mthumb --stop-on-fail -DconfigUSE_PREEMPTION=0 --timelimit 3s
+// run: --cc arm-none-eabi-gcc -mcpu=cortex-m3 -mthumb --stop-on-fail -DconfigUSE_PREEMPTION=0 --steplimit 600M
 // output: without preemption
 #include "tasks.h"
 static unsigned count;

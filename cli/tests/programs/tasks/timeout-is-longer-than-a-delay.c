@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --cc arm-none-eabi-gcc -mcpu=cortex-m3 -mthumb --stop-on-fail --timelimit 3s
+// run: --cc arm-none-eabi-gcc -mcpu=cortex-m3 -mthumb --stop-on-fail --steplimit 600M
 // output: their delays
 #include "tasks.h"
 static SemaphoreHandle_t is_done;

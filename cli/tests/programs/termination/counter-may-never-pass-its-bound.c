@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --checks termination --timelimit 3s
+// run: --checks termination --steplimit 600M
 // output: a loop or recursion is not shown to end
 // no-output: ends, as
 int __VERIFIER_nondet_int(void);

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --checks termination --timelimit 3s --checks default
+// run: --checks termination --steplimit 600M --checks default
 // output: a loop or recursion is not shown to end
 // no-output: ends, as
 #include <stdlib.h>

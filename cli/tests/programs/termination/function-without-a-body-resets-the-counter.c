@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --checks termination --verbose --timelimit 1s
+// run: --checks termination --verbose --steplimit 300M
 // output: Verification result: UNKNOWN
 // no-output: ends, as
 void update(int *);

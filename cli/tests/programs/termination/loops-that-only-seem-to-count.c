@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --checks termination --verbose --timelimit 2s
+// run: --checks termination --verbose --steplimit 400M
 // output: a loop or recursion is not shown to end
 // no-output: ends, as
 // No loop ends for all inputs, and each of them changes memory, so no hang is found.

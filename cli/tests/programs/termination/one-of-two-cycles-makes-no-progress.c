@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --checks termination --verbose --timelimit 2s
+// run: --checks termination --verbose --steplimit 400M
 // output: ends, as `levels` decreases
 // no-output: ends, as `depth`
 // no-output: ends, as `same`

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --timelimit 3s
+// run: --steplimit 600M
 // output: 1 open line
 #include <assert.h>
 #include <pthread.h>

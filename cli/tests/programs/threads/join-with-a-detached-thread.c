@@ -1,5 +1,5 @@
 // expect: FALSE
-// run: --timelimit 5s
+// run: --steplimit 1G
 // output: error[precondition]
 #include <pthread.h>
 

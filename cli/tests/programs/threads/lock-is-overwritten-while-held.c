@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --timelimit 1s
+// run: --steplimit 300M
 // output: a lock that has been overwritten while it was held
 #include <pthread.h>
 

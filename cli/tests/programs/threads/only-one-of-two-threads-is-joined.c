@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --timelimit 2s
+// run: --steplimit 400M
 // output: unknown [data-race] `count`
 // The race needs an input that is not found, and the join of the other thread does not exclude it.
 #include <pthread.h>

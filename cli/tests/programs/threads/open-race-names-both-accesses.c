@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --timelimit 5s --checks data-race
+// run: --steplimit 1G --checks data-race
 // output: it holds no lock, and may race with the access at open-race-names-both-accesses.c:
 #include <pthread.h>
 

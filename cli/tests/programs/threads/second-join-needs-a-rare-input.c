@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --timelimit 2s
+// run: --steplimit 400M
 // output: unknown [precondition] `pthread_join
 // The search does not get so far, so that a wrong proof would show. The second join of a thread is undefined.
 #include <pthread.h>

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --timelimit 5s
+// run: --steplimit 1G
 // output: 'putc_unlocked' in a program with threads
 #include <pthread.h>
 #include <stdio.h>

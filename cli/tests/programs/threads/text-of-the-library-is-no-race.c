@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --checks data-race --timelimit 2s
+// run: --checks data-race --steplimit 400M
 // output: being only read
 // no-output: error[data-race]
 // The model creates the message when the first thread asks for it, but glibc has it in a constant table.

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --timelimit 5s
+// run: --steplimit 1G
 // output: the identifier of a thread that has ended
 #include <pthread.h>
 

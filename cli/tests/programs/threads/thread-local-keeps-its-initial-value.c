@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --timelimit 3s --verbose
+// run: --steplimit 600M --verbose
 // output: unknown [assertion]
 // The search misses the input, so that a wrong proof would show.
 #include <assert.h>

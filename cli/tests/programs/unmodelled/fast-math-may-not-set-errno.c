@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: -fno-math-errno --timelimit 3s
+// run: -fno-math-errno --steplimit 600M
 // output: errno
 #include <assert.h>
 #include <errno.h>

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: -ffinite-math-only --timelimit 3s
+// run: -ffinite-math-only --steplimit 600M
 // output: a floating-point result under -ffast-math
 #include <assert.h>
 #include <math.h>

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: -ffast-math --timelimit 3s
+// run: -ffast-math --steplimit 600M
 // output: a floating-point result under -ffast-math
 #include <assert.h>
 int main(void) {

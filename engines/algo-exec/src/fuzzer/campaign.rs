@@ -13,6 +13,7 @@ use indexmap::IndexMap;
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
 use rustc_hash::FxBuildHasher;
+use steps::Cost;
 
 use super::corpus::{self, Corpus, Entry};
 use super::dictionary::Dictionary;
@@ -366,6 +367,8 @@ impl Campaign {
 
     /// Updates the corpus and the schedules after a run.
     fn learn(&mut self, Run { inputs, origin, end, .. }: &Run) {
+        steps::charge(Cost::FUZZING_INPUT, inputs.positions.len());
+        steps::charge(Cost::FUZZING_RUN, 1);
         let jumps = self.machine.jumps();
         let (length, work) = (end.as_ref().map(|_| jumps), jumps + RUN_WORK);
         self.work += work;

@@ -112,8 +112,8 @@ impl Frontier {
         path.push(negated);
         let mut solver = Solver::default();
         self.work += SOLVER_WORK;
-        let polled = cx.share(std::time::Duration::MAX / 2);
-        solver.sat().stop_when(move || polled.check().is_err());
+        let allowance = cx.allowance_probe();
+        solver.sat().stop_when(move || allowance().is_zero());
         let mut check = |words: &[Word]| {
             words.iter().try_for_each(|&word| solver.blast(&query.circuit, word))?;
             if solver.gates() > MAX_GATES {

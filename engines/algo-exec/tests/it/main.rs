@@ -4,7 +4,6 @@
 mod fuzzer;
 
 use std::cell::Cell;
-use std::time::Duration;
 
 use cpa_core::{Budget, CancelToken, Cx, Stop};
 
@@ -16,10 +15,6 @@ impl Budget for StepBudget {
         let left = self.0.get().checked_sub(1).ok_or(Stop::Timeout)?;
         self.0.set(left);
         Ok(())
-    }
-
-    fn remaining(&self) -> Option<Duration> {
-        None
     }
 }
 

@@ -4,21 +4,20 @@
 
 mod encoding;
 
-use std::time::Duration;
-
 use cpa_core::Cx;
 use numeric::Interval;
 use rustc_hash::FxHashMap;
 use smt::Terms;
-use smt::solver::{Limits, Solver};
+use smt::solver::{Allowance, Limits, Solver};
 use smt_z3::{Z3Config, Z3Solver};
+use steps::Steps;
 
 use crate::error::Result;
 use crate::prover::encoding::Encoder;
 use crate::term::store::{CondId, CondKind, TermStore};
 
-/// The timeout of a query.
-const QUERY: Duration = Duration::from_millis(300);
+/// The step limit of a query.
+const QUERY_STEPS: Steps = Steps::mega(300);
 
 /// A caching entailment checker.
 pub(crate) struct Prover<'a> {
@@ -114,8 +113,11 @@ impl<'a> Prover<'a> {
         for formula in formulas {
             self.solver.assert(&self.encoder.smt, formula);
         }
-        let interrupt = Limits { interrupt: Some(self.cx.cancel_token().flag()), ..Limits::none() };
-        let limits = interrupt.at_most(QUERY);
+        let limits = Limits {
+            steps: Some(QUERY_STEPS),
+            allowance: Some(Allowance::new(self.cx.allowance_probe())),
+            interrupt: Some(self.cx.cancel_token().flag()),
+        };
         let answer = self.solver.check(&mut self.encoder.smt, &[], &limits).is_unsat();
         self.solver.pop();
 

@@ -7,6 +7,7 @@ use cpa_core::Stop;
 use num_integer::gcd;
 use numeric::polynomial::{Polynomial, monomial_quotient};
 use numeric::ring::Integers;
+use steps::Cost;
 
 use crate::error::Result;
 
@@ -77,6 +78,7 @@ impl Poly {
 
     /// Reduces a fraction to lowest terms and enforces the size limits.
     fn from_parts(mut summands: Polynomial<Atom, i128>, divisor: i128) -> Result<Poly> {
+        steps::charge(Cost::POLYNOMIAL, 1);
         let small = summands.values().all(|c| c.unsigned_abs() <= COEFFICIENT);
         too_large(
             (small && summands.len() <= SUMMANDS && summands.degree() <= DEGREE).then_some(()),

@@ -4,19 +4,18 @@
 //! The surviving candidates hold initially and are preserved by every segment, so they hold at
 //! every visit of their cut point.
 
-use std::time::Duration;
-
 use cpa_core::{Cx, Stop};
 use itertools::Itertools;
 use smt::{TermId, Terms};
+use steps::Steps;
 
 use crate::houdini::instantiation::Goals;
 use crate::houdini::nonlinear::unproved;
 use crate::houdini::{Batch, Candidate, Candidates, fixpoint};
 use crate::system::TransitionSystem;
 
-/// The brief and the full timeout of a query.
-const TIMEOUTS: [Duration; 2] = [Duration::from_millis(250), Duration::from_secs(2)];
+/// The brief and the full step limit of a query.
+const QUERY_STEPS: [Steps; 2] = [Steps::mega(250), Steps::giga(2)];
 
 /// How nonlinear arithmetic is decided.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -109,7 +108,7 @@ impl TransitionSystem {
             }
         }
         let any = manager.terms.or_all(&violations);
-        batch.escalate(cx, manager, any, TIMEOUTS)
+        batch.escalate(cx, manager, any, QUERY_STEPS)
     }
 }
 

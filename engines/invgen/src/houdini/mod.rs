@@ -7,13 +7,13 @@ pub(crate) mod loops;
 pub mod nonlinear;
 
 use std::collections::VecDeque;
-use std::time::Duration;
 
 use algo_bmc::query::{Answer, ask};
 use cpa_core::{Cx, Stop};
 use cpa_predicate::Manager;
 use itertools::Itertools;
 use smt::{TermId, Value};
+use steps::Steps;
 
 /// After this many undecided claims, all remaining ones count as failing.
 const MAX_UNANSWERED: u32 = 6;
@@ -78,7 +78,7 @@ impl<K: Copy + PartialEq> Batch<K> {
         cx: &Cx,
         manager: &mut Manager,
         any: TermId,
-        [brief, full]: [Duration; 2],
+        [brief, full]: [Steps; 2],
     ) -> Result<Vec<K>, Stop> {
         let single = self.claims.len() < 2;
         match self.check(cx, manager, any, if single { full } else { brief })? {
@@ -117,10 +117,10 @@ impl<K: Copy + PartialEq> Batch<K> {
         cx: &Cx,
         manager: &mut Manager,
         goal: TermId,
-        timeout: Duration,
+        max_steps: Steps,
     ) -> Result<Answer<Vec<K>>, Stop> {
         let formulas = [&self.assumptions[..], &[goal]].concat();
-        ask(cx, manager, &formulas, Some(timeout), |manager, model| {
+        ask(cx, manager, &formulas, Some(max_steps), |manager, model| {
             let values = model.values(&manager.terms, &self.negations()).into_iter().flatten();
             values
                 .positions(|value| value == Value::Bool(true))

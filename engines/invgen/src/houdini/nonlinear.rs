@@ -3,15 +3,14 @@
 //! with uninterpreted products and lemmas ([`smt_algebra`]). This is incomplete, but cheap enough
 //! to try many candidates.
 
-use std::time::Duration;
-
 use algo_bmc::query::{Answer, ask};
 use cpa_core::{Cx, Stop};
 use cpa_predicate::Manager;
 use smt::{TermId, Terms};
+use steps::Steps;
 
-/// The timeout of a linearised query.
-const TIMEOUT: Duration = Duration::from_millis(250);
+/// The step limit of a linearised query.
+const QUERY_STEPS: Steps = Steps::mega(250);
 /// The maximum number of cases sent to the solver.
 const CASES: usize = 12;
 
@@ -24,7 +23,7 @@ fn refuted(cx: &Cx, manager: &mut Manager, case: TermId) -> Result<bool, Stop> {
     if smt_algebra::has_product(&manager.terms, free) {
         return Ok(false);
     }
-    Ok(ask(cx, manager, &[free], Some(TIMEOUT), |_, _| ())? == Answer::Unsat)
+    Ok(ask(cx, manager, &[free], Some(QUERY_STEPS), |_, _| ())? == Answer::Unsat)
 }
 
 /// Whether `formula` is shown unsatisfiable.

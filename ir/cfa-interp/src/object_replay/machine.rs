@@ -10,6 +10,7 @@ use cfa::{
     Module, NodeId, ObjectId, ObjectOp, Op, Role, Scope, VarId,
 };
 use rustc_hash::{FxHashMap, FxHashSet};
+use steps::Cost;
 
 use super::stack::{Slots, Stack};
 use crate::objects::{Kind, Objects, Provenance, Range, Value};
@@ -174,6 +175,7 @@ impl<'p> Machine<'p> {
 
     /// Executes an edge, and returns the next node.
     pub(crate) fn execute(&mut self, at: usize) -> Result<NodeId, Stop> {
+        steps::charge(Cost::OBJECT_STEP, 1);
         let edge = &self.graph.edges[at];
         if let Op::Call { callee, ref args, .. } = edge.op {
             let values = self.arguments(args)?;

@@ -7,6 +7,7 @@
 use std::hash::{Hash, Hasher};
 
 use cpa_core::interleaving::ThreadId;
+use steps::Cost;
 use twox_hash::XxHash3_128;
 
 use super::races::Record;
@@ -53,6 +54,7 @@ struct Writer<'w, 'p> {
 
 impl Writer<'_, '_> {
     fn provenance(&mut self, provenance: Provenance, text: &mut Text) {
+        steps::charge(Cost::FINGERPRINT, 1);
         match provenance {
             Provenance::None => text.write_u8(0),
             Provenance::ByAddress => text.write_u8(1),

@@ -131,7 +131,7 @@ fn ic3_reports_a_feasible_unwinding() {
 fn an_exhausted_budget_loses_no_answer() {
     let mut ctx = Ctx::new(Mode::Signed(32));
     let query = counting_to_five(&mut ctx, 2);
-    let config = PortfolioConfig { engine_allowance: Duration::from_nanos(1), ..untimed() };
+    let config = PortfolioConfig { engine_allowance: Steps::new(1), ..untimed() };
     let hints = one_location(&query);
     let result = Portfolio::new(config).solve(&mut ctx.terms, &query, &hints, &Limits::none());
     assert!(matches!(result, PathResult::Infeasible(_)), "{result:?}");

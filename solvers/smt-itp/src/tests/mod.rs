@@ -9,12 +9,12 @@ mod random;
 use crate::graph::Path;
 use crate::task::Task;
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use super::*;
 use smt::path::Stmt;
 use smt::solver::Limits;
 use smt::term::{ArrayValue, BvBin, BvCmp, Sort, SymId, TermId, Terms, Value};
+use steps::Steps;
 
 /// How the program's numbers are modelled.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -238,10 +238,10 @@ pub(super) fn replay(terms: &Terms, query: &PathQuery, witness: &Witness) {
 /// The default configuration without timeouts.
 pub(super) fn untimed() -> PortfolioConfig {
     PortfolioConfig {
-        engine_timeout: Duration::MAX,
-        attempt_timeout: Duration::MAX,
-        engine_allowance: Duration::MAX,
-        fixpoint_allowance: Duration::MAX,
+        engine_steps: Steps::MAX,
+        attempt_steps: Steps::MAX,
+        engine_allowance: Steps::MAX,
+        fixpoint_allowance: Steps::MAX,
         ..PortfolioConfig::default()
     }
 }

@@ -5,13 +5,13 @@ mod interface;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
 
 use proptest::prelude::*;
+use steps::Steps;
 
 use super::context::{Context, c_string, text};
 use super::{Z3Config, Z3Logic, Z3Solver};
-use smt::solver::{CheckResult, Limits, Solver, TimeLeft};
+use smt::solver::{Allowance, CheckResult, Limits, Solver};
 use smt::term::{BvBin, BvCmp, FpBin, FpUn, Sort, TermId, Terms, Value};
 use smt::testing::reference::{Decoder, Env, env_value};
 
@@ -227,21 +227,23 @@ fn limits_end_a_call_and_the_solver_stays_usable() {
             _ => panic!("factoring is intractable"),
         };
         // Only a limit can end these calls, so the outcome is independent of the machine's speed.
-        for timeout in [Duration::ZERO, Duration::from_nanos(1)] {
-            assert_eq!(reason(&Limits::time(timeout)), "timeout");
+        for steps in [Steps::ZERO, Steps::mega(10)] {
+            let watch = steps::Stopwatch::start();
+            assert_eq!(reason(&Limits::none().at_most(steps)), "out of steps");
+            assert!(watch.elapsed() >= steps);
         }
-        let exhausted = Some(TimeLeft::new(|| Duration::ZERO));
-        assert_eq!(reason(&Limits { left: exhausted, ..Limits::none() }), "interrupted");
+        let exhausted = Some(Allowance::new(|| Steps::ZERO));
+        assert_eq!(reason(&Limits { allowance: exhausted, ..Limits::none() }), "interrupted");
 
         // Handshake: the budget is queried after the initial test of the flag, so raising the flag
         // from there interrupts a call that has started. The second call never starts.
         let flag = Arc::new(AtomicBool::new(false));
         let interrupt = Some(Arc::clone(&flag));
-        let left = Some(TimeLeft::new(move || {
+        let allowance = Some(Allowance::new(move || {
             flag.store(true, Ordering::Relaxed);
-            Duration::MAX
+            Steps::MAX
         }));
-        let limits = Limits { interrupt, left, timeout: None };
+        let limits = Limits { interrupt, allowance, steps: None };
         for _ in 0..2 {
             assert_eq!(reason(&limits), "interrupted");
         }

@@ -9,7 +9,6 @@
 //! With Z3 5.3.2, it refutes a labelled sum of ten doubles in 0.6 s, against 16 s for the general
 //! solver.
 
-use smt::solver::Limits;
 use smt::term::{canonical_nan, int_limits, integer_indefinite};
 use smt::{BvBin, Error, FpBin, FpCmp, FpUn, Rounding, Sort, Term, TermId, Terms};
 use z3::ast::{Ast, Bool, Dynamic, Float, RoundingMode};
@@ -187,7 +186,7 @@ impl Translator {
         }
         let result = self.fresh(c"result", sort)?;
         let tactics = [c"simplify", c"fpa2bv", c"simplify"];
-        let goal = self.context.apply(&tactics, &[result.eq(value)], &Limits::none())?;
+        let goal = self.context.apply(&tactics, &[result.eq(value)])?;
         for formula in self.context.formulas(&goal)? {
             if matches!(formula.decl().kind(), DeclKind::Eq | DeclKind::Iff)
                 && let [a, b] = &formula.children()[..]

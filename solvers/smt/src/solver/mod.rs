@@ -13,8 +13,8 @@ mod model;
 mod recorded;
 mod timed;
 
-pub use clock::{Deadline, Stopwatch, ThreadClock};
-pub use limits::{Limits, TimeLeft};
+pub use clock::ThreadClock;
+pub use limits::{Allowance, Limits};
 pub use model::{Assignment, Model};
 pub use recorded::Recorded;
 pub use timed::Timed;

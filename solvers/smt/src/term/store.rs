@@ -4,6 +4,7 @@
 use indexmap::IndexSet;
 use rustc_hash::{FxBuildHasher, FxHashMap};
 use std::sync::Arc;
+use steps::Cost;
 
 use super::identity::StoreId;
 use super::ids::{Sort, SymId, TermId, Value};
@@ -283,6 +284,7 @@ impl Terms {
 
     /// The id of a node, which the caller has simplified.
     pub(super) fn intern(&mut self, node: Term) -> TermId {
+        steps::charge(Cost::TERM, 1);
         let (index, new) = self.nodes.insert_full(node);
         let id = TermId(u32::try_from(index).expect("fewer than 2^32 terms"));
         if new {

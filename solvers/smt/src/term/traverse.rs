@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use rustc_hash::{FxHashMap, FxHashSet};
+use steps::Cost;
 
 use super::ids::{SymId, TermId};
 use super::node::Term;
@@ -29,6 +30,7 @@ impl Terms {
         let mut stack: Vec<(TermId, bool)> = roots.iter().rev().map(|&t| (t, false)).collect();
         while let Some((t, expanded)) = stack.pop() {
             if expanded {
+                steps::charge(Cost::TERM_VISIT, 1);
                 order.push(t);
                 continue;
             }

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The steps of each pass and each engine, and the checks that they have decided.
+
+use std::collections::BTreeMap;
+
+use cpa_core::{CheckId, Statistics};
+use steps::Steps;
+use verifier::Work;
+
+/// The work of one pass, or of one stage without passes, over all searches.
+#[derive(Clone)]
+struct Effort {
+    stage: String,
+    pass: Option<&'static str>,
+    steps: Steps,
+    has_pass_ended: bool,
+}
+
+/// All efforts of a run, in the order in which they have begun.
+#[derive(Clone, Default)]
+pub(crate) struct Efforts {
+    all: Vec<Effort>,
+    /// The index of the effort that has worked last.
+    current: Option<usize>,
+    /// For each check, the index of the effort that has first decided it.
+    deciders: BTreeMap<CheckId, usize>,
+}
+
+impl Efforts {
+    pub(crate) fn add(&mut self, work: &Work<'_>) {
+        let is_same = |effort: &Effort| effort.stage == work.stage && effort.pass == work.pass;
+        let index = self.all.iter().position(is_same).unwrap_or(self.all.len());
+        if index == self.all.len() {
+            let (stage, pass) = (work.stage.to_owned(), work.pass);
+            self.all.push(Effort { stage, pass, steps: Steps::ZERO, has_pass_ended: false });
+        }
+        self.all[index].steps += work.steps;
+        self.all[index].has_pass_ended |= work.ends_pass;
+        self.current = Some(index);
+    }
+
+    /// Records that the latest work has decided a check.
+    pub(crate) fn credit(&mut self, check: CheckId) {
+        if let Some(current) = self.current {
+            self.deciders.entry(check).or_insert(current);
+        }
+    }
+
+    /// The steps of all stages.
+    pub(crate) fn steps(&self) -> Steps {
+        self.all.iter().map(|effort| effort.steps).sum()
+    }
+
+    /// A line for each effort. A proof that was withdrawn no longer passes `is_decided`, and does not count.
+    pub(crate) fn statistics(&self, is_decided: impl Fn(CheckId) -> bool) -> Statistics {
+        let mut counts = vec![0_usize; self.all.len()];
+        for (&check, &index) in &self.deciders {
+            if is_decided(check) {
+                counts[index] += 1;
+            }
+        }
+        let mut statistics = Statistics::default();
+        for (Effort { stage, pass, steps, has_pass_ended }, count) in self.all.iter().zip(counts) {
+            let decided =
+                format!("{count} {} decided", if count == 1 { "check" } else { "checks" });
+            statistics = if let Some(pass) = pass {
+                let ending = if *has_pass_ended { "ended" } else { "did not end" };
+                let text = format!("{steps:.1} steps, {ending}, {decided}");
+                statistics.with(format!("Pass {pass}"), text)
+            } else {
+                statistics.with(format!("Engine {stage}"), format!("{steps:.1} steps, {decided}"))
+            };
+        }
+        statistics.with("Total steps of passes and engines", self.steps())
+    }
+}

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The logical clock of each thread.
+//!
+//! The clock is thread-local for the same reason as the CPU clock that it replaces: work is done deep
+//! inside data structures, which know nothing of budgets. Only differences of its readings are visible.
+
+use std::cell::Cell;
+use std::marker::PhantomData;
+
+use crate::{Cost, Steps};
+
+thread_local! {
+    static CLOCK: Cell<Steps> = const { Cell::new(Steps::ZERO) };
+}
+
+/// Advances the clock of this thread by the cost of `count` operations.
+#[inline]
+pub fn charge(cost: Cost, count: usize) {
+    advance(cost.of(count));
+}
+
+/// Advances the clock of this thread, as by the work that another thread has done for it.
+#[inline]
+pub fn advance(steps: Steps) {
+    CLOCK.with(|clock| clock.set(clock.get() + steps));
+}
+
+/// Measures the work of the thread that has started it.
+#[derive(Clone, Copy, Debug)]
+pub struct Stopwatch {
+    start: Steps,
+    /// A reading means nothing on another thread.
+    not_send: PhantomData<*const ()>,
+}
+
+impl Stopwatch {
+    /// A stopwatch that starts now.
+    pub fn start() -> Self {
+        Self { start: CLOCK.get(), not_send: PhantomData }
+    }
+
+    /// The work since the start.
+    pub fn elapsed(self) -> Steps {
+        CLOCK.get().saturating_sub(self.start)
+    }
+}
+
+/// A future reading of the clock of the thread that has set it.
+#[derive(Clone, Copy, Debug)]
+pub struct Deadline {
+    watch: Stopwatch,
+    steps: Steps,
+}
+
+impl Deadline {
+    /// The deadline after this much more work.
+    pub fn after(steps: Steps) -> Self {
+        Self { watch: Stopwatch::start(), steps }
+    }
+
+    /// The work until the deadline; zero if it has passed.
+    pub fn left(self) -> Steps {
+        self.steps.saturating_sub(self.watch.elapsed())
+    }
+
+    /// Whether the deadline has passed.
+    pub fn is_over(self) -> bool {
+        self.left().is_zero()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_work_of_the_own_thread_counts() {
+        let deadline = Deadline::after(Steps::mega(3));
+        std::thread::spawn(|| advance(Steps::giga(1))).join().unwrap();
+        advance(Steps::mega(2));
+        assert_eq!(deadline.left(), Steps::mega(1));
+        advance(Steps::mega(2));
+        assert!(deadline.is_over());
+    }
+}

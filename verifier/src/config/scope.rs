@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The configurations in which an option has an effect.
+//!
+//! The stages of a portfolio have their own options, in the schedule. So only the options of the run as
+//! a whole apply to a portfolio.
+
+use std::fmt;
+
+use super::{Config, InitialPrecision, Technique};
+
+/// The part of the verifier that reads an option.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Scope {
+    Run,
+    Schedule,
+    Slicing,
+    Randomness,
+    Analysis,
+    LoopAbstraction,
+    AbstractInterpretation,
+    HeapPasses,
+    Fuzzer,
+    Interpreter,
+    Smt,
+    Unrolling,
+    KInduction,
+    Exploration,
+    Bam,
+    PathCheck,
+    /// The named domain of an exploration.
+    Domain(&'static str),
+    PredicateBlocks,
+    PredicatesWithoutBam,
+    Numerical,
+    OctagonRefinement,
+}
+
+impl Scope {
+    /// Whether a run with this configuration has the part.
+    pub(super) fn is_used_by(self, config: &Config) -> bool {
+        let uses = |scope: Self| scope.is_used_by(config);
+        let runs = |technique| !config.is_portfolio() && config.algorithm == technique;
+        let interprets =
+            |name| runs(Technique::AbstractInterpretation) && config.absint_domain.name == name;
+        let refines = || uses(Self::Exploration) && !config.explores_module();
+        match self {
+            Self::Run => true,
+            Self::Schedule => config.restart.is_none(),
+            Self::Slicing => !config.needs_loop_sites(),
+            Self::Randomness => config.is_portfolio() || uses(Self::Fuzzer),
+            Self::Analysis => !config.is_portfolio(),
+            Self::LoopAbstraction => !config.is_portfolio() && config.loop_abstraction,
+            Self::AbstractInterpretation => runs(Technique::AbstractInterpretation),
+            Self::HeapPasses => interprets("memory"),
+            Self::Fuzzer => runs(Technique::Execution),
+            Self::Interpreter => runs(Technique::Execution) || runs(Technique::BranchAndBound),
+            Self::Smt => refines() || uses(Self::Unrolling),
+            Self::Unrolling => runs(Technique::Bmc) || runs(Technique::KInduction),
+            Self::KInduction => runs(Technique::KInduction),
+            Self::Exploration => runs(Technique::Cpa) || runs(Technique::Cegar) || uses(Self::Bam),
+            Self::Bam => runs(Technique::Bam),
+            Self::PathCheck => refines() && !uses(Self::Domain("predicate")),
+            Self::Domain(name) => {
+                uses(Self::Exploration) && config.domains.iter().any(|domain| domain.name == name)
+            }
+            Self::PredicateBlocks => uses(Self::Domain("predicate")) && !config.summarize,
+            Self::PredicatesWithoutBam => uses(Self::Domain("predicate")) && !uses(Self::Bam),
+            Self::Numerical => uses(Self::Domain("octagon")) || interprets("octagon"),
+            Self::OctagonRefinement => {
+                uses(Self::Domain("octagon")) && config.octagon_precision == InitialPrecision::Empty
+            }
+        }
+    }
+}
+
+/// A noun phrase, with an example of a preset where that helps.
+impl fmt::Display for Scope {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (what, preset) = match *self {
+            Self::Run => return f.write_str("every run"),
+            Self::Schedule => return f.write_str("a run without restartAlgorithm.configFiles"),
+            Self::Slicing => return f.write_str("a run without loop abstraction"),
+            Self::Domain(name) => {
+                return write!(f, "the {name} analysis, such as --preset {name}");
+            }
+            Self::Randomness => ("a portfolio or the fuzzer", "execution"),
+            Self::Analysis => ("a single analysis", "predicate"),
+            Self::LoopAbstraction => ("loop abstraction", "bmc-la"),
+            Self::AbstractInterpretation => ("abstract interpretation", "absint"),
+            Self::HeapPasses => ("abstract interpretation with the memory domain", "absint"),
+            Self::Fuzzer => ("the fuzzer", "execution"),
+            Self::Interpreter => ("the fuzzer or branch and bound", "execution"),
+            Self::Smt => ("an analysis with path formulas", "predicate"),
+            Self::Unrolling => ("BMC on SMT or k-induction", "bmc"),
+            Self::KInduction => ("k-induction", "kinduction"),
+            Self::Exploration => ("the techniques CPA, CEGAR and BAM", "value"),
+            Self::Bam => ("block-abstraction memoization", "value-bam"),
+            Self::PathCheck => ("CPA, CEGAR or BAM without predicates", "octagon"),
+            Self::PredicateBlocks => ("the predicate analysis without cfa.summarize", "predicate"),
+            Self::PredicatesWithoutBam => ("the predicate analysis without BAM", "predicate"),
+            Self::Numerical => ("a numerical domain", "octagon"),
+            Self::OctagonRefinement => ("the refinement of octagons", "octagon-refiner"),
+        };
+        write!(f, "{what}, such as --preset {preset}")
+    }
+}
