@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The verifier of the automaton: checks every invariant that [`crate::ir`] states.
+//! Checks that programs and modules have the invariants which [`crate::ir`] states.
+
+mod types;
 
 use thiserror::Error;
 
-use crate::exprs::Exprs;
-use crate::ids::{EdgeId, ExprId, NodeId, RegionId, VarId};
-use crate::ir::{CmpOp, ExprKind, IntTy, Op, Scope};
-use crate::program::Program;
+use self::types::Types;
+use crate::{EdgeId, FuncId, Module, NodeId, Op, Program, Region};
 
 /// A broken invariant.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
@@ -24,9 +24,9 @@ pub struct InvalidCfa {
 ///
 /// The first violated invariant.
 pub fn verify(program: &Program) -> Result<(), InvalidCfa> {
-    let mut checked = vec![false; program.exprs.len()];
+    let types = Types::of_program(program);
     for id in program.edge_ids() {
-        edge(program, id, &mut checked)?;
+        edge(program, id, &types)?;
     }
     for id in program.node_ids() {
         node(program, id)?;
@@ -51,6 +51,57 @@ pub fn verify(program: &Program) -> Result<(), InvalidCfa> {
     Ok(())
 }
 
+/// Checks that the reachable code of a module is well formed, in time linear in the size of the module.
+/// If a pass has assigned `regions`, the memory operations must fit them.
+///
+/// # Errors
+///
+/// The first violated invariant.
+pub fn verify_module(module: &Module, regions: Option<&[Region]>) -> Result<(), InvalidCfa> {
+    let graph = &module.graph;
+    if let Some(at) =
+        graph.edges.iter().position(|edge| edge.src.max(edge.dst).index() >= graph.len())
+    {
+        return broken(EdgeId::new(at), "an edge at a node that does not exist");
+    }
+    let (leaving, types) = (graph.leaving(), Types::of_module(module, regions));
+    let belongs_to = |node: NodeId, func| node.index() < graph.len() && graph.func(node) == func;
+    for (index, function) in module.funcs.iter().enumerate() {
+        let (func, Some(body)) = (FuncId::new(index), function.body) else { continue };
+        if !belongs_to(body.entry, func) || !belongs_to(body.exit, func) {
+            return broken(&function.name, "an entry or an exit outside of its function");
+        }
+        if !leaving.of(body.exit.index()).is_empty() {
+            return broken(body.exit, "an exit has leaving edges");
+        }
+    }
+    if !belongs_to(module.start, module.main) {
+        return broken(module.start, "a start outside of the entry function");
+    }
+    let entry = |func: FuncId| module.funcs[func.index()].body.map(|body| body.entry);
+    let mut worklist = Vec::from_iter(entry(module.main).into_iter().chain([module.start]));
+    let mut is_visited = vec![false; graph.len()];
+    while let Some(node) = worklist.pop() {
+        if std::mem::replace(&mut is_visited[node.index()], true) {
+            continue;
+        }
+        let (edges, func) = (leaving.of(node.index()), graph.func(node));
+        branching(node, edges.iter().map(|&at| &graph.edges[at as usize].op))?;
+        for &at in edges {
+            let (id, edge) = (EdgeId::new(at as usize), &graph.edges[at as usize]);
+            if graph.func(edge.dst) != func {
+                return broken(id, "an edge between functions");
+            }
+            types.check(&edge.op, func).or_else(|problem| broken(id, problem))?;
+            worklist.push(edge.dst);
+            if let Op::Call { callee, .. } = edge.op {
+                worklist.extend(entry(callee));
+            }
+        }
+    }
+    Ok(())
+}
+
 fn broken<T>(place: impl std::fmt::Display, problem: impl Into<String>) -> Result<T, InvalidCfa> {
     Err(InvalidCfa { place: place.to_string(), problem: problem.into() })
 }
@@ -67,25 +118,25 @@ fn node(program: &Program, id: NodeId) -> Result<(), InvalidCfa> {
             return broken(id, format!("{edge} is listed as entering but arrives elsewhere"));
         }
     }
-    match node.leaving.as_slice() {
-        [] => Ok(()),
-        [only] => match program.edge(*only).op {
-            Op::Assume { .. } => broken(id, "a single assume edge"),
-            _ => Ok(()),
-        },
-        [yes, no] => match (&program.edge(*yes).op, &program.edge(*no).op) {
-            (Op::Assume { cond: a, truth: true }, Op::Assume { cond: b, truth: false })
-                if a == b =>
-            {
-                Ok(())
-            }
-            _ => broken(id, "two leaving edges that are not complementary"),
-        },
-        _ => broken(id, "more than two leaving edges"),
+    branching(id, node.leaving.iter().map(|&edge| &program.edge(edge).op))
+}
+
+/// Checks that at most one of the operations that leave a node is enabled, and that a branch has both sides.
+fn branching<'o>(id: NodeId, mut leaving: impl Iterator<Item = &'o Op>) -> Result<(), InvalidCfa> {
+    match [leaving.next(), leaving.next(), leaving.next()] {
+        [_, _, Some(_)] => broken(id, "more than two leaving edges"),
+        [Some(Op::Assume { .. }), None, _] => broken(id, "a single assume edge"),
+        [_, None, _] => Ok(()),
+        [
+            Some(Op::Assume { cond: a, truth: true }),
+            Some(Op::Assume { cond: b, truth: false }),
+            _,
+        ] if a == b => Ok(()),
+        _ => broken(id, "two leaving edges that are not complementary"),
     }
 }
 
-fn edge(program: &Program, id: EdgeId, checked: &mut [bool]) -> Result<(), InvalidCfa> {
+fn edge(program: &Program, id: EdgeId, types: &Types<'_>) -> Result<(), InvalidCfa> {
     let edge = program.edge(id);
     let (src, dst) = (program.node(edge.src), program.node(edge.dst));
     if src.func != dst.func {
@@ -104,159 +155,5 @@ fn edge(program: &Program, id: EdgeId, checked: &mut [bool]) -> Result<(), Inval
     {
         return broken(id, "a span outside of the source");
     }
-    let of_var = |var: VarId| -> Result<IntTy, InvalidCfa> {
-        let Some(info) = program.vars.get(var.index()) else {
-            return broken(id, format!("{var} does not exist"));
-        };
-        match info.scope {
-            Scope::Local(func) if func != src.func => {
-                broken(id, format!("{} belongs elsewhere", info.name))
-            }
-            _ => Ok(info.ty),
-        }
-    };
-    let mut operand = |expr: ExprId| -> Result<IntTy, InvalidCfa> {
-        check_expr(program, expr, checked, id)?;
-        for var in program.exprs.vars(expr) {
-            of_var(var)?;
-        }
-        Ok(program.exprs.ty(expr))
-    };
-    let pointer = program.machine.size_type();
-    let fits = |region: RegionId, ty: IntTy| {
-        program
-            .regions
-            .get(region.index())
-            .is_some_and(|region| region.width.is_none_or(|width| width == ty.bits))
-    };
-    match &edge.op {
-        Op::Skip | Op::Unsupported { .. } => {}
-        Op::Object(_) => return broken(id, "an operation of the object-level IR"),
-        Op::Assume { cond, .. } => {
-            operand(*cond)?;
-        }
-        Op::Assign { var, value } => {
-            if of_var(*var)? != operand(*value)? {
-                return broken(id, "an assignment between different types");
-            }
-        }
-        Op::Havoc { var, .. } => {
-            of_var(*var)?;
-        }
-        Op::Load { var, addr, region } => {
-            let ty = of_var(*var)?;
-            if operand(*addr)? != pointer || !fits(*region, ty) {
-                return broken(id, "a load with wrong types");
-            }
-        }
-        Op::Store { addr, value, region } => {
-            let ty = operand(*value)?;
-            if operand(*addr)? != pointer || !fits(*region, ty) {
-                return broken(id, "a store with wrong types");
-            }
-        }
-        Op::Alloc { var, size, region, .. } => {
-            if of_var(*var)? != pointer
-                || operand(*size)? != pointer
-                || region.index() >= program.regions.len()
-            {
-                return broken(id, "an allocation with wrong types");
-            }
-        }
-        Op::Free { addr } => {
-            if operand(*addr)? != pointer {
-                return broken(id, "an address of a wrong type");
-            }
-        }
-        Op::Zero { addr, size, region } => {
-            if operand(*addr)? != pointer
-                || operand(*size)? != pointer
-                || region.index() >= program.regions.len()
-            {
-                return broken(id, "a zeroing with wrong types");
-            }
-        }
-        Op::Call { callee, args, result } => {
-            let function = program.func(*callee);
-            if function.body.is_none() {
-                return broken(id, "a call of a function without a body");
-            }
-            if args.len() != function.params.len() {
-                return broken(id, "a call with a wrong number of arguments");
-            }
-            for (arg, param) in args.iter().zip(&function.params) {
-                if operand(*arg)? != program.var(*param).ty {
-                    return broken(id, "an argument of a wrong type");
-                }
-            }
-            if let Some(result) = result {
-                match function.ret {
-                    Some(ret) if program.var(ret).ty == of_var(*result)? => {}
-                    _ => return broken(id, "a call with a result of a wrong type"),
-                }
-            }
-        }
-    }
-    Ok(())
-}
-
-/// Checks the types of an expression and of all expressions below it.
-fn check_expr(
-    program: &Program,
-    root: ExprId,
-    checked: &mut [bool],
-    at: EdgeId,
-) -> Result<(), InvalidCfa> {
-    let exprs = &program.exprs;
-    let mut todo = vec![root];
-    while let Some(id) = todo.pop() {
-        if std::mem::replace(&mut checked[id.index()], true) {
-            continue;
-        }
-        if let Err(problem) = check_node(program, exprs, id) {
-            return broken(at, format!("{id}: {problem}"));
-        }
-        todo.extend(exprs.operands(id));
-    }
-    Ok(())
-}
-
-fn check_node(program: &Program, exprs: &Exprs, id: ExprId) -> Result<(), &'static str> {
-    let expr = exprs.get(id);
-    let ty = |id: ExprId| exprs.ty(id);
-    if exprs.operands(id).any(|operand| operand >= id) {
-        return Err("an operand with a greater id");
-    }
-    if !matches!(expr.ty.bits, 8 | 16 | 32 | 64) {
-        return Err("a type of unknown width");
-    }
-    let right = match expr.kind {
-        ExprKind::Const(value) => expr.ty.wrap(value) == value,
-        ExprKind::Var(var) => program.vars.get(var.index()).is_some_and(|info| info.ty == expr.ty),
-        ExprKind::Unary(_, a) => ty(a) == expr.ty,
-        ExprKind::Binary(_, a, b) => ty(a) == expr.ty && ty(b) == expr.ty,
-        ExprKind::Cmp(CmpOp::Eq | CmpOp::Ne | CmpOp::Lt | CmpOp::Le, a, b) => {
-            ty(a) == ty(b) && expr.ty == IntTy::INT
-        }
-        ExprKind::Not(_) | ExprKind::And(..) | ExprKind::Or(..) => expr.ty == IntTy::INT,
-        ExprKind::Ite(_, a, b) => ty(a) == expr.ty && ty(b) == expr.ty,
-        ExprKind::Cast(_) => true,
-        ExprKind::Float(_, float, a, b) => {
-            ty(a) == float.bits() && ty(b) == float.bits() && expr.ty == float.bits()
-        }
-        ExprKind::FloatFn(_, float, a) => ty(a) == float.bits() && expr.ty == float.bits(),
-        ExprKind::FloatCmp(op, float, a, b) => {
-            op != CmpOp::Ne
-                && ty(a) == float.bits()
-                && ty(b) == float.bits()
-                && expr.ty == IntTy::INT
-        }
-        ExprKind::FloatFromInt(float, _) => expr.ty == float.bits(),
-        ExprKind::FloatToInt(float, a) => ty(a) == float.bits(),
-        ExprKind::Pointer(_) => false,
-        ExprKind::FloatToFloat(float, a) => {
-            ty(a) == float.bits() && expr.ty == float.other().bits()
-        }
-    };
-    if right { Ok(()) } else { Err("an expression with wrong types") }
+    types.check(&edge.op, src.func).or_else(|problem| broken(id, problem))
 }

@@ -11,6 +11,7 @@ mod postdominators;
 mod relevance;
 mod slicing;
 mod summarized;
+mod verify;
 
 use cfa::{MachineModel, Options, Program, Source};
 use cfa_c::LoadError;

@@ -17,10 +17,12 @@
 pub mod link;
 mod lower;
 
-use crate::link::{Kept, Linked, link, parse, with_unused_bodies};
 use c_sema::{SemanticModel, layout, literals, symbols, types};
 use c_syntax::{ast, error};
 use cfa::{Options, Program, Source, verify};
+use cfa_passes::{Lowered, NeedsExternalsInMemory};
+
+use crate::link::{Kept, Linked, link, parse, with_unused_bodies};
 
 pub use c_libc::modelled_functions;
 pub use error::LoadError;
@@ -70,6 +72,32 @@ pub fn load_reachable(sources: &[Source], options: &Options) -> Result<Program, 
 ///
 /// False static assertions, invalid types and statements, and missing interrupt handlers.
 pub fn lower(linked: Linked<'_>) -> Result<Program, LoadError> {
+    let program = lower_then(linked, |lowered, sites| {
+        lowered.into_program(|finished, dead_stores| sites.finish(finished, dead_stores))
+    })?;
+    if cfg!(debug_assertions)
+        && let Err(problem) = verify::verify(&program)
+    {
+        panic!("the lowering broke an invariant: {problem}");
+    }
+    Ok(program)
+}
+
+/// The module to which [`load`] applies the passes, for their tests.
+///
+/// # Errors
+///
+/// Those of [`load`].
+pub fn before_passes(sources: &[Source], options: &Options) -> Result<Lowered, LoadError> {
+    let linked = link(sources, options, parse(sources, options, &[])?, Kept::All)?;
+    lower_then(linked, |lowered, _| lowered.clone().dump_passes().map(|_| lowered))
+}
+
+/// Lowers the units and runs `passes`. If the passes need more variables in memory, both are repeated.
+fn lower_then<T>(
+    linked: Linked<'_>,
+    passes: fn(Lowered, c_expand::Sites) -> Result<T, NeedsExternalsInMemory>,
+) -> Result<T, LoadError> {
     let Linked { sources, options, asts, symbols, .. } = linked;
     let model = SemanticModel::of_program(sources, &asts, options);
     let mut all = sources.to_vec();
@@ -85,11 +113,12 @@ pub fn lower(linked: Linked<'_>) -> Result<Program, LoadError> {
         asts.push(ast);
     }
     let library = sources.len() - usize::from(options.firmware.kernel.is_some());
-    let program = lower::lower(&all, &asts, &symbols, &model, library, options, false)?;
-    if cfg!(debug_assertions)
-        && let Err(problem) = verify::verify(&program)
-    {
-        panic!("the lowering broke an invariant: {problem}");
+    for externals_in_memory in [false, true] {
+        let (lowered, sites) =
+            lower::lower(&all, &asts, &symbols, &model, library, options, externals_in_memory)?;
+        if let Ok(result) = passes(lowered, sites) {
+            return Ok(result);
+        }
     }
-    Ok(program)
+    unreachable!("the passes fail only if the externals are not in memory")
 }

@@ -3,21 +3,21 @@
 
 use std::sync::Arc;
 
-use cfa::{FuncId, Module, NodeId, Options, Program, UndefinedFunctions};
-use cfa_passes::{Annotations, Lowered, NeedsExternalsInMemory, Sites};
+use cfa::{FuncId, Module, NodeId, Options, UndefinedFunctions};
+use cfa_passes::{Annotations, Lowered, Sites};
 
 use super::Lower;
 use super::lvalue::Place;
 use super::undefined_variables::write_undefined_variables;
 
 impl Lower<'_> {
-    /// The program that starts at `start`.
+    /// The module that starts at `start`, and the record of its loop statements.
     pub(super) fn finish(
         mut self,
         start: NodeId,
         main: FuncId,
         options: &Options,
-    ) -> Result<Program, NeedsExternalsInMemory> {
+    ) -> (Lowered, c_expand::Sites) {
         let relied_on = self.reachable_assumptions(start);
         self.assume_environment();
         self.expose_symbols();
@@ -60,7 +60,7 @@ impl Lower<'_> {
             drafts: self.drafts,
             declarations: self.declarations,
         };
-        lowered.into_program(|finished, dead_stores| self.sites.finish(finished, dead_stores))
+        (lowered, self.sites)
     }
 
     /// Adds what is known only when all functions are lowered to the annotations, and takes them.

@@ -76,8 +76,8 @@ use cfa::ids::{ExprId, FuncId, NodeId, VarId};
 use cfa::ir::{Function, Op, Span, Var};
 use cfa::names::{Declaration, LoopStatement};
 use cfa::objects::UniqueNames;
-use cfa::{Options, Program, Source};
-use cfa_passes::{Annotations, NeedsExternalsInMemory};
+use cfa::{Options, Source};
+use cfa_passes::{Annotations, Lowered};
 use rustc_hash::FxHashMap;
 
 use crate::ast::{Ast, ExprRef, Item, Param, Range, StmtRef};
@@ -261,7 +261,7 @@ pub(crate) fn lower<'a>(
     library: usize,
     options: &'a Options,
     externals_in_memory: bool,
-) -> Result<Program, LoadError> {
+) -> Result<(Lowered, c_expand::Sites), LoadError> {
     for (file, ast) in asts.iter().enumerate() {
         if let Some(error) = model.unit(file, ast).error() {
             return Err(error.clone().locate(&sources[file], options.line_markers));
@@ -344,15 +344,12 @@ pub(crate) fn lower<'a>(
         declarations: Vec::new(),
         loop_statements: Vec::new(),
     };
-    match lowering.program()? {
-        Ok(program) => Ok(program),
-        Err(NeedsExternalsInMemory) => lower(sources, asts, symbols, model, library, options, true),
-    }
+    lowering.program()
 }
 
 impl<'a> Lower<'a> {
     /// Lowers all declarations at file scope and then all function bodies, and runs the passes.
-    fn program(mut self) -> Result<Result<Program, NeedsExternalsInMemory>, LoadError> {
+    fn program(mut self) -> Result<(Lowered, c_expand::Sites), LoadError> {
         let (options, mut pending) = (self.options, Vec::new());
         let (own, library) = (&self.asts[..self.library], &self.sources[self.library..]);
         self.preemptible = self.preanalysis.is_preemptible(own, library, DELIVER_SIGNAL);

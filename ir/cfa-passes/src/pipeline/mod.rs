@@ -2,10 +2,13 @@
 //! Runs the list of passes.
 //!
 //! As in GCC's pass manager, each pass declares the [properties](Property) of the module that it
-//! needs, gives and destroys. A test checks the order of the list against the declarations.
+//! needs, gives and destroys. A test checks the order of the list against the declarations. With debug
+//! assertions, the module is validated after each pass.
 
+mod dump;
 mod passes;
 mod properties;
+mod validation;
 
 use cfa::builder::RawGraph;
 use cfa::objects::Sites;
@@ -15,6 +18,7 @@ use cfa_analysis::memory::{NeedsExternalsInMemory, Partition};
 use cfa_firmware::Hardware;
 use rustc_hash::FxHashSet;
 
+pub use self::dump::Dump;
 use self::passes::PASSES;
 use self::properties::{Properties, Property};
 use crate::orders::{Assumed, Expansions};
@@ -112,13 +116,30 @@ impl<'o> State<'o> {
         Self { module, annotations, sites, options, results: Results::default() }
     }
 
-    /// Runs all passes. `observe` is called after each, with its name.
-    pub(crate) fn run(&mut self, mut observe: impl FnMut(&'static str, &Self)) -> PassResult {
+    /// Runs all passes. `observe` is called at the start and after each pass, with its name.
+    pub(crate) fn run(&mut self, observe: impl FnMut(&'static str, &Self)) -> PassResult {
+        self.run_list(PASSES, observe)
+    }
+
+    fn run_list(
+        &mut self,
+        passes: &[Pass],
+        mut observe: impl FnMut(&'static str, &Self),
+    ) -> PassResult {
+        let mut conclude = |name, state: &Self, properties: &Properties| {
+            if cfg!(debug_assertions)
+                && let Err(problem) = validation::validate(state, properties)
+            {
+                panic!("the module is invalid after `{name}`: {problem}");
+            }
+            observe(name, state);
+        };
         let mut properties = Properties::of_front_end();
-        for pass in PASSES {
+        conclude("lowering", self, &properties);
+        for pass in passes {
             properties.advance(pass).expect("a test checks the order of the passes");
             (pass.run)(self)?;
-            observe(pass.name, self);
+            conclude(pass.name, self, &properties);
         }
         Ok(())
     }
