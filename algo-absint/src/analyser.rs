@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use cfa::{NodeId, Program, Span};
-use cfa_interp::Concretisation;
+use cfa_replay::Concretisation;
 use cpa_core::domain::{
     Cfg, Detail, Globals, Interpretable, Parallel, ParallelUnits, Setting, Unit,
 };

@@ -16,7 +16,7 @@ use std::sync::{Arc, OnceLock};
 
 use cfa::builder::Adjacency;
 use cfa::{Derivation, NodeId, Op, Program};
-use cfa_interp::{Advance, Execution, RunInputs};
+use cfa_replay::{Advance, Execution, RunInputs};
 use cpa_core::Cx;
 use rustc_hash::FxHashSet;
 

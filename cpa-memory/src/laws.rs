@@ -4,7 +4,7 @@
 //! Two runs of a random program each give a concrete state and an abstract one that contains it.
 
 use cfa::{Category, EdgeId, MachineModel, Op, Options, Property, Source, Step};
-use cfa_interp::{Advance, Concretisation, Execution, RunInputs};
+use cfa_replay::{Advance, Concretisation, Execution, RunInputs};
 use cpa_core::domain::{Candidates, Domain, Env, Globals};
 use itertools::Itertools;
 use numeric::Interval;

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use cfa::eval::binary_value;
 use cfa::{EdgeId, IntTy, ObjectId};
-use cfa_interp::{
+use cfa_replay::{
     Concrete, Concretisation, Creator, Execution, Instance, Mismatch, Pointing, require,
 };
 use numeric::Interval;

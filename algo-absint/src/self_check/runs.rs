@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 
 use cfa::objects::Check;
 use cfa::{FuncId, NodeId, ObjectOp, Op, Program};
-use cfa_interp::{Advance, Concretisation, Execution, Mismatch};
+use cfa_replay::{Advance, Concretisation, Execution, Mismatch};
 use cpa_core::domain::{Cfg, Interpretable};
 use cpa_core::{Cx, Invariants, Stop};
 use itertools::Itertools;

@@ -22,7 +22,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cfa::{NodeId, Program};
-use cfa_interp::{End, Interpreter, RunInputs, Storage};
+use cfa_interp::{End, Interpreter, Storage};
+use cfa_replay::RunInputs;
 use cpa_core::{Convergence, Cx, Engine, Facts, Outcome, Progress, Statistics, Stop, Verdict};
 
 use self::allocations::Allocations;

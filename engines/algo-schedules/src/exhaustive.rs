@@ -5,7 +5,7 @@
 //! (Godefroid, *Partial-Order Methods for the Verification of Concurrent Systems*, 1996, chapter 4). Such steps
 //! start, create or join a thread, or follow a wake-up, so no cycle consists of them alone.
 
-use cfa_interp::threads::{Fingerprint, Question, Values, World};
+use cfa_replay::threads::{Fingerprint, Question, Values, World};
 use cpa_core::interleaving::ThreadId;
 use cpa_core::{Cx, Stop};
 use rustc_hash::FxHashSet;

@@ -16,7 +16,7 @@
 //! # Ok::<(), cfa_c::LoadError>(())
 //! ```
 //!
-//! Two searches take turns on the executions of [`cfa_interp::threads`]:
+//! Two searches take turns on the executions of [`cfa_replay::threads`]:
 //!
 //! | Module | Search | Good for |
 //! |---|---|---|
@@ -31,8 +31,8 @@ mod sampling;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use cfa::{NodeId, Program};
-pub use cfa_interp::threads::Obstacle;
-use cfa_interp::threads::{Pause, Question, Runner, World};
+pub use cfa_replay::threads::Obstacle;
+use cfa_replay::threads::{Pause, Question, Runner, World};
 use cpa_core::interleaving::ThreadId;
 use cpa_core::{Counterexample, Cx, Statistics, Stop};
 use steps::Cost;

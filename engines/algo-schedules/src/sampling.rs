@@ -5,7 +5,7 @@
 //! each place that reads inputs (Groce, Zhang, Eide, Chen and Regehr, *Swarm Testing*, 2012).
 
 use cfa::{Choice, HavocOrigin, Op};
-use cfa_interp::threads::{Question, Values, World};
+use cfa_replay::threads::{Question, Values, World};
 use cpa_core::interleaving::ThreadId;
 use cpa_core::{Cx, Stop};
 use rand::prelude::*;

@@ -6,7 +6,7 @@
 //! symbol that the equations leave open may take any value, so a mismatch is certain, and a match is not.
 
 use cfa::{IntTy, ObjectId};
-use cfa_interp::{
+use cfa_replay::{
     Concrete, Concretisation, Creator, Execution, Instance, Mismatch, Pointing, require,
 };
 use cpa_heap_unknowns::{Division, Heap, Kind};

@@ -12,11 +12,12 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use cfa::{AllocKind, EdgeId, Fault, HavocOrigin, IntTy, NodeId, Op, Operands, Program, RegionId};
+use cfa_replay::RunInputs;
 use cpa_core::Counterexample;
 use rustc_hash::FxHashMap;
 
 use crate::code::{Instr, Reg, RegTy};
-use crate::{End, InputRequest, Inputs, Interpreter, RunInputs};
+use crate::{End, InputRequest, Inputs, Interpreter};
 
 /// The most instructions for all repetitions of a run together, and the most repetitions.
 const MAX_INSTRUCTIONS: u64 = 1 << 24;

@@ -20,16 +20,12 @@
 //! - Compilation: `code` (bytecode), `compile`, `exprs`, `definite_assignment`, `variables`.
 //! - Execution: `interpreter`, `memory`, `shadow`, `leaks`, `acceleration` of affine loops and its `backoff`.
 //! - Feedback for fuzzing: `coverage`, and the symbolic `trace` of a run.
-//! - Validation: `replay`, the `dependence` of a run on unmodelled values, and `object_replay` with
-//!   its `objects`, which check the passes;
-//!   an [`Execution`] of that interpreter checks abstract interpretation, by a `concretisation`.
-//! - [`threads`] runs that interpreter with a stack for each thread, and with `open_inputs`.
+//! - Validation: `replay`, and the `dependence` of a run on unmodelled values.
 
 mod acceleration;
 mod backoff;
 mod code;
 mod compile;
-mod concretisation;
 mod coverage;
 mod definite_assignment;
 mod dependence;
@@ -37,13 +33,9 @@ mod exprs;
 mod interpreter;
 mod leaks;
 mod memory;
-mod object_replay;
-mod objects;
-mod open_inputs;
 mod playback;
 mod replay;
 mod shadow;
-pub mod threads;
 mod trace;
 mod variables;
 
@@ -55,12 +47,10 @@ use cfa::ir::IntTy;
 use thiserror::Error;
 
 pub use compile::Code;
-pub use concretisation::{Concretisation, Mismatch, require};
 pub use coverage::Coverage;
 pub use dependence::{Dependence, Need, PossibleViolation};
 pub use interpreter::Interpreter;
 pub use memory::AccessError;
-pub use object_replay::{Advance, Concrete, Creator, Execution, Instance, Pointing, RunInputs};
 pub use playback::counterexample;
 pub use replay::{ReplayError, replay};
 pub use trace::{Decision, Term, TermId, TermKind, Trace};

@@ -4,7 +4,7 @@
 //! The interpreter shares only the CFA with solvers and encodings. On the counterexample's inputs
 //! it must take exactly the counterexample's steps, without undefined behaviour, out-of-range
 //! inputs or uses of poison. Signed arithmetic wraps around. The run is then repeated on the
-//! object-level IR (`object_replay`).
+//! object-level IR ([`cfa_replay`]).
 //!
 //! Unmodelled values are poison at first, which is fast but cannot be stored or passed on. If that
 //! ends the run, it is repeated with the values that the counterexample gives them, and `dependence`
@@ -15,14 +15,15 @@ use std::rc::Rc;
 
 use cfa::ir::{AllocKind, HavocOrigin, Op};
 use cfa::{EdgeId, IntTy, NodeId, Program, VarId};
+use cfa_replay::{Rejection, RunInputs};
+use cpa_core::{Counterexample, Rest, Step};
 use steps::Cost;
+use thiserror::Error;
 
 use crate::{
     Code, Dependence, End, Fault, InputRequest, Inputs, Interpreter, NanSign, Need,
-    PossibleViolation, RunInputs, Setup, Storage, is_unmodelled, object_replay,
+    PossibleViolation, Setup, Storage, is_unmodelled,
 };
-use cpa_core::{Counterexample, Rest, Step};
-use thiserror::Error;
 
 /// The approximate memory limit, in bytes.
 const MEMORY: usize = 1 << 30;
@@ -184,7 +185,13 @@ pub fn replay(program: &Program, cex: &Counterexample, target: NodeId) -> Result
     let on_objects = |run: &Replayed| {
         let Replayed { interpreter, inputs } = run;
         let steps = interpreter.step_count();
-        object_replay::confirm(program, &inputs.values, &inputs.memory, target, steps)
+        let place = |span| program.location(span).to_string();
+        cfa_replay::confirm(program, &inputs.values, &inputs.memory, target, steps).map_err(
+            |rejection| match rejection {
+                Rejection::Differs(span) => ReplayError::Objects { place: place(span) },
+                Rejection::Unmodelled(what, span) => ReplayError::unmodelled(&what, place(span)),
+            },
+        )
     };
     let attempt = |setup: Setup<'_>| on_objects(&replay_with(program, cex, target, &setup)?);
     let uses_poison = |result: &Result<(), _>| {

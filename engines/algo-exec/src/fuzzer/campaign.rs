@@ -7,7 +7,8 @@ use std::ops::RangeInclusive;
 use std::rc::Rc;
 
 use cfa::EdgeId;
-use cfa_interp::{End, Interpreter, RunInputs, Storage};
+use cfa_interp::{End, Interpreter, Storage};
+use cfa_replay::RunInputs;
 use cpa_core::{Convergence, Cx, Stop, Verdict};
 use indexmap::IndexMap;
 use rand::prelude::*;

@@ -6,7 +6,8 @@ use std::sync::Arc;
 
 use cfa::ir::{FloatTy, Op};
 use cfa::{EdgeId, IntTy, MAX_ARGC, Program};
-use cfa_interp::{InputRequest, Inputs, RunInputs};
+use cfa_interp::{InputRequest, Inputs};
+use cfa_replay::RunInputs;
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
 use rustc_hash::FxHashMap;

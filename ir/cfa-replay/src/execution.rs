@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use cfa::builder::Adjacency;
 use cfa::{Derivation, EdgeId, IntTy, NodeId, ObjectId, ObjectOp, Op, VarId};
 
-use super::machine::{Machine, Stop};
+use crate::machine::{Machine, Stop};
 use crate::objects::{Provenance, Range, Value};
 
 /// The inputs of a run of a program. Those that are missing are 0.

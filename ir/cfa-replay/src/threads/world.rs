@@ -10,9 +10,9 @@ use cpa_core::interleaving::ThreadId;
 use super::history::History;
 use super::priorities::{PriorityWord, Ticks};
 use super::races::{Detector, Site};
-use crate::object_replay::stack::Stack;
 use crate::objects::{Objects, Range, Value};
 use crate::open_inputs::{OpenInputs, Question, Values};
+use crate::stack::Stack;
 
 /// The type of the words that threads wait for.
 pub(super) const WORD: IntTy = IntTy { bits: 32, signed: false };

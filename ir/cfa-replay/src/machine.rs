@@ -12,12 +12,12 @@ use cfa::{
 use rustc_hash::{FxHashMap, FxHashSet};
 use steps::Cost;
 
-use super::stack::{Slots, Stack};
 use crate::objects::{Kind, Objects, Provenance, Range, Value};
 use crate::open_inputs::{OpenInputs, Question, Source};
+use crate::stack::{Slots, Stack};
 
 /// After this many steps and copied bytes the run is accepted as the program's own replay found it.
-pub(super) const MAX_STEPS: u64 = 1 << 22;
+pub(crate) const MAX_STEPS: u64 = 1 << 22;
 
 /// The distance in bytes between objects for which the inputs have no address.
 const GAP: u64 = 64;
@@ -52,7 +52,7 @@ pub(crate) struct Machine<'p> {
     /// The values that each edge takes in turn.
     inputs: FxHashMap<usize, VecDeque<i128>>,
     /// How many of them are left.
-    pub(super) unused: usize,
+    pub(crate) unused: usize,
     /// If there are these, all inputs are among them, and none is in the other table.
     pub(crate) open_inputs: Option<OpenInputs>,
     /// Whether an allocation gets an address if the inputs have none for it.
@@ -60,7 +60,7 @@ pub(crate) struct Machine<'p> {
     /// Whether the instances of local objects get addresses of their own, as in a further thread.
     pub(crate) relocates_locals: bool,
     /// The value of each expression, with the step in which it was computed.
-    pub(super) memo: Vec<(u64, Value)>,
+    pub(crate) memo: Vec<(u64, Value)>,
     pub(crate) steps: u64,
     startup: FxHashSet<usize>,
     /// Where the objects end whose addresses the machine has chosen.
@@ -154,7 +154,7 @@ impl<'p> Machine<'p> {
 
     /// Whether padding decides if or where an operation takes place. A check matters only if it is to
     /// fail: otherwise some padding passes it, and any other ends the run at an earlier violation.
-    pub(super) fn depends_on_padding(&mut self, op: &Op, is_failing: bool) -> bool {
+    pub(crate) fn depends_on_padding(&mut self, op: &Op, is_failing: bool) -> bool {
         if !self.has_padding {
             return false;
         }

@@ -50,7 +50,7 @@ use self::races::{Access, Channel, Site};
 use self::targets::Targets;
 pub use self::world::World;
 use self::world::{Status, Thread};
-use crate::object_replay::machine::{Machine, Stop};
+use crate::machine::{Machine, Stop};
 use crate::objects::{Kind, Object};
 use crate::open_inputs::{OpenInputs, Source};
 pub use crate::open_inputs::{Question, Values};

@@ -6,33 +6,36 @@
 //! from the program's run only the inputs and the addresses of allocations. It also follows the
 //! bits of unspecified padding, on which no branch, check or address may depend.
 
-mod evaluation;
-mod execution;
-pub(crate) mod machine;
-pub(crate) mod stack;
-
 use std::collections::BTreeMap;
 
 use cfa::objects::Check;
 use cfa::{Derivation, EdgeId, Fault, HavocOrigin, NodeId, ObjectOp, Program, Span};
 
-pub use self::execution::{Advance, Concrete, Creator, Execution, Instance, Pointing, RunInputs};
-use self::machine::{MAX_STEPS, Machine, Stop};
-use crate::ReplayError;
+use crate::machine::{MAX_STEPS, Machine, Stop};
+
+/// Why the module does not confirm a counterexample.
+#[derive(Debug)]
+pub enum Rejection {
+    /// Its run ends at this place, which is not the target.
+    Differs(Span),
+    /// Its run depends on the described value, which is not modelled, at this place.
+    Unmodelled(String, Span),
+}
 
 /// Checks that the module reaches what `target` stands for. `inputs` are the values of the havocs and
-/// allocations of the program's run, and `memory` is its uninitialised memory.
+/// allocations of the program's run, and `memory` is its uninitialised memory. `length` is the number
+/// of its steps.
 ///
 /// # Errors
 ///
 /// If the run ends elsewhere, or depends on padding.
-pub(crate) fn confirm(
+pub fn confirm(
     program: &Program,
     inputs: &[(EdgeId, i128)],
     memory: &BTreeMap<u64, u8>,
     target: NodeId,
     length: u64,
-) -> Result<(), ReplayError> {
+) -> Result<(), Rejection> {
     // Without memory the passes have done nothing that depends on an analysis.
     let has_memory = !program.regions.is_empty() || !program.objects.is_empty();
     if !program.is_exact || !has_memory {
@@ -49,19 +52,17 @@ pub(crate) fn confirm(
         matches!(fault, Some(Fault::MemoryLeak | Fault::UnfreedMemory | Fault::UninitializedRead));
     let (mut machine, leaving) = (Machine::new(derivation, graph, inputs, memory), graph.leaving());
     let (mut node, mut span) = (module.start, module.funcs[module.main.index()].span);
-    let place = |span: Span| program.location(span).to_string();
-    let differs = |span| ReplayError::Objects { place: place(span) };
     while failing.is_some() || derivation.nodes[node.index()] != Some(target) {
         machine.steps += 1;
         let Some(at) = machine.next_edge(&leaving, node).ok().flatten() else {
-            node = machine.leave(node).ok_or_else(|| differs(span))?;
+            node = machine.leave(node).ok_or(Rejection::Differs(span))?;
             continue;
         };
         let op = &graph.edges[at].op;
         span = graph.edges[at].span;
         if machine.depends_on_padding(op, failing == Some(at)) {
             let what = HavocOrigin::Padding.unmodelled().unwrap_or_default();
-            return Err(ReplayError::unmodelled(what, place(span)));
+            return Err(Rejection::Unmodelled(what.into(), span));
         }
         if failing == Some(at) && is_delegated && machine.unused == 0 {
             return Ok(());
@@ -75,14 +76,14 @@ pub(crate) fn confirm(
         node = match machine.execute(at) {
             Ok(next) => next,
             Err(Stop::TooLong) => return Ok(()),
-            Err(Stop::Unmodelled(what)) => return Err(ReplayError::unmodelled(what, place(span))),
+            Err(Stop::Unmodelled(what)) => return Err(Rejection::Unmodelled(what.into(), span)),
             Err(_) if failing == Some(at) => return Ok(()),
             Err(_) if goes_on => graph.edges[at].dst,
-            Err(_) => return Err(differs(span)),
+            Err(_) => return Err(Rejection::Differs(span)),
         };
         // The module takes more steps only for its checks and for the stores that are dead.
         if machine.steps > MAX_STEPS + 8 * length {
-            return Err(differs(span));
+            return Err(Rejection::Differs(span));
         }
     }
     Ok(())

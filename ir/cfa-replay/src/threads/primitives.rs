@@ -11,9 +11,9 @@ use super::priorities::Ticks;
 use super::races::{Access, Channel};
 use super::world::{Atomic, Claim, Held, Status, Thread, WORD, Wait};
 use super::{Runner, World};
-use crate::object_replay::machine::Stop;
-use crate::object_replay::stack::Stack;
+use crate::machine::Stop;
 use crate::objects::{Provenance, Value};
+use crate::stack::Stack;
 
 /// The number that the models have for the first thread.
 pub(super) const FIRST_NUMBER: i128 = 1;

@@ -4,7 +4,7 @@
 use cfa::{BinOp, CmpOp, ExprId, ExprKind, IntTy, PointerExpr};
 use numeric::Interval;
 
-use super::machine::{Machine, Stop};
+use crate::machine::{Machine, Stop};
 use crate::objects::{Byte, Objects, Provenance, Range, Value};
 use crate::open_inputs::{InputId, OpenInputs, Source};
 
@@ -61,7 +61,7 @@ impl Machine<'_> {
 
     /// The value of an expression that the edge `at` assigns or stores. If that depends on what is not
     /// modelled, it is a new unmodelled input, so that the execution depends on neither as long as it does not use it.
-    pub(super) fn value_to_keep(&mut self, at: usize, id: ExprId) -> Result<Value, Stop> {
+    pub(crate) fn value_to_keep(&mut self, at: usize, id: ExprId) -> Result<Value, Stop> {
         let result = self.eval(id);
         let Some(inputs) = self.open_inputs.as_mut().filter(|_| result.is_err()) else {
             return result;
@@ -224,7 +224,7 @@ impl Machine<'_> {
     }
 
     /// A byte of the source of a copy.
-    pub(super) fn byte_to_copy(&self, from: Range, index: u64) -> Byte {
+    pub(crate) fn byte_to_copy(&self, from: Range, index: u64) -> Byte {
         match self.objects.defined(from, index) {
             // The copy may differ from the original, so no violation may depend on it.
             None if self.open_inputs.is_some() => {
