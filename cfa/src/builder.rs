@@ -18,6 +18,20 @@ pub struct RawGraph {
     calls: Vec<usize>,
 }
 
+impl std::ops::Index<EdgeId> for RawGraph {
+    type Output = Edge;
+
+    fn index(&self, id: EdgeId) -> &Edge {
+        &self.edges[id.index()]
+    }
+}
+
+impl std::ops::IndexMut<EdgeId> for RawGraph {
+    fn index_mut(&mut self, id: EdgeId) -> &mut Edge {
+        &mut self.edges[id.index()]
+    }
+}
+
 /// A finished graph.
 pub struct Finished {
     /// The nodes.
@@ -62,6 +76,16 @@ impl RawGraph {
     /// The edges that leave each node.
     pub fn leaving(&self) -> Adjacency {
         Adjacency::new(self.nodes.len(), self.edges.iter().map(|edge| edge.src.index()))
+    }
+
+    /// The id that the next edge will get.
+    pub fn next_edge(&self) -> EdgeId {
+        EdgeId::new(self.edges.len())
+    }
+
+    /// The edge that was added last. There must be one.
+    pub fn last_edge(&self) -> EdgeId {
+        EdgeId::new(self.edges.len() - 1)
     }
 
     /// Adds an edge.

@@ -16,7 +16,7 @@
 //! ```
 //!
 //! `models/kernel.c` has what all kernels share, and each interface has a file that maps its functions to that.
-//! `cfa_firmware::tasks` adds the interrupt handlers.
+//! `cfa-firmware` adds the interrupt handlers.
 
 use std::collections::BTreeSet;
 

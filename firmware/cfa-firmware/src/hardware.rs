@@ -344,7 +344,7 @@ fn first_jump(
     roots: impl IntoIterator<Item = FuncId>,
 ) -> Option<usize> {
     let functions = CallGraph::of_module(module).reachable(roots);
-    let mut edges = jumps?.edges.iter().copied();
+    let mut edges = jumps?.edges.iter().map(|edge| edge.index());
     edges.find(|&at| functions.contains(&module.func_of(at)))
 }
 

@@ -6,7 +6,7 @@ use std::ops::Range;
 
 use cfa::cursor::Builder;
 use cfa::objects::Sites;
-use cfa::{ExprId, FuncId, Module, ObjectId, ObjectOp, VarId};
+use cfa::{EdgeId, ExprId, FuncId, Module, ObjectId, ObjectOp, VarId};
 use cfa_analysis::memory::{NeedsExternalsInMemory, Survey};
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -45,7 +45,7 @@ pub struct Software {
     /// Whether the program calls code that is not analysed.
     pub calls_unknown_code: bool,
     /// The pointers that such code is given, each with an edge of the call.
-    pub escaping_pointers: Vec<(usize, ExprId)>,
+    pub escaping_pointers: Vec<(EdgeId, ExprId)>,
     /// The functions that stand for such code.
     pub stubs: Vec<FuncId>,
     /// The objects that are declared with a section.
@@ -59,7 +59,7 @@ pub struct Software {
 /// The code that stands for `setjmp` and `longjmp`.
 pub struct Jumps {
     /// The calls of `longjmp`.
-    pub edges: Vec<usize>,
+    pub edges: Vec<EdgeId>,
     /// The functions that call `setjmp`.
     pub targets: BTreeSet<FuncId>,
     /// The variable that is not 0 while a jump is in progress.

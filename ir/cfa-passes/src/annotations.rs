@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use cfa::{ExprId, Fault, FuncId, ObjectId, Options};
+use cfa::{EdgeId, ExprId, Fault, FuncId, ObjectId, Options};
 use cfa_analysis::memory::Environment;
 use rustc_hash::FxHashSet;
 
@@ -48,7 +48,7 @@ pub struct Annotations {
     /// The vector `argv`, if its elements below `argc` are known to be non-null.
     pub arguments: Option<ArgumentVector>,
     /// The edge that terminates `argv`, if its strings are to be objects.
-    pub argument_strings: Option<usize>,
+    pub argument_strings: Option<EdgeId>,
     /// The objects that may share their storage.
     pub literals: BTreeMap<ObjectId, Literal>,
     /// The objects that no file defines.

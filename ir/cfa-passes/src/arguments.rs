@@ -8,8 +8,8 @@
 
 use cfa::cursor::Builder;
 use cfa::{
-    AllocKind, BinOp, ExprId, ExprKind, HavocOrigin, IntTy, Module, Op, PointerExpr, RegionId,
-    Scope, VarId,
+    AllocKind, BinOp, EdgeId, ExprId, ExprKind, HavocOrigin, IntTy, Module, Op, PointerExpr,
+    RegionId, Scope, VarId,
 };
 use rustc_hash::FxHashSet;
 
@@ -20,11 +20,11 @@ const MAX_UNROLLED: i128 = 16;
 
 /// Creates the strings after `edge`, which has allocated and terminated the vector. Returns what that
 /// assumes.
-pub(crate) fn create_strings(module: &mut Module, edge: usize) -> String {
+pub(crate) fn create_strings(module: &mut Module, edge: EdgeId) -> String {
     let params = &module.funcs[module.main.index()].params;
     let (argc, argv, word) = (params[0], params[1], module.machine.size_type());
     let most = MAX_SIZE.min((word.max() + 1) / 256);
-    let used = used_elements(module, argv, edge).filter(|&count| count <= MAX_UNROLLED);
+    let used = used_elements(module, argv, edge.index()).filter(|&count| count <= MAX_UNROLLED);
     let [argc, argv] = [argc, argv].map(|var| module.read(var));
     let create = |code: &mut Builder<'_>, index: ExprId| {
         let (input, mask) =
@@ -43,7 +43,7 @@ pub(crate) fn create_strings(module: &mut Module, edge: usize) -> String {
         code.emit(Op::Store { addr: end, value: zero, region });
         code.emit(Op::Store { addr: element, value: string, region });
     };
-    Builder::after(module, edge, |code| {
+    Builder::after(module, edge.index(), |code| {
         let Some(used) = used else {
             let count = code.module.exprs.cast(argc, word);
             return code.counted_loop(count, 1, create);

@@ -20,7 +20,8 @@ use std::sync::Arc;
 use cfa::cursor::Builder;
 use cfa::pointees::{Pointee, PointeeId, Pointees};
 use cfa::{
-    Construct, FuncId, HavocOrigin, IntTy, Linkage, Module, ObjectId, Op, Options, Scope, VarId,
+    Construct, EdgeId, FuncId, HavocOrigin, IntTy, Linkage, Module, ObjectId, Op, Options, Scope,
+    VarId,
 };
 use cfa_analysis::memory::{self, Callback, Escape};
 use cfa_analysis::starts_foreign_code;
@@ -39,15 +40,15 @@ pub struct Callbacks {
     pub functions: FxHashMap<ObjectId, FuncId>,
     /// The calls of such code.
     pub calls: Vec<OpaqueCall>,
-    /// The index of the edge that stands for the client, if the program is a library.
-    pub client: Option<usize>,
+    /// The edge that stands for the client, if the program is a library.
+    pub client: Option<EdgeId>,
 }
 
 /// A call of a function that is not analysed.
 #[derive(Clone)]
 pub struct OpaqueCall {
-    /// The index of an edge that follows it.
-    pub edge: usize,
+    /// An edge that follows it.
+    pub edge: EdgeId,
     /// Its arguments that may be addresses.
     pub arguments: Vec<Escape>,
     /// What is known about its effects.
@@ -59,8 +60,8 @@ pub struct OpaqueCall {
 pub enum Effects {
     /// They are left out.
     Skipped,
-    /// They are unsupported, by the edge with this index.
-    Refused(usize),
+    /// They are unsupported, by this edge.
+    Refused(EdgeId),
     /// They are what the arguments permit.
     Assumed(AssumedCall),
 }
@@ -84,8 +85,8 @@ impl OpaqueCall {
 pub struct AssumedCall {
     /// The name of the function.
     pub function: Arc<str>,
-    /// The index of the edge that calls its stub, or of an empty edge if it has none.
-    pub edge: usize,
+    /// The edge that calls its stub, or of an empty edge if it has none.
+    pub edge: EdgeId,
 }
 
 /// Adds calls until each function of the user that an opaque call can reach has one. Returns what is
@@ -96,7 +97,7 @@ pub(crate) fn add(
     options: &Options,
 ) -> Option<String> {
     if let Some(at) = annotations.callbacks.client {
-        call_library(module, &annotations.callbacks, at);
+        call_library(module, &annotations.callbacks, at.index());
     }
     // Contracts and loop summaries have accounted for the writes of each loop already.
     let models_hooks = !options.has_frames && !options.loop_sites;
@@ -119,7 +120,7 @@ pub(crate) fn add(
             let (call, func) = (&callbacks.calls[index], callbacks.functions[&callback.object]);
             if let Effects::Refused(at) = call.effects
                 && is_users(module, func)
-                && let Op::Unsupported { construct } = &mut module.graph.edges[at].op
+                && let Op::Unsupported { construct } = &mut module.graph[at].op
                 && !construct.may_interfere()
             {
                 *construct = construct.clone().interfering();
@@ -132,7 +133,7 @@ pub(crate) fn add(
             {
                 if given.insert((index, func)) {
                     let hooks = hooks.get_or_insert_with(|| Hooks::new(module, &callbacks.calls));
-                    let stub = hooks.give(module, assumed.edge, func);
+                    let stub = hooks.give(module, assumed.edge.index(), func);
                     let stub = stubs.iter_mut().find(|known| Some(known.func) == stub);
                     stub.expect("a call with arguments has one")
                         .modelled_callbacks
@@ -145,7 +146,7 @@ pub(crate) fn add(
                 && kept.insert(func)
             {
                 // Even if the program calls it too, the passes must allow for any arguments.
-                keep_after(module, call.edge, func);
+                keep_after(module, call.edge.index(), func);
                 has_changed = true;
             }
         }
@@ -169,7 +170,7 @@ fn may_be_hook(module: &Module, func: FuncId) -> bool {
 
 /// The code by which functions without a body call hooks.
 struct Hooks {
-    /// The index of an edge in the function that may call each hook once.
+    /// An edge in the function that may call each hook once.
     dispatch: usize,
     /// Whether any hook has been given to a function without a body.
     has_any: VarId,
@@ -197,11 +198,11 @@ impl Hooks {
 
     /// Replaces a call by one of a function in which its writes and the hooks alternate.
     fn wrap(&mut self, module: &mut Module, call: &AssumedCall, dispatcher: FuncId) {
-        let cfa::Edge { op, span, .. } = module.graph.edges[call.edge].clone();
+        let cfa::Edge { op, span, .. } = module.graph[call.edge].clone();
         let (wrapper, body) = module.add_function(&format!("(call of {})", call.function), span);
         let (mut writes, mut outer) = (Op::Skip, Vec::new());
         if let Op::Call { callee, args, .. } = op {
-            self.stubs.insert(call.edge, callee);
+            self.stubs.insert(call.edge.index(), callee);
             let mut inner = Vec::new();
             for arg in &args {
                 let param =
@@ -215,7 +216,7 @@ impl Hooks {
             }
             (writes, outer) = (Op::Call { callee, args: inner, result: None }, args);
         }
-        module.graph.edges[call.edge].op = Op::Call { callee: wrapper, args: outer, result: None };
+        module.graph[call.edge].op = Op::Call { callee: wrapper, args: outer, result: None };
 
         let mut code = Builder::new(module, body.entry, span);
         let head = code.fresh();
@@ -334,7 +335,7 @@ fn reached(
     let Annotations { callbacks, pointees, .. } = annotations;
     let (mut indices, mut arguments, mut may_find) = (Vec::new(), Vec::new(), false);
     for (index, call) in callbacks.calls.iter().enumerate() {
-        if reachable.binary_search(&call.edge).is_ok() {
+        if reachable.binary_search(&call.edge.index()).is_ok() {
             indices.extend(std::iter::repeat_n(index, call.arguments.len()));
             arguments.extend(call.arguments.iter().copied());
             may_find = may_find

@@ -11,7 +11,8 @@ use cfa::builder::Adjacency;
 use cfa::cursor::Builder;
 use cfa::objects::Query;
 use cfa::{
-    AllocKind, BinOp, CmpOp, ExprId, ExprKind, Module, NodeId, ObjectId, Op, RegionId, Scope, VarId,
+    AllocKind, BinOp, CmpOp, EdgeId, ExprId, ExprKind, Module, NodeId, ObjectId, Op, RegionId,
+    Scope, VarId,
 };
 use itertools::Itertools;
 
@@ -67,10 +68,10 @@ pub struct Frame {
     pub kind: FrameKind,
     /// For a loop, the node from which the targets get any values that satisfy the invariant.
     pub havoc: Option<NodeId>,
-    /// The index of the edge after which it is the current one.
-    pub begin: usize,
+    /// The edge after which it is the current one.
+    pub begin: EdgeId,
     /// The indices of the edges after which the one before is current again.
-    pub ends: Vec<usize>,
+    pub ends: Vec<EdgeId>,
     /// What it permits, as evaluated when it begins.
     pub permits: Vec<Permit>,
     /// If this holds when it would begin, the one before stays current.
@@ -112,7 +113,7 @@ impl BitField {
 #[derive(Clone)]
 pub struct FrameTest {
     /// The index of an assignment, whose value becomes whether the permission is missing.
-    pub edge: usize,
+    pub edge: EdgeId,
     /// The permission that is needed.
     pub needed: Permit,
 }
@@ -149,13 +150,13 @@ pub(crate) fn instrument(module: &mut Module, annotations: &mut Annotations, sit
     // Where one edge ends several frames, the code that is inserted last runs first.
     for frame in &frames.frames {
         let mut restoring = Vec::new();
-        Builder::after(module, frame.begin, |code| {
+        Builder::after(module, frame.begin.index(), |code| {
             let first = frame.havoc.unwrap_or(code.current);
             restoring = slots.begin(code, frame);
             atomic.push([first, code.current]);
         });
         for &end in &frame.ends {
-            Builder::after(module, end, |code| {
+            Builder::after(module, end.index(), |code| {
                 let first = code.current;
                 restoring.iter().for_each(|op| code.emit(op.clone()));
                 atomic.push([first, code.current]);
@@ -163,15 +164,15 @@ pub(crate) fn instrument(module: &mut Module, annotations: &mut Annotations, sit
         }
     }
     for &FrameTest { edge, needed } in &frames.tests {
-        let Op::Assign { var, mut value } = module.graph.edges[edge].op else {
+        let Op::Assign { var, mut value } = module.graph[edge].op else {
             unreachable!("the front end emits an assignment for each test");
         };
         if always_permitted.includes(module, needed) {
             value = module.exprs.truth_const(false);
         } else {
-            Builder::before(module, edge, |code| value = slots.is_outside(code, needed));
+            Builder::before(module, edge.index(), |code| value = slots.is_outside(code, needed));
         }
-        module.graph.edges[edge].op = Op::Assign { var, value };
+        module.graph[edge].op = Op::Assign { var, value };
     }
 }
 
@@ -206,7 +207,7 @@ impl AlwaysPermitted {
         let ends = module.graph.edges.iter().map(|edge| edge.dst.index());
         let entering = Adjacency::with_items(module.graph.len(), ends.zip(0..));
         let listed = |frame: &Frame, permit: &Permit| {
-            let value = |id| value_after(module, &entering, frame.begin, id);
+            let value = |id| value_after(module, &entering, frame.begin.index(), id);
             StaticBytes::at(module, value(permit.start)?, value(permit.size?)?)
         };
         let of_frame =

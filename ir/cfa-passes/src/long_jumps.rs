@@ -17,7 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use cfa::cursor::Builder;
 use cfa::objects::Check;
 use cfa::{
-    BinOp, CmpOp, Construct, ExprId, Fault, FuncId, HavocOrigin, IntTy, Module, NodeId, Op,
+    BinOp, CmpOp, Construct, EdgeId, ExprId, Fault, FuncId, HavocOrigin, IntTy, Module, NodeId, Op,
     Operands, Options, RegionId, Scope, Span, VarId,
 };
 use cfa_analysis::{CallGraph, copied_addresses};
@@ -46,8 +46,8 @@ pub struct LongJumps {
 /// A call of `setjmp` or `longjmp`.
 #[derive(Clone)]
 pub struct JumpCall<T> {
-    /// The index of its edge.
-    pub edge: usize,
+    /// Its edge.
+    pub edge: EdgeId,
     /// The address of the `jmp_buf`.
     pub buffer: ExprId,
     /// The `int` that is passed.
@@ -175,7 +175,8 @@ pub(crate) fn expand(
         target: global("(longjmp target)", CALL),
         value: global("(longjmp value)", int),
     };
-    let mut calls = unwinding_calls(module, jumps.iter().map(|jump| module.func_of(jump.edge)));
+    let mut calls =
+        unwinding_calls(module, jumps.iter().map(|jump| module.func_of(jump.edge.index())));
     let assumptions = assumptions(annotations, &calls);
     let unknown = unknown_jumps(module, annotations);
     calls.extend(unwinding_calls(module, unknown.iter().map(|&(at, _)| module.func_of(at))));
@@ -183,9 +184,10 @@ pub(crate) fn expand(
     let mut activations = BTreeMap::new();
     let mut landings: BTreeMap<FuncId, Vec<Landing>> = BTreeMap::new();
     let (mut numbering, mut local_writes) = (FxHashSet::default(), FxHashSet::default());
-    let changed = Vec::from_iter(targets.iter().map(|target| writes_after(module, target.edge)));
+    let changed =
+        Vec::from_iter(targets.iter().map(|target| writes_after(module, target.edge.index())));
     for ((number, target), changed) in (1..).zip(targets).zip(changed) {
-        let func = module.func_of(target.edge);
+        let func = module.func_of(target.edge.index());
         let activation = *activations.entry(func).or_insert_with(|| {
             let var = number_activations(module, func, counter, &mut numbering);
             local_writes.extend(end_activation_of_main(module, annotations, func, var));
@@ -206,7 +208,7 @@ pub(crate) fn expand(
     }
     let calls_main =
         |edge: &cfa::Edge| matches!(edge.op, Op::Call { callee, .. } if callee == module.main);
-    let origins = Vec::from_iter(jumps.iter().map(|jump| module.graph.edges[jump.edge].span));
+    let origins = Vec::from_iter(jumps.iter().map(|jump| module.graph[jump.edge].span));
     let exits = Exits {
         unwinding,
         landings,
@@ -215,7 +217,7 @@ pub(crate) fn expand(
             && !module.graph.edges.iter().any(calls_main),
     };
     for (number, jump) in (1..).zip(jumps) {
-        Builder::after(module, jump.edge, |code| {
+        Builder::after(module, jump.edge.index(), |code| {
             exits.unwinding.start(code, jump, number);
             exits.unwind(code);
         });
@@ -249,7 +251,10 @@ fn unknown_jumps(module: &Module, annotations: &Annotations) -> Vec<(usize, Havo
         for call in &annotations.callbacks.calls {
             if let Some(assumed) = call.assumed() {
                 // It is an input, so that a counterexample may pass the call without a jump.
-                found.push((call.edge, HavocOrigin::Output { function: assumed.function.clone() }));
+                found.push((
+                    call.edge.index(),
+                    HavocOrigin::Output { function: assumed.function.clone() },
+                ));
             }
         }
     }
@@ -388,10 +393,10 @@ fn set_jump(
     activation: VarId,
     flags: &[(VarId, VarId)],
 ) -> NodeId {
-    let func = module.func_of(call.edge);
+    let func = module.func_of(call.edge.index());
     at_entry(module, func, |code| flags.iter().for_each(|&(_, flag)| assign(code, flag, 0)));
-    let cfa::Edge { dst: after, span, .. } = module.graph.edges[call.edge];
-    Builder::after(module, call.edge, |code| {
+    let cfa::Edge { dst: after, span, .. } = module.graph[call.edge];
+    Builder::after(module, call.edge.index(), |code| {
         flags.iter().for_each(|&(_, flag)| assign(code, flag, 0));
         let values = [code.module.read(activation), code.module.exprs.constant(CALL, number)];
         for (addr, value) in fields(code.module, call.buffer).into_iter().zip(values) {

@@ -476,14 +476,14 @@ static void __rtos_serve_timers(void) {
 // ---- Interrupt handlers ----
 // Each handler is a thread, and holds a lock of its own while it runs. Whatever masks the handler shares that lock.
 
-// The crate `cfa_firmware::tasks` writes the bodies of these.
+// The crate `cfa-firmware` writes the bodies of these.
 static void __rtos_update_locks(void) {}
 static void __rtos_run_handler(int number) {}
 static void __rtos_check_caller_priority(void) {}
 static void __rtos_start_tick(void) {}
 static void __rtos_enter_tick(void) {}
 
-// What a thread does to a handler; see `Relation` in `cfa_firmware::tasks`.
+// What a thread does to a handler; see `Relation` in `cfa-firmware`.
 enum __rtos_relation { RTOS_ADMITS, RTOS_MAY_MASK, RTOS_MASKS, RTOS_RUNS };
 
 static unsigned __rtos_handler_locks[RTOS_MAX_HANDLERS] = {0};

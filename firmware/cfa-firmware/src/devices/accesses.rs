@@ -111,7 +111,7 @@ pub(crate) fn redirect(
     let absolute = absolute_pointers(&survey.module, &annotations.converted);
     let calls_within_program = calls_within_program(&survey, &absolute, &pointers);
     let passed = host.software().escaping_pointers.into_iter();
-    let passed = Vec::from_iter(passed.map(|(at, pointer)| (module.graph.edges[at].span, pointer)));
+    let passed = Vec::from_iter(passed.map(|(at, pointer)| (module.graph[at].span, pointer)));
     let addresses =
         Addresses::new(&survey.module, module, &provenance, &passed, &annotations.volatile);
     let peripherals = (registers.outside(&SYSTEM_CONTROL_SPACE), watch.of_peripherals());

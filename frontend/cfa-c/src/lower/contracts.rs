@@ -24,7 +24,7 @@
 use c_expand::{Assumption, Emitter};
 use c_libc::names::{DELIVER_SIGNAL, LONGJMP, MASK_FOR_HANDLER, NORETURN};
 use cfa::objects::{CopyShape, Query};
-use cfa::{AllocKind, ExprId, Fault, HavocOrigin, ObjectOp, Op, Operands, Role, Scope};
+use cfa::{AllocKind, EdgeId, ExprId, Fault, HavocOrigin, ObjectOp, Op, Operands, Role, Scope};
 use cfa_passes::{BitField, Frame, FrameKind, FrameState, FrameTest, Frames, Permit};
 
 use super::call::Call;
@@ -304,10 +304,10 @@ impl<'a> Lower<'a> {
         self.emit(ObjectOp::Copy { to, from, size, shape: CopyShape::Units(unit) }.into(), range);
     }
 
-    /// Emits a skip edge at which a pass adds code, and returns its index.
-    pub(super) fn marker(&mut self, range: Range) -> usize {
+    /// Emits a skip edge at which a pass adds code, and returns it.
+    pub(super) fn marker(&mut self, range: Range) -> EdgeId {
         self.emit_unchecked(Op::Skip, range);
-        self.graph.edges.len() - 1
+        self.graph.last_edge()
     }
 
     /// The record of frame conditions for the passes.
@@ -461,7 +461,7 @@ impl<'a> Lower<'a> {
         let name = format!("{}::__outside", self.cx.name);
         let var = self.ghost(&name, cfa::IntTy::INT, Scope::Local(self.cx.func));
         // The pass fills in the value.
-        let (edge, value) = (self.graph.edges.len(), self.exprs.truth_const(true));
+        let (edge, value) = (self.graph.next_edge(), self.exprs.truth_const(true));
         self.emit_unchecked(Op::Assign { var, value }, range);
         let needed = Permit { start, size, bit_field: self.open_contracts.written_bit_field };
         self.frames(range).tests.push(FrameTest { edge, needed });

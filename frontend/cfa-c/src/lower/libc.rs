@@ -239,7 +239,7 @@ impl<'a> Lower<'a> {
         }
         let helper = if is_jump { names::RESTORE_SIGNAL_MASK } else { names::SAVE_SIGNAL_MASK };
         self.call_if_linked(helper, arguments, call.range);
-        let edge = self.graph.edges.len();
+        let edge = self.graph.next_edge();
         self.emit(Op::Skip, call.range);
         if is_jump {
             self.annotations.long_jumps.jumps.push(JumpCall { edge, buffer, value: values[1] });

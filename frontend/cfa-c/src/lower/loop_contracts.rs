@@ -11,7 +11,7 @@
 //! | `begin()`, `end()` | enclose the loop statement |
 //! | `measure(text, term, ..)` | instead of all these: the clause `decreases` of the next loop, for `cfa-termination` |
 
-use cfa::{ExprId, NodeId, VarId};
+use cfa::{EdgeId, ExprId, NodeId, VarId};
 use cfa_passes::iteration::{Contents, LoopContract, Restricted, Target};
 use cfa_passes::{Measure, Term};
 
@@ -108,7 +108,8 @@ impl Lower<'_> {
             ("end", []) => {
                 let head = self.loop_statements.get(open.statement)?.head;
                 let edges = &self.graph.edges;
-                contract.first = (contract.begin..edges.len()).find(|&at| edges[at].dst == head)?;
+                let mut later = (contract.begin.index()..edges.len()).map(EdgeId::new);
+                contract.first = later.find(|&edge| self.graph[edge].dst == head)?;
                 contract.own.end = self.vars.len();
                 self.annotations.loop_contracts.loops.insert(open.position, open.contract);
                 return Some(());

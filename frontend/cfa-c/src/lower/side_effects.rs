@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use c_sema::pointees::{Access, PointeeBuilder};
 use cfa::ir::{Body, Function, Linkage};
-use cfa::{Construct, ExprId, FuncId, HavocOrigin, IntTy, Op, Scope, VarId};
+use cfa::{Construct, EdgeId, ExprId, FuncId, HavocOrigin, IntTy, Op, Scope, VarId};
 use cfa_passes::{AssumedCall, Effects, Escape, OpaqueCall, Stub, StubArgument as Argument};
 
 use crate::ast::Range;
@@ -159,13 +159,13 @@ impl<'a> Lower<'a> {
         self.pointees.insert(builder)
     }
 
-    /// Calls a new stub, unless there are no `arguments`. Returns the index of the edge.
+    /// Calls a new stub, unless there are no `arguments`. Returns the edge.
     fn call_stub(
         &mut self,
         opaque: OpaqueCode,
         mut arguments: Vec<Argument>,
         range: Range,
-    ) -> Option<usize> {
+    ) -> Option<EdgeId> {
         if arguments.is_empty() {
             return None;
         }
@@ -192,7 +192,11 @@ impl<'a> Lower<'a> {
         self.generated_function(name, params, range);
         self.emit(Op::Call { callee: func, args, result: None }, range);
         self.annotations.stubs.push(opaque.stub(func, arguments));
-        self.graph.edges.iter().rposition(|edge| matches!(edge.op, Op::Call { .. }))
+        self.graph
+            .edges
+            .iter()
+            .rposition(|edge| matches!(edge.op, Op::Call { .. }))
+            .map(EdgeId::new)
     }
 
     /// Adds a function whose edges a pass generates.

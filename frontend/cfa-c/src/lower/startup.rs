@@ -53,7 +53,7 @@ impl Lower<'_> {
                 _ => None,
             };
             if strings_after == Some(position) {
-                self.annotations.argument_strings = Some(self.graph.edges.len());
+                self.annotations.argument_strings = Some(self.graph.next_edge());
             }
             self.graph.edge(at, to, op, span);
             if let Some(op) = otherwise {

@@ -64,7 +64,7 @@ impl<'a> Lower<'a> {
             self.expose_destructors();
         }
         self.unsupported(call, range);
-        let refusal = self.graph.edges.len() - 1;
+        let refusal = self.graph.last_edge();
         self.note_opaque_call(values, Effects::Refused(refusal), range);
         self.may_end_process("the call", range);
     }

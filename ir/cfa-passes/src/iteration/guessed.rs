@@ -11,8 +11,8 @@ use std::ops::Range;
 use cfa::cursor::Builder;
 use cfa::objects::{PointerExpr, Query};
 use cfa::{
-    BinOp, ExprId, ExprKind, Exprs, Fault, HavocOrigin, IntTy, LoopSites, Mark, Module, NodeId,
-    ObjectId, ObjectOp, Op, Program, Scope, VarId,
+    BinOp, EdgeId, ExprId, ExprKind, Exprs, Fault, HavocOrigin, IntTy, LoopSites, Mark, Module,
+    NodeId, ObjectId, ObjectOp, Op, Program, Scope, VarId,
 };
 
 use super::targets::{havoc_variable, input, load_if, value_of};
@@ -90,7 +90,7 @@ pub fn abstract_loops(
         variables.extend(called.iter().filter_map(written).filter(is_global));
         let (own, is_inferred, is_guessed) = (own.clone(), true, true);
         contracts.push(LoopContract {
-            first,
+            first: EdgeId::new(first),
             own,
             is_inferred,
             is_guessed,
@@ -185,10 +185,10 @@ fn insert_contract(
     contract: &mut LoopContract,
     sites: &mut Sites,
 ) -> Places {
-    let (func, span) = (module.graph.func(guess.head), module.graph.edges[contract.first].span);
+    let (func, span) = (module.graph.func(guess.head), module.graph[contract.first].span);
     let counter = module.temporary("count", COUNT, Scope::Local(func));
     let (count, mut saved) = (module.read(counter), BTreeMap::new());
-    Builder::after(module, contract.first, |code| {
+    Builder::after(module, contract.first.index(), |code| {
         contract.entry = marker(code);
         for (&var, quantity) in &guess.quantities {
             if let Quantity::First(_) = quantity {
@@ -208,7 +208,7 @@ fn insert_contract(
         });
         contract.begin = marker(code);
     });
-    contract.first = module.graph.edges.len() - 1;
+    contract.first = module.graph.last_edge();
 
     let (step, one) = (module.graph.node(func, false), module.exprs.constant(COUNT, 1));
     let (value, mut failures) = (module.exprs.binary(BinOp::Add, count, one), Vec::new());
@@ -225,18 +225,17 @@ fn insert_contract(
     Places { counter, failures }
 }
 
-/// Emits a skip edge, and returns its index.
-fn marker(code: &mut Builder<'_>) -> usize {
+/// Emits a skip edge, and returns it.
+fn marker(code: &mut Builder<'_>) -> EdgeId {
     code.emit(Op::Skip);
-    code.module.graph.edges.len() - 1
+    code.module.graph.last_edge()
 }
 
 /// Refuses a write without an object, or outside the current frame.
 fn require_permit(code: &mut Builder<'_>, needed: Permit) -> FrameTest {
     let (var, value) = (code.temporary(IntTy::INT), code.module.exprs.truth_const(true));
     code.emit(Op::Assign { var, value });
-    let (edge, object) =
-        (code.module.graph.edges.len() - 1, code.query(Query::Object, needed.start));
+    let (edge, object) = (code.module.graph.last_edge(), code.query(Query::Object, needed.start));
     let (is_outside, has_none) = (code.module.read(var), code.module.exprs.not(object));
     let is_refused = code.module.exprs.or(is_outside, has_none);
     code.unsupported_if(is_refused, "write outside the inferred frame of a loop");

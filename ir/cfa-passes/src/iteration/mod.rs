@@ -29,7 +29,7 @@ mod writes;
 use std::ops::Range;
 
 use cfa::builder::Adjacency;
-use cfa::{FuncId, Mark, Module, NodeId, Op, Role, Scope, VarId};
+use cfa::{EdgeId, FuncId, Mark, Module, NodeId, Op, Role, Scope, VarId};
 use indexmap::IndexSet;
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -70,17 +70,17 @@ pub struct LoopContracts {
 #[derive(Clone, Default)]
 pub struct LoopContract {
     /// Where the targets are computed.
-    pub entry: usize,
+    pub entry: EdgeId,
     /// Where they get any values.
-    pub havoc: usize,
+    pub havoc: EdgeId,
     /// Where the checks after an iteration begin. No edge leads there yet.
-    pub step: usize,
+    pub step: EdgeId,
     /// Where those end.
-    pub stop: usize,
+    pub stop: EdgeId,
     /// Where the frame of the loop begins.
-    pub begin: usize,
-    /// The index of the edge that enters its head.
-    pub first: usize,
+    pub begin: EdgeId,
+    /// The edge that enters its head.
+    pub first: EdgeId,
     /// The indices of the variables that are declared in the loop.
     pub own: Range<usize>,
     /// Whether it has no clause `assigns`, so that its targets are guessed.
@@ -131,12 +131,16 @@ impl Plans {
         let mut writes = Writes::new(module, &module.graph, &contracts.hints);
         let (leaving, entering) = (module.graph.leaving(), entering(module));
         let plan = |contract: &LoopContract| {
-            let graph = NaturalLoop::of(module, contract.first, &leaving, &entering);
-            let running = writes.callees(&graph.repeating).chain([module.func_of(contract.begin)]);
+            let graph = NaturalLoop::of(module, contract.first.index(), &leaving, &entering);
+            let running =
+                writes.callees(&graph.repeating).chain([module.func_of(contract.begin.index())]);
             let running = FxHashSet::<FuncId>::from_iter(running);
             let has_long_jump =
-                jumps.targets.iter().any(|call| graph.repeating.contains(&call.edge))
-                    || jumps.jumps.iter().any(|call| running.contains(&module.func_of(call.edge)));
+                jumps.targets.iter().any(|call| graph.repeating.contains(&call.edge.index()))
+                    || jumps
+                        .jumps
+                        .iter()
+                        .any(|call| running.contains(&module.func_of(call.edge.index())));
             let obstacle = if graph.has_other_entry {
                 Some("jump into a loop with a contract")
             } else {
@@ -293,8 +297,9 @@ fn merged(accesses: &IndexSet<Access>) -> IndexSet<Access> {
 
 /// Makes the function of a loop unsupported.
 fn refuse(module: &mut Module, contract: &LoopContract, obstacle: &str) {
-    let body = module.funcs[module.func_of(contract.begin).index()].body.expect("it has a loop");
-    let (leaving, span) = (module.graph.leaving(), module.graph.edges[contract.begin].span);
+    let body =
+        module.funcs[module.func_of(contract.begin.index()).index()].body.expect("it has a loop");
+    let (leaving, span) = (module.graph.leaving(), module.graph[contract.begin].span);
     Builder::at_node(module, body.entry, leaving.of(body.entry.index()), span, |code| {
         code.emit(Op::Unsupported { construct: obstacle.into() });
     });
@@ -302,9 +307,11 @@ fn refuse(module: &mut Module, contract: &LoopContract, obstacle: &str) {
 
 /// Marks both ends of the back edge that a loop loses.
 fn mark(module: &mut Module, contract: &LoopContract, sites: &mut Sites) {
-    let span = module.graph.edges[contract.begin].span;
-    for (mark, at) in [(Mark::IterationStart, contract.begin), (Mark::IterationEnd, contract.stop)]
-    {
+    let span = module.graph[contract.begin].span;
+    for (mark, at) in [
+        (Mark::IterationStart, contract.begin.index()),
+        (Mark::IterationEnd, contract.stop.index()),
+    ] {
         let node = module.graph.node(module.func_of(at), true);
         Builder::after(module, at, |code| code.flow_to(node));
         sites.marks.push((mark, node, span));
@@ -319,7 +326,7 @@ fn cut(
     types: &FxHashMap<VarId, Restricted>,
     slots: &Slots,
 ) -> Frame {
-    let step = module.graph.edges[contract.step].src;
+    let step = module.graph[contract.step].src;
     for at in graph.back {
         module.graph.edges[at].dst = step;
     }
@@ -330,7 +337,7 @@ fn cut(
     let mut is_omitted = None;
     // Whether the current iteration is the peeled one.
     let mut is_first = None;
-    Builder::after(module, contract.entry, |code| {
+    Builder::after(module, contract.entry.index(), |code| {
         is_first = contract.is_peeled.then(|| code.flag(true));
         guessed.extend(guesses.iter().map(|access| target_of(code, access)));
         targets.extend(contract.targets.iter().chain(&guessed).cloned());
@@ -344,7 +351,7 @@ fn cut(
     let has_globals = contract.is_inferred
         && variables.iter().any(|var| module.vars[var.index()].scope == Scope::Global);
     let (mut again, mut havoc) = (None, None);
-    Builder::after(module, contract.havoc, |code| {
+    Builder::after(module, contract.havoc.index(), |code| {
         again = is_first.map(|var| (var, code.fresh()));
         again.iter().for_each(|&(_, node)| code.flow_to(node));
         havoc = Some(code.current);
@@ -386,9 +393,10 @@ fn cut(
         });
         after.into_iter().for_each(|node| code.flow_to(node));
     });
-    let (mut booleans, mut ends) = (Vec::new(), graph.exits);
-    Builder::after(module, contract.begin, |code| booleans = booleans_of(code, &targets));
-    Builder::after(module, contract.stop, |code| {
+    let mut ends = Vec::from_iter(graph.exits.into_iter().map(EdgeId::new));
+    let mut booleans = Vec::new();
+    Builder::after(module, contract.begin.index(), |code| booleans = booleans_of(code, &targets));
+    Builder::after(module, contract.stop.index(), |code| {
         let now = booleans_of(code, &targets);
         refuse_invalid_booleans(code, &booleans, &now);
         let now = objects_of(code, &pointers, &targets);
@@ -398,7 +406,7 @@ fn cut(
                 (code.module.read(var), code.module.exprs.truth_const(false), code.fresh());
             code.branch(is_first, stop);
             code.emit(Op::Assign { var, value });
-            ends.push(code.module.graph.edges.len() - 1);
+            ends.push(code.module.graph.last_edge());
             code.flow_to(havoc);
             code.current = stop;
         }
