@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+//! Computes the invariants of a whole program in any abstract domain.
+//!
 //! Abstract interpretation (Cousot and Cousot, 1977) of whole programs, which decides many checks at
 //! once. It is an iterator with trace partitioning and function summaries for any domain that is
 //! [`Interpretable`](cpa_core::domain::Interpretable). An [`Analyser`] runs passes of increasing

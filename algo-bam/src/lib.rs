@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+//! Reuses the analysis of a block wherever the block is entered in the same abstract state.
+//!
 //! Block-abstraction memoization (BAM; Wonisch, Wehrheim, 2012) with in-place and copy-on-write
 //! refinement (Beyer, Friedberger, 2018; section numbers in this crate refer to that paper).
 //!

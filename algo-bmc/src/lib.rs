@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+//! Checks all executions up to a bound with an SMT solver.
+//!
 //! Bounded model checking as a Predicate CPA with one unbounded block (Beyer, Dangl and Wendler, *A
 //! Unifying View on SMT-Based Software Verification*, 2018, section 4.1).
 //!

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+//! Refines an abstraction by its spurious counterexamples.
+//!
 //! Counterexample-guided abstraction refinement (Clarke et al., 2000), independent of the domain.
 //!
 //! ```

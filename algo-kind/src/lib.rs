@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! k-induction with auxiliary invariants (Beyer, Dangl and Wendler, *A Unifying View on SMT-Based
-//! Software Verification*, 2018, section 4.2).
+//! Proves a program safe by k-induction with auxiliary invariants.
+//!
+//! It follows Beyer, Dangl and Wendler, *A Unifying View on SMT-Based Software Verification*, 2018,
+//! section 4.2.
 //!
 //! ```
 //! # use std::{cell::RefCell, rc::Rc, sync::Arc};

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The implementation of `cpa-bench`: runs verifiers on task sets under resource limits, records
-//! one JSON line per run, and reports on the results. Verifiers are black boxes: the harness uses
-//! only their command line and output.
+//! Measures verifiers on sets of tasks under resource limits.
+//!
+//! This is `cpa-bench`. It records one JSON line per run, and reports on the results. Verifiers are
+//! black boxes: the harness uses only their command line and output.
 //!
 //! ```
 //! use bench_harness::answer::{Answer, Patterns, Verdict};

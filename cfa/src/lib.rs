@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Typed control-flow automata (CFAs) and their graph analyses. `cfa-c` builds them from C.
+//! Represents C programs as typed control-flow automata.
+//!
+//! `cfa-c` builds these automata (CFAs) from C.
 //!
 //! ```
 //! let text = "int main(void) { int i = 0; while (i < 9) i++; ERROR: return i; }".into();

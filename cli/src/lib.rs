@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+//! Makes the verifier available on the command line.
+//!
 //! The commands `cpa-verify` and `cpa-loopabs`: arguments, files and signals around [`verifier`].
 //!
 //! ```no_run

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+//! Defines the framework in which domains and algorithms cooperate.
+//!
 //! Configurable program analysis (Beyer, Henzinger, Théoduloz, 2007): the interfaces of domains,
 //! refiners and engines, and the CPA++ algorithm (Beyer, Dangl, Wendler, 2018).
 //!

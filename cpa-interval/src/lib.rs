@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Interval analysis of machine integers, floats and memory cells, refined by affine forms.
+//! Bounds each number of a program by an interval.
+//!
+//! It covers machine integers, floats and memory cells, and is refined by affine forms.
 //!
 //! ```
 //! use cpa_core::{Cx, Engine, Verdict};

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! An abstract domain for programs with pointers, which decides the run-time checks of a module.
+//! Describes the objects of a module closely enough to decide its run-time checks.
+//!
+//! It is an abstract domain for programs with pointers.
 //!
 //! A value is a linear form over symbols, which intervals and a few linear inequalities constrain
 //! (compare Laviron and Logozzo, *SubPolyhedra*, 2009); a pointer also has an object, whose size is

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+//! Tracks linear relations between the variables of a program.
+//!
 //! Relational numerical domains and the octagon CPA (Stieglmaier, *Octagon-Based Software
 //! Verification with CPAchecker*, 2014, section 2.5 and chapters 3 and 4).
 //!

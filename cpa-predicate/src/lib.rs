@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+//! Abstracts the states of a program by predicates.
+//!
 //! The Predicate CPA with adjustable-block encoding, configurable from lazy predicate abstraction
 //! to IMPACT.
 //!

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Shape analysis with symbolic memory graphs (Dudka, Peringer and Vojnar, 2013).
+//! Describes linked lists of any length by symbolic memory graphs.
+//!
+//! This shape analysis follows Dudka, Peringer and Vojnar, 2013.
 //!
 //! Lists are abstracted to non-empty segments, and other heap structures to summary nodes. States
 //! are never joined. The analysis gives up on accesses that it cannot resolve. See

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+//! Tracks the exact values of chosen variables.
+//!
 //! Explicit-value analysis with solver-free refinement (Beyer and Löwe, *Explicit-State Software
 //! Model Checking Based on CEGAR and Interpolation*, 2013; Stieglmaier, 2014, section 2.4).
 //!

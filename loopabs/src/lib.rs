@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Loop abstraction: replaces loops by summaries, chosen by abstraction refinement.
+//! Replaces loops by summaries that abstraction refinement chooses.
 //!
 //! Follows Beyer, Lingsch Rosenfeld, Spiessl, *A Unifying Approach for Control-Flow-Based Loop
 //! Abstraction* (2022). A [`Strategy`] turns a loop into a [`Summary`], a small structured program

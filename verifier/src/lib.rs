@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The verifier as a library: a configuration, a program and checks in; an outcome per check out.
+//! Decides the checks of a program with the engines that a configuration selects.
+//!
+//! This is the verifier as a library.
 //!
 //! ```
 //! use std::sync::Arc;

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+//! Automates the chores of the repository.
+//!
 //! Repository tasks: architecture lints, generated documentation, the release archive, benchmark
 //! reports and differential testing. See [`USAGE`].
 

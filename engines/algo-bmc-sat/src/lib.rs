@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+//! Checks the bounded executions of a program with pointers on a SAT solver.
+//!
 //! Bounded model checking of pointer programs by symbolic execution with state merging (Clarke,
 //! Kroening and Lerda, *A Tool for Checking ANSI-C Programs*, 2004).
 //!

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! An engine that executes the program: once if it reads no inputs, otherwise by fuzzing.
-//! Every counterexample is confirmed by replay.
+//! Searches for violations by executing the program.
+//!
+//! It runs the program once if that reads no inputs, and otherwise fuzzes it. Every counterexample
+//! is confirmed by replay.
 //!
 //! ```
 //! use algo_exec::{Fuzzer, FuzzerOptions};

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+//! Proves floating-point loops by abstract interpretation.
+//!
 //! The interval prover: runs the domains of `cpa-interval` on the iterator of `algo-absint`, in order
 //! of cost, and exports the invariants of a proof.
 //!

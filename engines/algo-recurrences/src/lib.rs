@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+//! Proves a program by closed forms for its loops.
+//!
 //! Symbolic execution with loop summaries. Each loop is replaced by closed forms for its variables
 //! and arrays (Farzan and Kincaid, *Compositional Recurrence Analysis*, 2015).
 //!

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Explores the schedules and the inputs of a program with threads.
+//! Explores the executions of a program with threads.
 //!
 //! ```
 //! use algo_schedules::{Explorer, Progress};

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! A thread-modular abstract domain, which proves checks for any number of threads.
+//! Proves checks for any number of threads by analysing each thread apart.
+//!
+//! It is a thread-modular abstract domain.
 //!
 //! ```
 //! let text = "int pthread_create(unsigned long *, void *, void *(*)(void *), void *);

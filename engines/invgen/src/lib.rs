@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+//! Finds the inductive invariants among guessed candidates.
+//!
 //! Guess-and-check invariant generation: untrusted generators propose candidates, and Houdini keeps
 //! a mutually inductive subset. The data-flow analysis among them may also prove a program by itself.
 //!

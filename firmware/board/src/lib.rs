@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What the files and options of a user say about the hardware around a program.
+//! Reads the user's description of the hardware around a program.
 //!
 //! ```
 //! let interrupts = vec![board::options::interrupt("SysTick_Handler,priority=3")?];

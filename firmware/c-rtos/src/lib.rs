@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Models of the interfaces of FreeRTOS and CMSIS-RTOS2, in which tasks are [threads](cfa::threads).
+//! Replaces a real-time kernel by a model in which tasks are threads.
+//!
+//! There are models of FreeRTOS and CMSIS-RTOS2, over the primitives of [`cfa::threads`].
 //!
 //! A kernel switches stacks in assembly, so its own code cannot be analysed. If a program starts one, a *model* takes
 //! its place: one more translation unit, which is preprocessed with the program's own headers and so has its configuration.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The meaning of GNU inline assembly.
+//! Gives GNU inline assembly a meaning.
 //!
 //! A template is translated instruction by instruction, as far as a table knows them:
 //!

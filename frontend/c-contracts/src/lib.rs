@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Function and loop contracts in the syntax of CBMC, as changes of the syntax trees.
+//! Applies contracts by changing the syntax trees.
+//!
+//! Functions and loops may have contracts, in the syntax of CBMC.
 //!
 //! A contract that is enforced or that replaces calls becomes a function. The clauses of a loop become
 //! statements before it, and the pass `iteration` of `cfa-passes` does the rest. Like a harness, that code

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The interface through which C operations are expanded to CFA edges.
+//! Expands the operations of C on typed values to edges.
 //!
 //! The lowering implements [`Emitter`]. Arithmetic, library models, and the accesses, copies and
 //! calling conventions here use it, and know nothing of statements or declarations.

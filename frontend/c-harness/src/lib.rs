@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Generates a proof harness, in C, from the signature of a function.
+//! Generates a proof harness in C from the signature of a function.
 //!
 //! ```
 //! let text = "int sum(const int *values, unsigned count) { return count ? values[0] : 0; }";

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The C library and GCC's builtins: models, preconditions, and what is known about other functions.
+//! Gives a meaning to the functions that a program calls but does not define.
+//!
+//! Most belong to the C library, or are built into GCC or CBMC.
 //!
 //! Most models are written in C, and [`source`] selects those that a program needs. Calls that depend
 //! on a format or on the types of their arguments, or that must fold to constants, are expanded in

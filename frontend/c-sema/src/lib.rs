@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Semantic analysis of C: types, layout, constants and symbol resolution.
+//! Determines the static meaning of a C syntax tree.
+//!
+//! This semantic analysis covers types, layout, constants and symbol resolution.
 //!
 //! [`SemanticModel`] is the one place that says which declaration an identifier refers to, and what
 //! type a declaration or an expression has.

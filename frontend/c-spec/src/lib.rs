@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Declarative specifications of C functions: what each reads, writes, returns, keeps, frees and
-//! calls back, and what it requires of its arguments.
+//! Specifies the effects of C functions declaratively.
+//!
+//! An entry says what a function reads, writes, returns, keeps, frees and calls back, and what it
+//! requires of its arguments.
 //!
 //! [`library`] is the built-in table of the C library, and [`Specifications`] adds a user's entries
 //! to it. `docs/specifications.md` explains the form. This crate knows nothing of C's types: they

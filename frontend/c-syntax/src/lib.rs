@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Parsing of preprocessed GNU C, with all workarounds for the grammar of tree-sitter-c.
+//! Parses preprocessed GNU C.
+//!
+//! All workarounds for the grammar of tree-sitter-c are here.
 //!
 //! ```
 //! use c_syntax::ast::Item;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The C front end: parses, links and lowers preprocessed C to control-flow automata.
+//! Lowers the translation units of a C program to one module.
 //!
 //! ```
 //! let text = "int twice(int x) { return 2 * x; } int main(void) { return twice(21); }";

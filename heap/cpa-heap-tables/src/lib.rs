@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The static properties of a module that the heap domain consults. They are computed once, before its pass.
+//! Computes the static properties of a module that the heap domain consults.
+//!
+//! They are computed once, before its pass.
 //!
 //! ```
 //! let text = "void *malloc(unsigned long);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The flow-insensitive unknowns that all states of the heap domain share: the classes of objects, their
-//! fields, and the invariants of those. Each knows the units that have read it, and makes them stale when it
-//! grows.
+//! Holds the flow-insensitive unknowns that all states of the heap domain share.
+//!
+//! They are the classes of objects, their fields, and the invariants of the fields. Each knows the
+//! units that have read it, and makes them stale when it grows.
 //!
 //! ```
 //! use std::sync::Arc;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The sets of values that the heap domain keeps for fields and pointers. They have no symbols, and so
-//! mean the same in all states.
+//! Represents the sets of values of the heap domain.
+//!
+//! They have no symbols, and so mean the same in all states.
 //!
 //! ```
 //! use cpa_heap_values::targets::{Class, Offsets, TargetSets};

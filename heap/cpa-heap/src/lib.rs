@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! An abstract domain that infers an invariant for each field of each class of objects.
+//! Infers an invariant for each field of each class of objects.
 //!
 //! A pointer that is loaded from memory gets its objects, its offset, its nullness and its lifetime from
 //! the invariant of its field, which all stores to that field extend. So this proves the access in `last`

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Interprocedural analyses of control-flow automata. They accept a finished [`cfa::Program`] or the
-//! operations of a graph under construction.
+//! Computes facts about the structure of a whole program without changing it.
+//!
+//! The analyses accept a finished [`cfa::Program`] or the operations of a graph under construction.
 //!
 //! ```
 //! let text = "int g; void set(void) { g = 1; } int main(void) { set(); return g; }".into();

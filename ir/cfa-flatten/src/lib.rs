@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Turns the objects and checks of a module into integers and branches.
+//! Turns a finished module into a program over integers.
 //!
 //! | Step, in order | Effect |
 //! |---|---|

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! A bytecode interpreter for control-flow automata, and counterexample replay.
+//! Executes a program as bytecode.
+//!
+//! It serves the fuzzer and the replay of counterexamples.
 //!
 //! ```
 //! let text = "int main(void) { int i = 0; while (i < 9) i++; ERROR: return i; }".into();

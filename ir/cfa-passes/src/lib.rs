@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The passes that turn a [`Module`] of the object-level IR into the automata that engines analyse,
-//! in which pointers are integers, memory is divided into regions, and checks are branches.
+//! Makes all behaviour explicit that the front end leaves implicit in a module.
 //!
 //! ```
 //! // The front end builds a module and calls `Lowered::into_program`.

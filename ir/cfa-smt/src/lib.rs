@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The SMT encoding of CFA expressions and edges, for strongest postconditions over machine
-//! integers (Wendler, 2010, section 2.2).
+//! Encodes the operations of a program as SMT terms.
+//!
+//! The encoding gives strongest postconditions over machine integers (Wendler, 2010, section 2.2).
 //!
 //! ```
 //! use cfa_smt::{Encoder, Encoding};

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! A check of termination for each loop, cycle of jumps and recursion in the user's code.
+//! Reduces termination to checks of reachability.
+//!
+//! Each loop, cycle of jumps and recursion in the user's code gets one.
 //!
 //! ```c
 //! while (at < size) {   // remember `at`; in the iterations 0, 1, 2, 4, 8 and so on, also save the state

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! A cheap relational domain of integers: each value is a short linear form over symbols, which have
-//! ranges and a few inequalities.
+//! Relates integers cheaply by short linear forms over symbols.
+//!
+//! The symbols have ranges and a few inequalities.
 //!
 //! ```
 //! use linear_forms::numbers::Numbers;

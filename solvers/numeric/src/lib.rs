@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Numeric foundations shared by the analyses.
+//! Provides the arithmetic that the analyses share.
 //!
 //! ```
 //! use numeric::Interval;

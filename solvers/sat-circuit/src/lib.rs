@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Bit-vector circuits for one incremental SAT solver.
+//! Bit-blasts word-level circuits lazily into an incremental SAT solver.
 //!
 //! A [`Circuit`] is a hash-consed graph of words of up to 64 bits, simplified by constant propagation
 //! and by an interval and a residue set for each word. A [`Solver`] bit-blasts only the cone of

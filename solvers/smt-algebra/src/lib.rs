@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Word-level reasoning for bit-vector formulas that are hard to bit-blast.
+//! Reasons at word level about bit-vector formulas that are hard to bit-blast.
 //!
 //! ```
 //! use smt::{BvBin, Sort, TermId, Terms};

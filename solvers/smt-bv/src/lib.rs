@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+//! Decides bit-vector formulas in layers of increasing cost.
+//!
 //! A layered solver (Bruttomesso et al., *A Lazy and Layered SMT(BV) Solver for Hard Industrial
 //! Verification Problems*, 2007) for the many small queries of abstraction and interpolation.
 //!

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Feasibility and sequence interpolation of abstract error paths.
+//! Explains by interpolants why an error path is infeasible.
 //!
 //! Z3 has no interpolation, so a [`Portfolio`] of engines proposes sequences, and each is checked
 //! before it is returned.

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The Z3 back end of [`smt::solver::Solver`] (de Moura and Bjørner, 2008).
+//! Implements the SMT solver interface with Z3.
+//!
+//! The interface is [`smt::solver::Solver`]; for Z3, see de Moura and Bjørner, 2008.
 //!
 //! ```
 //! use smt::solver::{Limits, Solver};

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Hash-consed terms, path formulas and the SMT solver interface.
+//! Represents SMT queries independently of any solver.
+//!
+//! It has hash-consed terms, path formulas and the solver interface.
 //!
 //! ```
 //! use smt::{BvBin, PathFormula, Sort, Stmt, Terms};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The findings that are known already, and which findings of a run are new.
+//! Tells the new findings of a run from the known ones.
 //!
 //! A *finding* is an open or violated check. It is identified by the text of its line and not by a number,
 //! so edits around it do not matter, and no other check can take its place.

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+//! Lets a command generate its own documentation.
+//!
 //! The options with which a command describes itself to `man` and to shells.
 
 // A doc comment would replace the description of the command that includes these options.

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+//! Distributes a list of runs over the nodes of a cluster.
+//!
 //! Shards of a list of runs, and array jobs of SLURM with one shard for each element.
 //!
 //! ```

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+//! Shows the verifier's findings in an editor whenever a file is saved.
+//!
 //! `cpa-verify --lsp`: a language server (Language Server Protocol 3.17).
 //!
 //! It verifies a file when that is opened or saved, and shows the findings as diagnostics. A hover shows

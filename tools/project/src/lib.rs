@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! `cpa-verify --project`: all proofs of a project in one command.
+//! Runs all proofs of a project in one command.
+//!
+//! The command is `cpa-verify --project`.
 //!
 //! Each proof is a process of its own, so that none can stop the others. This crate knows the verifier
 //! only by its command line and its results in SARIF.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Output formats for verification results.
+//! Writes verification results in each output format.
 //!
 //! ```
 //! use report::{summary::Summary, verdict::VerdictLine};
