@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
-use cfa::{NodeId, Program, Span};
+use cfa::{NodeId, PointId, Program, Span};
 use cfa_replay::Concretisation;
 use cpa_core::domain::{
     Cfg, Detail, Globals, Interpretable, Parallel, ParallelUnits, Setting, Unit,
@@ -17,9 +17,10 @@ use rustc_hash::FxHashSet;
 
 use crate::blocks::{Body, Functions};
 use crate::erased::{AnyDomain, State};
-use crate::findings::{Feasible, Findings, Log, Visit};
+use crate::findings::{Findings, Log, Visit};
 use crate::forks::Forks;
 use crate::iterator::{Pass, Watched};
+use crate::reachable::{Feasible, Reachable};
 use crate::rounds::UnitForks;
 use crate::self_check::{Claims, SelfCheck};
 use crate::units::Rounds;
@@ -217,9 +218,8 @@ const MAX_CASES: usize = 4;
 /// A method of [`SelfCheck`] that tests a pass.
 type Test = fn(&SelfCheck, &Cx, &Claims<'_>) -> Result<(), Stop>;
 
-/// The abstract interpretation of one program in the domain `D`. At first nothing is proved.
+/// The abstract interpretation of one module or program in the domain `D`. At first nothing is proved.
 pub struct Analyser<D: ?Sized> {
-    pub(crate) program: Arc<Program>,
     /// The flow-insensitive unknowns, as the last pass over the whole program has left them.
     globals: Globals,
     pub(crate) functions: Arc<Functions>,
@@ -234,7 +234,7 @@ pub struct Analyser<D: ?Sized> {
     forks: Option<Forks>,
     unit_forks: Option<UnitForks>,
     /// The targets for whose sake no unit is [analysed again](Self::refine_open_units).
-    pub(crate) ignored: BTreeSet<NodeId>,
+    pub(crate) ignored: BTreeSet<PointId>,
     /// The last field, so that its type can be [erased](Self::erased).
     domain: D,
 }
@@ -243,16 +243,14 @@ impl<D: Interpretable> Analyser<D> {
     /// Analyses the module of a program if the domain takes it, and otherwise the program
     /// itself. `None` if the domain takes neither.
     pub fn new(program: &Arc<Program>) -> Option<Self> {
-        let forms =
-            [Cfg::Module(Arc::clone(&program.derivation)), Cfg::Program(Arc::clone(program))];
-        Some(Self::with_domain(program, forms.iter().find_map(|cfg| D::new(program, cfg))?))
+        let forms = [Cfg::Module(Arc::clone(&program.checked)), Cfg::Program(Arc::clone(program))];
+        Some(Self::with_domain(forms.iter().find_map(|cfg| D::new(program, cfg))?))
     }
 
-    /// The same with a given domain, whose code must be the program or its module.
-    pub fn with_domain(program: &Arc<Program>, domain: D) -> Self {
+    /// Analyses the code of a domain. If that is a module, no program is needed.
+    pub fn with_domain(domain: D) -> Self {
         let functions = Functions::new(domain.cfg().clone());
         Self {
-            program: Arc::clone(program),
             start: Arc::new(functions.blocks_from(functions.cfg.start())),
             rounds: None,
             findings: Findings::new(&functions.cfg),
@@ -272,7 +270,12 @@ impl<D: Interpretable> Analyser<D> {
     /// self-check is one of this program. A pass that fails ends with [`Stop::Internal`].
     #[must_use]
     pub fn checked_by(self, self_check: Option<&Arc<SelfCheck>>) -> Self {
-        Self { self_check: self_check.filter(|check| check.is_for(&self.program)).cloned(), ..self }
+        Self {
+            self_check: self_check
+                .filter(|check| check.is_for(self.functions.cfg.checked()))
+                .cloned(),
+            ..self
+        }
     }
 
     /// Lets a self-check also compare each pass with its concrete runs.
@@ -307,7 +310,7 @@ impl<D: Interpretable> Analyser<D> {
 
     /// Lets no unit be [analysed again](Self::refine_open_units) only because one of these targets is open.
     #[must_use]
-    pub fn ignoring(self, ignored: BTreeSet<NodeId>) -> Self {
+    pub fn ignoring(self, ignored: BTreeSet<PointId>) -> Self {
         Self { ignored, ..self }
     }
 
@@ -318,7 +321,6 @@ impl<D: Interpretable> Analyser<D> {
         D: Clone,
     {
         Self {
-            program: Arc::clone(&self.program),
             domain: self.domain.clone(),
             globals: Globals::default(),
             functions: Arc::clone(&self.functions),
@@ -366,15 +368,20 @@ impl<D: Interpretable> Analyser<D> {
 }
 
 impl<D: ?Sized> Analyser<D> {
-    /// What executions can do, by all passes so far.
-    pub fn feasible(&self) -> Feasible {
-        self.findings.feasible(&self.program, &self.functions)
+    /// The points of the module that executions can reach, by all passes so far.
+    pub fn reachable(&self) -> Reachable {
+        self.findings.reachable(&self.functions)
+    }
+
+    /// What executions can do in the analysed program, or in a program of the analysed module.
+    pub fn feasible(&self, program: &Program) -> Feasible {
+        self.findings.feasible(program, &self.functions)
     }
 
     /// The guards that are not proved, by their targets.
-    pub fn alarms(&self) -> std::collections::BTreeMap<NodeId, crate::Alarm> {
+    pub fn alarms(&self) -> std::collections::BTreeMap<PointId, crate::Alarm> {
         let alarms = self.findings.alarms(&self.functions.cfg).into_iter();
-        alarms.map(|(node, alarm)| (node, alarm.clone())).collect()
+        alarms.map(|(target, alarm)| (target, alarm.clone())).collect()
     }
 
     /// The domain, as the last pass has left it.
@@ -401,8 +408,8 @@ impl Analyser<dyn AnyDomain> {
         let mut edges =
             Vec::from_iter(cfg.reachable_edges().into_iter().map(|edge| cfg.edge(edge)));
         edges.retain(|edge| {
-            let location = self.program.location(edge.span);
-            self.program.is_users(edge.span)
+            let location = cfg.checked().location(edge.span);
+            cfg.checked().is_users(edge.span)
                 && (cfg.func_of(edge.src) != cfg.main() || in_main.contains(&edge.src))
                 && location.line == line
                 && Path::new(&location.file).ends_with(file)
@@ -414,21 +421,14 @@ impl Analyser<dyn AnyDomain> {
     }
 
     fn is_loop_head(&self, node: NodeId) -> bool {
-        let image = self.functions.cfg.image(node);
-        // Several nodes of a module may have the same image.
-        let is_own = self.functions.is_join(node) || matches!(self.functions.cfg, Cfg::Program(_));
-        is_own && image.is_some_and(|image| self.program.loops.is_head(image))
+        self.functions.loop_heads().contains(&node)
     }
 
     /// What a pass must record for a request and for the self-check.
     fn watched(&self, request: &Request) -> Watched {
         let mut nodes = FxHashSet::default();
         if request.invariants || request.visits {
-            nodes.extend(
-                (0..self.functions.cfg.node_count())
-                    .map(NodeId::new)
-                    .filter(|&node| self.is_loop_head(node)),
-            );
+            nodes.extend(self.functions.loop_heads());
         }
         nodes.extend(request.described.iter().flat_map(|(nodes, _)| nodes));
         if let (Some(check), Cfg::Module(_)) = (&self.self_check, &self.functions.cfg) {
@@ -444,13 +444,9 @@ impl Analyser<dyn AnyDomain> {
         let mut invariants = Invariants::new();
         for &Visit { node, ref state, .. } in &log.states {
             let func = cfg.func_of(node);
-            if let Some(head) = cfg.image(node)
-                && request.invariants
-                && self.is_loop_head(node)
-                && !unanalysed.contains(&func)
-            {
+            if request.invariants && self.is_loop_head(node) && !unanalysed.contains(&func) {
                 let facts = self.domain.conditions(state, func, &mut invariants.exprs);
-                invariants.add_case(head, facts);
+                invariants.add_case(node, facts);
             }
         }
         let mut described = vec![Vec::new()];
@@ -465,23 +461,23 @@ impl Analyser<dyn AnyDomain> {
                 let joined = states.into_iter().reduce(|one, other| self.domain.join(one, other));
                 states = Vec::from_iter(joined);
             }
-            let describe = |state| self.domain.describe(state, &self.program, *place);
+            let describe = |state| self.domain.describe(state, cfg.checked(), *place);
             described = states.iter().map(describe).unique().collect();
         }
         let mut findings = self.findings.clone();
-        findings.add(&self.program, &self.functions, &self.domain, &log);
+        findings.add(&self.functions, &self.domain, &log);
         if let Some(check) = &self.self_check {
             let (domain, functions) = (&self.domain, &*self.functions);
             let (invariants, log, findings) = (&invariants, &log, &findings);
-            let (program, unanalysed) = (&*self.program, &unanalysed);
+            let (checked, unanalysed) = (&**cfg.checked(), &unanalysed);
             (self.test)(
                 check,
                 cx,
-                &Claims { domain, functions, program, log, unanalysed, findings, invariants },
+                &Claims { domain, functions, checked, log, unanalysed, findings, invariants },
             )?;
         }
         if let Some(units) = self.domain.units() {
-            findings.object_invariants = units.invariants(&self.program);
+            findings.object_invariants = units.invariants(cfg.checked());
         }
         self.findings = findings;
         log.states.retain(|visit| self.is_loop_head(visit.node));

@@ -2,6 +2,7 @@
 //! Functions as basic blocks in a weak topological order (Bourdoncle, *Efficient Chaotic Iteration
 //! Strategies with Widenings*, 1993), with their live variables.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::OnceLock;
 
@@ -61,6 +62,7 @@ pub(crate) struct Functions {
     leaving: Vec<ArrayVec<EdgeId, 2>>,
     entering: Vec<u32>,
     bodies: Vec<OnceLock<Body>>,
+    loop_heads: OnceLock<BTreeSet<NodeId>>,
     pub(crate) calls: CallGraph,
 }
 
@@ -75,7 +77,7 @@ impl Functions {
         let operations = edges.iter().map(|&at| (cfg.func_of(cfg.edge(at).src), &cfg.edge(at).op));
         let calls = CallGraph::from_operations(cfg.funcs().len(), operations);
         let bodies = cfg.funcs().iter().map(|_| OnceLock::new()).collect();
-        Self { cfg, leaving, entering, bodies, calls }
+        Self { cfg, leaving, entering, bodies, loop_heads: OnceLock::new(), calls }
     }
 
     /// Whether a small loop divides a variable or shifts it to the right, as one over the digits of a number does. The
@@ -97,6 +99,29 @@ impl Functions {
     /// Whether several edges that can be reached enter a node.
     pub(crate) fn is_join(&self, node: NodeId) -> bool {
         self.entering[node.index()] > 1
+    }
+
+    /// The heads of the loops. In a module, the joins that follow a head without an operation in between
+    /// count too, since the program may have one location for all of them.
+    pub(crate) fn loop_heads(&self) -> &BTreeSet<NodeId> {
+        let checked = match &self.cfg {
+            Cfg::Module(checked) => checked,
+            Cfg::Program(program) => return &program.loops.heads,
+        };
+        self.loop_heads.get_or_init(|| {
+            let may_vanish = |link: &&cfa::Link| {
+                link.kind != cfa::LinkKind::Branch
+                    && match checked.edge(link.edge).op {
+                        Op::Skip | Op::Assume { .. } | Op::Object(_) => true,
+                        Op::Havoc { var, .. } => checked.var(var).ghost,
+                        _ => false,
+                    }
+            };
+            let next = |point| checked.flow.leaving(point).filter(may_vanish).map(|link| link.dst);
+            let points = cfa::reachable(checked.flow.loop_heads(), next).into_iter();
+            let nodes = points.map(cfa::PointId::index).filter(|&at| at < self.cfg.node_count());
+            nodes.map(NodeId::new).filter(|&node| self.is_join(node)).collect()
+        })
     }
 
     /// Whether a path leads to a node.

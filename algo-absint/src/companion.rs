@@ -15,10 +15,10 @@ use crate::findings::Findings;
 use crate::threads::Threads;
 use crate::{Analyser, COARSE_UNITS, Precision, UNITS};
 
-/// The steps for each edge after which the coarse pass gives way to the precise one. Most programs need
-/// less than a quarter of them. More are a sign that a pointer has become unknown, which then makes all
-/// states large.
-const COARSE_STEPS_PER_EDGE: u64 = 100;
+/// The steps for each operation of the module after which the coarse pass gives way to the precise one. Most
+/// programs need less than a quarter of them. More are a sign that a pointer has become unknown, which then
+/// makes all states large.
+const COARSE_STEPS_PER_OPERATION: u64 = 225;
 
 /// The number of groups of open units. It does not depend on the cores, and so neither do the results.
 const GROUPS: u64 = 8;
@@ -104,7 +104,8 @@ where
     Analyser<D>: Sync,
 {
     pub(crate) fn new(analyser: Analyser<D>, workers: Option<Workers>) -> Self {
-        let max_steps = COARSE_STEPS_PER_EDGE * analyser.program.edges.len() as u64;
+        let operations = analyser.functions.cfg.checked().flow.size();
+        let max_steps = COARSE_STEPS_PER_OPERATION * operations as u64;
         let coarse = Precision { max_steps: max_steps.min(UNITS.max_steps), ..COARSE_UNITS };
         Self { analyser, precisions: [coarse, UNITS].into_iter(), has_fixpoint: false, workers }
     }

@@ -24,8 +24,9 @@ use crate::analyser::WHOLE;
 use crate::blocks::{Block, Functions};
 use crate::calls::user_call;
 use crate::candidate::Candidate;
-use crate::findings::{Feasible, Findings, Log, Recorder};
+use crate::findings::{Findings, Log, Recorder};
 use crate::memoization::{Call, GraphId, Graphs};
+use crate::reachable::Feasible;
 use crate::skeleton::{Action, Skeleton};
 
 /// The domain `D` as a component of a composite over [`ModuleCpa::skeleton`], after the locations and
@@ -195,7 +196,7 @@ impl<D: Resumable> ModuleCpa<D> {
             return Err(Stop::GaveUp(format!("an assumption of the domain '{}' fails", D::NAME)));
         }
         let (functions, mut findings) = (&this.skeleton.functions, this.findings.clone());
-        findings.add(&this.program, functions, &this.domain, &this.log);
+        findings.add(functions, &this.domain, &this.log);
         Ok(Some(findings.feasible(&this.program, functions)))
     }
 

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use cfa::{NodeId, Op};
+use cfa::{NodeId, Op, PointId, Program};
 use cpa_core::domain::{Cfg, Interpretable};
 use cpa_core::{
     Assurance, Cx, Engine, Facts, Invariants, Outcome, Progress, Reason, Statistics, Stop, Verdict,
@@ -16,7 +16,7 @@ use steps::Cost;
 use crate::analyser::Request;
 use crate::companion::{Companion, UnitPasses};
 use crate::erased::AnyDomain;
-use crate::{Alarm, Analyser, Feasible, PRECISIONS, Precision};
+use crate::{Alarm, Analyser, PRECISIONS, Precision, Reachable};
 
 /// The number of the pass that exports loop invariants: the first with all kinds of facts about the
 /// whole program.
@@ -36,15 +36,15 @@ pub struct PassResult {
     pub domain: &'static str,
     /// The number of the pass in [`PRECISIONS`], from 1.
     pub passes: usize,
-    /// What executions can do.
-    pub feasible: Feasible,
+    /// Where executions can get.
+    pub reachable: Reachable,
     /// The guards that are not proved, by their targets.
-    pub alarms: BTreeMap<NodeId, Alarm>,
+    pub alarms: BTreeMap<PointId, Alarm>,
     /// The accesses at which a thread may cause a fault that has no guard, because the points-to sets
     /// exclude it. Empty unless the program may start one.
     pub doubtful_accesses: rustc_hash::FxHashSet<cfa::Span>,
-    /// Conditions that hold at the loop heads, if this pass was to [export](Wanted::invariants) them.
-    pub invariants: Invariants,
+    /// The loop invariants, at the nodes of the analysed code.
+    invariants: Invariants,
     /// Conditions between the fields of objects, in C, each with a place that it concerns. They hold
     /// except while an object is being changed.
     pub object_invariants: Vec<(cfa::Span, String)>,
@@ -53,6 +53,31 @@ pub struct PassResult {
     /// The states at the [wanted line](Wanted::line), each as a list of facts in terms of the source.
     /// There is none in dead code. `None` if the line has no code that may run.
     pub states: Option<Vec<Vec<String>>>,
+}
+
+impl PassResult {
+    /// Conditions that hold at the loop heads of the program, if this pass was to
+    /// [export](Wanted::invariants) them.
+    pub fn invariants(&self, program: &Program) -> Invariants {
+        self.invariants.relocated(|node| {
+            self.reachable.locate(program, node).filter(|&location| program.loops.is_head(location))
+        })
+    }
+}
+
+/// The locations of a program that are to be proved unreachable, and that no pass has excluded.
+struct Goal {
+    program: Arc<Program>,
+    targets: BTreeSet<NodeId>,
+    unsupported: BTreeSet<NodeId>,
+}
+
+impl Goal {
+    /// The first open target or unsupported construct.
+    fn first_alarm(&self, facts: &Facts) -> Option<NodeId> {
+        let open = self.targets.iter().find(|&&target| facts.is_open(target));
+        open.into_iter().chain(self.unsupported.first()).min().copied()
+    }
 }
 
 /// What is wanted of an [`AbstractInterpreter`] besides proofs.
@@ -66,7 +91,7 @@ pub struct Wanted {
     pub line: Option<(PathBuf, u32)>,
 }
 
-/// Proves targets unreachable by abstract interpretation. It never reports a violation.
+/// Runs the passes of abstract interpretation, and publishes their results. It never reports a violation.
 /// It does not repeat a pass whose result is in its facts.
 pub struct AbstractInterpreter {
     analyser: Box<Analyser<dyn AnyDomain>>,
@@ -74,45 +99,34 @@ pub struct AbstractInterpreter {
     /// It exists from its first pass to its last.
     companion: Option<Box<dyn Companion>>,
     facts: Facts,
-    /// The targets and the unsupported constructs that no precision has excluded.
-    alarms: BTreeSet<NodeId>,
-    unsupported: BTreeSet<NodeId>,
+    goal: Option<Goal>,
     /// The index of the next precision.
     next: usize,
     wanted: Wanted,
 }
 
 impl AbstractInterpreter {
-    /// A prover that starts at the index `first` into [`PRECISIONS`].
-    pub fn new(
-        analyser: Analyser<impl Interpretable>,
-        targets: BTreeSet<NodeId>,
-        first: usize,
-        wanted: Wanted,
-    ) -> Self {
-        Self::erased(Box::new(analyser), targets, first, wanted)
-    }
-
-    fn erased(
-        analyser: Box<Analyser<dyn AnyDomain>>,
-        targets: BTreeSet<NodeId>,
-        first: usize,
-        wanted: Wanted,
-    ) -> Self {
-        let edges = analyser.program.edges.iter();
-        let unsupported = edges.filter(|edge| matches!(edge.op, Op::Unsupported { .. }));
-        let unsupported = unsupported.map(|edge| edge.src).collect();
-        let facts = Facts::new(targets.iter().copied());
+    /// An engine that runs the passes from the index `first` into [`PRECISIONS`] on, and gives no verdict.
+    pub fn new(analyser: Analyser<impl Interpretable>, first: usize, wanted: Wanted) -> Self {
         Self {
-            analyser,
+            analyser: Box::new(analyser),
             make_companion: None,
             companion: None,
-            facts,
-            alarms: targets,
-            unsupported,
+            facts: Facts::default(),
+            goal: None,
             next: first,
             wanted,
         }
+    }
+
+    /// Makes it a prover for some targets of the analysed program, or of a program of the analysed module.
+    #[must_use]
+    pub fn proving(self, program: &Arc<Program>, targets: BTreeSet<NodeId>) -> Self {
+        let edges = program.edges.iter().filter(|edge| matches!(edge.op, Op::Unsupported { .. }));
+        let unsupported = edges.map(|edge| edge.src).collect();
+        let facts = Facts::new(targets.iter().copied());
+        let goal = Goal { program: Arc::clone(program), targets, unsupported };
+        Self { facts, goal: Some(goal), ..self }
     }
 
     /// Lets an analyser of the same module, whose domain has [units](cpa_core::domain::Units), take the
@@ -153,20 +167,16 @@ impl AbstractInterpreter {
             if !self.run_companion(cx)? {
                 self.run_pass(cx, precision)?;
             }
-            if !self.wanted.all_passes && self.first_alarm().is_none() {
+            let is_met = |goal: &Goal| goal.first_alarm(&self.facts).is_none();
+            if !self.wanted.all_passes && self.goal.as_ref().is_none_or(is_met) {
                 break;
             }
             cx.check()?;
         }
-        let Some(first) = self.first_alarm() else { return Ok(Verdict::True) };
-        let place = self.analyser.program.place(first);
+        let Some(goal) = &self.goal else { return Err(Stop::GaveUp("no pass is left".into())) };
+        let Some(first) = goal.first_alarm(&self.facts) else { return Ok(Verdict::True) };
+        let place = goal.program.place(first);
         Err(Stop::GaveUp(format!("the invariants do not exclude {place}")))
-    }
-
-    /// The first open target or unsupported construct that no pass has excluded.
-    fn first_alarm(&self) -> Option<NodeId> {
-        let open = self.alarms.iter().find(|&&target| self.facts.is_open(target));
-        open.into_iter().chain(self.unsupported.first()).min().copied()
     }
 
     fn run_pass(&mut self, cx: &mut Cx, precision: Precision) -> Result<(), Stop> {
@@ -201,16 +211,16 @@ impl AbstractInterpreter {
     ) {
         steps::charge(Cost::PUBLISHED_NODE, self.analyser.functions.cfg.node_count());
         let analyser = &self.analyser;
-        let (alarms, feasible) = (analyser.alarms(), analyser.feasible());
+        let (alarms, reachable) = (analyser.alarms(), analyser.reachable());
         let doubtful_accesses = analyser.findings.doubtful_accesses(&analyser.functions.cfg);
         let rankings = match &analyser.functions.cfg {
-            Cfg::Module(ir) => analyser.findings.described_rankings(&analyser.program, ir),
+            Cfg::Module(ir) => analyser.findings.described_rankings(ir),
             Cfg::Program(_) => Vec::new(),
         };
         let result = Arc::new(PassResult {
             domain: analyser.domain().name(),
             passes,
-            feasible,
+            reachable,
             alarms,
             doubtful_accesses,
             invariants,
@@ -228,11 +238,13 @@ impl AbstractInterpreter {
         if result.domain == self.analyser.domain().name() {
             self.next = self.next.max(result.passes);
         }
-        let is_reached = |node: &NodeId| result.feasible.reaches(&self.analyser.program, *node);
-        self.alarms.retain(is_reached);
-        self.unsupported.retain(is_reached);
-        if self.unsupported.is_empty() {
-            self.facts.prove(self.facts.open().difference(&self.alarms).copied());
+        let Some(goal) = &mut self.goal else { return };
+        let feasible = result.reachable.in_program(&goal.program);
+        let is_reached = |node: &NodeId| feasible.reaches(&goal.program, *node);
+        goal.targets.retain(is_reached);
+        goal.unsupported.retain(is_reached);
+        if goal.unsupported.is_empty() {
+            self.facts.prove(self.facts.open().difference(&goal.targets).copied());
         }
     }
 }
@@ -240,7 +252,11 @@ impl AbstractInterpreter {
 impl Engine for AbstractInterpreter {
     fn run(&mut self, cx: &mut Cx) -> Outcome {
         let verdict = self.prove(cx).unwrap_or_else(|stop| Verdict::Unknown(Reason::Stopped(stop)));
-        Outcome::conclude(verdict, Assurance::full(), self.analyser.program.assumptions.clone())
+        Outcome::conclude(
+            verdict,
+            Assurance::full(),
+            self.analyser.functions.cfg.checked().assumptions.clone(),
+        )
     }
 
     fn share(&mut self, facts: &Facts) {
@@ -253,6 +269,10 @@ impl Engine for AbstractInterpreter {
     }
 
     fn statistics(&self) -> Statistics {
-        Statistics::default().with("Number of alarms", self.alarms.union(&self.unsupported).count())
+        let alarms = match &self.goal {
+            Some(goal) => goal.targets.union(&goal.unsupported).count(),
+            None => self.analyser.findings.obligations.values().flatten().count(),
+        };
+        Statistics::default().with("Number of alarms", alarms)
     }
 }

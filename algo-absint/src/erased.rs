@@ -9,7 +9,7 @@ mod values;
 
 use std::any::Any;
 
-use cfa::{EdgeId, ExprId, Exprs, Fault, FuncId, Program, Span, Step, VarId};
+use cfa::{CheckedModule, EdgeId, ExprId, Exprs, Fault, FuncId, Span, Step, VarId};
 use cpa_core::PartitionKey;
 use cpa_core::domain::{
     CallKey, Candidates, Domain, Env, Interpretable, Level, Modular, Passes, Setting, Summaries,
@@ -46,7 +46,7 @@ pub(crate) trait AnyDomain: Any {
     fn decides(&self, fault: Fault) -> bool;
     fn units(&mut self) -> Option<&mut dyn AnyUnits>;
     fn conditions(&self, state: &State, func: FuncId, exprs: &mut Exprs) -> Vec<ExprId>;
-    fn describe(&self, state: &State, program: &Program, place: Span) -> Vec<String>;
+    fn describe(&self, state: &State, checked: &CheckedModule, place: Span) -> Vec<String>;
 
     // From `candidate::Candidate`.
     fn candidate(&mut self, seed: State, epoch: &Epoch, delay: u32) -> Candidate;
@@ -191,8 +191,8 @@ impl<D: Interpretable> AnyDomain for D {
         Passes::conditions(self, state.get::<D>(), func, exprs)
     }
 
-    fn describe(&self, state: &State, program: &Program, place: Span) -> Vec<String> {
-        Passes::describe(self, state.get::<D>(), program, place)
+    fn describe(&self, state: &State, checked: &CheckedModule, place: Span) -> Vec<String> {
+        Passes::describe(self, state.get::<D>(), checked, place)
     }
 
     fn candidate(&mut self, seed: State, epoch: &Epoch, delay: u32) -> Candidate {

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What a pass records, and what that means for the program that engines analyse.
+//! What a pass records, and which guards that proves.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use cfa::Derivation;
-use cfa::{EdgeId, Fault, FuncId, FunctionRole, Module, NodeId, Op, Operands, Program, Span};
+use cfa::{
+    CheckedModule, EdgeId, Fault, FuncId, FunctionRole, ListedGuard, Module, NodeId, Op, PointId,
+    Span, Subject,
+};
 use cfa_analysis::Interference;
 use cpa_core::domain::{Alarms, Cause, Cfg, Known, Loss};
 use fixedbitset::FixedBitSet;
@@ -77,19 +79,20 @@ impl Raised {
         }
     }
 
-    fn alarm(self, program: &Program, module: &Module) -> Alarm {
-        let span = |edge: EdgeId| module.graph.edges[edge.index()].span;
+    fn alarm(self, checked: &CheckedModule) -> Alarm {
+        let span = |edge: EdgeId| checked.edge(edge).span;
         let origin = match self.known {
             Known::Lost(_, edge) => Some(edge),
             _ => self.store,
         };
-        let origin = origin.map(span).filter(|&span| program.is_users(span));
-        Alarm { known: describe(self.known, program, module), origin, ..Alarm::new(self.cause) }
+        let origin = origin.map(span).filter(|&span| checked.is_users(span));
+        Alarm { known: describe(self.known, checked), origin, ..Alarm::new(self.cause) }
     }
 }
 
 /// The values at a check, as a phrase.
-fn describe(known: Known, program: &Program, module: &Module) -> String {
+fn describe(known: Known, checked: &CheckedModule) -> String {
+    let module = &checked.module;
     let is = |range: Interval| {
         range.as_constant().map_or_else(|| format!("in {range}"), |it| format!("is {it}"))
     };
@@ -114,11 +117,11 @@ fn describe(known: Known, program: &Program, module: &Module) -> String {
                 Loss::Released => "may dangle",
                 Loss::Unknown => "is not known",
             };
-            let place = program.location(module.graph.edges[edge.index()].span);
+            let place = checked.location(checked.edge(edge).span);
             format!("the pointer {what} since {place}")
         }
         Known::Race { other, locks } => {
-            let place = |edge: EdgeId| program.location(module.graph.edges[edge.index()].span);
+            let place = |edge: EdgeId| checked.location(checked.edge(edge).span);
             let [own, others] = locks.map(|call| {
                 call.map_or("no lock".into(), |call| format!("the lock of {}", place(call)))
             });
@@ -139,7 +142,7 @@ fn describe(known: Known, program: &Program, module: &Module) -> String {
             format!(
                 "offset {}, {bytes}{} of {}",
                 if is_any { "is not known".into() } else { is(offset) },
-                object.map_or("object".into(), |origin| origin.describe(program, module)),
+                object.map_or("object".into(), |origin| origin.describe(checked)),
                 count(size)
             )
         }
@@ -321,18 +324,9 @@ fn may_start_thread(module: &Module) -> bool {
     )
 }
 
-pub(crate) fn obligation(module: &Module, (guard, edge): &(cfa::Guard, usize)) -> Obligation {
-    let is_in_model = *edge < module.graph.edges.len() && module.is_model(module.func_of(*edge));
-    Obligation {
-        edge: EdgeId::new(*edge),
-        fault: guard.fault,
-        call: is_in_model.then_some(guard.span),
-    }
-}
-
-/// The targets of all guards.
-fn targets(ir: &Derivation) -> BTreeSet<NodeId> {
-    ir.guards.iter().filter_map(|(guard, _)| guard.target).collect()
+pub(crate) fn obligation(module: &Module, guard: &ListedGuard) -> Obligation {
+    let is_in_model = module.is_model(module.func_of(guard.edge.index()));
+    Obligation { edge: guard.edge, fault: guard.fault, call: is_in_model.then_some(guard.span) }
 }
 
 impl Findings {
@@ -348,13 +342,13 @@ impl Findings {
             };
         };
         let open = Alarm::new(Cause::NotAnalysed);
-        let guards = ir.guards.iter().filter(|(guard, _)| guard.target.is_some());
+        let guards = ir.guards.iter().filter(|guard| guard.target.is_some());
         let mut obligations: FxHashMap<_, _> =
             guards.map(|guard| (obligation(&ir.module, guard), Some(open.clone()))).collect();
         let mut omitted = Vec::new();
         if may_start_thread(&ir.module) {
             for (index, entry) in ir.guards.iter().enumerate() {
-                if !matches!(entry.0.operands, Operands::Access { .. }) {
+                if entry.subject != Subject::Access {
                     continue;
                 }
                 for fault in OMITTED_FAULTS {
@@ -372,7 +366,7 @@ impl Findings {
     pub(crate) fn doubtful_accesses(&self, cfg: &Cfg) -> FxHashSet<Span> {
         let Cfg::Module(ir) = cfg else { return FxHashSet::default() };
         let open = self.omitted.iter().filter(|(omitted, _)| self.obligations[omitted].is_some());
-        open.map(|&(_, guard)| ir.guards[guard].0.span).collect()
+        open.map(|&(_, guard)| ir.guards[guard].span).collect()
     }
 
     /// The functions whose states a log does not have.
@@ -393,13 +387,7 @@ impl Findings {
     }
 
     /// Intersects with the flattened log of a pass.
-    pub(crate) fn add(
-        &mut self,
-        program: &Program,
-        functions: &Functions,
-        domain: &dyn AnyDomain,
-        log: &Log,
-    ) {
+    pub(crate) fn add(&mut self, functions: &Functions, domain: &dyn AnyDomain, log: &Log) {
         let (cfg, unanalysed) = (&functions.cfg, Self::unanalysed(functions, log));
         let mut reached = FixedBitSet::with_capacity(cfg.node_count());
         for (&block, &edges) in &log.blocks {
@@ -424,18 +412,16 @@ impl Findings {
                 calls.entry(callee).or_default().push(EdgeId::new(at));
             }
         }
-        let guarded = ir.guards.iter().filter(|(guard, _)| guard.target.is_some());
+        let guarded = ir.guards.iter().filter(|guard| guard.target.is_some());
         let guarded = guarded.map(|entry| (obligation(module, entry), entry));
         let omitted = self.omitted.iter().map(|&(omitted, guard)| (omitted, &ir.guards[guard]));
-        for (obligation, (guard, edge)) in guarded.chain(omitted) {
-            // An edge that only the program has belongs to an expanded copy or fill.
-            let Some(source) =
-                module.graph.edges.get(*edge).map(|it| it.src).filter(|&it| functions.has_node(it))
-            else {
+        for (obligation, guard) in guarded.chain(omitted) {
+            let source = ir.edge(guard.edge).src;
+            // An edge that only the program takes belongs to an expanded copy or fill.
+            if !functions.has_node(source) {
                 continue;
-            };
-            let func = module.graph.func(source);
-            let user = guard.node.map_or(func, |node| program.node(node).func);
+            }
+            let (func, user) = (module.graph.func(source), guard.user);
             let is_known = domain.decides(obligation.fault)
                 && !unchecked.contains(&user)
                 && !within_models.contains(&func);
@@ -447,15 +433,15 @@ impl Findings {
                 Some(Raised { cause: Cause::UnknownObject, .. })
                     if slot.as_ref().is_some_and(|earlier| !earlier.known.is_empty()) => {}
                 Some(raised) => {
-                    let mut alarm = raised.alarm(program, module);
-                    let passes = self.reached.contains(module.graph.edges[*edge].dst.index());
+                    let mut alarm = raised.alarm(ir);
+                    let passes = self.reached.contains(ir.edge(guard.edge).dst.index());
                     // An access to a device goes round its guard.
                     let may_go_round = !module.device_memory.is_empty()
                         && matches!(guard.fault, Fault::NullDereference | Fault::InvalidPointer);
                     // A guard without operands is the end of a path that earlier tests have chosen.
                     if !passes
                         && !may_go_round
-                        && guard.operands != Operands::None
+                        && guard.subject != Subject::Nothing
                         && guard.fault.is_conclusive()
                         && guard.fault != Fault::WriteToConstant
                         && obligation.call.is_none()
@@ -499,130 +485,26 @@ impl Findings {
     pub(crate) fn open_except(
         &self,
         cfg: &Cfg,
-        ignored: &BTreeSet<NodeId>,
+        ignored: &BTreeSet<PointId>,
     ) -> FxHashSet<Obligation> {
         let open = self.obligations.iter().filter(|(_, alarm)| alarm.is_some());
         let mut open = FxHashSet::from_iter(open.map(|(&obligation, _)| obligation));
         if let Cfg::Module(ir) = cfg {
             let is_ignored =
-                |guard: &cfa::Guard| guard.target.is_some_and(|it| ignored.contains(&it));
-            for entry in ir.guards.iter().filter(|(guard, _)| is_ignored(guard)) {
-                open.remove(&obligation(&ir.module, entry));
+                |guard: &&ListedGuard| guard.target.is_some_and(|it| ignored.contains(&it));
+            for guard in ir.guards.iter().filter(is_ignored) {
+                open.remove(&obligation(&ir.module, guard));
             }
         }
         open
     }
 
-    /// The alarms by the targets of their guards.
-    pub(crate) fn alarms<'f>(&'f self, cfg: &Cfg) -> FxHashMap<NodeId, &'f Alarm> {
-        let Cfg::Module(ir) = cfg else { return FxHashMap::default() };
-        let alarm = |entry: &(cfa::Guard, usize)| {
-            Some((entry.0.target?, self.obligations[&obligation(&ir.module, entry)].as_ref()?))
+    /// The alarms, each with the target of its guard.
+    pub(crate) fn alarms<'f>(&'f self, cfg: &Cfg) -> Vec<(PointId, &'f Alarm)> {
+        let Cfg::Module(ir) = cfg else { return Vec::new() };
+        let alarm = |guard: &ListedGuard| {
+            Some((guard.target?, self.obligations[&obligation(&ir.module, guard)].as_ref()?))
         };
         ir.guards.iter().filter_map(alarm).collect()
-    }
-
-    /// The nodes of the program that the results about its module exclude.
-    fn blocked(&self, program: &Program, ir: &Derivation, functions: &Functions) -> FixedBitSet {
-        let (mut blocked, alarms) =
-            (FixedBitSet::with_capacity(program.nodes.len()), self.alarms(&functions.cfg));
-        let images = || {
-            let nodes = ir
-                .nodes
-                .iter()
-                .enumerate()
-                .filter(|(node, _)| functions.has_node(NodeId::new(*node)));
-            nodes.filter_map(|(node, image)| Some((node, (*image)?.index())))
-        };
-        blocked.extend(images().map(|(_, image)| image));
-        blocked.extend(
-            targets(ir)
-                .iter()
-                .filter(|target| !alarms.contains_key(target))
-                .map(|target| target.index()),
-        );
-        let mut is_reached_image = FixedBitSet::with_capacity(program.nodes.len());
-        is_reached_image.extend(
-            images().filter(|(node, _)| self.reached.contains(*node)).map(|(_, image)| image),
-        );
-        blocked.difference_with(&is_reached_image);
-        // A branch of the instrumentation that leads nowhere else is not reached either.
-        for id in program.node_ids().collect::<Vec<_>>().into_iter().rev() {
-            if let [yes, no] = program.node(id).leaving[..]
-                && !is_reached_image.contains(id.index())
-                && [yes, no].iter().all(|&edge| blocked.contains(program.edge(edge).dst.index()))
-            {
-                blocked.insert(id.index());
-            }
-        }
-        blocked
-    }
-
-    /// The locations of the program at which an unsupported construct starts that no execution passes.
-    fn dead_ends(&self, program: &Program, cfg: &Cfg) -> FxHashSet<NodeId> {
-        let Cfg::Module(ir) = cfg else { return FxHashSet::default() };
-        let edges = ir.module.graph.edges.iter();
-        let unsupported = edges.filter(|edge| matches!(edge.op, Op::Unsupported { .. }));
-        let is_reached = |node: NodeId| self.reached.contains(node.index());
-        let ends = unsupported.filter(|edge| is_reached(edge.src) && !is_reached(edge.dst));
-        let starts_construct = |node: &NodeId| {
-            let mut leaving = program.node(*node).leaving.iter();
-            leaving.all(|&edge| matches!(program.edge(edge).op, Op::Unsupported { .. }))
-        };
-        ends.filter_map(|edge| ir.nodes[edge.src.index()]).filter(starts_construct).collect()
-    }
-
-    /// Translates to the program, whose other nodes are reached if a path leads there.
-    pub(crate) fn feasible(&self, program: &Program, functions: &Functions) -> Feasible {
-        let (blocked, targets) = match &functions.cfg {
-            Cfg::Module(ir) => (self.blocked(program, ir, functions), targets(ir)),
-            Cfg::Program(_) => (self.reached.zeroes().collect(), BTreeSet::new()),
-        };
-        let mut feasible =
-            Feasible(FixedBitSet::with_capacity(program.edges.len() + program.nodes.len()));
-        let dead_ends = self.dead_ends(program, &functions.cfg);
-        let mut open = vec![program.entry];
-        while let Some(node) = open.pop() {
-            if feasible.0.put(program.edges.len() + node.index()) {
-                continue;
-            }
-            if dead_ends.contains(&node) {
-                continue;
-            }
-            for &id in &program.node(node).leaving {
-                let edge = program.edge(id);
-                if let Op::Call { callee, .. } = edge.op {
-                    feasible.0.insert(id.index());
-                    open.extend(program.func(callee).body.map(|body| body.entry));
-                }
-                if !blocked.contains(edge.dst.index()) {
-                    feasible.0.insert(id.index());
-                    open.push(edge.dst);
-                } else if targets.contains(&edge.dst) {
-                    // The program may lose track of a valid pointer, and goes on from that target.
-                    let next =
-                        program.node(edge.dst).leaving.iter().map(|&it| program.edge(it).dst);
-                    open.extend(next.filter(|next| !blocked.contains(next.index())));
-                }
-            }
-        }
-        feasible
-    }
-}
-
-/// A superset of the edges that executions take. Unsupported constructs are taken to change any
-/// state, and then to continue.
-#[derive(Clone, Debug)]
-pub struct Feasible(FixedBitSet);
-
-impl Feasible {
-    /// Whether an execution may take the edge.
-    pub fn contains(&self, edge: EdgeId) -> bool {
-        self.0.contains(edge.index())
-    }
-
-    /// Whether an execution may reach the location.
-    pub fn reaches(&self, program: &Program, node: NodeId) -> bool {
-        self.0.contains(program.edges.len() + node.index())
     }
 }

@@ -13,12 +13,11 @@
 //!     int main(void) { int n = length(), *a = malloc(n * sizeof *a); while (n--) a[n] = n; }";
 //! let property = cfa::Property::of(&cfa::Category::DEFAULT);
 //! let options = cfa::Options { faults: property.faults.clone(), ..Default::default() };
-//! let program = cfa_c::load(&[cfa::Source { name: "a.c".into(), text: text.into() }], &options)?;
-//! let program = std::sync::Arc::new(program);
-//! let mut analyser = Analyser::with_domain(&program, cpa_memory::MemoryDomain::of(&program));
+//! let loaded = cfa_c::load_module(&[cfa::Source { name: "a.c".into(), text: text.into() }], &options)?;
+//! let mut analyser = Analyser::with_domain(cpa_memory::MemoryDomain::of(loaded.checked()));
 //! analyser.refine(&cpa_core::Cx::unlimited(), PRECISIONS[0]).expect("there is no limit");
-//! let feasible = analyser.feasible();
-//! assert!(program.targets(&property).iter().all(|&node| !feasible.reaches(&program, node)));
+//! let (reachable, checks) = (analyser.reachable(), cpa_core::Check::all(loaded.checked(), &property));
+//! assert!(checks.iter().flat_map(|check| &check.targets).all(|&target| !reachable.reaches(target)));
 //! # Ok::<(), cfa_c::LoadError>(())
 //! ```
 //!
@@ -30,7 +29,7 @@
 //! | `calls` | inlining, summaries and recursion |
 //! | `modular`, `forks` | the first pass; its functions on several threads |
 //! | `units`, `rounds`, `companion` | the fixpoint of a heap pass; its rounds on several threads; the order of those passes |
-//! | `analyser`, `findings` | the passes, and the fixpoint of flow-insensitive unknowns; their results |
+//! | `analyser`, `findings`, `reachable` | the passes, and the fixpoint of flow-insensitive unknowns; their results |
 //! | `self_check` | [`SelfCheck`], which tests each pass |
 //! | `engine` | [`AbstractInterpreter`], the analysis as a stage of a portfolio |
 //! | `skeleton`, `configurable`, `memoization` | [`ModuleCpa`], with which CPA++ or BAM takes the place of the iterator |
@@ -50,6 +49,7 @@ mod iterator;
 mod memoization;
 mod modular;
 mod rankings;
+mod reachable;
 mod rounds;
 mod self_check;
 mod skeleton;
@@ -62,5 +62,6 @@ pub use analyser::{
 pub use configurable::{ModuleCpa, ModuleState};
 pub use cpa_core::domain::Cause;
 pub use engine::{AbstractInterpreter, INVARIANT_PASS, PassResult, Wanted};
-pub use findings::{Alarm, CallStatus, Feasible, Visit};
+pub use findings::{Alarm, CallStatus, Visit};
+pub use reachable::{Feasible, Reachable};
 pub use self_check::{SelfCheck, Tested};

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use cfa::termination::{CycleId, Ranking};
-use cfa::{Derivation, Operands, Program, Span};
+use cfa::{CheckedModule, Span, Subject};
 use itertools::Itertools;
 use rustc_hash::FxHashSet;
 
@@ -12,11 +12,11 @@ use crate::findings::{Findings, obligation};
 
 impl Findings {
     /// For each cycle that has one, the first ranking function whose probes have no alarm.
-    fn rankings<'i>(&self, ir: &'i Derivation) -> BTreeMap<CycleId, &'i Ranking> {
+    fn rankings<'i>(&self, ir: &'i CheckedModule) -> BTreeMap<CycleId, &'i Ranking> {
         let mut open = FxHashSet::default();
-        for entry @ (guard, _) in ir.guards.iter().filter(|(guard, _)| guard.target.is_some()) {
-            if let Operands::Probe(probe) = guard.operands
-                && self.obligations[&obligation(&ir.module, entry)].is_some()
+        for guard in ir.guards.iter().filter(|guard| guard.target.is_some()) {
+            if let Subject::Probe(probe) = guard.subject
+                && self.obligations[&obligation(&ir.module, guard)].is_some()
             {
                 open.insert(probe);
             }
@@ -31,11 +31,11 @@ impl Findings {
     }
 
     /// Removes the alarms of the cycles that have a ranking function.
-    pub(crate) fn prove_ranked_cycles(&mut self, ir: &Derivation) {
+    pub(crate) fn prove_ranked_cycles(&mut self, ir: &CheckedModule) {
         let rankings = self.rankings(ir);
-        for entry @ (guard, _) in &ir.guards {
-            if matches!(guard.operands, Operands::Cycle(cycle) if rankings.contains_key(&cycle))
-                && let Some(alarm) = self.obligations.get_mut(&obligation(&ir.module, entry))
+        for guard in &ir.guards {
+            if matches!(guard.subject, Subject::Cycle(cycle) if rankings.contains_key(&cycle))
+                && let Some(alarm) = self.obligations.get_mut(&obligation(&ir.module, guard))
             {
                 *alarm = None;
             }
@@ -43,16 +43,12 @@ impl Findings {
     }
 
     /// The ranking functions of the cycles that an execution may go around, each with the place of its check.
-    pub(crate) fn described_rankings(
-        &self,
-        program: &Program,
-        ir: &Derivation,
-    ) -> Vec<(Span, String)> {
+    pub(crate) fn described_rankings(&self, ir: &CheckedModule) -> Vec<(Span, String)> {
         let rankings = self.rankings(ir);
-        let described = ir.guards.iter().filter_map(|&(ref guard, edge)| {
-            let Operands::Cycle(cycle) = guard.operands else { return None };
-            let is_reached = self.reached.contains(ir.module.graph.edges[edge].src.index());
-            Some((guard.span, rankings.get(&cycle).filter(|_| is_reached)?.describe(program)))
+        let described = ir.guards.iter().filter_map(|guard| {
+            let Subject::Cycle(cycle) = guard.subject else { return None };
+            let is_reached = self.reached.contains(ir.edge(guard.edge).src.index());
+            Some((guard.span, rankings.get(&cycle).filter(|_| is_reached)?.describe(ir)))
         });
         described.unique().sorted_by_key(|(span, _)| (span.file, span.start)).collect()
     }

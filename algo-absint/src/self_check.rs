@@ -15,7 +15,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use cfa::builder::Adjacency;
-use cfa::{Derivation, NodeId, Op, Program};
+use cfa::{CheckedModule, NodeId, Op, Program};
 use cfa_replay::{Advance, Execution, RunInputs};
 use cpa_core::Cx;
 use rustc_hash::FxHashSet;
@@ -30,7 +30,7 @@ const MAX_STEPS: u64 = 1_500_000;
 /// The concrete runs against which the passes over one program are tested, and the results so far.
 /// It may be shared between threads, and never blocks one.
 pub struct SelfCheck {
-    ir: Arc<Derivation>,
+    program: Arc<Program>,
     leaving: Adjacency,
     runs: Vec<RunInputs>,
     /// The locations that those runs pass, and at which their states are compared.
@@ -56,15 +56,15 @@ pub struct Tested {
 
 impl SelfCheck {
     /// A self-check with as many of the `runs` as its limit on steps and the budget of `cx` permit.
-    pub fn new(cx: &Cx, program: &Program, mut runs: Vec<RunInputs>) -> Self {
-        let ir = Arc::clone(&program.derivation);
+    pub fn new(cx: &Cx, program: &Arc<Program>, mut runs: Vec<RunInputs>) -> Self {
+        let ir = &program.checked;
         let (leaving, mut points) = (ir.module.graph.leaving(), FxHashSet::default());
         let (mut steps, mut count) = (0, 0);
         for inputs in &runs {
             if steps > MAX_STEPS || count > 0 && cx.check().is_err() {
                 break;
             }
-            let mut execution = Execution::new(&ir, &leaving, inputs);
+            let mut execution = Execution::new(program, &leaving, inputs);
             // Setting it up takes time in proportion to the program.
             steps += ir.module.graph.len() as u64 / 4;
             for _ in 0..STEPS_PER_RUN {
@@ -88,12 +88,21 @@ impl SelfCheck {
             _ => true,
         });
         let (passes, invariants, states, failure) = Default::default();
-        Self { ir, leaving, runs, points, passes, invariants, states, failure }
+        Self {
+            program: Arc::clone(program),
+            leaving,
+            runs,
+            points,
+            passes,
+            invariants,
+            states,
+            failure,
+        }
     }
 
-    /// Whether its runs are those of this program.
-    pub(crate) fn is_for(&self, program: &Program) -> bool {
-        Arc::ptr_eq(&self.ir, &program.derivation)
+    /// Whether its runs are those of this module.
+    pub(crate) fn is_for(&self, checked: &Arc<CheckedModule>) -> bool {
+        Arc::ptr_eq(&self.program.checked, checked)
     }
 
     /// The first defect of the analysis that was found, with its place in the source.

@@ -312,13 +312,14 @@ struct Classes {
 }
 
 /// Adjacency lists in compressed sparse row form.
+#[derive(Clone, Debug)]
 pub struct Adjacency {
     first: Vec<u32>,
     items: Vec<u32>,
 }
 
 impl Adjacency {
-    fn new(count: usize, sources: impl Iterator<Item = usize> + Clone) -> Self {
+    pub(crate) fn new(count: usize, sources: impl Iterator<Item = usize> + Clone) -> Self {
         Self::with_items(count, sources.enumerate().map(|(at, src)| (src, at)))
     }
 

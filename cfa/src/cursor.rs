@@ -6,7 +6,7 @@
 //!
 //! let text = "int main(void) { return 0; }".into();
 //! let program = cfa_c::load(&[cfa::Source { name: "a.c".into(), text }], &Default::default())?;
-//! let mut module = program.derivation.module.clone();
+//! let mut module = program.checked.module.clone();
 //! let edges = module.graph.edges.len();
 //! Builder::before(&mut module, 0, |code| _ = code.flag(true));
 //! assert_eq!(module.graph.edges.len(), edges + 1);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The [`Module`] of a [`Program`], and the map between the two.
+//! The map from a [`CheckedModule`](crate::CheckedModule) to its [`Program`].
 //!
 //! | The program is | Its module is | [`Program::is_exact`] |
 //! |---|---|---|
@@ -8,54 +8,37 @@
 //! | a slice | that of the original, whose executions are the ones that matter | no |
 //! | built by a [`Rewriter`](crate::Rewriter) | rewritten in the same way | no |
 
-use std::any::Any;
-use std::sync::Arc;
-
 use rustc_hash::FxHashMap;
 
-use crate::builder::RawGraph;
 use crate::checks::Guard;
-use crate::ids::{EdgeId, ExprId, NodeId, ObjectId};
-use crate::objects::{Module, PointerExpr};
+use crate::ids::{EdgeId, ExprId, NodeId, ObjectId, PointId};
+use crate::objects::PointerExpr;
 use crate::program::Program;
-use crate::termination::Cycles;
 
-/// The indices of the edges of an operand, and of those of all operands to its left.
-#[derive(Clone, Debug)]
-pub struct UnsequencedEdges {
-    /// They are evaluated first.
-    pub left: std::ops::Range<usize>,
-    /// A compiler may as well start with these.
-    pub right: std::ops::Range<usize>,
-    /// Whether a call in one operand writes what another accesses. Results then hold under the reported
-    /// assumption that they are evaluated from left to right.
-    pub is_order_assumed: bool,
-}
-
-/// A module, and what has become of its nodes and edges in a program.
+/// What has become of the points and edges of a module in a program.
 #[derive(Clone, Debug)]
 pub struct Derivation {
-    /// The module, with all evaluation orders and with the values that C leaves unspecified, but
-    /// without shadow state. Its copies and fills are single operations.
-    pub module: Module,
-    /// The graph of the module before regions, dead stores, placement and evaluation orders made it
-    /// depend on any analysis. Counterexamples are replayed on it, which checks those passes.
-    pub replay_graph: RawGraph,
     /// The location in the program of each reachable node of the module.
     pub nodes: Vec<Option<NodeId>>,
+    /// The locations of the further points, as far as they are the tests or the targets of checks.
+    pub further_points: Vec<Option<NodeId>>,
     /// The guards of the program, each with the edge of the module that it checks.
     pub guards: Vec<(Guard, usize)>,
-    /// The edges of the module that evaluate two operands in an order that C leaves unspecified.
-    pub unsequenced: Vec<UnsequencedEdges>,
-    /// Its loops and recursions, if termination is checked.
-    pub cycles: Cycles,
     /// For replay, the index in the module of each edge of the program that reads an input or allocates.
     pub input_edges: FxHashMap<EdgeId, usize>,
-    /// The input of the passes, a `cfa_passes::Lowered`, if loop abstraction may run them again.
-    pub lowered: Option<Arc<dyn Any + Send + Sync>>,
 }
 
 impl Program {
+    /// The location for a node of the module, or for the test or the target of a check. `None` if no path
+    /// leads there.
+    pub fn locate(&self, point: PointId) -> Option<NodeId> {
+        let Derivation { nodes, further_points, .. } = &*self.derivation;
+        match point.index().checked_sub(nodes.len()) {
+            Some(further) => further_points[further],
+            None => nodes[point.index()],
+        }
+    }
+
     /// What an integer expression was in the module, if it was an address or a pointer with an
     /// offset. For example, `4096 + i * 4` was `&a[i]`, and its `4096` was `&a`. The operands of the
     /// result are expressions of the program.

@@ -376,26 +376,11 @@ fn access_name(write: bool) -> &'static str {
     if write { "writable" } else { "readable" }
 }
 
-impl Program {
-    fn printer(&self) -> Printer<'_> {
-        let Self { exprs, vars, funcs, objects, regions, .. } = self;
-        Printer { exprs, vars, funcs, objects, regions }
-    }
-
-    /// An operation: `[x < 10]` for assumptions, `x = y + 1` for assignments.
-    pub fn display_op(&self, op: &Op) -> String {
-        self.printer().display_op(op)
-    }
-
-    /// A condition or its negation, written as a comparison.
-    pub fn display_cond(&self, cond: ExprId, truth: bool) -> String {
-        self.printer().display_cond(cond, truth)
-    }
-
-    /// The module of the program as text: the edges of each function that may run, in the order of
+impl crate::CheckedModule {
+    /// The module as text: the edges of each function that may run, in the order of
     /// their creation. Its nodes have other numbers than those of the program.
-    pub fn dump_module(&self) -> String {
-        let module = &self.derivation.module;
+    pub fn dump(&self) -> String {
+        let module = &self.module;
         let Module { exprs, vars, funcs, objects, .. } = module;
         let printer = Printer { exprs, vars, funcs, objects, regions: &[] };
         let mut edges = module.reachable_edges();
@@ -416,6 +401,23 @@ impl Program {
             }
         }
         out
+    }
+}
+
+impl Program {
+    fn printer(&self) -> Printer<'_> {
+        let Self { exprs, vars, funcs, objects, regions, .. } = self;
+        Printer { exprs, vars, funcs, objects, regions }
+    }
+
+    /// An operation: `[x < 10]` for assumptions, `x = y + 1` for assignments.
+    pub fn display_op(&self, op: &Op) -> String {
+        self.printer().display_op(op)
+    }
+
+    /// A condition or its negation, written as a comparison.
+    pub fn display_cond(&self, cond: ExprId, truth: bool) -> String {
+        self.printer().display_cond(cond, truth)
     }
 
     /// One line for an edge: `n3 -> n5: [x < 10]   // file:line:column`.

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
+use crate::checked::CheckedModule;
 use crate::ids::FuncId;
 use crate::ir::{Function, Linkage, Span};
-use crate::program::Program;
 
 /// Identifies a function across versions of a program. Unlike a [`FuncId`], it is unchanged by
 /// edits of other functions and by the addition, removal or reordering of translation units.
@@ -30,7 +30,7 @@ impl fmt::Display for FunctionKey {
     }
 }
 
-impl Program {
+impl CheckedModule {
     /// The stable identity of a function.
     pub fn function_key(&self, func: FuncId) -> FunctionKey {
         let Function { name, linkage, span, .. } = self.func(func);
@@ -51,8 +51,9 @@ pub struct Definitions {
 
 impl Definitions {
     /// Those of a program. Of several functions with one definition, the first counts.
-    pub fn of(program: &Program) -> Self {
-        let defined = program.funcs.iter().enumerate().rev().filter(|(_, it)| it.body.is_some());
+    pub fn of(checked: &CheckedModule) -> Self {
+        let defined =
+            checked.module.funcs.iter().enumerate().rev().filter(|(_, it)| it.body.is_some());
         let mut by_start = BTreeMap::new();
         for (index, Function { span, .. }) in defined.filter(|(_, it)| it.span.start < it.span.end)
         {

@@ -35,6 +35,7 @@ macro_rules! entity {
 }
 
 entity!(/** A program location. */ NodeId, "n");
+entity!(/** A point of a [`FlowGraph`](crate::FlowGraph). */ PointId, "p");
 entity!(/** A control-flow edge. */ #[derive(Default, Serialize, Deserialize)] EdgeId, "e");
 entity!(/** A variable of the program, or a temporary of the lowering. */ #[derive(Serialize, Deserialize)] VarId, "v");
 entity!(/** A function, with or without a body. */ #[derive(Serialize, Deserialize)] FuncId, "f");

@@ -13,7 +13,7 @@
 //! ```
 //!
 //! - IR: [`ir`], [`ids`], [`exprs`], `program`, `step`, `table`; [`verify`] checks its invariants.
-//! - The module of a program: [`objects`], [`addresses`], `derivation`.
+//! - The module of a program: [`objects`], [`addresses`], `checked`, `flow`, `derivation`.
 //! - Semantics: [`mod@eval`], `machine_model`, `libc`, [`assertions`], [`checks`], [`property`],
 //!   [`firmware`], [`threads`].
 //! - Analyses: [`loops`], [`liveness`], [`postdominators`], `reachability`, `scc`, `relevance`.
@@ -24,6 +24,7 @@ pub mod addresses;
 pub mod assertions;
 pub mod builder;
 pub mod cexpr;
+mod checked;
 pub mod checks;
 mod construct;
 pub mod cursor;
@@ -33,6 +34,7 @@ pub mod encoding;
 pub mod eval;
 pub mod exprs;
 pub mod firmware;
+mod flow;
 mod function_key;
 pub mod ids;
 pub mod ir;
@@ -64,13 +66,17 @@ pub mod termination;
 pub mod threads;
 pub mod verify;
 
+pub use checked::{CheckedModule, ListedGuard, Subject, UnsequencedEdges};
 pub use checks::{Category, Fault, Faults, Guard, Operands};
 pub use construct::Construct;
-pub use derivation::{Derivation, UnsequencedEdges};
+pub use derivation::Derivation;
 pub use eval::{Undefined, eval};
 pub use exprs::Exprs;
+pub use flow::{FlowBuilder, FlowGraph, Link, LinkKind};
 pub use function_key::{Definitions, FunctionKey};
-pub use ids::{BlockId, EdgeId, ExprId, FuncId, LoopId, NodeId, ObjectId, RegionId, VarId};
+pub use ids::{
+    BlockId, EdgeId, ExprId, FuncId, LoopId, NodeId, ObjectId, PointId, RegionId, VarId,
+};
 pub use ir::{
     AllocKind, BinOp, Body, CmpOp, Edge, Expr, ExprKind, FloatFn, FloatOp, FloatTy, Function,
     HavocOrigin, IntTy, Linkage, Node, Object, Op, Region, Roots, Scope, Span, UNUSUAL_INPUT, UnOp,
@@ -86,7 +92,7 @@ pub use machine_model::{
     Architecture, BitFields, CLibrary, Compiler, Dialect, Extent, MARGIN, MachineModel, Packing,
     ZeroedPadding,
 };
-pub use marks::Mark;
+pub use marks::{Mark, cut_edges};
 pub use numeric::{Congruence, floats};
 pub use objects::{Filling, Module, ObjectOp, PointerExpr, removed_by_passes};
 pub use program::{Allocation, MAX_ARGC, Options, Program, Source, UndefinedFunctions, Unwinding};

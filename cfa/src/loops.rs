@@ -42,7 +42,8 @@ pub struct Loops {
     /// All loops in the order of their heads; the loop with position `i` has the id `l<i>`.
     pub loops: Vec<Loop>,
     by_head: BTreeMap<NodeId, LoopId>,
-    innermost: FxHashMap<NodeId, LoopId>,
+    /// By location.
+    innermost: Vec<Option<LoopId>>,
 }
 
 impl Loops {
@@ -63,7 +64,7 @@ impl Loops {
 
     /// The innermost loop that a node is in.
     pub fn innermost(&self, node: NodeId) -> Option<LoopId> {
-        self.innermost.get(&node).copied()
+        *self.innermost.get(node.index())?
     }
 
     /// The loops that a node is in, the innermost first.
@@ -94,7 +95,7 @@ impl Loops {
         }
         let heads = loops.iter().map(|l| l.head).collect();
         let by_head = loops.iter().enumerate().map(|(at, l)| (l.head, LoopId::new(at))).collect();
-        let mut found = Loops { heads, loops, by_head, innermost: FxHashMap::default() };
+        let mut found = Loops { heads, loops, by_head, innermost: vec![None; program.nodes.len()] };
         found.nest();
         found
     }
@@ -104,11 +105,11 @@ impl Loops {
         let mut order: Vec<usize> = (0..self.loops.len()).collect();
         order.sort_by_key(|at| (std::cmp::Reverse(self.loops[*at].body.len()), *at));
         for at in order {
-            let parent = self.innermost.get(&self.loops[at].head).copied();
+            let parent = self.innermost(self.loops[at].head);
             self.loops[at].depth = parent.map_or(0, |parent| self.loops[parent.index()].depth + 1);
             self.loops[at].parent = parent;
             for node in &self.loops[at].body {
-                self.innermost.insert(*node, LoopId::new(at));
+                self.innermost[node.index()] = Some(LoopId::new(at));
             }
         }
     }
@@ -213,6 +214,7 @@ fn postorder(leaving: &Adjacency, count: usize) -> Vec<usize> {
 
 /// For each node the number (in reverse post-order, from 1) of the head of its innermost loop, and
 /// the parents of heads.
+#[derive(Clone, Debug)]
 struct Heads {
     of_node: Vec<usize>,
     parent: Vec<usize>,
@@ -266,6 +268,38 @@ fn innermost_heads(entering: &Adjacency, postorder: &[usize]) -> Heads {
         .collect();
     let parent = header.iter().map(|head| head.wrapping_add(1)).collect();
     Heads { of_node, parent }
+}
+
+/// The loop nesting forest of any graph.
+#[derive(Clone, Debug)]
+pub(crate) struct Nesting {
+    /// They are those of the graph with a common root, which is node 0. All other nodes move up by one.
+    heads: Heads,
+    postorder: Vec<usize>,
+}
+
+impl Nesting {
+    /// The loops of a graph with `count` nodes that is entered at the `roots`.
+    pub(crate) fn new(
+        count: usize,
+        roots: impl Iterator<Item = usize> + Clone,
+        arcs: impl Iterator<Item = (usize, usize)> + Clone,
+    ) -> Self {
+        let arcs = arcs.map(|(from, to)| (from + 1, to + 1));
+        let from_root = roots.chain(0..count).map(|node| (0, node + 1));
+        let leaving = Adjacency::with_items(count + 1, from_root.chain(arcs.clone()));
+        let entering = Adjacency::with_items(count + 1, arcs.map(|(from, to)| (to, from)));
+        let postorder = postorder(&leaving, count + 1);
+        Self { heads: innermost_heads(&entering, &postorder), postorder }
+    }
+
+    /// The heads of the loops that a node lies in, the innermost first.
+    pub(crate) fn heads_around(&self, node: usize) -> impl Iterator<Item = usize> {
+        let Self { heads, postorder } = self;
+        let outwards = |&rank: &usize| heads.parent[rank].checked_sub(1);
+        std::iter::successors(heads.of_node[node + 1].checked_sub(1), outwards)
+            .map(|rank| postorder[postorder.len() - 1 - rank] - 1)
+    }
 }
 
 /// How many loops an edge leaves.

@@ -6,7 +6,7 @@
 
 use std::fmt;
 
-use crate::{NodeId, Program, Span};
+use crate::{CheckedModule, NodeId, PointId, Program, Span};
 
 /// What it means to reach a location.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -41,17 +41,24 @@ impl Mark {
         let own = program.marks.iter().filter(move |&&(mark, ..)| mark == self);
         own.map(|&(_, node, span)| (node, span))
     }
+
+    /// Its points in a module.
+    pub fn points(self, checked: &CheckedModule) -> impl Iterator<Item = (PointId, Span)> {
+        let own = checked.marks.iter().filter(move |&&(mark, ..)| mark == self);
+        own.map(|&(_, point, span)| (point, span))
+    }
 }
 
-impl Program {
-    /// The back edges that the loops with contracts have lost, each as its source and its destination.
-    /// What an iteration does beyond its contract has effects along them.
-    pub fn cut_edges(&self) -> impl Iterator<Item = (NodeId, NodeId)> {
-        Mark::IterationEnd.sites(self).flat_map(move |(end, span)| {
-            let starts = Mark::IterationStart.sites(self).filter(move |&(_, own)| own == span);
-            starts.map(move |(start, _)| (end, start))
-        })
+/// The back edges that the loops with contracts have lost, each as its source and its destination, given
+/// the `marks` of a module or of a program. What an iteration does beyond its contract has effects along them.
+pub fn cut_edges<Place: Copy>(marks: &[(Mark, Place, Span)]) -> Vec<(Place, Place)> {
+    let with_mark = |wanted| marks.iter().filter(move |&&(mark, ..)| mark == wanted);
+    let mut edges = Vec::new();
+    for &(_, end, span) in with_mark(Mark::IterationEnd) {
+        let starts = with_mark(Mark::IterationStart).filter(|&&(.., own)| own == span);
+        edges.extend(starts.map(|&(_, start, _)| (end, start)));
     }
+    edges
 }
 
 impl fmt::Display for Mark {

@@ -4,9 +4,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use crate::checked::CheckedModule;
 use crate::ids::{NodeId, VarId};
 use crate::ir::Span;
-use crate::program::Program;
 
 /// A declared name and its scope.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -56,7 +56,7 @@ pub struct Name {
     pub pointer: bool,
 }
 
-impl Program {
+impl CheckedModule {
     /// The variables in scope at a byte offset, with their names.
     pub fn names_at(&self, file: u32, at: u32) -> BTreeMap<VarId, Name> {
         // Later declarations shadow earlier ones.

@@ -7,10 +7,12 @@
 //!
 //! A [`Module`] may contain these expressions and operations. A [`Program`](crate::Program), which
 //! the engines analyse, contains none of them: its pointers are integers and its checks are branches.
-//! It keeps its module in a [`Derivation`](crate::Derivation).
+//! It is built from a [`CheckedModule`](crate::CheckedModule).
 
+use std::num::NonZeroU32;
 use std::sync::Arc;
 
+use fixedbitset::FixedBitSet;
 use rustc_hash::{FxHashMap, FxHashSet};
 use smallvec::smallvec;
 
@@ -257,14 +259,18 @@ impl From<Check> for Op {
 
 /// The source of unique readable names: `x`, `x#2`.
 #[derive(Clone, Default, Debug)]
-pub struct UniqueNames(FxHashMap<String, u32>);
+pub struct UniqueNames(FxHashMap<Arc<str>, u32>);
 
 impl UniqueNames {
     /// `name`, with a number if it is taken.
     pub fn fresh(&mut self, name: &str) -> Arc<str> {
-        let count = self.0.entry(name.to_owned()).or_insert(0);
-        *count += 1;
-        if *count == 1 { name.into() } else { format!("{name}#{count}").into() }
+        if let Some(count) = self.0.get_mut(name) {
+            *count += 1;
+            return format!("{name}#{count}").into();
+        }
+        let name = Arc::from(name);
+        self.0.insert(Arc::clone(&name), 1);
+        name
     }
 
     /// Makes a name available again.
@@ -424,11 +430,9 @@ impl Module {
     pub fn reachable_edges(&self) -> Vec<usize> {
         let entry = |func: FuncId| self.funcs[func.index()].body.map(|body| body.entry);
         let roots = entry(self.main).into_iter().chain([self.start]).collect();
-        edges_from(&self.graph, roots, |edge, worklist| {
-            worklist.push(edge.dst);
-            if let Op::Call { callee, .. } = edge.op {
-                worklist.extend(entry(callee));
-            }
+        edges_from(&self.graph, roots, |edge| match edge.op {
+            Op::Call { callee, .. } => Some([edge.dst, entry(callee).unwrap_or(edge.dst)]),
+            _ => Some([edge.dst; 2]),
         })
     }
 
@@ -443,30 +447,50 @@ impl Module {
         if entry == Some(self.start) {
             return Vec::new();
         }
-        edges_from(graph, vec![self.start], |edge, worklist| {
-            if Some(edge.dst) != entry {
-                worklist.push(edge.dst);
-            }
+        let func = graph.func(self.start);
+        edges_from(graph, vec![self.start], |edge| {
+            let next = if Some(edge.dst) == entry { edge.src } else { edge.dst };
+            (graph.func(edge.src) == func).then_some([next; 2])
         })
     }
 }
 
+/// The edges to which a path leads from the nodes in `worklist`, in ascending order. `successors` gives the
+/// two nodes, possibly equal, at which paths go on after an edge, or `None` to leave the edge out.
 fn edges_from(
     graph: &RawGraph,
     mut worklist: Vec<NodeId>,
-    follow: impl Fn(&crate::Edge, &mut Vec<NodeId>),
+    successors: impl Fn(&crate::Edge) -> Option<[NodeId; 2]>,
 ) -> Vec<usize> {
-    let leaving = graph.leaving();
-    let mut reached = vec![false; graph.len()];
+    /// An element of the linked list of the edges that leave one node.
+    struct Leaving {
+        edge: u32,
+        successors: [NodeId; 2],
+        /// The position of the previous element, from 1.
+        previous: Option<NonZeroU32>,
+    }
+    // Most passes call this, and the edges of a large module fit no cache. So they are read only once.
+    let (mut last, mut lists) = (vec![None; graph.len()], Vec::with_capacity(graph.edges.len()));
+    for (at, edge) in (0..).zip(&graph.edges) {
+        if let Some(successors) = successors(edge) {
+            lists.push(Leaving { edge: at, successors, previous: last[edge.src.index()] });
+            last[edge.src.index()] = NonZeroU32::new(lists.len() as u32);
+        }
+    }
+    let mut found = FixedBitSet::with_capacity(graph.edges.len());
     while let Some(node) = worklist.pop() {
-        if !std::mem::replace(&mut reached[node.index()], true) {
-            for &at in leaving.of(node.index()) {
-                follow(&graph.edges[at as usize], &mut worklist);
+        while let Some(position) = last[node.index()] {
+            let Leaving { edge, successors: [one, other], previous } =
+                lists[position.get() as usize - 1];
+            last[node.index()] = previous;
+            found.insert(edge as usize);
+            worklist.push(one);
+            if other != one {
+                worklist.push(other);
             }
         }
     }
-    let edges = &graph.edges;
-    (0..edges.len()).filter(|&at| reached[edges[at].src.index()]).collect()
+    found.ones().collect()
 }
 
 /// The case of an expression or operation of the object-level IR in a [`Program`](crate::Program).

@@ -3,17 +3,18 @@
 
 use std::sync::Arc;
 
+use crate::checked::CheckedModule;
 use crate::checks::{Faults, Guard};
 use crate::derivation::Derivation;
 use crate::exprs::Exprs;
 use crate::firmware::Firmware;
 use crate::ids::{EdgeId, ExprId, FuncId, NodeId, ObjectId, RegionId, VarId};
-use crate::ir::{Edge, Function, HavocOrigin, Linkage, Node, Object, Op, Region, Scope, Span, Var};
-use crate::location::{LineTable, Location};
+use crate::ir::{Edge, Function, HavocOrigin, Node, Object, Op, Region, Scope, Span, Var};
+use crate::location::Location;
 use crate::loops::Loops;
 use crate::machine_model::{Dialect, MachineModel};
 use crate::marks::Mark;
-use crate::names::{Declaration, LoopStatement};
+use crate::names::LoopStatement;
 use crate::objects::PointerExpr;
 use crate::roles::FunctionRole;
 use crate::sites::LoopSites;
@@ -173,12 +174,6 @@ pub struct Program {
     pub machine: MachineModel,
     /// How the program was read.
     pub options: Options,
-    /// The source files; the last ones may be definitions of library functions.
-    pub sources: Vec<Source>,
-    /// How many source files the user gave.
-    pub user_sources: usize,
-    /// Where the lines of the sources start.
-    pub lines: Vec<LineTable>,
     /// All variables.
     pub vars: Vec<Var>,
     /// The objects with fixed addresses, in ascending order of their addresses. New objects lie
@@ -204,8 +199,6 @@ pub struct Program {
     /// All reachable call sites, also of functions without a body: the name of the function and the
     /// node where the call happens next, its arguments being evaluated.
     pub calls: Vec<(Arc<str>, NodeId, Span)>,
-    /// The called functions and the labels in the source of each function, reachable or not.
-    pub mentions: Vec<(Arc<str>, FuncId)>,
     /// All reachable labels.
     pub labels: Vec<(Arc<str>, NodeId)>,
     /// All reachable marks.
@@ -218,16 +211,11 @@ pub struct Program {
     pub loop_sites: LoopSites,
     /// The assumptions made beyond the C standard.
     pub assumptions: Vec<String>,
-    /// The undefined functions whose behaviour is assumed, sorted by name.
-    pub undefined: Vec<Arc<str>>,
-    /// For those that take or return a pointer, an entry of a specification that is guessed from the
-    /// prototype, by the name of the function.
-    pub drafts: std::collections::BTreeMap<Arc<str>, String>,
-    /// The declarations, in source order.
-    pub declarations: Vec<Declaration>,
     /// The statements of reachable loop heads.
     pub loop_statements: Vec<LoopStatement>,
-    /// Its module.
+    /// The module from which it is built, with the sources.
+    pub checked: Arc<CheckedModule>,
+    /// What has become of the points and edges of the module.
     pub derivation: Arc<Derivation>,
     /// Whether each of its executions is one of the module with the same inputs, so that a
     /// counterexample can be replayed there. Otherwise it counts only if the original program has it.
@@ -245,34 +233,6 @@ impl Program {
         self.edges
             .iter()
             .any(|edge| matches!(edge.op, Op::Havoc { origin: HavocOrigin::NanBits, .. }))
-    }
-
-    /// What a proof assumes about allocation.
-    pub fn allocation_assumptions(&self) -> impl Iterator<Item = String> + use<> {
-        let ops = || self.edges.iter().map(|edge| &edge.op);
-        let small = 1 << self.machine.pointer_bits.saturating_sub(32).min(16);
-        let is_large = |size| self.exprs.as_const(size).is_none_or(|size| size > small);
-        // Addresses are never reused, so the model can run out of them although the program does not.
-        let may_wrap = ops().any(|op| matches!(op, Op::Free { .. }))
-            && ops().any(|op| matches!(*op, Op::Alloc { size, .. } if is_large(size)));
-        let fits = "all objects of an execution, also the freed ones, fit into the address space";
-        self.excluded_failures().into_iter().chain(may_wrap.then_some(fits)).map(str::to_owned)
-    }
-
-    /// The failures of allocation that are excluded, if the program allocates.
-    fn excluded_failures(&self) -> Option<&'static str> {
-        let is_allocator = |name: &str| {
-            matches!(
-                crate::plain_name(name),
-                "malloc" | "calloc" | "realloc" | "aligned_alloc" | "memalign"
-            ) && self.find_func(name).is_none_or(|func| self.func(func).body.is_none())
-        };
-        let text = match self.options.allocation {
-            Allocation::NeverFails => "allocation never fails",
-            Allocation::FailsIfTooLarge => "allocation fails only if it exceeds the address space",
-            Allocation::MayFail => return None,
-        };
-        self.calls.iter().any(|(name, ..)| is_allocator(name)).then_some(text)
     }
 
     /// A location.
@@ -368,20 +328,18 @@ impl Program {
 
     /// The external function of the given name, or else the first internal one.
     pub fn find_func(&self, name: &str) -> Option<FuncId> {
-        let find =
-            |linkage| self.funcs.iter().position(|f| &*f.name == name && f.linkage == linkage);
-        find(Linkage::External).or_else(|| find(Linkage::Internal)).map(FuncId::new)
+        self.checked.find_func(name)
     }
 
     /// The source location at which a span starts.
     pub fn location(&self, span: Span) -> Location {
-        self.lines[span.file as usize].location(&self.sources[span.file as usize].name, span.start)
+        self.checked.location(span)
     }
 
     /// Whether a span is in a file that the user gave, and not in the definition of a library
     /// function.
     pub fn is_users(&self, span: Span) -> bool {
-        (span.file as usize) < self.user_sources
+        self.checked.is_users(span)
     }
 
     /// The variables of each function.
@@ -406,6 +364,6 @@ impl Program {
 
     /// The source text of a span.
     pub fn text(&self, span: Span) -> &str {
-        &self.sources[span.file as usize].text[span.start as usize..span.end as usize]
+        self.checked.text(span)
     }
 }

@@ -170,11 +170,6 @@ fn is_name(text: &str) -> bool {
 }
 
 impl Program {
-    /// Whether the program was loaded with guards for more than assertions.
-    pub fn checks_run_time_errors(&self) -> bool {
-        self.options.faults.iter().any(|fault| fault.category() != Category::Assertions)
-    }
-
     /// The nodes where the property is violated: call sites, labels, marks and the targets of guards.
     pub fn targets(&self, property: &Property) -> BTreeSet<NodeId> {
         let calls = self

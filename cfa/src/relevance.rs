@@ -24,10 +24,10 @@ impl Program {
     pub fn leading_to(&self, targets: &BTreeSet<NodeId>) -> BTreeSet<NodeId> {
         // Only functions whose addresses are taken are objects, and they have no size.
         let indirect = self.objects.iter().any(|object| object.size == 0);
-        let may_fault = self.checks_run_time_errors();
+        let may_fault = self.checked.checks_run_time_errors();
         let mut before: Vec<Vec<NodeId>> = vec![Vec::new(); self.nodes.len()];
         let mut found = targets.clone();
-        for (end, start) in self.cut_edges() {
+        for (end, start) in crate::cut_edges(&self.marks) {
             before[start.index()].push(end);
         }
         for edge in &self.edges {

@@ -8,9 +8,11 @@ use std::sync::Arc;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::builder::{Adjacency, RawGraph};
+use crate::checked::{CheckedModule, ListedGuard};
 use crate::derivation::Derivation;
 use crate::exprs::Exprs;
-use crate::ids::{EdgeId, ExprId, FuncId, NodeId, ObjectId, RegionId, VarId};
+use crate::flow::FlowBuilder;
+use crate::ids::{EdgeId, ExprId, FuncId, NodeId, ObjectId, PointId, RegionId, VarId};
 use crate::ir::{Body, HavocOrigin, Op, Span, Var};
 use crate::loops::Loops;
 use crate::names::LoopStatement;
@@ -56,7 +58,7 @@ impl<T: Copy> Rewriter<T> {
     /// Starts with an empty graph. The program must be loaded with [`crate::Options::loop_sites`], so
     /// that no two nodes of its module share a location.
     pub fn new(program: &Program) -> Self {
-        let Derivation { module, nodes, .. } = &*program.derivation;
+        let (module, nodes) = (&program.checked.module, &program.derivation.nodes);
         let source = |(node, image): (usize, &Option<NodeId>)| Some(((*image)?, NodeId::new(node)));
         let mut pinned: FxHashSet<NodeId> = program.boundaries().collect();
         pinned.extend(program.calls.iter().map(|(_, node, _)| *node));
@@ -123,7 +125,7 @@ impl<T: Copy> Rewriter<T> {
 
     /// The locations to which an edge leads from an original one, in the program or in its module.
     pub fn successors(&self, original: NodeId) -> Vec<NodeId> {
-        let Derivation { module, nodes, .. } = &*self.program.derivation;
+        let (module, nodes) = (&self.program.checked.module, &self.program.derivation.nodes);
         let leaving = self.program.node(original).leaving.iter();
         let in_module = self.leaving_in_module(original).into_iter();
         let in_module = in_module.filter_map(|at| nodes[module.graph.edges[at].dst.index()]);
@@ -143,7 +145,7 @@ impl<T: Copy> Rewriter<T> {
             self.graph.edge(copy, images[&edge.dst], edge.op.clone(), edge.span);
             self.tags.push(tag);
         }
-        let Derivation { module, nodes, .. } = &*self.program.derivation;
+        let (module, nodes) = (&self.program.checked.module, &self.program.derivation.nodes);
         for at in self.leaving_in_module(original) {
             let (edge, index) = (&module.graph.edges[at], self.module.graph.edges.len());
             let dst = match nodes[edge.dst.index()] {
@@ -273,31 +275,50 @@ impl<T: Copy> Rewriter<T> {
         program.loop_sites = LoopSites::default();
         program.options.loop_sites = false;
         let mut nodes = vec![None; module.graph.len()];
-        for (node, counterpart) in counterparts {
+        for (node, counterpart) in &counterparts {
             nodes[counterpart.index()] = finished.map[node.index()];
         }
         // A copy of a target is excluded only if all copies of its check hold.
-        let mut guards = Vec::new();
-        for (guard, at) in &original.guards {
+        let mut flow = FlowBuilder::new(&module, |_| None);
+        let (mut guards, mut listed, mut located) = (Vec::new(), Vec::new(), Vec::new());
+        for ((guard, at), entry) in original.guards.iter().zip(&program.checked.guards) {
             let node = guard.node.into_iter().flat_map(images).next();
             for target in guard.target.into_iter().flat_map(images) {
-                let guard = crate::Guard { node, target: Some(target), ..*guard };
-                let edges = edge_copies.get(at).into_iter().flatten();
-                guards.extend(edges.map(|&edge| (guard.clone(), edge)));
+                for &copy in edge_copies.get(at).into_iter().flatten() {
+                    let edge = EdgeId::new(copy);
+                    let test = module.graph.edges[copy].src.into();
+                    let point = flow.branch_off(test, edge, true);
+                    guards.push((crate::Guard { node, target: Some(target), ..*guard }, copy));
+                    listed.push(ListedGuard { edge, test: None, target: Some(point), ..*entry });
+                    located.push(Some(target));
+                }
             }
         }
-        let derivation = Derivation {
+        let points = |point: PointId| {
+            let all = original.nodes[point.index()].into_iter().flat_map(|it| &copies[it.index()]);
+            all.map(|copy| PointId::from(counterparts[copy]))
+        };
+        let calls = (program.checked.calls.iter())
+            .flat_map(|(name, at, span)| points(*at).map(|point| (name.clone(), point, *span)))
+            .collect();
+        program.checked = Arc::new(CheckedModule {
+            flow: flow.finish(),
             replay_graph: module.graph.clone(),
             module,
-            nodes,
-            guards,
-            // Statuses are reported for the original program.
+            guards: listed,
+            calls,
+            options: program.options.clone(),
+            // Checks are listed and reported for the original program.
+            unsupported: Vec::new(),
+            labels: Vec::new(),
+            marks: Vec::new(),
             unsequenced: Vec::new(),
             cycles: Default::default(),
-            input_edges: FxHashMap::default(),
-            lowered: None,
-        };
-        program.derivation = derivation.into();
+            ..CheckedModule::clone(&program.checked)
+        });
+        let input_edges = FxHashMap::default();
+        program.derivation =
+            Arc::new(Derivation { nodes, further_points: located, guards, input_edges });
         debug_assert_eq!(crate::verify::verify(&program), Ok(()));
         let tagged = finished.edge_map.iter().zip(tags).filter_map(|(&id, tag)| Some((id?, tag)));
         (program, tagged.collect())

@@ -7,9 +7,9 @@
 
 use std::fmt;
 
+use crate::checked::CheckedModule;
 use crate::ids::VarId;
 use crate::ir::Span;
-use crate::program::Program;
 
 /// The unmodelled value that stands for a read of a volatile object, which a loop may be waiting for.
 pub const POLL: &str = "a volatile access";
@@ -83,9 +83,9 @@ pub struct Ranking {
 
 impl Ranking {
     /// A phrase such as "`at` increases, or else `state` decreases".
-    pub fn describe(&self, program: &Program) -> String {
+    pub fn describe(&self, checked: &CheckedModule) -> String {
         let name = |var: VarId| {
-            let var = program.var(var);
+            let var = checked.var(var);
             let qualified = var.name.split('#').next().unwrap_or_default();
             let name = qualified.rsplit("::").next().unwrap_or_default();
             let member = var.member.as_deref().filter(|member| !name.ends_with(member));
@@ -95,11 +95,11 @@ impl Ranking {
             let text = match quantity {
                 Quantity::Variable(var) => name(var),
                 Quantity::Lvalue(span) => {
-                    Vec::from_iter(program.text(span).split_whitespace()).join(" ")
+                    Vec::from_iter(checked.text(span).split_whitespace()).join(" ")
                 }
                 Quantity::Difference(one, other) => format!("{} - {}", name(one), name(other)),
                 Quantity::Sum(one, other) => format!("{} + {}", name(one), name(other)),
-                Quantity::Stated(TermId(at)) => program.derivation.cycles.terms[at].clone(),
+                Quantity::Stated(TermId(at)) => checked.cycles.terms[at].clone(),
             };
             format!("`{text}` {direction}")
         };

@@ -149,7 +149,7 @@ fn edge(program: &Program, id: EdgeId, types: &Types<'_>) -> Result<(), InvalidC
     if dst.rpo <= src.rpo && !program.loops.is_head(edge.dst) {
         return broken(id, "a back edge to a node that is no loop head");
     }
-    let source = program.sources.get(edge.span.file as usize);
+    let source = program.checked.sources.get(edge.span.file as usize);
     if edge.span.start > edge.span.end
         || source.is_none_or(|source| edge.span.end as usize > source.text.len())
     {

@@ -102,13 +102,13 @@ causes! {
 /// Why a check is open. An obstacle that more time would not remove comes first, then the alarm of
 /// abstract interpretation, and then the reason why the search ended.
 pub(crate) fn cause(
-    program: &cfa::Program,
+    checked: &cfa::CheckedModule,
     check: &cpa_core::Check,
     reason: &Reason,
     alarm: Option<AlarmCause>,
 ) -> &'static Cause {
     let alarm = alarm.and_then(of_alarm);
-    let waits = || program.derivation.cycles.waiting.contains(&check.span);
+    let waits = || checked.cycles.waiting.contains(&check.span);
     match (&check.kind, reason) {
         (_, Reason::Blocked(_)) => &BLOCKED,
         (CheckKind::Unsupported(construct), _) => of_construct(construct),

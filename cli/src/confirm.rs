@@ -52,7 +52,8 @@ pub(crate) fn settle(
     check: &Check,
     possible: &PossibleViolation,
 ) -> Result<String, String> {
-    let Results { program, property, input, substituted, ledger, .. } = *results;
+    let Results { property, input, substituted, ledger, .. } = *results;
+    let program = results.program();
     if let Some(obstacle) = report::needs::obstacle(program, possible) {
         return Err(obstacle);
     }
@@ -206,7 +207,7 @@ fn emulator(machine: MachineModel) -> Result<Option<String>, String> {
 pub(crate) fn build_notes(program: &Program, input: &Input, substituted: &Decisions) -> String {
     let mut notes = String::new();
     for ((Unit { compiler, .. }, changes), read) in
-        input.units.iter().zip(&substituted.units).zip(&program.sources)
+        input.units.iter().zip(&substituted.units).zip(&program.checked.sources)
     {
         let mut flags = compiler.preprocessor.clone();
         flags.extend(compiler.flags().into_iter().filter(|flag| flag != "-m64"));
@@ -256,8 +257,9 @@ fn sources(
     let at =
         |name: &str| program.labels.iter().any(|(label, node)| &**label == name && *node == end);
     let label = property.labels.iter().find(|name| at(name));
-    let printed =
-        substituted.print(&program.sources, &program.options).map_err(|error| error.to_string())?;
+    let printed = substituted
+        .print(&program.checked.sources, &program.options)
+        .map_err(|error| error.to_string())?;
     let (names, mut texts): (Vec<_>, Vec<_>) =
         printed.into_iter().map(|it| (it.name, it.text)).unzip();
     let header = gated.map(|it| baton::add_gates(&mut texts, it)).unwrap_or_default();

@@ -3,7 +3,6 @@
 
 use std::borrow::Cow;
 use std::path::Path;
-use std::sync::Arc;
 
 use c_build::REPLACES;
 use c_harness::{Bounds, FUZZ_TARGET, Harness, Trees};
@@ -110,7 +109,7 @@ impl<'a> Entry<'a> {
         self,
         kept: Kept,
         proceed: impl FnOnce(&Linkable<'_>) -> bool,
-    ) -> Result<Option<Arc<Program>>, Failure> {
+    ) -> Result<Option<cfa_c::Loaded>, Failure> {
         let Self {
             input,
             parsed: Parsed { sources: given, asts, mut options, decisions },
@@ -136,7 +135,9 @@ impl<'a> Entry<'a> {
         if !proceed(&linkable) {
             return Ok(None);
         }
-        Ok(Some(input.with_assumptions(cfa_c::lower(linkable.linked)?, linkable.assumptions)))
+        Ok(Some(
+            input.with_assumptions(cfa_c::lower(linkable.linked)?).assuming(linkable.assumptions),
+        ))
     }
 
     /// Writes the harness as a file that includes its unit. Returns how to verify it.

@@ -10,17 +10,20 @@ use crate::results::Results;
 /// Why each stage of the last search failed, followed by advice. That is left to the causes of the
 /// open checks if the verdict's explanation `is_from_checks`.
 pub(crate) fn explain(results: &Results<'_>, reason: &Reason, is_from_checks: bool) -> Vec<String> {
-    let (Results { program, search, observed, .. }, mut lines) = (results, Vec::new());
+    let (Results { search, observed, .. }, mut lines) = (results, Vec::new());
     for verifier::StageReport { name, outcome, .. } in &search.stages {
         lines.push(match outcome.as_ref().map(|outcome| outcome.verdict()) {
             Some(Verdict::Unknown(why)) => format!("Stage {name}: {why}"),
             _ => format!("Stage {name}: did not return before the run ended"),
         });
-        let active =
-            observed.progress.get(name).map(|p| p.loops.show(program, |at| at.to_string()));
+        let active = observed
+            .progress
+            .get(name)
+            .map(|p| p.loops.show(results.program(), |at| at.to_string()));
         let busiest = observed.views.get(name).into_iter().flat_map(|views| &views.busiest);
-        let describe =
-            |&(head, n): &_| Some(format!("{} ({n} states)", loop_location(program, head)?));
+        let describe = |&(head, n): &_| {
+            Some(format!("{} ({n} states)", loop_location(results.program(), head)?))
+        };
         let busiest: Vec<_> = busiest.filter_map(describe).collect();
         if let Some(active) = active.filter(|active| !active.is_empty()) {
             lines.push(format!("  loops still iterating: {}", active.join(", ")));

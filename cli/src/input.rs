@@ -25,8 +25,8 @@ use cfa::location::LineTable;
 use cfa::{
     Allocation, Category, Fault, NodeId, Options, Program, Property, Source, UndefinedFunctions,
 };
-use cfa_c::LoadError;
 use cfa_c::link::Kept;
+use cfa_c::{LoadError, Loaded};
 use report::summary::Summary;
 use report::verdict::VerdictLine;
 use verifier::Config;
@@ -263,12 +263,12 @@ impl Input {
 
     /// The called functions that `--undefined-functions skip` leaves out. There are none with
     /// `--spec`, whose verdict holds under the assumption that they have no effects.
-    pub(crate) fn skipped_functions(&self, program: &Program) -> Vec<String> {
+    pub(crate) fn skipped_functions(&self, checked: &cfa::CheckedModule) -> Vec<String> {
         if self.options.undefined_functions != UndefinedFunctions::Skip || self.spec.is_some() {
             return Vec::new();
         }
         let mut known = cfa_c::modelled_functions();
-        let defined = program.funcs.iter().filter(|func| func.body.is_some());
+        let defined = checked.module.funcs.iter().filter(|func| func.body.is_some());
         known.extend(defined.map(|func| func.name.to_string()));
         known.extend(self.property.calls.iter().cloned());
         let specifications = c_libc::specifications(&self.options).unwrap_or_default();
@@ -281,7 +281,7 @@ impl Input {
                 || c_libc::names::belongs_to_implementation(name)
                 || cfa::assertions::AssertionFunction::named(name).is_some()
         };
-        let called = BTreeSet::from_iter(program.calls.iter().map(|call| &*call.0));
+        let called = BTreeSet::from_iter(checked.calls.iter().map(|call| &*call.0));
         called.into_iter().filter(|&name| !has_meaning(name)).map(str::to_owned).collect()
     }
 
@@ -347,12 +347,8 @@ impl Input {
             &options,
             Kept::Reachable,
             |Parsed { sources, asts, options, .. }| {
-                Ok(Arc::new(cfa_c::lower(cfa_c::link::link(
-                    sources,
-                    &options,
-                    asts,
-                    Kept::Reachable,
-                )?)?))
+                let linked = cfa_c::link::link(sources, &options, asts, Kept::Reachable)?;
+                Ok(Arc::new(cfa_c::lower(linked)?.into_program()))
             },
         )
     }
@@ -382,17 +378,12 @@ impl Input {
     /// Loads the printed program, whose text can be edited for another tool.
     pub(crate) fn load(&self, options: &Options, loader: Loader) -> Result<Arc<Program>, Failure> {
         let (sources, options) = self.printed(&self.sources, options)?;
-        Ok(self.with_assumptions(loader(&sources, &options)?, Vec::new()))
+        Ok(self.with_assumptions(loader(&sources, &options)?).into_program().into())
     }
 
-    /// A program with the assumptions of the input, and further ones.
-    pub(crate) fn with_assumptions(
-        &self,
-        mut program: Program,
-        assumptions: Vec<String>,
-    ) -> Arc<Program> {
-        program.assumptions.extend(self.remarks.assumptions.iter().cloned().chain(assumptions));
-        Arc::new(program)
+    /// A module that has just been loaded, with the assumptions of the input.
+    pub(crate) fn with_assumptions(&self, loaded: Loaded) -> Loaded {
+        loaded.assuming(self.remarks.assumptions.iter().cloned())
     }
 
     /// What the user is told about how the input was read.
@@ -522,7 +513,7 @@ fn selectors(args: &InputArgs) -> impl Iterator<Item = &Selector> {
 }
 
 /// [`cfa_c::load`] or [`cfa_c::load_reachable`].
-pub(crate) type Loader = fn(&[Source], &Options) -> Result<Program, LoadError>;
+pub(crate) type Loader = fn(&[Source], &Options) -> Result<Loaded, LoadError>;
 
 pub(crate) fn load(sources: &[Source], options: &Options) -> Result<Arc<Program>, Failure> {
     Ok(Arc::new(cfa_c::load_reachable(sources, options)?))

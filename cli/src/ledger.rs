@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use cfa::{EdgeId, Program};
+use cfa_c::Loaded;
 use cpa_core::{
     Assurance, Check, CheckId, CheckKind, Counterexample, Facts, Outcome, Reason, Stop, Verdict,
 };
@@ -16,7 +16,7 @@ use report::reviewed::Comments;
 use report::source::{Excerpt, SourceMap};
 use report::summary::{CoveredLine, Draft, Summary};
 use report::violation::Violation;
-use verifier::{Alarm, CallStatus, Outlook, PossibleViolation};
+use verifier::{Alarm, CallStatus, Outlook, PossibleViolation, Reachable};
 
 use crate::causes::{self, cause};
 use crate::efforts::Efforts;
@@ -44,14 +44,14 @@ struct Site {
 
 #[derive(Clone)]
 pub(crate) struct Ledger {
-    pub(crate) program: Arc<Program>,
+    pub(crate) loaded: Loaded,
     pub(crate) checks: Arc<[Check]>,
     /// One for each check. They are found before the analysis, to keep the time after it short.
     sites: Arc<[Site]>,
     /// One for each check; a cancellation until it gets another.
     pub(crate) outcomes: BTreeMap<CheckId, Arc<Outcome>>,
     pub(crate) unreachable: BTreeSet<CheckId>,
-    pub(crate) infeasible: BTreeSet<EdgeId>,
+    pub(crate) reachable: Option<Reachable>,
     pub(crate) alarms: BTreeMap<CheckId, Alarm>,
     pub(crate) possible: BTreeMap<CheckId, Arc<PossibleViolation>>,
     /// What `--confirm` has made of those: what it has observed, or why that settles nothing.
@@ -67,20 +67,21 @@ pub(crate) struct Ledger {
 }
 
 impl Ledger {
-    pub(crate) fn new(program: &Arc<Program>, checks: Vec<Check>) -> Self {
-        let sources = SourceMap::new(program);
+    pub(crate) fn new(loaded: &Loaded, checks: Vec<Check>) -> Self {
+        let checked = loaded.checked();
+        let sources = SourceMap::new(checked);
         let site = |check: &Check| Site {
             source: sources.excerpt(check.span),
-            function: sources.function_at(check.span).map(|func| program.function_key(func)),
+            function: sources.function_at(check.span).map(|func| checked.function_key(func)),
         };
         let cancelled = Arc::new(Outcome::unknown(Reason::Stopped(Stop::Cancelled)));
         Self {
-            program: program.clone(),
+            loaded: loaded.clone(),
             sites: checks.iter().map(site).collect(),
             outcomes: checks.iter().map(|check| (check.id, cancelled.clone())).collect(),
             checks: checks.into(),
             unreachable: BTreeSet::new(),
-            infeasible: BTreeSet::new(),
+            reachable: None,
             alarms: BTreeMap::new(),
             possible: BTreeMap::new(),
             settled: BTreeMap::new(),
@@ -96,7 +97,7 @@ impl Ledger {
     /// Finds the comments that accept open checks, in the files that have a check.
     pub(crate) fn read_reviews(&mut self) -> Result<(), String> {
         let files = self.sites.iter().map(|site| &*site.source.location.file).collect();
-        self.reviews = Comments::read(&SourceMap::new(&self.program), &files)?;
+        self.reviews = Comments::read(&SourceMap::new(self.loaded.checked()), &files)?;
         Ok(())
     }
 
@@ -214,15 +215,15 @@ impl Ledger {
     /// The status of each check; violations have details only if `explain` is set. The verdict is
     /// FALSE if there is one, and otherwise UNKNOWN.
     pub(crate) fn summary(&self, input: &Input, explain: bool) -> Summary {
-        let (program, mut summary) = (&*self.program, input.summary());
-        let sources = SourceMap::new(program);
+        let (checked, mut summary) = (self.loaded.checked(), input.summary());
+        let sources = SourceMap::new(checked);
         let results = self.checks.iter().zip(&*self.sites).map(|(check, site)| CheckResult {
             id: check.id,
             kind: check.kind.clone(),
             source: site.source.clone(),
             subject: match self.verdict(check.id) {
                 Verdict::True => None,
-                _ => report::assertion::subject(program, check),
+                _ => report::assertion::subject(checked, check),
             },
             function: site.function.clone(),
             findings: Vec::new(),
@@ -240,9 +241,9 @@ impl Ledger {
                         ..self.doubt(&sources, check, why)
                     })
                 }
-                Verdict::False(run) if explain => {
-                    Status::Violated(Violation::new(&sources, check, run).into())
-                }
+                Verdict::False(run) if explain => Status::Violated(
+                    Violation::new(self.loaded.program(), &sources, check, run).into(),
+                ),
                 Verdict::False(_) => Status::Violated(Box::default()),
                 Verdict::Unknown(why @ Reason::Bounded(_)) => {
                     Status::Bounded(self.doubt(&sources, check, why))
@@ -265,9 +266,10 @@ impl Ledger {
         summary.drafts = self.drafts(&summary.checks);
         let distinct = self.outcomes.values().unique_by(|outcome| Arc::as_ptr(outcome));
         let assumptions = distinct.flat_map(|outcome| outcome.assumptions());
-        let assumptions = assumptions.chain(&program.assumptions).unique();
+        let assumptions = assumptions.chain(&checked.assumptions).unique();
         summary.assumptions = assumptions.sorted().cloned().collect();
         if let Some(run) = self.checks.iter().find_map(|check| self.counterexample(check.id)) {
+            let program = self.loaded.program();
             summary.verdict = input.violated(program, run.end(program));
         }
         summary
@@ -294,25 +296,25 @@ impl Ledger {
     /// The drafts for the functions without a body that open lines follow, those with the most first.
     /// If there are too many functions, the most often called ones are considered.
     fn drafts(&self, results: &[CheckResult]) -> Vec<Draft> {
-        let program = &*self.program;
+        let checked = self.loaded.checked();
         let open = results.iter().filter(|result| result.doubt().is_some());
         let places = BTreeMap::from_iter(open.map(|result| (result.id, &result.source.location)));
-        if places.is_empty() || program.drafts.is_empty() {
+        if places.is_empty() || checked.drafts.is_empty() {
             return Vec::new();
         }
-        let called = program.calls.iter().map(|(name, ..)| &**name);
-        let counts = called.filter(|&name| program.drafts.contains_key(name)).counts();
+        let called = checked.calls.iter().map(|(name, ..)| &**name);
+        let counts = called.filter(|&name| checked.drafts.contains_key(name)).counts();
         let ranked = counts.into_iter().sorted_by_key(|&(name, calls)| (Reverse(calls), name));
         let functions = Vec::from_iter(ranked.take(MAX_DRAFTS).map(|(name, _)| name));
         let open =
             Vec::from_iter(self.checks.iter().filter(|check| places.contains_key(&check.id)));
 
         let mut drafts = Vec::new();
-        let following = verifier::checks_after_calls(program, &functions, &open);
+        let following = verifier::checks_after_calls(checked, &functions, &open);
         for (function, checks) in functions.into_iter().zip(following) {
             let lines = checks.iter().map(|check| places[&check.id]).map(|at| (&at.file, at.line));
             if let open_lines @ 1.. = lines.unique().count() {
-                let specification = program.drafts[function].clone();
+                let specification = checked.drafts[function].clone();
                 drafts.push(Draft { function: function.into(), open_lines, specification });
             }
         }
@@ -322,13 +324,15 @@ impl Ledger {
 
     /// The lines of the user's functions at which an operation starts.
     pub(crate) fn coverage(&self) -> Vec<CoveredLine> {
-        let (program, mut lines) = (&*self.program, BTreeMap::<_, bool>::new());
-        let sources = SourceMap::new(program);
+        let (program, mut lines) = (self.loaded.program(), BTreeMap::<_, bool>::new());
+        let sources = SourceMap::new(&program.checked);
+        let feasible = self.reachable.as_ref().map(|reachable| reachable.in_program(program));
         for edge in program.edge_ids() {
             let span = program.edge(edge).span;
             if program.is_users(span) && sources.function_at(span).is_some() {
                 let at = program.location(span);
-                *lines.entry((at.file, at.line)).or_default() |= !self.infeasible.contains(&edge);
+                *lines.entry((at.file, at.line)).or_default() |=
+                    feasible.as_ref().is_none_or(|feasible| feasible.contains(edge));
             }
         }
         let covered = |((file, line), may_be_reached)| CoveredLine { file, line, may_be_reached };
@@ -336,7 +340,8 @@ impl Ledger {
     }
 
     fn describe_possible(&self, sources: &SourceMap<'_>, check: &Check) -> Box<Violation> {
-        let violation = Violation::possible(sources, check, &self.possible[&check.id]);
+        let violation =
+            Violation::possible(self.loaded.program(), sources, check, &self.possible[&check.id]);
         Box::new(Violation { confirmation: self.settled.get(&check.id).cloned(), ..violation })
     }
 
@@ -365,7 +370,7 @@ impl Ledger {
             && self.outlook.is_beyond_search
             && alarm.and_then(causes::of_alarm).is_some();
         Doubt {
-            cause: cause(&self.program, check, reason, alarm),
+            cause: cause(self.loaded.checked(), check, reason, alarm),
             reason: if is_alarm_the_reason { ALARM.into() } else { reason.to_string() },
             known,
             origin,

@@ -89,7 +89,7 @@ pub(crate) fn output_time(args: &Args, ledger: &Ledger) -> Duration {
     let per_violation = cost::VIOLATION + only_if(args.confirm, cost::CONFIRMATION);
     per_check * ledger.checks.len() as u32
         + per_violation * (ledger.violations + ledger.possible.len()) as u32
-        + only_if(has_directory, cost::EDGE) * ledger.program.edges.len() as u32
+        + only_if(has_directory, cost::EDGE) * ledger.loaded.checked().flow.links().len() as u32
         + only_if(has_report, cost::GRAPHS)
 }
 

@@ -126,6 +126,10 @@ impl Observer for Monitor {
         observed.status = format!("{stage}: {}", state.line(program));
     }
 
+    fn pass_ended(&self, stage: &str, passes: usize) {
+        self.lock().status = format!("{stage}: pass {passes} has ended");
+    }
+
     fn inspect(&self, stage: &str, program: &Program, engine: &dyn Engine) {
         let (Some(arg), args) = (engine.graph(), &self.args) else { return };
         let (all, report) = (args.output_path.is_some(), args.report.is_some());

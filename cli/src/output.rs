@@ -150,7 +150,7 @@ impl Results<'_> {
             config.effective_values().into_iter().map(|(key, text)| format!("{key} = {text:?}\n"));
         let Views { dot, predicates, .. } = self.views();
         for (name, text) in [
-            ("cfa.dot", Some(dump::write(self.program, DumpFormat::Dot))),
+            ("cfa.dot", Some(dump::write(self.program(), DumpFormat::Dot))),
             ("ARG.dot", dot),
             ("predmap.txt", predicates),
             ("invariants.txt", invariants(summary)),

@@ -213,7 +213,7 @@ impl<'a> Job<'a> {
         // Summaries do not rely on the front end's model of undefined functions, unless asked to.
         let skip = job.input.options.undefined_functions == cfa::UndefinedFunctions::Skip;
         let is_about_undefined = |text: &str| {
-            job.program.undefined.iter().any(|name| text.starts_with(&format!("'{name}'")))
+            job.program.checked.undefined.iter().any(|name| text.starts_with(&format!("'{name}'")))
         };
         for assumption in
             job.program.assumptions.iter().filter(|text| skip || !is_about_undefined(text))
@@ -307,7 +307,7 @@ impl<'a> Job<'a> {
         })
         .checked_by(&self.input.property);
         let unit = Unit {
-            source: &self.program.sources[file],
+            source: &self.program.checked.sources[file],
             original: &self.originals[file],
             input: &self.input,
             index: file,
@@ -458,7 +458,7 @@ impl<'a> Job<'a> {
         let Ok(text) = emitter.checked_by(&self.input.property).preprocessed() else {
             return Ok(false);
         };
-        let Ok(program) = self.load_emitted(&self.program.sources[0].name, text) else {
+        let Ok(program) = self.load_emitted(&self.program.checked.sources[0].name, text) else {
             return Ok(false);
         };
         Ok(self.verdict(&program, &self.clock.share(&self.config, SHARE_OF_MEMORY))?
@@ -487,8 +487,12 @@ impl<'a> Job<'a> {
             until: Until::FirstViolation,
             ..Verifier::new(Config { time_cpu: limit.time_cpu, steps: limit.steps, ..preset })
         };
-        let checks = Check::all(program, &self.input.property);
-        Ok(verifier.verify(program, &checks, &CancelToken::new())?.outcome.verdict().clone())
+        let checks = Check::all(&program.checked, &self.input.property);
+        Ok(verifier
+            .verify(&program.into(), &checks, &CancelToken::new())?
+            .outcome
+            .verdict()
+            .clone())
     }
 
     fn verify(&self, name: &str, text: String) -> Result<(), Failure> {
@@ -512,9 +516,9 @@ fn load(
     options: &cfa::Options,
 ) -> Result<Arc<Program>, Failure> {
     let (sources, substituted) = input.printed(&input.sources, options)?;
-    match cfa_c::load(&sources, &substituted) {
+    match cfa_c::load_module(&sources, &substituted) {
         Err(LoadError::NoEntry(_)) if args.input.entry_function.is_none() => {}
-        loaded => return Ok(input.with_assumptions(loaded?, Vec::new())),
+        loaded => return Ok(input.with_assumptions(loaded?).into_program().into()),
     }
     if args.emit_program.is_some() && (args.check || args.strategies.is_none()) {
         return Err(Failure::Usage(

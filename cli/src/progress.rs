@@ -42,8 +42,7 @@ impl StageProgress {
                 self.last = format!("loops are unrolled {bound} times");
             }
             Progress::Interpreting { pass } => self.last = format!("pass {pass}"),
-            Progress::Interpreted { passes } => self.last = format!("pass {passes} has ended"),
-            Progress::Convergence(_) => {}
+            Progress::Interpreted { .. } | Progress::Convergence(_) => {}
             Progress::FinalQuery => {
                 self.last = format!("loops are unrolled {} times, completely", self.unrolled);
             }

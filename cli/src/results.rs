@@ -8,7 +8,7 @@ use std::time::{Duration, SystemTime};
 
 use c_sema::substitution::Decisions;
 use cfa::assertions::{self, AssertionFunction};
-use cfa::{Program, Property};
+use cfa::{CheckedModule, Program, Property};
 use cfa_analysis::CallGraph;
 use cpa_core::{Counterexample, Stop, Verdict};
 use report::checks::Status;
@@ -34,7 +34,7 @@ use crate::{Failure, VERSION};
 
 /// A finished run.
 pub(crate) struct Results<'a> {
-    pub program: &'a Program,
+    pub checked: &'a CheckedModule,
     pub property: &'a Property,
     pub input: &'a Input,
     pub ledger: &'a Ledger,
@@ -47,6 +47,11 @@ pub(crate) struct Results<'a> {
 }
 
 impl Results<'_> {
+    /// The program. If no search has needed it, it is built now.
+    pub(crate) fn program(&self) -> &Program {
+        self.ledger.loaded.program()
+    }
+
     /// Builds the summary and writes the requested witness.
     pub(crate) fn summary(&self) -> Result<Summary, Failure> {
         let outcome = &self.search.outcome;
@@ -132,7 +137,7 @@ impl Results<'_> {
 
     /// The contracts that are enforced, or that replace calls.
     fn contracts(&self) -> Vec<UsedContract> {
-        let used = self.program.funcs.iter().filter_map(|func| {
+        let used = self.checked.module.funcs.iter().filter_map(|func| {
             let contract = func.role.contract()?;
             Some(UsedContract {
                 name: contract.to_string(),
@@ -151,7 +156,7 @@ impl Results<'_> {
             let is_named = |func: &cfa::Function| {
                 *func.name == **name || is_mangled && name.ends_with(&*func.name)
             };
-            if !self.program.funcs.iter().any(is_named) {
+            if !self.checked.module.funcs.iter().any(is_named) {
                 warnings.push(format!(
                     "--unwindset {name}.{number} has no effect: the program has no function '{name}'"
                 ));
@@ -162,10 +167,10 @@ impl Results<'_> {
 
     /// Warnings about a proof that checks less than the user may expect.
     fn unchecked(&self) -> Vec<String> {
-        let program = self.program;
+        let checked = self.checked;
         let mut warnings = Vec::new();
-        if is_vacuous(program, self.property) {
-            let entry = &program.func(program.main).name;
+        if is_vacuous(checked, self.property) {
+            let entry = &checked.func(checked.module.main).name;
             let missing = match self.args.input.spec {
                 Some(_) => "nothing that the property forbids",
                 None => "no assertion (is NDEBUG defined?) or other checked operation",
@@ -179,10 +184,10 @@ impl Results<'_> {
         {
             let is_assertion = |name: &&str| {
                 AssertionFunction::named(name) == Some(AssertionFunction::Conditional)
-                    && program.find_func(name).is_none_or(|func| program.func(func).body.is_none())
+                    && checked.find_func(name).is_none_or(|func| checked.func(func).body.is_none())
             };
             let ignored: BTreeSet<&str> =
-                program.calls.iter().map(|(name, ..)| &**name).filter(is_assertion).collect();
+                checked.calls.iter().map(|(name, ..)| &**name).filter(is_assertion).collect();
             warnings.extend(
                 ignored.iter().map(|name| format!("the property does not check calls of '{name}'")),
             );
@@ -195,7 +200,7 @@ impl Results<'_> {
         run: &Counterexample,
         summary: &mut Summary,
     ) -> Result<(), Failure> {
-        let program = self.program;
+        let program = self.program();
         if self.args.witness.is_some() && run.interleaving.is_some() {
             summary.notes.push("no witness is written: it would lack the schedule".into());
         } else if let Some(path) = &self.args.witness {
@@ -215,7 +220,7 @@ impl Results<'_> {
 
     /// Writes and runs the harness of each violation, as requested.
     pub(crate) fn execute(&self, summary: &mut Summary) -> Result<(), Failure> {
-        let Self { program, property, args, .. } = self;
+        let Self { property, args, .. } = self;
         if args.harness.is_none() && !args.confirm {
             return Ok(());
         }
@@ -224,7 +229,7 @@ impl Results<'_> {
             _ => None,
         });
         for (number, (violation, run)) in (1..).zip(violations) {
-            let is_replayed = self.is_replayed(run);
+            let (program, is_replayed) = (self.program(), self.is_replayed(run));
             let purpose = if is_replayed { Purpose::Reproduce } else { Purpose::Settle };
             let mut harness = harness::harness(program, property, run, purpose);
             harness.text += &build_notes(program, self.input, self.substituted);
@@ -259,7 +264,7 @@ impl Results<'_> {
             } else {
                 first.with_added_extension(number.to_string())
             };
-            let FuzzInput { bytes, caveat } = FuzzInput::of(self.program, run);
+            let FuzzInput { bytes, caveat } = FuzzInput::of(self.program(), run);
             write(&path, &bytes)?;
             let caveat = caveat.map(|caveat| format!("; {caveat}")).unwrap_or_default();
             let (path, place) = (path.display(), &check.source.location);
@@ -272,15 +277,17 @@ impl Results<'_> {
 
     fn proof(&self, summary: &mut Summary) -> Result<(), Failure> {
         let invariants = &self.search.invariants;
-        let known = witness::loop_invariants(self.program, invariants);
-        let located = known.into_iter().map(|it| (self.program.location(it.place), it.text));
-        summary.invariants.extend(located);
+        if invariants.locations().next().is_some() {
+            let known = witness::loop_invariants(self.program(), invariants);
+            let located = known.into_iter().map(|it| (self.program().location(it.place), it.text));
+            summary.invariants.extend(located);
+        }
         let Some(path) = &self.args.witness else { return Ok(()) };
         let write_witness = match self.args.witness_format {
             WitnessFormat::GraphMl => graphml::correctness,
             WitnessFormat::V2_0 | WitnessFormat::V2_1 => witness::correctness,
         };
-        write(path, &write_witness(self.program, invariants, &self.metadata()?))
+        write(path, &write_witness(self.program(), invariants, &self.metadata()?))
     }
 
     /// Writes the report.
@@ -297,7 +304,7 @@ impl Results<'_> {
         };
         let kept = crate::limits::time_after_graphs(self.args, self.ledger);
         let has_time = |layout| self.limits.has_time(kept + layout);
-        write(path, &html::report(self.program, summary, &extras, has_time))
+        write(path, &html::report(self.program(), summary, &extras, has_time))
     }
 
     /// Downgrades the verdict to UNKNOWN unless its witness is accepted.
@@ -306,7 +313,7 @@ impl Results<'_> {
         validator: &Validator<'_>,
         summary: &mut Summary,
     ) -> Result<(), Failure> {
-        if self.program.derivation.module.has_threads() {
+        if self.checked.module.has_threads() {
             summary.notes.push("the self-check does not test what is decided about threads".into());
             return Ok(());
         }
@@ -314,10 +321,12 @@ impl Results<'_> {
         let verdict = self.search.outcome.verdict();
         let text = match verdict {
             Verdict::True => {
-                Some(witness::correctness(self.program, &self.search.invariants, &metadata))
+                Some(witness::correctness(self.program(), &self.search.invariants, &metadata))
             }
             Verdict::False(run) if !self.is_replayed(run) => return Ok(()),
-            Verdict::False(run) => witness::violation(self.program, self.property, run, &metadata),
+            Verdict::False(run) => {
+                witness::violation(self.program(), self.property, run, &metadata)
+            }
             Verdict::Unknown(_) => return Ok(()),
         };
         let checked = match text.map(|text| validate::read(&text, &self.args.programs)) {
@@ -370,10 +379,10 @@ impl Results<'_> {
 
 /// Whether the property holds vacuously: no function that the entry function may call contains one
 /// of its calls, labels or guards. An assertion that constant folding has discharged counts.
-fn is_vacuous(program: &Program, property: &Property) -> bool {
-    let reachable = CallGraph::new(program).reachable([program.main]);
+fn is_vacuous(checked: &CheckedModule, property: &Property) -> bool {
+    let reachable = CallGraph::of_checked(checked).reachable([checked.module.main]);
     let is_checked =
         |name: &str| property.calls.iter().chain(&property.labels).any(|wanted| wanted == name);
-    !program.mentions.iter().any(|(name, func)| reachable.contains(func) && is_checked(name))
-        && !program.guards.iter().any(|guard| property.faults.contains(&guard.fault))
+    !checked.mentions.iter().any(|(name, func)| reachable.contains(func) && is_checked(name))
+        && !checked.guards.iter().any(|guard| property.faults.contains(&guard.fault))
 }

@@ -7,8 +7,9 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use c_sema::substitution::Decisions;
-use cfa::{Program, Property, SummarizedCfa};
+use cfa::{CheckedModule, Program, Property, SummarizedCfa};
 use cfa_analysis::Blocks;
+use cfa_c::Loaded;
 use cfa_c::link::Kept;
 use cpa_core::{CancelToken, Check, Metric, Outcome, Reason, Statistics, Stop, Verdict};
 use report::summary::Summary;
@@ -125,29 +126,34 @@ impl Session {
             marks_restrictions: !needs_all && args.input.spec.is_none(),
             ..input.options.clone()
         };
-        let program = &match self.load(&options, kept)? {
-            ControlFlow::Continue(program) => program,
+        let loaded = &match self.load(&options, kept)? {
+            ControlFlow::Continue(loaded) => loaded,
             ControlFlow::Break(text) => return Ok(Some(Reply::Text(text))),
         };
-        require_calls(program, &args.input.enforce_contract, &options.entry)?;
+        require_calls(loaded.checked(), &args.input.enforce_contract, &options.entry)?;
         Ok(Some(Reply::Text(match (args.dump, &args.validate_witness) {
-            (Some(Dump::Module), _) if args.format == DumpFormat::Text => program.dump_module(),
+            (Some(Dump::Module), _) if args.format == DumpFormat::Text => loaded.checked().dump(),
             (Some(Dump::Module), _) => Err("a module is printed as text only".to_owned())?,
-            (Some(Dump::Cfa), _) if !config.summarize => dump::write(program, args.format),
+            (Some(Dump::Cfa), _) if !config.summarize => dump::write(loaded.program(), args.format),
             (Some(Dump::Cfa), _) if args.format == DumpFormat::Text => {
+                let program = loaded.program();
                 SummarizedCfa::new(program, &program.targets(&input.property)).dump(program)
             }
             (Some(Dump::Cfa), _) => Err("a summarised CFA is printed as text only".to_owned())?,
-            (Some(Dump::Blocks), _) => Blocks::find(program, config.partitioning()).dump(program),
-            _ if let Some(place) = &args.state_at => self.states_at(program, place)?,
+            (Some(Dump::Blocks), _) => {
+                Blocks::find(loaded.program(), config.partitioning()).dump(loaded.program())
+            }
+            _ if let Some(place) = &args.state_at => self.states_at(loaded, place)?,
             _ if args.explain_schedule => {
                 let verifier = Verifier { until: self.until(), ..self.verifier() };
-                verifier.explain(program, &Check::all(program, &input.property))?.join("\n")
+                verifier
+                    .explain(loaded.program(), &Check::all(loaded.checked(), &input.property))?
+                    .join("\n")
             }
             (_, Some(witness)) => {
-                return Ok(Some(Reply::Result(self.validate(program, witness)?.into())));
+                return Ok(Some(Reply::Result(self.validate(loaded.program(), witness)?.into())));
             }
-            (_, None) => return self.verify(program),
+            (_, None) => return self.verify(loaded),
         })))
     }
 
@@ -160,12 +166,12 @@ impl Session {
         }
     }
 
-    /// The program, or the reply to a request that ends before it is lowered.
+    /// The module, or the reply to a request that ends before it is lowered.
     fn load(
         &self,
         options: &cfa::Options,
         kept: Kept,
-    ) -> Result<ControlFlow<String, Arc<Program>>, Failure> {
+    ) -> Result<ControlFlow<String, Loaded>, Failure> {
         let Self { args, input, config, .. } = self;
         let mut is_announced = !args.describe;
         input.with_trees(&input.sources, &input.unused, options, kept, |parsed| {
@@ -175,13 +181,13 @@ impl Session {
                 return Ok(ControlFlow::Break(entry.write(path)?));
             }
             let caller = entry.caller();
-            let program = entry.load(kept, |linkable| {
+            let loaded = entry.load(kept, |linkable| {
                 std::mem::replace(&mut is_announced, true)
                     || description::announce(linkable, args, config)
             })?;
             self.caller.get_or_init(|| caller);
             self.substituted.get_or_init(|| decisions.clone());
-            Ok(program.map_or(ControlFlow::Break(String::new()), ControlFlow::Continue))
+            Ok(loaded.map_or(ControlFlow::Break(String::new()), ControlFlow::Continue))
         })
     }
 
@@ -200,14 +206,14 @@ impl Session {
     }
 
     /// The text for `--state-at`.
-    fn states_at(&self, program: &Arc<Program>, place: &SourceLine) -> Result<String, Failure> {
+    fn states_at(&self, loaded: &Loaded, place: &SourceLine) -> Result<String, Failure> {
         let first =
             self.args.programs.first().and_then(|path| path.file_name()).unwrap_or_default();
         let file = place.file.as_deref().unwrap_or(Path::new(first));
         let name = format!("{}:{}", file.display(), place.line);
         let states = self
             .verifier()
-            .states_at(program, file, place.line, &self.cancel)
+            .states_at(loaded, file, place.line, &self.cancel)
             .map_err(|stop| format!("nothing is known at {name}, since {stop}; raise the limit"))?;
         let states = states.ok_or_else(|| {
             format!(
@@ -245,8 +251,8 @@ impl Session {
         program: &Arc<Program>,
         property: &Property,
     ) -> Result<SearchReport, Failure> {
-        let checks = Check::all(program, property);
-        Ok(verifier.verify(program, &checks, &self.cancel)?.into_decisive())
+        let checks = Check::all(&program.checked, property);
+        Ok(verifier.verify(&program.into(), &checks, &self.cancel)?.into_decisive())
     }
 
     /// The time to keep for writing what is known now.
@@ -260,12 +266,12 @@ impl Session {
     pub(crate) fn close_ledger(&self, verification: Option<&mut Verification>) -> Option<Ledger> {
         let mut ledger = self.monitor.ledger();
         let ledger = ledger.as_mut().filter(|ledger| !ledger.is_closed)?;
-        if let Some(Verification { checks, unreachable, infeasible, alarms, facts, .. }) =
+        if let Some(Verification { checks, unreachable, reachable, alarms, facts, .. }) =
             verification
         {
             ledger.record(checks.iter().map(|(&id, outcome)| (id, outcome)));
             ledger.unreachable = std::mem::take(unreachable);
-            ledger.infeasible = std::mem::take(infeasible);
+            ledger.reachable = reachable.take();
             ledger.alarms = std::mem::take(alarms);
             ledger.facts = facts.clone();
         }
@@ -316,30 +322,31 @@ impl Session {
         timeline.rows()
     }
 
-    fn verify(&self, program: &Arc<Program>) -> Result<Option<Reply>, Failure> {
+    fn verify(&self, loaded: &Loaded) -> Result<Option<Reply>, Failure> {
         let Self { args, input, .. } = self;
         args.output_path.as_deref().map_or(Ok(()), output::create_directory)?;
-        let mut ledger = Ledger::new(program, Check::all(program, &input.property));
+        let checked = loaded.checked();
+        let mut ledger = Ledger::new(loaded, Check::all(checked, &input.property));
         ledger.read_reviews().map_err(Failure::Input)?;
         let checks = ledger.checks.clone();
         *self.monitor.ledger() = Some(ledger);
         // No record shortens the search within an unwinding bound.
         if let Some(cache) = &args.input.cache
-            && program.options.unwinding == cfa::Unwinding::default()
+            && checked.options.unwinding == cfa::Unwinding::default()
         {
             let earlier = cache.record(input, &self.config).filter(|it| self.can_resume_from(it));
-            let incremental = IncrementalRun::new(program, &checks, &self.config, earlier);
+            let incremental = IncrementalRun::new(checked, &checks, &self.config, earlier);
             self.incremental.get_or_init(|| Arc::new(incremental));
         }
         if args.self_check {
             self.begin_phase(Phase::Validation, "finding runs for the self-check");
-            let check = self.verifier().prepare_self_check(program, &self.cancel);
+            let check = self.verifier().prepare_self_check(loaded.program(), &self.cancel);
             self.self_check.get_or_init(|| check);
         }
         self.begin_phase(Phase::Verifier(Activity::Search), "analysing");
         let mut verifier = self.verifier();
         verifier.incremental = self.incremental.get().cloned();
-        verifier.skipped_functions = self.input.skipped_functions(program);
+        verifier.skipped_functions = self.input.skipped_functions(checked);
         if args.self_check {
             let Config { time_cpu, time_wall, .. } = &mut verifier.config;
             for limit in [time_cpu, time_wall].into_iter().flatten() {
@@ -352,7 +359,7 @@ impl Session {
             verifier.shutdown_grace = Some(STATISTICS_GRACE);
         }
         verifier.until = self.until();
-        let mut verification = verifier.verify(program, &checks, &self.cancel)?;
+        let mut verification = verifier.verify(loaded, &checks, &self.cancel)?;
         let Some(ledger) = self.close_ledger(Some(&mut verification)) else { return Ok(None) };
         let log = verification.searches.iter().flat_map(|search| search.log.clone()).collect();
         self.conclude(&ledger, Some(SearchReport { log, ..verification.into_decisive() })).map(Some)
@@ -366,7 +373,8 @@ impl Session {
         search: Option<SearchReport>,
     ) -> Result<Reply, Failure> {
         let Self { args, config, input, limits, .. } = self;
-        let (program, property) = (&ledger.program, &input.property);
+        let (loaded, checked, property) =
+            (&ledger.loaded, ledger.loaded.checked(), &input.property);
         self.require_self_check()?;
         if self.cancel.is_cancelled()
             || limits.reached(Deadline::Analysis(self.output_time())).is_some()
@@ -385,7 +393,7 @@ impl Session {
         let caller = self.caller.get().copied().unwrap_or(Caller::Startup);
         let substituted = self.substituted.get_or_init(Decisions::default);
         let mut results = Results {
-            program,
+            checked,
             property,
             input,
             ledger,
@@ -412,18 +420,18 @@ impl Session {
         }
         let mut summary = results.summary()?;
         let of_objects = verifier::object_invariants(&ledger.facts).into_iter();
-        summary.invariants.extend(of_objects.map(|(span, text)| (program.location(span), text)));
+        summary.invariants.extend(of_objects.map(|(span, text)| (checked.location(span), text)));
         summary.rankings = rankings(ledger);
         let shared = verifier::shared_objects(&ledger.facts).into_iter();
         summary.shared_objects = shared.map(|object| (object.name, object.protections)).collect();
         results.execute(&mut summary)?;
-        if cfa::Mark::Cover.sites(program).next().is_some() {
+        if cfa::Mark::Cover.points(checked).next().is_some() {
             self.begin_phase(Phase::Validation, "searching for the coverage goals");
-            vacuity::cover(self, program, &ledger.facts, &mut summary)?;
+            vacuity::cover(self, loaded, &ledger.facts, &mut summary)?;
         }
         if summary.verdict == VerdictLine::True && args.input.spec.is_none() {
             self.begin_phase(Phase::Validation, "checking for vacuity");
-            vacuity::check(self, program, ledger.efforts.steps(), &mut summary)?;
+            vacuity::check(self, loaded, ledger.efforts.steps(), &mut summary)?;
         }
         summary.resumption = self.incremental.get().and_then(|it| it.note()).map(String::from);
         summary.notes.extend(summary.resumption.clone());
@@ -444,7 +452,10 @@ impl Session {
                 Verdict::False(run) => Some(run),
                 Verdict::True | Verdict::Unknown(_) => None,
             };
-            results.self_check(&Validator { session: self, program, hint }, &mut summary)?;
+            results.self_check(
+                &Validator { session: self, program: loaded.program(), hint },
+                &mut summary,
+            )?;
         }
         self.begin_phase(Phase::Output, "writing the results");
         summary.times = self.times();
@@ -482,7 +493,7 @@ impl Session {
         if let (Some(cache), Some(incremental)) = (&self.args.input.cache, self.incremental.get())
             && !is_cut_short
             && let Some(record) = incremental.record(
-                &ledger.program,
+                &ledger.loaded,
                 &ledger.checks,
                 |id| &*ledger.outcomes[&id],
                 &ledger.alarms,
@@ -522,19 +533,24 @@ impl Session {
         summary.warnings.extend(witness.warnings);
         summary.assumptions.clone_from(&program.assumptions);
         if verdict == VerdictLine::True {
-            summary.assumptions.extend(program.allocation_assumptions());
+            summary.assumptions.extend(program.checked.allocation_assumptions());
         }
         summary.notes.extend(summary.reason.take_if(|_| verdict != VerdictLine::Unknown));
         Ok(Summary { verdict, ..summary })
     }
 
     fn statistics(&self, ledger: &Ledger, search: &SearchReport) -> Statistics {
-        let program = &ledger.program;
+        let loaded = &ledger.loaded;
         let setup = self.monitor.timeline().setup_time();
-        let mut all = Statistics::default()
-            .with("Number of program locations", program.nodes.len())
-            .with("Number of CFA edges", program.edges.len())
-            .with("Number of functions", program.funcs.len())
+        let mut all = Statistics::default();
+        if let Some(program) = loaded.built_program() {
+            all = all
+                .with("Number of program locations", program.nodes.len())
+                .with("Number of CFA edges", program.edges.len());
+        }
+        all = all
+            .with("Number of module operations", loaded.checked().flow.size())
+            .with("Number of functions", loaded.checked().module.funcs.len())
             .with("Time for analysis setup", setup);
         for stage in search.stages.iter().filter(|stage| stage.outcome.is_some()) {
             if self.config.is_portfolio() {
@@ -551,13 +567,13 @@ impl Session {
 
 /// Fails unless the program contains the function that checks each enforced contract.
 fn require_calls(
-    program: &Program,
+    checked: &CheckedModule,
     enforced: &[c_contracts::Use],
     entry: &str,
 ) -> Result<(), Failure> {
     for c_contracts::Use { function, .. } in enforced {
         let is_checker = |func: &cfa::Function| matches!(&func.role, cfa::FunctionRole::Enforcement(contract) if *contract.function == **function);
-        if !program.funcs.iter().any(is_checker) {
+        if !checked.module.funcs.iter().any(is_checker) {
             return Err(Failure::Usage(format!(
                 "'{entry}' never calls '{function}', so its contract would not be checked; \
                  add --function {function}"
@@ -577,7 +593,7 @@ fn rankings(ledger: &Ledger) -> Vec<(cfa::Location, String)> {
     let proved = Vec::from_iter(ledger.checks.iter().filter(is_proved).map(|check| check.span));
     let all = verifier::rankings(&ledger.facts).into_iter();
     let shown = all.filter(|(span, _)| proved.contains(span));
-    shown.map(|(span, text)| (ledger.program.location(span), text)).collect()
+    shown.map(|(span, text)| (ledger.loaded.checked().location(span), text)).collect()
 }
 
 #[cfg(test)]
@@ -594,8 +610,11 @@ mod tests {
         std::fs::write(&file, "int main(int n) { return 1 / n + 1; }").unwrap();
         let args = Args::parse_from([Path::new("cpa-verify"), &file]);
         let session = Session::new(&args, Config::preset("default").unwrap()).unwrap();
-        let program = session.input.load(&session.input.options, cfa_c::load).unwrap();
-        let mut ledger = Ledger::new(&program, Check::all(&program, &session.input.property));
+        let program = session.input.load(&session.input.options, cfa_c::load_module).unwrap();
+        let mut ledger = Ledger::new(
+            &Loaded::from(&program),
+            Check::all(&program.checked, &session.input.property),
+        );
         ledger.explain_cancellation(&Stop::Timeout);
         ledger.outlook.is_beyond_search = true;
         let output = |ledger: &Ledger| match session.conclude(ledger, None) {
@@ -623,8 +642,11 @@ mod tests {
         std::fs::write(&file, text).unwrap();
         let args = Args::parse_from([Path::new("cpa-verify"), &file]);
         let session = Session::new(&args, Config::preset("default").unwrap()).unwrap();
-        let program = session.input.load(&session.input.options, cfa_c::load).unwrap();
-        let mut ledger = Ledger::new(&program, Check::all(&program, &session.input.property));
+        let program = session.input.load(&session.input.options, cfa_c::load_module).unwrap();
+        let mut ledger = Ledger::new(
+            &Loaded::from(&program),
+            Check::all(&program.checked, &session.input.property),
+        );
         let origin = Some(ledger.checks[0].span);
         let alarm = |check: &Check| (check.id, Alarm { origin, ..Alarm::new(AlarmCause::Range) });
         ledger.alarms = ledger.checks.iter().map(alarm).collect();
@@ -645,10 +667,10 @@ mod tests {
         let args =
             Args::parse_from([Path::new("cpa-verify"), &file, Path::new("--report"), &report]);
         let session = Session::new(&args, Config::preset("default").unwrap()).unwrap();
-        let program = session.input.load(&session.input.options, cfa_c::load).unwrap();
-        let checks = Check::all(&program, &session.input.property);
+        let program = session.input.load(&session.input.options, cfa_c::load_module).unwrap();
+        let checks = Check::all(&program.checked, &session.input.property);
         session.begin_phase(Phase::Loading, "busy");
-        *session.monitor.ledger() = Some(Ledger::new(&program, checks.clone()));
+        *session.monitor.ledger() = Some(Ledger::new(&Loaded::from(&program), checks.clone()));
         session.monitor.decided(&[&checks[1]], &Outcome::proof());
         let alarm = Alarm { known: "divisor in [0, 9]".into(), ..Alarm::new(AlarmCause::Range) };
         let facts = cpa_core::Facts::default();

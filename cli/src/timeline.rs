@@ -24,6 +24,7 @@ impl Phase {
         match self {
             Phase::Preprocessing => "preprocessing",
             Phase::Loading => "loading",
+            Phase::Verifier(Activity::Flattening) => "building the program",
             Phase::Verifier(Activity::Slicing) => "slicing",
             Phase::Verifier(Activity::Search) => "starting and stopping stages",
             Phase::Validation => "validation",

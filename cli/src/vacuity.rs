@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What a verdict does not say about a harness: unsatisfiable assumptions, and coverage goals.
 
-use std::sync::Arc;
-
-use cfa::{Mark, Op, Program};
+use cfa::{CheckedModule, Mark};
+use cfa_c::Loaded;
 use cpa_core::Facts;
 use report::coverage::{Goal, GoalStatus};
 use report::source::SourceMap;
@@ -21,14 +20,15 @@ const LEAST_BRANCH_STEPS: Steps = Steps::mega(250);
 /// Adds warnings about the assumptions of a proof.
 pub(crate) fn check(
     session: &Session,
-    program: &Arc<Program>,
+    loaded: &Loaded,
     steps_of_proof: Steps,
     summary: &mut Summary,
 ) -> Result<(), Failure> {
     let for_branches = steps_of_proof.mul_f64(BRANCH_PART).max(LEAST_BRANCH_STEPS);
-    let vacuity = session.verifier().vacuity(program, for_branches, &session.cancel)?;
+    let vacuity = session.verifier().vacuity(loaded, for_branches, &session.cancel)?;
+    let checked = loaded.checked();
     if vacuity.is_total {
-        let entry = &program.func(program.main).name;
+        let entry = &checked.func(checked.module.main).name;
         let subject = match &**entry {
             c_contracts::ENTRY => "that returns".into(),
             entry => format!("of '{entry}'"),
@@ -36,14 +36,14 @@ pub(crate) fn check(
         let text = format!("TRUE is vacuous: the assumptions exclude every execution {subject}");
         summary.warnings.push(text);
     }
-    let sources = SourceMap::new(program);
-    summary.warnings.extend(vacuity.unsatisfiable.iter().map(|it| warning(program, &sources, it)));
+    let sources = SourceMap::new(loaded.checked());
+    summary.warnings.extend(vacuity.unsatisfiable.iter().map(|it| warning(checked, &sources, it)));
     Ok(())
 }
 
-fn warning(program: &Program, sources: &SourceMap<'_>, condition: &Condition) -> String {
+fn warning(checked: &CheckedModule, sources: &SourceMap<'_>, condition: &Condition) -> String {
     let contract = |func| {
-        let function = program.func(func);
+        let function = checked.func(func);
         function.role.contract().map_or(&function.name, |contract| &contract.function)
     };
     let source = sources.excerpt(condition.span);
@@ -53,11 +53,11 @@ fn warning(program: &Program, sources: &SourceMap<'_>, condition: &Condition) ->
             format!("{place}: the precondition of '{}' is unsatisfiable", contract(condition.func))
         }
         Mark::ReplacedCall => {
-            let mut edges = program.edges.iter().filter(|edge| edge.span == condition.span);
-            let callee = edges.find_map(|edge| match edge.op {
-                Op::Call { callee, .. } => Some(format!(" of '{}'", contract(callee))),
-                _ => None,
-            });
+            let call = checked
+                .flow
+                .calls()
+                .find(|(link, _)| checked.edge(link.edge).span == condition.span);
+            let callee = call.map(|(_, callee)| format!(" of '{}'", contract(callee)));
             format!(
                 "{place}: the postcondition{} is unsatisfiable at this call, so nothing after it \
                  is checked",
@@ -81,13 +81,13 @@ fn warning(program: &Program, sources: &SourceMap<'_>, condition: &Condition) ->
 /// Adds the results of the coverage goals, with a warning for each that is not satisfied.
 pub(crate) fn cover(
     session: &Session,
-    program: &Arc<Program>,
+    loaded: &Loaded,
     facts: &Facts,
     summary: &mut Summary,
 ) -> Result<(), Failure> {
-    let sources = SourceMap::new(program);
-    for (span, outcome) in session.verifier().cover(program, facts, &session.cancel)? {
-        let goal = Goal::new(&sources, span, &outcome);
+    let sources = SourceMap::new(loaded.checked());
+    for (span, outcome) in session.verifier().cover(loaded, facts, &session.cancel)? {
+        let goal = Goal::new(loaded.program(), &sources, span, &outcome);
         if !matches!(goal.status, GoalStatus::Satisfied(_)) {
             summary.warnings.push(goal.headline());
         }

@@ -104,7 +104,7 @@ impl Validator<'_> {
     /// The sources of the program before contracts were applied, at the same offsets: they have their
     /// clauses, and blanks in place of the code for those. A harness is kept.
     fn sources(&self) -> Result<Vec<Source>, String> {
-        let mut sources = self.program.sources.to_vec();
+        let mut sources = self.program.checked.sources.to_vec();
         for (source, given) in sources.iter_mut().zip(&self.session.input.sources) {
             let (before, end) = (&source.text, source.text.rfind(MARKER));
             let end = end.filter(|&end| end >= given.text.len()).unwrap_or(before.len());
@@ -148,7 +148,9 @@ impl Validator<'_> {
         }
         match self.decide(own, &program, &both, Some(ATTEMPT_STEPS))? {
             // The arithmetic of invariants wraps around, so a fault in one refutes nothing.
-            Validity::Unknown(_) | Validity::Rejected(_) if program.checks_run_time_errors() => {
+            Validity::Unknown(_) | Validity::Rejected(_)
+                if program.checked.checks_run_time_errors() =>
+            {
                 let options = Options { faults: Default::default(), ..program.options.clone() };
                 program = self.session.input.load_instrumented(&sources, &options)?;
             }
@@ -199,7 +201,7 @@ impl Validator<'_> {
 
     /// The checks whose violation is an error of the program.
     fn conclusive(&self, program: &Program) -> Vec<Check> {
-        let mut checks = Check::all(program, &self.session.input.property);
+        let mut checks = Check::all(&program.checked, &self.session.input.property);
         checks.retain(|check| check.kind.limitation().is_none());
         checks
     }
@@ -227,15 +229,15 @@ impl Validator<'_> {
         let mut checks = self.conclusive(program);
         checks.retain(|check| product.is_target(program, check));
         let verifier = self.session.verifier();
-        let targets = checks.iter().flat_map(|check| &check.targets).copied().collect();
+        let targets = checks.iter().flat_map(|check| check.locations(program)).collect();
         if let Some(hint) = self.hint
             && let Some(run) = verifier.repeat(self.program, hint, program, &targets, cancel)
-            && let Some(check) = checks.iter().find(|it| it.targets.contains(&run.end(program)))
+            && let Some(check) = checks.iter().find(|it| it.fails_at(program, run.end(program)))
             && product.is_complete(program, check, &run)
         {
             return Ok(Validity::Violation(input.violated(program, run.end(program))));
         }
-        let result = verifier.verify(program, &checks, cancel)?;
+        let result = verifier.verify(&program.into(), &checks, cancel)?;
         let violated =
             checks.iter().find_map(|check| match result.checks.get(&check.id)?.verdict() {
                 Verdict::False(run) => Some((check, run)),

@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
-use cfa::{Category, Edge, Fault, NodeId, Op, Program, Property, Span};
+use cfa::{
+    Category, CheckedModule, Fault, Link, LinkKind, NodeId, Op, PointId, Program, Property, Span,
+};
 use cfa_analysis::CallGraph;
 
 /// Identifies a check among those of one program.
@@ -62,19 +64,19 @@ pub struct Check {
     pub kind: CheckKind,
     /// The source text of the operation, call or labelled statement.
     pub span: Span,
-    /// The locations that must be unreachable; none if constant folding has proved the check.
-    pub targets: Vec<NodeId>,
-    /// The locations at which the check is tested. If all are unreachable, it holds vacuously.
-    pub tests: Vec<NodeId>,
+    /// The points that must be unreachable; none if constant folding has proved the check.
+    pub targets: Vec<PointId>,
+    /// The points at which the check is tested. If all are unreachable, it holds vacuously.
+    pub tests: Vec<PointId>,
 }
 
 impl Check {
     /// The checks of a property in the functions that the entry function may call, in source order.
-    pub fn all(program: &Program, property: &Property) -> Vec<Check> {
-        let called = CallGraph::new(program).reachable([program.main]);
-        let mut sites: BTreeMap<_, [Vec<NodeId>; 2]> = BTreeMap::new();
-        let mut add = |kind, span: Span, target: Option<NodeId>, tests: Vec<NodeId>| {
-            if target.is_none_or(|node| called.contains(&program.node(node).func)) {
+    pub fn all(checked: &CheckedModule, property: &Property) -> Vec<Check> {
+        let called = CallGraph::of_checked(checked).reachable([checked.module.main]);
+        let mut sites: BTreeMap<_, [Vec<PointId>; 2]> = BTreeMap::new();
+        let mut add = |kind, span: Span, target: Option<PointId>, tests: Vec<PointId>| {
+            if target.is_none_or(|point| called.contains(&checked.flow.func(point))) {
                 let site = sites.entry((span.file, span.start, span.end, kind)).or_default();
                 site[0].extend(target);
                 site[1].extend(tests);
@@ -82,8 +84,8 @@ impl Check {
         };
         let listed = |names: &[String], name: &str| names.iter().any(|listed| listed == name);
         let mut previous = None;
-        for (name, node, span) in
-            program.calls.iter().filter(|call| listed(&property.calls, &call.0))
+        for (name, point, span) in
+            checked.calls.iter().filter(|call| listed(&property.calls, &call.0))
         {
             // The failure that follows the call of a failure handler repeats its check.
             let is_failure = **name == *cfa::assertions::FAILURE;
@@ -95,40 +97,36 @@ impl Check {
                 continue;
             }
             // A call within an error function repeats the check of its callers.
-            let func = program.node(*node).func;
-            if func == program.main || !listed(&property.calls, &program.func(func).name) {
+            let func = checked.flow.func(*point);
+            if func == checked.module.main || !listed(&property.calls, &checked.func(func).name) {
                 add(
                     CheckKind::Call(name.clone()),
                     *span,
-                    Some(*node),
-                    branches_before(program, *node),
+                    Some(*point),
+                    branches_before(checked, *point),
                 );
             }
         }
-        for (name, id) in program.labels.iter().filter(|label| listed(&property.labels, &label.0)) {
-            let node = program.node(*id);
-            let edge = node.leaving.first().or(node.entering.first());
-            let span = edge.map_or(Span { file: 0, start: 0, end: 0 }, |&id| program.edge(id).span);
-            add(CheckKind::Label(name.clone()), span, Some(*id), branches_before(program, *id));
+        for (name, point) in checked.labels.iter().filter(|it| listed(&property.labels, &it.0)) {
+            let span = checked.span_at(*point).unwrap_or_default();
+            add(
+                CheckKind::Label(name.clone()),
+                span,
+                Some(*point),
+                branches_before(checked, *point),
+            );
         }
-        for guard in program.guards.iter().filter(|guard| property.faults.contains(&guard.fault)) {
+        for guard in checked.guards.iter().filter(|guard| property.faults.contains(&guard.fault)) {
             add(
                 CheckKind::Fault(guard.fault),
                 guard.span,
                 guard.target,
-                Vec::from_iter(guard.node),
+                Vec::from_iter(guard.test),
             );
         }
-        if program.checks_run_time_errors() {
-            for edge in &program.edges {
-                if let Op::Unsupported { construct } = &edge.op {
-                    add(
-                        CheckKind::Unsupported(construct.clone()),
-                        edge.span,
-                        Some(edge.src),
-                        vec![edge.src],
-                    );
-                }
+        if checked.checks_run_time_errors() {
+            for &(ref construct, point, span) in &checked.unsupported {
+                add(CheckKind::Unsupported(construct.clone()), span, Some(point), vec![point]);
             }
         }
         let check = |(id, ((file, start, end, kind), [targets, tests])): (_, (_, [_; 2]))| Check {
@@ -140,19 +138,29 @@ impl Check {
         };
         (0..).zip(sites).map(check).collect()
     }
+
+    /// The locations of its targets in the program of its module, or in a slice of the program.
+    pub fn locations(&self, program: &Program) -> impl Iterator<Item = NodeId> {
+        self.targets.iter().filter_map(|&target| program.locate(target))
+    }
+
+    /// Whether a location of the program is one of its targets.
+    pub fn fails_at(&self, program: &Program, node: NodeId) -> bool {
+        self.locations(program).any(|location| location == node)
+    }
 }
 
-/// The branches of the condition that leads to a location, or else the entry of its function.
-fn branches_before(program: &Program, target: NodeId) -> Vec<NodeId> {
-    let line = |span: Span| (span.file, program.lines[span.file as usize].place(span.start).1);
+/// The branches of the condition that leads to a point, or else the entry of its function.
+fn branches_before(checked: &CheckedModule, target: PointId) -> Vec<PointId> {
+    let line = |span: Span| (span.file, checked.lines[span.file as usize].place(span.start).1);
     let contains = |outer: Span, inner: Span| outer.start <= inner.start && inner.end <= outer.end;
-    // Each node has the operand of the condition whose evaluation starts at or before it.
+    // Each point has the operand of the condition whose evaluation starts at or before it.
     let (mut found, mut next) = (vec![(target, None::<Span>)], 0);
     let mut tests = vec![target];
-    while let Some(&(node, operand)) = found.get(next) {
+    while let Some(&(point, operand)) = found.get(next) {
         next += 1;
-        for edge in program.node(node).entering.iter().map(|&edge| program.edge(edge)) {
-            let is_branch = matches!(edge.op, Op::Assume { .. });
+        for link in checked.flow.before_skips(point) {
+            let (edge, is_branch) = (checked.edge(link.edge), link.kind == LinkKind::Branch);
             let is_inside = operand.is_some_and(|operand| contains(operand, edge.span));
             // The operands of one condition are on one line, with no statement between them.
             let continues = operand.is_none_or(|operand| {
@@ -160,30 +168,31 @@ fn branches_before(program: &Program, target: NodeId) -> Vec<NodeId> {
             });
             if found.len() >= 32
                 || !continues
-                || is_never_taken(program, edge)
-                || found.iter().any(|known| known.0 == edge.src)
+                || is_never_taken(checked, link)
+                || found.iter().any(|known| known.0 == link.src)
             {
                 continue;
             }
-            found.push((edge.src, if is_branch && !is_inside { Some(edge.span) } else { operand }));
+            found.push((link.src, if is_branch && !is_inside { Some(edge.span) } else { operand }));
             if is_branch || operand.is_none() {
-                tests.push(edge.src);
+                tests.push(link.src);
             }
         }
     }
     tests
 }
 
-/// Whether a branch only keeps code in the graph: it tests a ghost variable that was just set to the
-/// opposite.
-fn is_never_taken(program: &Program, edge: &Edge) -> bool {
-    if let Op::Assume { cond, truth } = edge.op
-        && let [before] = program.node(edge.src).entering[..]
-        && let Op::Assign { var, value } = program.edge(before).op
+/// Whether a branch only keeps code in the graph: it leads past a guard that always fails, or tests a ghost
+/// variable that was just set to the opposite.
+fn is_never_taken(checked: &CheckedModule, link: &Link) -> bool {
+    if let Op::Assume { cond, truth } = checked.edge(link.edge).op
+        && let [before] = checked.flow.before_skips(link.src)[..]
+        && let Op::Assign { var, value } = checked.edge(before.edge).op
     {
-        return program.vars[var.index()].ghost
-            && program.exprs.converted_var(cond) == Some(var)
-            && program.exprs.as_truth(value) == Some(!truth);
+        let exprs = &checked.module.exprs;
+        return checked.var(var).ghost
+            && exprs.converted_var(cond) == Some(var)
+            && exprs.as_truth(value) == Some(!truth);
     }
-    false
+    link.kind == LinkKind::Impassable
 }

@@ -54,6 +54,18 @@ impl Invariants {
         about
     }
 
+    /// Moves the cases of each node to its `image`, and drops those of a node that has none.
+    pub fn relocated(&self, image: impl Fn(NodeId) -> Option<NodeId>) -> Self {
+        let mut moved = Self { exprs: self.exprs.clone(), cases: BTreeMap::new() };
+        for (&node, cases) in &self.cases {
+            let Some(image) = image(node) else { continue };
+            for case in cases {
+                moved.add_case(image, case.clone());
+            }
+        }
+        moved
+    }
+
     /// The locations with a non-trivial invariant.
     pub fn locations(&self) -> impl Iterator<Item = NodeId> + '_ {
         self.cases

@@ -5,8 +5,7 @@ use std::cell::{Cell, OnceCell, RefCell};
 use std::ops::Range;
 use std::sync::Arc;
 
-use cfa::Derivation;
-use cfa::{EdgeId, IntTy, Module, ObjectId, Scope, VarId};
+use cfa::{CheckedModule, EdgeId, IntTy, Module, ObjectId, Scope, VarId};
 use cpa_core::domain::{Detail, Origin, Setting};
 use indexmap::{IndexMap, IndexSet};
 use rustc_hash::{FxBuildHasher, FxHashMap};
@@ -132,7 +131,7 @@ impl Footprint {
 
 /// The part of the domain value that operations on states read and note their uses in.
 pub(crate) struct Context {
-    ir: Arc<Derivation>,
+    ir: Arc<CheckedModule>,
     pub(crate) tables: Arc<Tables>,
     /// The type of pointers and sizes.
     pub(crate) word: IntTy,
@@ -160,7 +159,7 @@ pub(crate) struct Context {
 }
 
 impl Context {
-    pub(crate) fn new(ir: Arc<Derivation>, tables: Arc<Tables>, checks_accesses: bool) -> Self {
+    pub(crate) fn new(ir: Arc<CheckedModule>, tables: Arc<Tables>, checks_accesses: bool) -> Self {
         Self {
             word: ir.module.machine.size_type(),
             ir,

@@ -10,7 +10,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::names::Name;
-use cfa::{Program, Span, VarId};
+use cfa::{CheckedModule, Span, VarId};
 use itertools::Itertools;
 
 use crate::bounds::{Quantity, Term};
@@ -35,7 +35,7 @@ const DEFECTS: [(Flags, &str); 5] = [
 struct Description<'s> {
     context: &'s Context,
     state: &'s State,
-    program: &'s Program,
+    checked: &'s CheckedModule,
     /// The variables in scope.
     names: BTreeMap<VarId, Name>,
     /// Those of them that the state has, with their values.
@@ -47,17 +47,17 @@ impl State {
     pub(crate) fn describe(
         &self,
         context: &Context,
-        program: &Program,
+        checked: &CheckedModule,
         place: Span,
     ) -> Vec<String> {
-        let names = program.names_at(place.file, place.start);
+        let names = checked.names_at(place.file, place.start);
         let mut values = Vec::new();
         for &(var, value) in self.frame().iter().chain(self.scopes[0].iter()) {
-            if names.contains_key(&var) && program.var(var).float.is_none() {
+            if names.contains_key(&var) && checked.var(var).float.is_none() {
                 values.push((var, self.resolved(context, value)));
             }
         }
-        let description = Description { context, state: self, program, names, values };
+        let description = Description { context, state: self, checked, names, values };
         let mut lines = description.variables();
         lines.extend(description.relations());
         for object in description.objects(place) {
@@ -186,7 +186,7 @@ impl Description<'_> {
     }
 
     fn object(&self, object: Object) -> String {
-        self.context.origin(object).describe(self.program, self.context.module())
+        self.context.origin(object).describe(self.checked)
     }
 
     /// A form as a constant, in terms of one variable, or by its bounds.

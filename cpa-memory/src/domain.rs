@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use cfa::{EdgeId, ExprId, Exprs, Fault, FuncId, Op, Program, Span, Step, VarId};
+use cfa::{CheckedModule, EdgeId, ExprId, Exprs, Fault, FuncId, Op, Program, Span, Step, VarId};
 use cpa_core::PartitionKey;
 use cpa_core::domain::{Bounds, Cfg, Detail, Domain, Env, Level, Passes, Question, Round, Setting};
 use rustc_hash::FxHashMap;
@@ -37,11 +37,11 @@ pub struct MemoryDomain {
 
 impl MemoryDomain {
     /// The domain for the module of a program.
-    pub fn of(program: &Program) -> Self {
-        let ir = &program.derivation;
-        let checks_accesses = program.options.faults.contains(&Fault::OutOfBoundsRead);
-        let context = Context::new(Arc::clone(ir), Tables::new(program).into(), checks_accesses);
-        Self::with_context(Cfg::Module(Arc::clone(ir)), context)
+    pub fn of(checked: &Arc<CheckedModule>) -> Self {
+        let checks_accesses = checked.options.faults.contains(&Fault::OutOfBoundsRead);
+        let context =
+            Context::new(Arc::clone(checked), Tables::new(checked).into(), checks_accesses);
+        Self::with_context(Cfg::Module(Arc::clone(checked)), context)
     }
 
     pub(crate) fn with_context(cfg: Cfg, context: Context) -> Self {
@@ -151,7 +151,7 @@ impl Domain for MemoryDomain {
 
 impl Passes for MemoryDomain {
     fn new(program: &Arc<Program>, cfg: &Cfg) -> Option<Self> {
-        matches!(cfg, Cfg::Module(_)).then(|| Self::of(program))
+        matches!(cfg, Cfg::Module(_)).then(|| Self::of(&program.checked))
     }
 
     fn begin_pass(&mut self, setting: Setting) {
@@ -191,8 +191,8 @@ impl Passes for MemoryDomain {
         state.facts(&self.context, func, exprs)
     }
 
-    fn describe(&self, state: &State, program: &Program, place: Span) -> Vec<String> {
-        state.describe(&self.context, program, place)
+    fn describe(&self, state: &State, checked: &CheckedModule, place: Span) -> Vec<String> {
+        state.describe(&self.context, checked, place)
     }
 }
 

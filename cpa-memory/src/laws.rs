@@ -73,11 +73,12 @@ fn check_laws(statements: &[String], values: [Vec<u32>; 2]) {
     let faults = Property::of(&[Category::Memory]).faults;
     let options = Options { machine: MachineModel::LP64, faults, ..Options::default() };
     let program = cfa_c::load(&[Source { name: "t.c".into(), text }], &options).unwrap();
-    let ir = &program.derivation;
+    let ir = &program.checked;
     let (module, leaving) = (&ir.module, ir.module.graph.leaving());
-    let mut domain = MemoryDomain::of(&program);
+    let mut domain = MemoryDomain::of(&program.checked);
     let inputs = values.map(|values| {
-        let havocs = ir
+        let havocs = program
+            .derivation
             .input_edges
             .iter()
             .filter(|(_, at)| matches!(module.graph.edges[**at].op, Op::Havoc { .. }));
@@ -87,7 +88,7 @@ fn check_laws(statements: &[String], values: [Vec<u32>; 2]) {
             ..RunInputs::default()
         }
     });
-    let mut executions = inputs.each_ref().map(|inputs| Execution::new(ir, &leaving, inputs));
+    let mut executions = inputs.each_ref().map(|inputs| Execution::new(&program, &leaving, inputs));
     let [one, other] = executions.each_mut().map(|execution| follow(&mut domain, execution));
 
     let joined = domain.join(one.clone(), other.clone());

@@ -14,7 +14,7 @@
 //! let text = "int main(void) { return 0; }".into();
 //! let source = cfa::Source { name: "a.c".into(), text };
 //! let program = cfa_c::load(&[source], &Default::default())?;
-//! let mut domain = cpa_memory::MemoryDomain::of(&program);
+//! let mut domain = cpa_memory::MemoryDomain::of(&program.checked);
 //! let (initial, top) = (domain.initial(), domain.top());
 //! assert!(domain.leq(&initial, &top) && !domain.leq(&top, &initial));
 //! # Ok::<(), cfa_c::LoadError>(())

@@ -76,8 +76,8 @@ pub(crate) struct Tables {
 }
 
 impl Tables {
-    pub(crate) fn new(program: &cfa::Program) -> Self {
-        let module = &program.derivation.module;
+    pub(crate) fn new(checked: &cfa::CheckedModule) -> Self {
+        let module = &checked.module;
         let (exprs, edges) = (&module.exprs, module.reachable_edges());
         let mut is_arithmetic: Vec<bool> = Vec::with_capacity(exprs.len());
         for id in exprs.ids() {
@@ -131,7 +131,7 @@ impl Tables {
             writes: writes(module, &edges, &calls),
             calls,
             constant_tables,
-            interference: Interference::new(program),
+            interference: Interference::new(checked),
             locals,
             stack_pointers,
             has_handlers: module

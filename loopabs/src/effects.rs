@@ -101,7 +101,7 @@ impl<'p> Facts<'p> {
                 unknown.insert(edge.src, what);
             }
         }
-        let files = program.sources[..program.user_sources]
+        let files = program.checked.sources[..program.checked.module.library]
             .iter()
             .map(|source| File::new(&source.text))
             .collect();
@@ -145,7 +145,7 @@ impl<'p> Facts<'p> {
                         *node,
                         format!("a call of the weak '{name}', which another file may override"),
                     );
-                } else if noreturn || program.undefined.contains(name) {
+                } else if noreturn || program.checked.undefined.contains(name) {
                     self.unknown.insert(
                         *node,
                         format!("a call of '{name}', which has no body; see --undefined-functions"),
@@ -235,7 +235,7 @@ impl<'p> Facts<'p> {
 
     /// Whether a variable is a pointer in the module.
     pub(crate) fn is_pointer(&self, var: VarId) -> bool {
-        let all = self.pointers.get_or_init(|| self.program.derivation.module.pointer_variables());
+        let all = self.pointers.get_or_init(|| self.program.checked.module.pointer_variables());
         all.get(var.index()) == Some(&true)
     }
 

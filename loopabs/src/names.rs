@@ -50,7 +50,7 @@ impl<'p> Site<'p> {
 
     /// The dynamically allocated C variable whose address a CFA variable holds.
     pub(crate) fn owner_at(&self, var: VarId) -> Option<&'p Visible> {
-        let exprs = &self.program.derivation.module.exprs;
+        let exprs = &self.program.checked.module.exprs;
         self.find_in_scope(|visible| match visible.storage {
             VisibleStorage::Allocated(at) if exprs.converted_var(at) == Some(var) => Some(visible),
             _ => None,

@@ -221,7 +221,7 @@ pub(crate) fn linear_in(
 
 /// An expression as a linear form; `None` if it is nonlinear.
 pub(crate) fn linear(program: &Program, env: &Env, expr: ExprId) -> Option<LinearForm> {
-    let (bits, module) = (program.exprs.ty(expr).bits, &program.derivation.module);
+    let (bits, module) = (program.exprs.ty(expr).bits, &program.checked.module);
     match program.exprs.get(expr).kind {
         // The addresses of the CFA are not those of the compiled program. A constant that the module
         // lacks may be computed from one, as in `(uintptr_t)&a - 8`.

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use cfa::{Category, Options, Property, Source};
+use cfa_c::Loaded;
 use cpa_core::{CancelToken, Check, Verdict};
 use criterion::{BenchmarkId, Criterion, Throughput};
 use verifier::{Config, Verifier};
@@ -27,8 +28,9 @@ fn easy_checks(criterion: &mut Criterion) {
         group.bench_function(BenchmarkId::new("verify", count), |bencher| {
             bencher.iter(|| {
                 let program = Arc::new(cfa_c::load(&sources, &options).unwrap());
-                let checks = Check::all(&program, &property);
-                let result = verifier.verify(&program, &checks, &CancelToken::new()).unwrap();
+                let checks = Check::all(&program.checked, &property);
+                let result =
+                    verifier.verify(&Loaded::from(&program), &checks, &CancelToken::new()).unwrap();
                 assert_eq!((checks.len(), result.outcome.verdict()), (count, &Verdict::True));
             })
         });

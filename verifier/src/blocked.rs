@@ -7,9 +7,10 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use algo_absint::{Feasible, PassResult};
-use cfa::{Edge, Fault, FuncId, NodeId, Op, Operands, Program, Span};
+use algo_absint::{PassResult, Reachable};
+use cfa::{CheckedModule, Fault, FlowGraph, FuncId, Link, Op, PointId, Span, Subject};
 use cpa_core::{Check, CheckId, CheckKind, Cx, Outcome, Reason, Verdict};
+use itertools::Itertools;
 use steps::Steps;
 
 use crate::paths::{Labels, Paths};
@@ -21,7 +22,7 @@ use crate::{AlarmCause, Error, Until, Verifier};
 /// The most work for the search whether executions get to the proved checks after a violation.
 const DEAD_CODE_STEPS: Steps = Steps::giga(2);
 
-/// Why the real program may go on from a location to code that is dead in the analysis. Of several
+/// Why the real program may go on from a point to code that is dead in the analysis. Of several
 /// causes, the least is reported.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Cause {
@@ -39,7 +40,7 @@ enum Cause {
 #[derive(Clone, Copy)]
 struct Blocker {
     cause: Cause,
-    node: NodeId,
+    point: PointId,
     span: Span,
 }
 
@@ -47,23 +48,23 @@ impl<'a> Run<'a> {
     /// Withdraws the proofs that an open check blocks, and restores those that it no longer does.
     /// It follows each pass of abstract interpretation, since a run may be abandoned at any time.
     /// Returns the checks that are blocked only because none of their tests is among the `live`
-    /// locations, which an execution is known to reach.
-    pub(crate) fn block(&mut self, live: &BTreeSet<NodeId>) -> Vec<&'a Check> {
-        let program = self.decisions.program;
+    /// points, which an execution is known to reach.
+    pub(crate) fn block(&mut self, live: &BTreeSet<PointId>) -> Vec<&'a Check> {
+        let checked = self.decisions.checked;
         let (proved, open) = self.proved_and_open();
         let blockers = self.blockers(&open);
-        let paths = Paths::new(program, |node| self.may_reach(node));
-        let after_blocker = paths.following(blockers.iter().map(|blocker| (blocker.node, blocker)));
-        let continuations = match self.feasible() {
-            Some(feasible) => continuations(program, feasible, &open),
+        let paths = Paths::new(checked, |point| self.may_reach(point));
+        let after_blocker =
+            paths.following(blockers.iter().map(|blocker| (blocker.point, blocker)));
+        let continuations = match self.reachable() {
+            Some(reachable) => continuations(checked, reachable, &open),
             None => Vec::new(),
         };
-        let hiding = hiding_checks(program, &proved, &open);
-        let cut_off = paths.following_within(continuations, |node| !self.may_reach(node));
+        let hiding = hiding_checks(checked, &proved, &open);
+        let cut_off = paths.following_within(continuations, |point| !self.may_reach(point));
         let after_access = self.after_unknown_accesses(&paths, &open);
         let results = Vec::from_iter(self.facts.results::<PassResult>());
-        let is_left =
-            |node: &&NodeId| results.iter().all(|pass| pass.feasible.reaches(program, **node));
+        let is_left = |point: &&PointId| results.iter().all(|pass| pass.reachable.reaches(**point));
         let interpreted =
             BTreeSet::<CheckId>::from_iter(self.passes.proved.iter().map(|check| check.id));
         let (mut doubtful, mut places) = (Vec::new(), BTreeMap::new());
@@ -92,7 +93,8 @@ impl<'a> Run<'a> {
             {
                 // Abstract interpretation allows for unknown accesses, and does not find the code dead.
                 None
-            } else if let Some(access) = searched.iter().find_map(|&&node| after_access.of(node)) {
+            } else if let Some(access) = searched.iter().find_map(|&&point| after_access.of(point))
+            {
                 Some(access.span)
             } else if let Some(&Blocker { cause: Cause::Violation, span, .. }) = earlier
                 && !check.targets.is_empty()
@@ -107,7 +109,7 @@ impl<'a> Run<'a> {
             if let Some(span) = blocked_at {
                 let place = places
                     .entry((span.file, span.start))
-                    .or_insert_with(|| program.location(self.users_span(span)).to_string());
+                    .or_insert_with(|| checked.location(self.users_span(span)).to_string());
                 let outcome = Outcome::unknown(Reason::Blocked(place.clone()));
                 let current = &self.decisions.outcomes[&check.id];
                 if *current != outcome {
@@ -132,7 +134,7 @@ impl<'a> Run<'a> {
         {
             return Ok(());
         }
-        let mut tests: BTreeSet<NodeId> =
+        let mut tests: BTreeSet<PointId> =
             doubtful.iter().flat_map(|check| &check.tests).copied().collect();
         tests.retain(|test| !self.decisions.proved_targets.contains(test));
 
@@ -142,17 +144,21 @@ impl<'a> Run<'a> {
             skipped_functions: Vec::new(),
             ..self.verifier.clone()
         };
-        let goals = tests.iter().map(|&test| vec![test]).collect();
+        let program = self.program();
+        let locations = BTreeSet::from_iter(tests.iter().filter_map(|&test| program.locate(test)));
+        let goals = locations.iter().map(|&location| vec![location]).collect();
         let outcomes = verifier.reach(
             &cx.share(DEAD_CODE_STEPS),
             &self.meter,
-            self.decisions.program,
+            self.loaded,
             goals,
             &self.facts,
         )?;
-        let live = std::iter::zip(tests, outcomes)
+        let live = std::iter::zip(locations, outcomes)
             .filter(|(_, outcome)| matches!(outcome.verdict(), Verdict::False(_)));
-        self.block(&live.map(|(test, _)| test).collect());
+        let live = BTreeSet::from_iter(live.map(|(location, _)| location));
+        tests.retain(|&test| program.locate(test).is_some_and(|location| live.contains(&location)));
+        self.block(&tests);
         Ok(())
     }
 
@@ -168,36 +174,35 @@ impl<'a> Run<'a> {
         (proved, open)
     }
 
-    /// Whether abstract interpretation has not excluded a location.
-    fn may_reach(&self, node: NodeId) -> bool {
-        self.feasible().is_none_or(|feasible| feasible.reaches(self.decisions.program, node))
+    /// Whether abstract interpretation has not excluded a point.
+    fn may_reach(&self, point: PointId) -> bool {
+        self.reachable().is_none_or(|reachable| reachable.reaches(point))
     }
 
     /// Whether an execution may go on after an unsupported construct.
     fn is_passed(&self, check: &Check) -> bool {
-        let program = self.decisions.program;
-        let mut edges =
-            check.targets.iter().flat_map(|&node| &program.node(node).leaving).peekable();
-        edges.peek().is_none()
-            || edges.any(|&edge| self.feasible().is_none_or(|it| it.contains(edge)))
+        let flow = &self.decisions.checked.flow;
+        let mut links = check.targets.iter().flat_map(|&target| flow.leaving(target));
+        links.any(|link| self.reachable().is_none_or(|reachable| reachable.takes(link)))
     }
 
     /// For a span in a library model, that of a call by the user which may lead there.
     fn users_span(&self, span: Span) -> Span {
-        let program = self.decisions.program;
-        if program.is_users(span) {
+        let checked = self.decisions.checked;
+        if checked.is_users(span) {
             return span;
         }
-        let own = program.edges.iter().filter(|edge| edge.span == span);
-        let mut models = BTreeSet::from_iter(own.map(|edge| program.node(edge.src).func));
+        let own = checked.flow.links().iter().filter(|link| checked.edge(link.edge).span == span);
+        let mut models = BTreeSet::from_iter(own.map(|link| checked.flow.func(link.src)));
         loop {
             let known = models.len();
-            for edge in program.edges.iter().filter(|edge| self.may_reach(edge.src)) {
-                if matches!(edge.op, Op::Call { callee, .. } if models.contains(&callee)) {
-                    if program.is_users(edge.span) {
-                        return edge.span;
+            for (link, callee) in checked.flow.calls() {
+                if self.may_reach(link.src) && models.contains(&callee) {
+                    let call = checked.edge(link.edge).span;
+                    if checked.is_users(call) {
+                        return call;
                     }
-                    models.insert(program.node(edge.src).func);
+                    models.insert(checked.flow.func(link.src));
                 }
             }
             if models.len() == known {
@@ -208,9 +213,9 @@ impl<'a> Run<'a> {
 
     /// The blockers among the `open` checks and the calls, in the order of their causes.
     fn blockers(&self, open: &[&Check]) -> Vec<Blocker> {
-        let program = self.decisions.program;
-        let passed = program.guards.iter().filter(|guard| !guard.is_fatal);
-        let passed: BTreeSet<NodeId> = passed.filter_map(|guard| guard.target).collect();
+        let checked = self.decisions.checked;
+        let passed = checked.guards.iter().filter(|guard| !guard.is_fatal);
+        let passed: BTreeSet<PointId> = passed.filter_map(|guard| guard.target).collect();
         let mut found = Vec::new();
         for check in open {
             let cause = match (&check.kind, self.decisions.outcomes[&check.id].verdict()) {
@@ -221,13 +226,17 @@ impl<'a> Run<'a> {
                 (_, Verdict::False(_)) => Cause::Violation,
                 _ => Cause::Undecided,
             };
-            found.extend(check.tests.iter().map(|&node| Blocker { cause, node, span: check.span }));
+            found.extend(check.tests.iter().map(|&point| Blocker {
+                cause,
+                point,
+                span: check.span,
+            }));
         }
         let skipped: BTreeSet<&str> =
             self.verifier.skipped_functions.iter().map(String::as_str).collect();
-        for &(ref name, node, span) in &program.calls {
-            if skipped.contains(&**name) && self.may_reach(node) {
-                found.push(Blocker { cause: Cause::Skipped, node, span });
+        for &(ref name, point, span) in &checked.calls {
+            if skipped.contains(&**name) && self.may_reach(point) {
+                found.push(Blocker { cause: Cause::Skipped, point, span });
             }
         }
         found.sort_by_key(|blocker| blocker.cause);
@@ -237,9 +246,9 @@ impl<'a> Run<'a> {
     /// What follows the `open` checks of accesses whose object may be unknown. A search ignores what
     /// they do to other objects.
     fn after_unknown_accesses(&self, paths: &Paths<'_>, open: &[&'a Check]) -> Labels<&'a Check> {
-        let guards = self.decisions.program.guards.iter();
-        let of_accesses = guards.filter(|guard| matches!(guard.operands, Operands::Access { .. }));
-        let targets: BTreeSet<NodeId> = of_accesses.filter_map(|guard| guard.target).collect();
+        let guards = self.decisions.checked.guards.iter();
+        let of_accesses = guards.filter(|guard| guard.subject == Subject::Access);
+        let targets: BTreeSet<PointId> = of_accesses.filter_map(|guard| guard.target).collect();
         let is_unknown = |check: &Check| {
             let cause = self.passes.alarms.get(&check.id).map(|alarm| alarm.cause);
             match (&check.kind, self.decisions.outcomes[&check.id].verdict()) {
@@ -251,7 +260,7 @@ impl<'a> Run<'a> {
                 _ => false,
             }
         };
-        let is_access = |check: &Check| check.targets.iter().any(|node| targets.contains(node));
+        let is_access = |check: &Check| check.targets.iter().any(|point| targets.contains(point));
         let accesses = open.iter().filter(|check| is_access(check) && is_unknown(check));
         paths.following(
             accesses.flat_map(|&check| check.tests.iter().map(move |&test| (test, check))),
@@ -259,100 +268,114 @@ impl<'a> Run<'a> {
     }
 }
 
-/// The locations at which executions would go on if they passed one of the `open` checks that may
+/// The points at which executions would go on if they passed one of the `open` checks that may
 /// end them, each with that check.
 fn continuations<'c>(
-    program: &Program,
-    feasible: &Feasible,
+    checked: &CheckedModule,
+    reachable: &Reachable,
     open: &[&'c Check],
-) -> Vec<(NodeId, &'c Check)> {
+) -> Vec<(PointId, &'c Check)> {
+    let exits = DeadExits::new(&checked.flow, reachable);
     let (mut found, mut by_target) = (Vec::new(), BTreeMap::new());
     for &check in open {
-        for &target in check.targets.iter().filter(|&&target| feasible.reaches(program, target)) {
+        for &target in check.targets.iter().filter(|&&target| reachable.reaches(target)) {
             by_target.insert(target, check);
             if let CheckKind::Call(_) = check.kind {
-                let next = past_assertion(program, feasible, check);
-                found.extend(next.into_iter().map(|node| (node, check)));
+                let next = past_assertion(checked, reachable, &exits, check);
+                found.extend(next.into_iter().map(|point| (point, check)));
             }
         }
     }
-    let (ir, mut exits_by_head) = (&program.derivation, BTreeMap::new());
     let mut failing = BTreeMap::new();
-    for (guard, edge) in ir.guards.iter().filter(|(guard, _)| guard.is_fatal) {
+    for guard in checked.guards.iter().filter(|guard| guard.is_fatal) {
         let Some(&check) = guard.target.and_then(|target| by_target.get(&target)) else { continue };
-        failing.extend(guard.target.map(|target| (program.node(target).func, check)));
-        let checked = ir.module.graph.edges.get(*edge);
-        let next = checked.and_then(|edge| ir.nodes[edge.dst.index()]);
-        found.extend(next.map(|node| (node, check)));
-        // A large loop has thousands of guards.
-        if let Some(test) = guard.node
-            && let Some(around) = program.loops.around(test).next()
-        {
-            let exits = exits_by_head.entry(around.head);
-            let exits = exits.or_insert_with(|| dead_exits(program, feasible, test));
-            found.extend(exits.iter().map(|&node| (node, check)));
+        failing.insert(checked.module.func_of(guard.edge.index()), check);
+        found.push((checked.edge(guard.edge).dst.into(), check));
+        if let Some(test) = guard.test {
+            found.extend(exits.around(test).map(|exit| (exit, check)));
         }
     }
-    found.extend(dead_returns(program, feasible, &failing));
+    found.extend(dead_returns(checked, reachable, &failing));
     found
 }
 
-/// The locations after the calls that executions enter and never leave, each with a check that may fail
+/// The points after the calls that executions enter and never leave, each with a check that may fail
 /// during the call. `failing` has one for each function that has any.
 fn dead_returns<'c>(
-    program: &Program,
-    feasible: &Feasible,
+    checked: &CheckedModule,
+    reachable: &Reachable,
     failing: &BTreeMap<FuncId, &'c Check>,
-) -> Vec<(NodeId, &'c Check)> {
-    let mut calls: BTreeMap<FuncId, Vec<&Edge>> = BTreeMap::new();
-    for edge in program.edges.iter().filter(|edge| feasible.reaches(program, edge.src)) {
-        if let Op::Call { callee, .. } = edge.op {
-            calls.entry(callee).or_default().push(edge);
-        }
+) -> Vec<(PointId, &'c Check)> {
+    let mut calls: BTreeMap<FuncId, Vec<&Link>> = BTreeMap::new();
+    for (link, callee) in checked.flow.calls().filter(|(link, _)| reachable.reaches(link.src)) {
+        calls.entry(callee).or_default().push(link);
     }
     let mut pending = VecDeque::from_iter(failing.iter().map(|(&func, &check)| (func, check)));
     let mut found = Vec::new();
     while let Some((func, check)) = pending.pop_front() {
         for call in calls.remove(&func).unwrap_or_default() {
-            if !feasible.reaches(program, call.dst) {
+            if !reachable.reaches(call.dst) {
                 found.push((call.dst, check));
             }
-            pending.push_back((program.node(call.src).func, check));
+            pending.push_back((checked.flow.func(call.src), check));
         }
     }
     found
 }
 
-/// The locations that follow an assertion if it holds, and the dead exits of the loop around it.
-fn past_assertion(program: &Program, feasible: &Feasible, check: &Check) -> BTreeSet<NodeId> {
+/// The points that follow an assertion if it holds, and the dead exits of the loop around it.
+fn past_assertion(
+    checked: &CheckedModule,
+    reachable: &Reachable,
+    exits: &DeadExits<'_>,
+    check: &Check,
+) -> BTreeSet<PointId> {
+    let flow = &checked.flow;
+    let leaving = |point| flow.leaving(flow.after_skips(point));
+    let tests = Vec::from_iter(check.tests.iter().map(|&test| flow.after_skips(test)));
     let mut found = BTreeSet::new();
-    for &test in check.tests.iter().filter(|&&test| feasible.reaches(program, test)) {
-        let next = program.node(test).leaving.iter().map(|&edge| program.edge(edge).dst);
-        found.extend(next.filter(|node| !check.tests.contains(node)));
-        found.extend(dead_exits(program, feasible, test));
+    for &test in check.tests.iter().filter(|&&test| reachable.reaches(test)) {
+        let next = leaving(test).map(|link| link.dst);
+        found.extend(next.filter(|&point| !tests.contains(&flow.after_skips(point))));
+        found.extend(exits.around(test));
     }
     // If its condition is a false constant, a branch on a ghost variable leads on from the failure.
-    for &target in check.targets.iter().filter(|&&target| feasible.reaches(program, target)) {
-        if let [edge] = program.node(target).leaving[..]
-            && let Op::Assign { var, .. } = program.edge(edge).op
-            && program.vars[var.index()].ghost
+    for &target in check.targets.iter().filter(|&&target| reachable.reaches(target)) {
+        if let Ok(link) = leaving(target).exactly_one()
+            && let Op::Assign { var, .. } = checked.edge(link.edge).op
+            && checked.var(var).ghost
         {
-            let branches = &program.node(program.edge(edge).dst).leaving;
-            found.extend(branches.iter().map(|&branch| program.edge(branch).dst));
+            found.extend(leaving(link.dst).map(|branch| branch.dst));
         }
     }
     found
 }
 
-/// The exits of the innermost loop around a location, if no execution goes on after one of them.
-fn dead_exits(program: &Program, feasible: &Feasible, node: NodeId) -> BTreeSet<NodeId> {
-    let Some(around) = program.loops.around(node).next() else { return BTreeSet::new() };
-    let leaving = around.body.iter().flat_map(|&node| &program.node(node).leaving);
-    let mut exits = BTreeSet::from_iter(leaving.map(|&edge| program.edge(edge).dst));
-    exits.retain(|exit| around.body.binary_search(exit).is_err());
-    exits.retain(|&exit| !program.node(exit).leaving.is_empty());
-    if exits.iter().any(|&exit| feasible.reaches(program, exit)) {
-        exits.clear();
+/// The exits of the loops after which no execution goes on.
+struct DeadExits<'m> {
+    flow: &'m FlowGraph,
+    by_head: BTreeMap<PointId, BTreeSet<PointId>>,
+}
+
+impl<'m> DeadExits<'m> {
+    fn new(flow: &'m FlowGraph, reachable: &Reachable) -> Self {
+        let mut by_head = BTreeMap::<PointId, BTreeSet<PointId>>::new();
+        for link in flow.links() {
+            let is_left = |&head: &PointId| !flow.loops_around(link.dst).contains(&head);
+            for head in flow.loops_around(link.src).take_while(is_left) {
+                if flow.leaving(flow.after_skips(link.dst)).len() > 0 {
+                    by_head.entry(head).or_default().insert(link.dst);
+                }
+            }
+        }
+        let is_live = |&exit: &PointId| reachable.reaches(flow.after_skips(exit));
+        by_head.retain(|_, exits| !exits.iter().any(is_live));
+        Self { flow, by_head }
     }
-    exits
+
+    /// The exits of the innermost loop around a point, if all of them are dead.
+    fn around(&self, point: PointId) -> impl Iterator<Item = PointId> {
+        let head = self.flow.loops_around(point).next();
+        head.and_then(|head| self.by_head.get(&head)).into_iter().flatten().copied()
+    }
 }

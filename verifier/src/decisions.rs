@@ -10,9 +10,8 @@
 //! does to later iterations and after the loop.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
-use cfa::{Fault, Mark, NodeId, Op, Program, Property};
+use cfa::{CheckedModule, Fault, Mark, PointId, Property};
 use cfa_analysis::{CallGraph, Interference, entry_points};
 use cpa_core::{Check, CheckId, CheckKind, Outcome, Reason, Verdict};
 
@@ -20,19 +19,19 @@ use crate::Observer;
 use crate::paths::Paths;
 
 pub(crate) struct Decisions<'a> {
-    pub(crate) program: &'a Arc<Program>,
+    pub(crate) checked: &'a CheckedModule,
     pub(crate) checks: &'a [Check],
     observer: &'a dyn Observer,
     pub(crate) outcomes: BTreeMap<CheckId, Outcome>,
     /// The checks whose targets were reached or proved unreachable.
     settled: BTreeSet<CheckId>,
     /// The targets that were proved unreachable.
-    pub(crate) proved_targets: BTreeSet<NodeId>,
+    pub(crate) proved_targets: BTreeSet<PointId>,
     /// The interfering constructs, then the unwinding bounds, and then the other unsupported
     /// constructs in or after loops with contracts, that are not proved unreachable.
     obstacles: Vec<Check>,
-    /// The locations that depend on one of them, each with its index.
-    dependent: BTreeMap<NodeId, usize>,
+    /// For each point, the index of the first of them that it depends on. Empty if there are none.
+    dependent: Vec<Option<usize>>,
     /// What threads and handlers may do, if passes of abstract interpretation can allow for that.
     interference: Option<Interference>,
     /// The checks whose proofs hold whatever those do.
@@ -47,28 +46,28 @@ pub(crate) struct Decisions<'a> {
 
 impl<'a> Decisions<'a> {
     pub(crate) fn new(
-        program: &'a Arc<Program>,
+        checked: &'a CheckedModule,
         checks: &'a [Check],
         observer: &'a dyn Observer,
     ) -> Self {
-        let mut obstacles = obstacles(program);
-        obstacles.extend(after_cut_loops(program, checks));
+        let mut obstacles = obstacles(checked);
+        obstacles.extend(after_cut_loops(checked, checks));
         let skipped = |check: &Check| (check.id, Outcome::unknown(Reason::Skipped));
-        let has_loop_contracts = Mark::IterationStart.sites(program).next().is_some();
+        let has_loop_contracts = Mark::IterationStart.points(checked).next().is_some();
         let mut interference = None;
         if obstacles.iter().any(is_start) && !has_loop_contracts {
-            interference = Some(Interference::new(program)).filter(|known| !known.may_jump());
+            interference = Some(Interference::new(checked)).filter(|known| !known.may_jump());
         }
         Self {
             interference,
             independent: BTreeSet::new(),
-            program,
+            checked,
             checks,
             observer,
             outcomes: checks.iter().map(skipped).collect(),
             settled: BTreeSet::new(),
             proved_targets: BTreeSet::new(),
-            dependent: dependent(program, &obstacles),
+            dependent: dependent(checked, &obstacles),
             obstacles,
             withheld: Vec::new(),
             blocked: BTreeMap::new(),
@@ -88,9 +87,9 @@ impl<'a> Decisions<'a> {
     /// Whether a check lies in a function that may run as a thread or handler, without a call.
     pub(crate) fn is_concurrent(&self, check: &Check) -> bool {
         let Some(interference) = &self.interference else { return false };
-        let mut nodes = check.targets.iter().chain(&check.tests);
+        let mut points = check.targets.iter().chain(&check.tests);
         self.obstacles.iter().any(is_start)
-            && nodes.any(|&node| interference.is_callable(self.program.node(node).func))
+            && points.any(|&point| interference.is_callable(self.checked.flow.func(point)))
     }
 
     /// Records an outcome as it is.
@@ -105,7 +104,7 @@ impl<'a> Decisions<'a> {
     /// why the check is unknown.
     pub(crate) fn reached(&mut self, check: &Check, violation: &Outcome) {
         self.settled.insert(check.id);
-        let Some(reason) = limitation_reached(self.program, check) else {
+        let Some(reason) = limitation_reached(self.checked, check) else {
             return self.report(&[check], violation);
         };
         if let CheckKind::Unsupported(_) = check.kind {
@@ -121,7 +120,7 @@ impl<'a> Decisions<'a> {
         let open = self.obstacles.len();
         self.obstacles.retain(|it| checks.iter().all(|check| check.targets != it.targets));
         if self.obstacles.len() < open {
-            self.dependent = dependent(self.program, &self.obstacles);
+            self.dependent = dependent(self.checked, &self.obstacles);
             for (check, proof) in std::mem::take(&mut self.withheld) {
                 self.report_proof(&[&check], &proof);
             }
@@ -150,13 +149,14 @@ impl<'a> Decisions<'a> {
                 independent.push(check);
                 continue;
             }
-            let nodes = check.targets.iter().chain(&check.tests);
-            let Some(&index) = nodes.filter_map(|node| self.dependent.get(node)).min() else {
+            let points = check.targets.iter().chain(&check.tests);
+            let Some(index) = points.filter_map(|point| *self.dependent.get(point.index())?).min()
+            else {
                 independent.push(check);
                 continue;
             };
             let Check { kind, span, .. } = &self.obstacles[index];
-            let place = self.program.location(*span).to_string();
+            let place = self.checked.location(*span).to_string();
             let reason = match kind {
                 CheckKind::Unsupported(construct) => {
                     Reason::Unsupported { construct: construct.clone(), place }
@@ -171,8 +171,8 @@ impl<'a> Decisions<'a> {
 }
 
 /// Why a check is unknown when an execution reaches its target; `None` if that is a violation.
-pub(crate) fn limitation_reached(program: &Program, check: &Check) -> Option<Reason> {
-    let (construct, place) = (check.kind.limitation()?, program.location(check.span).to_string());
+pub(crate) fn limitation_reached(checked: &CheckedModule, check: &Check) -> Option<Reason> {
+    let (construct, place) = (check.kind.limitation()?, checked.location(check.span).to_string());
     Some(if is_bound(check) {
         Reason::BoundExceeded(place)
     } else {
@@ -190,16 +190,14 @@ fn is_start(check: &Check) -> bool {
 }
 
 /// The checks of the interfering constructs, followed by those of the unwinding bounds.
-fn obstacles(program: &Program) -> Vec<Check> {
-    let interferes =
-        |op: &Op| matches!(op, Op::Unsupported { construct } if construct.may_interfere());
-    if !program.options.faults.contains(&Fault::UnwindingBound)
-        && !program.edges.iter().any(|edge| interferes(&edge.op))
+fn obstacles(checked: &CheckedModule) -> Vec<Check> {
+    if !checked.options.faults.contains(&Fault::UnwindingBound)
+        && !checked.unsupported.iter().any(|(construct, ..)| construct.may_interfere())
     {
         return Vec::new();
     }
     let faults = [Fault::UnwindingBound].into_iter().collect();
-    let mut found = Check::all(program, &Property { faults, ..Property::default() });
+    let mut found = Check::all(checked, &Property { faults, ..Property::default() });
     found.retain(|check| match &check.kind {
         CheckKind::Unsupported(construct) => construct.may_interfere(),
         _ => is_bound(check) && !check.targets.is_empty(),
@@ -214,57 +212,59 @@ fn is_momentary(check: &Check) -> bool {
 }
 
 /// Such checks among `checks` that may follow the start of a loop with a contract.
-fn after_cut_loops(program: &Program, checks: &[Check]) -> Vec<Check> {
-    let starts = Vec::from_iter(Mark::IterationStart.sites(program));
+fn after_cut_loops(checked: &CheckedModule, checks: &[Check]) -> Vec<Check> {
+    let starts = Vec::from_iter(Mark::IterationStart.points(checked));
     if starts.is_empty() {
         return Vec::new();
     }
-    let after = Paths::new(program, |_| true).following(starts);
+    let after = Paths::new(checked, |_| true).following(starts);
     let follows = |check: &Check| check.tests.iter().any(|&test| after.of(test).is_some());
     checks.iter().filter(|check| is_momentary(check) && follows(check)).cloned().collect()
 }
 
-/// The locations of the functions that code outside the program may call, and of their callees.
-fn callable_from_outside(program: &Program) -> impl Iterator<Item = NodeId> {
-    let callable = CallGraph::new(program).reachable(entry_points(&program.derivation.module));
-    program.node_ids().filter(move |&node| callable.contains(&program.node(node).func))
+/// The points of the functions that code outside the program may call, and of their callees.
+fn callable_from_outside(checked: &CheckedModule) -> impl Iterator<Item = PointId> {
+    let callable = CallGraph::of_checked(checked).reachable(entry_points(&checked.module));
+    let mut is_callable = vec![false; checked.module.funcs.len()];
+    callable.iter().for_each(|func| is_callable[func.index()] = true);
+    checked.flow.points().filter(move |&point| is_callable[checked.flow.func(point).index()])
 }
 
-/// The locations that depend on one of the `obstacles`, each with the index of the first: those with
+/// The points that depend on one of the `obstacles`, each with the index of the first: those with
 /// an interprocedural path from its test, and those that a thread or handler may execute. From a
 /// momentary construct, only the paths through a cut edge count: engines cover the others.
-fn dependent(program: &Program, obstacles: &[Check]) -> BTreeMap<NodeId, usize> {
-    let Some(first) = obstacles.first() else { return BTreeMap::new() };
+fn dependent(checked: &CheckedModule, obstacles: &[Check]) -> Vec<Option<usize>> {
+    let Some(first) = obstacles.first() else { return Vec::new() };
     let starts = obstacles
         .iter()
         .enumerate()
         .flat_map(|(index, obstacle)| obstacle.tests.iter().map(move |&test| (test, index)));
     let (momentary, lasting): (Vec<_>, Vec<_>) =
         starts.partition(|&(_, index)| is_momentary(&obstacles[index]));
-    let paths = Paths::new(program, |_| true);
+    let paths = Paths::new(checked, |_| true);
     let after_momentary = paths.following(momentary);
-    let heads =
-        program.cut_edges().filter_map(|(end, head)| Some((head, after_momentary.of(end)?)));
+    let heads = cfa::cut_edges(&checked.marks)
+        .into_iter()
+        .filter_map(|(end, head)| Some((head, after_momentary.of(end)?)));
     let after = paths.following(lasting.into_iter().chain(heads));
     // An unsupported construct beyond a bound may lead anywhere.
-    let unsupported = program.edges.iter().filter(|edge| matches!(edge.op, Op::Unsupported { .. }));
-    let anywhere = unsupported
-        .filter_map(|edge| after.of(edge.src))
+
+    let anywhere = (checked.unsupported.iter())
+        .filter_map(|&(_, point, _)| after.of(point))
         .filter(|&index| is_bound(&obstacles[index]))
         .min();
-    let mut found: BTreeMap<NodeId, usize> =
-        program.node_ids().filter_map(|node| Some((node, after.of(node).or(anywhere)?))).collect();
+    let mut found = Vec::from_iter(checked.flow.points().map(|point| after.of(point).or(anywhere)));
     if !is_bound(first) && !is_momentary(first) {
-        found.extend(callable_from_outside(program).map(|node| (node, 0)));
+        callable_from_outside(checked).for_each(|point| found[point.index()] = Some(0));
     }
     found
 }
 
 /// Adds the assumptions of the front end, which apply whichever engine has answered.
-pub(crate) fn under_assumptions(program: &Program, outcome: Outcome) -> Outcome {
-    let mut assumptions = program.assumptions.clone();
+pub(crate) fn under_assumptions(checked: &CheckedModule, outcome: Outcome) -> Outcome {
+    let mut assumptions = checked.assumptions.clone();
     if *outcome.verdict() == Verdict::True {
-        assumptions.extend(program.allocation_assumptions());
+        assumptions.extend(checked.allocation_assumptions());
     }
     outcome.assuming(assumptions)
 }

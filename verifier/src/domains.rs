@@ -5,7 +5,7 @@
 //! [`Assembly`]. The CPA algorithm, CEGAR and BAM all run on what was assembled. A domain may also
 //! run on the iterator of `algo-absint`.
 
-mod memory;
+pub(crate) mod memory;
 pub(crate) mod octagon;
 pub(crate) mod predicate;
 mod shape;

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::ids::{FuncId, NodeId};
 use cfa::ir::{BinOp, ExprKind, HavocOrigin, Op};
-use cfa::{ExprId, Program};
+use cfa::{CheckedModule, ExprId, Program};
 use cfa_analysis::CallGraph;
 
 use crate::Until;
@@ -57,16 +57,16 @@ pub(crate) const RUN_FEATURES: [Feature; 3] =
     [Feature::Unwind, Feature::FirstViolation, Feature::ManyChecks];
 
 /// The features of a run, which are known without a scan of the program.
-pub(crate) fn run_features(program: &Program, until: Until) -> BTreeSet<Feature> {
+pub(crate) fn run_features(checked: &CheckedModule, until: Until) -> BTreeSet<Feature> {
     let mut found = BTreeSet::new();
-    if program.options.unwinding.default.is_some() {
+    if checked.options.unwinding.default.is_some() {
         found.insert(Feature::Unwind);
     }
     if until == Until::FirstViolation {
         found.insert(Feature::FirstViolation);
     }
-    let is_large = until == Until::AllDecided && program.edges.len() > MANY_EDGES;
-    if program.checks_run_time_errors() || is_large {
+    let is_large = until == Until::AllDecided && checked.flow.size() > MANY_EDGES;
+    if checked.checks_run_time_errors() || is_large {
         found.insert(Feature::ManyChecks);
     }
     found
@@ -77,7 +77,7 @@ pub fn features(program: &Program) -> BTreeSet<Feature> {
     let mut found = BTreeSet::new();
     let seen = vec![false; program.exprs.len()];
     let functions = Scanner { program, found: &mut found, seen }.reachable();
-    if program.checks_run_time_errors() {
+    if program.checked.checks_run_time_errors() {
         found.insert(Feature::Guards);
     }
     if program.options.unwinding.default.is_some() || program.options.has_frames {

@@ -13,8 +13,9 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use algo_absint::PassResult;
-use cfa::{FuncId, NodeId, Program};
+use cfa::{CheckedModule, FuncId, PointId};
 use cfa_analysis::outline::{Correspondence, Name, Namer, Outline};
+use cfa_passes::Loaded;
 use cpa_core::{Check, CheckId, Facts, Outcome, Reason, Verdict};
 use cpa_heap::{FixpointStore, SavedFixpoint};
 use serde::{Deserialize, Serialize};
@@ -72,24 +73,29 @@ impl Record {
     }
 
     /// Why a run after an edit must start from nothing, if so.
-    fn obstacle(&self, program: &Program, edit: &Correspondence, limits: Limits) -> Option<String> {
+    fn obstacle(
+        &self,
+        checked: &CheckedModule,
+        edit: &Correspondence,
+        limits: Limits,
+    ) -> Option<String> {
         if !self.is_complete() && limits.exceed(self.limits) {
             return Some("the cached run had less time".into());
         }
-        let edited = edit.edited_functions().filter(|&func| is_users(program, func)).count();
+        let edited = edit.edited_functions().filter(|&func| is_users(checked, func)).count();
         if edited > MAX_EDITED_FUNCTIONS {
             return Some(format!("{edited} functions have changed since the cached run"));
         }
         let mut blamed = self.blamed.iter().filter_map(|&func| edit.function(func));
         let func = blamed.find(|&func| !edit.is_unchanged(func))?;
-        let name = &program.func(func).name;
+        let name = &checked.func(func).name;
         Some(format!("'{name}' was edited, which may mend open checks elsewhere"))
     }
 }
 
-fn is_users(program: &Program, func: FuncId) -> bool {
-    let function = &program.derivation.module.funcs[func.index()];
-    function.body.is_some() && program.is_users(function.span)
+fn is_users(checked: &CheckedModule, func: FuncId) -> bool {
+    let function = &checked.module.funcs[func.index()];
+    function.body.is_some() && checked.is_users(function.span)
 }
 
 /// What a run that resumes knows about its checks.
@@ -99,7 +105,7 @@ pub(crate) struct Expectations {
     /// for them.
     pub(crate) open: BTreeSet<CheckId>,
     /// The targets of those of them that are not in edited functions.
-    pub(crate) ignored: BTreeSet<NodeId>,
+    pub(crate) ignored: BTreeSet<PointId>,
     /// The number of passes that had ended. They are repeated before any search.
     pub(crate) passes: usize,
     /// The inputs of the earlier violations that no stage has tried yet.
@@ -130,35 +136,35 @@ impl IncrementalRun {
     /// Prepares a run on the `checks` of a program within the limits of `config`. It resumes from an `earlier` one
     /// with the same options, unless that would lose too much.
     pub fn new(
-        program: &Program,
+        checked: &Arc<CheckedModule>,
         checks: &[Check],
         config: &Config,
         earlier: Option<Record>,
     ) -> Self {
-        let (definitions, mut namer) = (cfa::Definitions::of(program), Namer::default());
+        let (definitions, mut namer) = (cfa::Definitions::of(checked), Namer::default());
         let name = |check: &Check| {
-            let func = definitions.function_at(check.span).map(|func| &program.func(func).name);
-            let words = Vec::from_iter(program.text(check.span).split_whitespace());
+            let func = definitions.function_at(check.span).map(|func| &checked.func(func).name);
+            let words = Vec::from_iter(checked.text(check.span).split_whitespace());
             namer.name((func, &check.kind, words.concat()))
         };
         let mut incremental = Self {
-            outline: Outline::of(program),
+            outline: Outline::of(checked),
             limits: Limits::of(config),
             names: checks.iter().map(name).collect(),
             definitions,
-            store: Arc::new(FixpointStore::empty(program)),
+            store: Arc::new(FixpointStore::empty(checked)),
             expectations: None,
             note: None,
         };
         if let Some(earlier) = earlier {
-            incremental.resume(program, checks, earlier);
+            incremental.resume(checked, checks, earlier);
         }
         incremental
     }
 
-    fn resume(&mut self, program: &Program, checks: &[Check], earlier: Record) {
+    fn resume(&mut self, checked: &Arc<CheckedModule>, checks: &[Check], earlier: Record) {
         let edit = Correspondence::between(&earlier.outline, &self.outline);
-        if let Some(why) = earlier.obstacle(program, &edit, self.limits) {
+        if let Some(why) = earlier.obstacle(checked, &edit, self.limits) {
             self.note = Some(format!("the analysis has started from nothing: {why}"));
             return;
         }
@@ -183,7 +189,7 @@ impl IncrementalRun {
             note += ", and has made only a short search for the checks that were open then; a \
                      run with a longer --timelimit, or without --cache, starts from nothing";
         }
-        self.store = Arc::new(FixpointStore::of_earlier(program, edit, earlier.fixpoints));
+        self.store = Arc::new(FixpointStore::of_earlier(checked, edit, earlier.fixpoints));
         (self.expectations, self.note) = (Some(expectations), Some(note));
     }
 
@@ -196,7 +202,7 @@ impl IncrementalRun {
     /// facts. There is none if it has resumed, so that what one edit has made possible does not outlive it.
     pub fn record<'o>(
         &self,
-        program: &Program,
+        loaded: &Loaded,
         checks: &[Check],
         outcome: impl Fn(CheckId) -> &'o Outcome,
         alarms: &BTreeMap<CheckId, Alarm>,
@@ -221,7 +227,7 @@ impl IncrementalRun {
             if let Verdict::False(run) = outcome(check.id).verdict()
                 && record.violations.len() < MAX_VIOLATIONS
             {
-                record.violations.push(SavedRun::of(program, run));
+                record.violations.push(SavedRun::of(loaded.program(), run));
             }
             // A blocked check has a proof.
             if let Verdict::True | Verdict::False(_) | Verdict::Unknown(Reason::Blocked(_)) =

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use algo_absint::{PassResult, SelfCheck};
 use algo_exec::FuzzerOptions;
 use cfa::Program;
+use cfa_passes::Loaded;
 use cpa_core::{CancelToken, Cx, Facts, Stop};
 use steps::Steps;
 
@@ -54,14 +55,14 @@ impl Verifier {
     /// If a limit is reached before anything is known.
     pub fn states_at(
         &self,
-        program: &Arc<Program>,
+        loaded: &Loaded,
         file: &Path,
         line: u32,
         cancel: &CancelToken,
     ) -> Result<Option<Vec<Vec<String>>>, Stop> {
         let (cx, meter) = self.start(cancel);
         let line = Some((file.to_owned(), line));
-        match self.interpret(&cx, &meter, program, DESCRIBING_PASSES, line) {
+        match self.interpret(&cx, &meter, loaded, DESCRIBING_PASSES, line) {
             Ok(Some(result)) => Ok(result.states.clone()),
             Ok(None) => cx.check().and(Err(Stop::GaveUp("no pass has ended".into()))),
             Err(error) => Err(Stop::Internal(error.to_string())),
@@ -73,13 +74,13 @@ impl Verifier {
         &self,
         cx: &Cx,
         meter: &Arc<Meter>,
-        program: &Arc<Program>,
+        loaded: &Loaded,
         passes: RangeInclusive<usize>,
         line: Option<(PathBuf, u32)>,
     ) -> Result<Option<Arc<PassResult>>, Error> {
         let silent =
             Self { invariants: false, self_check: None, observer: Arc::new(()), ..self.clone() };
-        let mut run = Run::new(&silent, meter, program, &[], &Facts::default())?;
+        let mut run = Run::new(&silent, meter, loaded, &[], &Facts::default())?;
         run.wanted.line = line;
         let ended = run.await_passes(cx, passes);
         run.stop_resident();

@@ -4,7 +4,6 @@
 //! This is the verifier as a library.
 //!
 //! ```
-//! use std::sync::Arc;
 //! use cpa_core::{CancelToken, Check, Verdict};
 //! use verifier::{Config, Verifier};
 //!
@@ -15,11 +14,11 @@
 //!         if (x > 5 && x < 3) reach_error();
 //!     }";
 //! let source = cfa::Source { name: "a.c".into(), text: text.into() };
-//! let program = Arc::new(cfa_c::load(&[source], &Default::default())?);
-//! let checks = Check::all(&program, &cfa::Property::default_errors());
+//! let loaded = cfa_c::load_module(&[source], &Default::default())?;
+//! let checks = Check::all(loaded.checked(), &cfa::Property::default_errors());
 //!
 //! let verifier = Verifier::new(Config::preset("default")?);
-//! let result = verifier.verify(&program, &checks, &CancelToken::new())?;
+//! let result = verifier.verify(&loaded, &checks, &CancelToken::new())?;
 //! assert!(matches!(result.checks[&checks[0].id].verdict(), Verdict::False(_)));
 //! assert_eq!(result.checks[&checks[1].id].verdict(), &Verdict::True);
 //! # Ok::<(), Box<dyn std::error::Error>>(())
@@ -71,7 +70,7 @@ mod undefined;
 mod unsequenced;
 mod vacuity;
 
-pub use algo_absint::{Alarm, CallStatus, Cause as AlarmCause, SelfCheck, Tested};
+pub use algo_absint::{Alarm, CallStatus, Cause as AlarmCause, Reachable, SelfCheck, Tested};
 pub use cfa_interp::{Need, PossibleViolation};
 pub use config::Config;
 pub use error::Error;

@@ -17,6 +17,8 @@ pub type QueryLog = std::rc::Rc<dyn Fn(&str) -> Box<dyn FnMut(&str)>>;
 /// What a run spends its time on.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Activity {
+    /// Building the program from the module.
+    Flattening,
     /// Reducing the program to what a group of checks depends on.
     Slicing,
     /// Running the stages of a portfolio.
@@ -73,7 +75,10 @@ pub trait Observer: Send + Sync {
     /// A stage has used this much more CPU time. Called on the caller's thread.
     fn charged(&self, _stage: &str, _time: Duration) {}
 
-    /// A stage reports progress.
+    /// A stage has published the result of the pass of abstract interpretation with this number.
+    fn pass_ended(&self, _stage: &str, _passes: usize) {}
+
+    /// A stage that analyses a program reports progress.
     fn progress(&self, _stage: &str, _program: &Program, _progress: &Progress) {}
 
     /// The engine of a stage has returned, with a verdict or because it was stopped.

@@ -10,6 +10,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use cfa::{Op, Program};
+use cfa_passes::Loaded;
 use cpa_core::{Check, CheckId, Cx, Outcome};
 use steps::Steps;
 
@@ -25,21 +26,20 @@ impl Run<'_> {
     /// The checks that no execution fails without passing an unsupported construct, as far as the
     /// passes show that end in time.
     fn find_obstructed(&self, cx: &Cx) -> Result<BTreeSet<CheckId>, Error> {
-        let mut program = Program::clone(self.decisions.program);
-        let module = &mut Arc::make_mut(&mut program.derivation).module;
+        let mut program = Program::clone(self.program());
+        let module = &mut Arc::make_mut(&mut program.checked).module;
         let never = Op::Assume { cond: module.exprs.truth_const(false), truth: true };
         for edge in &mut module.graph.edges {
             if let Op::Unsupported { .. } = edge.op {
                 edge.op = never.clone();
             }
         }
-        let program = Arc::new(program);
+        let loaded = Loaded::from(&Arc::new(program));
         let cx = cx.share(cx.left_of_share().map_or(MAX_STEPS, |left| MAX_STEPS.min(left / 4)));
-        let result = self.verifier.interpret(&cx, &self.meter, &program, 1..=PASSES, None)?;
+        let result = self.verifier.interpret(&cx, &self.meter, &loaded, 1..=PASSES, None)?;
         let Some(result) = result else { return Ok(BTreeSet::new()) };
-        let is_obstructed = |check: &&Check| {
-            check.targets.iter().all(|&target| !result.feasible.reaches(&program, target))
-        };
+        let is_obstructed =
+            |check: &&Check| check.targets.iter().all(|&target| !result.reachable.reaches(target));
         Ok(self.decisions.open().filter(is_obstructed).map(|check| check.id).collect())
     }
 

@@ -10,16 +10,16 @@
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
 
-use algo_absint::{PRECISIONS, PassResult};
-use cfa::{Fault, NodeId};
+use algo_absint::{PRECISIONS, PassResult, Reachable};
+use cfa::{Fault, LinkKind, PointId};
 use cpa_core::domain::Domain;
 use cpa_core::{Check, CheckId, CheckKind, Cx, Outcome, Reason, Stop, Verdict};
 use cpa_memory::MemoryDomain;
+use itertools::Itertools;
 use steps::Steps;
 
 use crate::decisions::under_assumptions;
 use crate::features::{Feature, MANY_OPERATIONS};
-use crate::run::targets;
 use crate::schedule::{Opening, Stage, Turn};
 use crate::search::Run;
 use crate::{Activity, Alarm, AlarmCause, Error, SearchReport};
@@ -40,6 +40,8 @@ const SET_UP_FOR_FEW: SetUp = SetUp { small_program: 100_000, steps_per_edge: St
 /// From so many open checks on, the slice is most of the program, which each stage has to take in.
 const MANY_CHECKS: usize = 500;
 const SET_UP_FOR_MANY: SetUp = SetUp { small_program: 40_000, steps_per_edge: Steps::new(100_000) };
+/// With shadow state, a program has about so many edges for each operation of its module.
+const EDGES_PER_OPERATION: usize = 2;
 /// A search of a large program is expected to prove no more checks than this.
 const FEW_CHECKS: usize = 16;
 /// A pass gains if it proves this percentage of the open checks.
@@ -93,7 +95,7 @@ impl Run<'_> {
         self.passes.awaited = opening.passes();
         let stage = self.schedule.stages.iter().find(|stage| stage.name == opening.stage);
         self.make_resident(stage.expect("a schedule has the stage of its opening").clone());
-        self.passes.is_large = self.decisions.program.edges.len() >= MANY_OPERATIONS;
+        self.passes.is_large = self.estimated_edges() >= MANY_OPERATIONS;
         self.outlook.passes = (self.completed_passes(), opening.passes());
         self.repeat_passes(cx, opening)?;
         // A run that has left checks open has taken all turns, so further passes would only take the search's time.
@@ -161,10 +163,17 @@ impl Run<'_> {
         self.passes.latest.as_ref().is_some_and(|result| result.passes >= opening.passes())
     }
 
+    /// The size of the program, estimated without building it.
+    fn estimated_edges(&self) -> usize {
+        let checked = self.decisions.checked;
+        let has_shadows = checked.options.faults.contains(&Fault::UnknownPointer);
+        checked.flow.size() * if has_shadows { EDGES_PER_OPERATION } else { 1 }
+    }
+
     /// The most steps of a turn, for the size of the program.
     fn steps_of(&self, turn: &Turn) -> Steps {
         let large = SET_UP_FOR_MANY.small_program;
-        let part = self.decisions.program.edges.len().min(large) as f64 / large as f64;
+        let part = self.estimated_edges().min(large) as f64 / large as f64;
         turn.steps.unwrap_or(Steps::MAX).max(turn.if_large.unwrap_or_default().mul_f64(part))
     }
 
@@ -206,8 +215,8 @@ impl Run<'_> {
         if self.passes.latest.as_ref().is_some_and(|latest| Arc::ptr_eq(latest, &result)) {
             return;
         }
-        let (program, feasible) = (self.decisions.program, &result.feasible);
-        let reaches = |node: &NodeId| feasible.reaches(program, *node);
+        let reachable = &result.reachable;
+        let reaches = |point: &PointId| reachable.reaches(*point);
         let (open, proved): (Vec<&Check>, Vec<&Check>) =
             self.decisions.open().partition(|check| check.targets.iter().any(reaches));
         self.outlook.passes.0 = result.passes;
@@ -222,17 +231,7 @@ impl Run<'_> {
         self.report_proofs(&proved);
         self.passes.proved.extend(proved);
 
-        // An operation may be executed on a path that bypasses its guard.
-        let taken = program.edge_ids().filter(|&edge| feasible.contains(edge));
-        let executed = HashSet::<_>::from_iter(taken.map(|edge| program.edge(edge).span));
-        for check in &self.passes.proved {
-            if !check.tests.iter().any(reaches)
-                && !executed.contains(&check.span)
-                && !self.decisions.is_concurrent(check)
-            {
-                self.passes.dead.insert(check.id);
-            }
-        }
+        self.note_dead(reachable);
 
         let alarm = |check: &&Check| {
             let cause = if matches!(check.kind, CheckKind::Fault(_)) {
@@ -257,10 +256,28 @@ impl Run<'_> {
         self.block(&BTreeSet::new());
     }
 
+    /// Notes the proved checks that no execution gets to.
+    fn note_dead(&mut self, reachable: &Reachable) {
+        let untested = Vec::from_iter(self.passes.proved.iter().filter(|check| {
+            !check.tests.iter().any(|&test| reachable.reaches(test))
+                && !self.decisions.is_concurrent(check)
+        }));
+        // An operation may be executed on a path that bypasses its guard.
+        let checked = self.decisions.checked;
+        let mut unexecuted = HashSet::<_>::from_iter(untested.iter().map(|check| check.span));
+        let links = checked.flow.links().iter();
+        let taken = links.filter(|link| link.kind != LinkKind::Skip && reachable.takes(link));
+        for span in taken.map(|link| checked.edge(link.edge).span).dedup() {
+            unexecuted.remove(&span);
+        }
+        let dead = untested.iter().filter(|check| unexecuted.contains(&check.span));
+        self.passes.dead.extend(dead.map(|check| check.id));
+    }
+
     /// Notes which proofs by the memory domain hold whatever threads and handlers do. Only the modular
     /// pass analyses the functions that those may run for all arguments and all memory.
     fn note_independent(&mut self, result: &PassResult, proved: &[&Check]) {
-        let program = self.decisions.program;
+        let checked = self.decisions.checked;
         let is_modular = |result: &Arc<PassResult>| {
             result.domain == MemoryDomain::NAME && PRECISIONS[result.passes - 1].is_modular
         };
@@ -273,13 +290,9 @@ impl Run<'_> {
             }
             // Behind a call that no execution makes, every target counts as unreachable.
             let is_proved_by = |pass: &Arc<PassResult>| {
-                let reaches = |node| pass.feasible.reaches(program, node);
-                let is_entered = |&node: &NodeId| {
-                    program
-                        .func(program.node(node).func)
-                        .body
-                        .is_some_and(|body| reaches(body.entry))
-                };
+                let reaches = |point| pass.reachable.reaches(point);
+                let is_entered =
+                    |&point: &PointId| checked.entry(checked.flow.func(point)).is_some_and(reaches);
                 check.targets.iter().chain(&check.tests).all(is_entered)
                     && !check.targets.iter().copied().any(reaches)
                     && !pass.doubtful_accesses.contains(&check.span)
@@ -298,23 +311,19 @@ impl Run<'_> {
 
     /// Reports checks as proved by a pass. Consecutive passes share one report.
     fn report_proofs(&mut self, proved: &[&Check]) {
-        let proof = under_assumptions(self.decisions.program, Outcome::proof());
+        let proof = under_assumptions(self.decisions.checked, Outcome::proof());
         self.decisions.proved(proved, &proof);
         let found_by = self.schedule.opening.as_ref().map(|opening| opening.stage.clone());
-        match self.searches.last_mut() {
-            Some(last) if last.found_by == found_by && last.stages.is_empty() => {
-                last.targets.extend(targets(proved));
-            }
-            _ => {
-                let report = SearchReport::new(targets(proved), proof);
-                self.searches.push(SearchReport { found_by, ..report });
-            }
+        let is_shared = |last: &SearchReport| last.found_by == found_by && last.stages.is_empty();
+        if !self.searches.last().is_some_and(is_shared) {
+            self.searches
+                .push(SearchReport { found_by, ..SearchReport::new(BTreeSet::new(), proof) });
         }
     }
 
     /// Tells the observer what more time would do.
     pub(crate) fn update_outlook(&mut self) {
-        let options = &self.decisions.program.options;
+        let options = &self.decisions.checked.options;
         self.outlook.is_beyond_search = self.passes.is_large
             && self.passes.latest.is_some()
             && options.unwinding.default.is_none()
@@ -324,7 +333,7 @@ impl Run<'_> {
 
     /// Whether these steps are too few to set up a search by all stages.
     pub(crate) fn is_too_large(&self, steps: Steps) -> bool {
-        let program = self.decisions.program;
+        let program = self.program();
         let is_bounded = program.options.unwinding.default.is_some();
         let has_many = !is_bounded && self.pending().len() > MANY_CHECKS;
         let set_up = if has_many { SET_UP_FOR_MANY } else { SET_UP_FOR_FEW };
@@ -361,10 +370,11 @@ impl Run<'_> {
 
     /// Searches the open checks on the program without the guards that are proved.
     fn search_rest(&mut self, cx: &Cx) -> Result<(), Error> {
-        let (program, open) = (self.decisions.program, self.searchable());
+        let (program, open) = (self.program(), self.searchable());
         self.verifier.observer.begins(Activity::Slicing);
-        let residual = match self.feasible() {
-            Some(feasible) => {
+        let residual = match self.reachable() {
+            Some(reachable) => {
+                let feasible = reachable.in_program(program);
                 Arc::new(program.without_proved_guards(|edge| feasible.contains(edge)))
             }
             None => Arc::clone(program),

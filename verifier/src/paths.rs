@@ -1,81 +1,81 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Interprocedural reachability in the control-flow automata, whatever the values are.
+//! Interprocedural reachability in the flow graph of a module, whatever the values are.
 
-use std::collections::HashMap;
+use cfa::builder::Adjacency;
+use cfa::{CheckedModule, LinkKind, PointId};
 
-use cfa::{NodeId, Op, Program};
-use itertools::Itertools;
-
-/// The paths of a program.
-pub(crate) struct Paths<'p> {
-    program: &'p Program,
-    /// The locations to which the exit of each function returns.
-    returns: HashMap<NodeId, Vec<NodeId>>,
-    /// The [`Program::cut_edges`] by their sources.
-    cut_edges: HashMap<NodeId, Vec<NodeId>>,
+/// The paths of a module.
+pub(crate) struct Paths<'m> {
+    checked: &'m CheckedModule,
+    /// The points to which the exit of each function returns.
+    returns: Adjacency,
+    /// The [`cfa::cut_edges`] by their sources.
+    cut_edges: Adjacency,
 }
 
-/// For each location, the label of the first start from which a path leads there.
+/// For each point, the label of the first start from which a path leads there.
 pub(crate) struct Labels<T>(Vec<Option<T>>);
 
 impl<T: Copy> Labels<T> {
-    /// The label of a location; `None` if no path leads there.
-    pub(crate) fn of(&self, node: NodeId) -> Option<T> {
-        self.0[node.index()]
+    /// The label of a point; `None` if no path leads there.
+    pub(crate) fn of(&self, point: PointId) -> Option<T> {
+        self.0[point.index()]
     }
 }
 
-impl<'p> Paths<'p> {
+impl<'m> Paths<'m> {
     /// A path that starts in a function returns only to the calls that `may_be_reached`.
-    pub(crate) fn new(program: &'p Program, may_be_reached: impl Fn(NodeId) -> bool) -> Self {
-        let returns = program.edges.iter().filter_map(|edge| match edge.op {
-            Op::Call { callee, .. } if may_be_reached(edge.src) => {
-                Some((program.func(callee).body?.exit, edge.dst))
-            }
-            _ => None,
-        });
+    pub(crate) fn new(
+        checked: &'m CheckedModule,
+        may_be_reached: impl Fn(PointId) -> bool,
+    ) -> Self {
+        let calls = checked.flow.calls().filter(|(link, _)| may_be_reached(link.src));
+        let returns = calls
+            .filter_map(|(link, callee)| Some((checked.func(callee).body?.exit.into(), link.dst)));
+        let by_source = |pairs: Vec<(PointId, PointId)>| {
+            let indices = pairs.iter().map(|(from, to)| (from.index(), to.index()));
+            Adjacency::with_items(checked.flow.points().len(), indices)
+        };
         Self {
-            program,
-            returns: returns.into_group_map(),
-            cut_edges: program.cut_edges().into_group_map(),
+            checked,
+            returns: by_source(returns.collect()),
+            cut_edges: by_source(cfa::cut_edges(&checked.marks)),
         }
     }
 
-    /// Follows the paths from all `starts`, in time that is linear in the size of the program.
+    /// Follows the paths from all `starts`, in time that is linear in the size of the module.
     pub(crate) fn following<T: Copy>(
         &self,
-        starts: impl IntoIterator<Item = (NodeId, T)>,
+        starts: impl IntoIterator<Item = (PointId, T)>,
     ) -> Labels<T> {
         self.following_within(starts, |_| true)
     }
 
-    /// Like [`Paths::following`], for the paths on which every location `is_included`.
+    /// Like [`Paths::following`], for the paths on which every point `is_included`.
     pub(crate) fn following_within<T: Copy>(
         &self,
-        starts: impl IntoIterator<Item = (NodeId, T)>,
-        is_included: impl Fn(NodeId) -> bool,
+        starts: impl IntoIterator<Item = (PointId, T)>,
+        is_included: impl Fn(PointId) -> bool,
     ) -> Labels<T> {
-        let program = self.program;
-        let mut labels: Vec<Option<T>> = vec![None; program.nodes.len()];
-        let mut seen = vec![[false; 2]; program.nodes.len()];
+        let flow = &self.checked.flow;
+        let mut labels: Vec<Option<T>> = vec![None; flow.points().len()];
+        let mut seen = vec![[false; 2]; flow.points().len()];
         for (start, label) in starts {
             // A path returns to every caller only from the functions that it has not entered itself.
             let mut open = vec![(start, true)];
-            while let Some((node, may_return)) = open.pop() {
-                let is_seen = &mut seen[node.index()][usize::from(may_return)];
-                if std::mem::replace(is_seen, true) || !is_included(node) {
+            while let Some((point, may_return)) = open.pop() {
+                let is_seen = &mut seen[point.index()][usize::from(may_return)];
+                if std::mem::replace(is_seen, true) || !is_included(point) {
                     continue;
                 }
-                labels[node.index()].get_or_insert(label);
-                if may_return && let Some(sites) = self.returns.get(&node) {
-                    open.extend(sites.iter().map(|&site| (site, true)));
-                }
-                let heads = self.cut_edges.get(&node).into_iter().flatten();
-                open.extend(heads.map(|&head| (head, may_return)));
-                for edge in program.node(node).leaving.iter().map(|&edge| program.edge(edge)) {
-                    open.push((edge.dst, may_return));
-                    if let Op::Call { callee, .. } = edge.op {
-                        open.extend(program.func(callee).body.map(|body| (body.entry, false)));
+                labels[point.index()].get_or_insert(label);
+                let returns = if may_return { self.returns.of(point.index()) } else { &[] };
+                let jumps = returns.iter().chain(self.cut_edges.of(point.index()));
+                open.extend(jumps.map(|&next| (PointId::new(next as usize), may_return)));
+                for link in flow.leaving(point) {
+                    open.push((link.dst, may_return));
+                    if let LinkKind::Call(callee) = link.kind {
+                        open.extend(self.checked.entry(callee).map(|entry| (entry, false)));
                     }
                 }
             }

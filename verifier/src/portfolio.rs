@@ -26,7 +26,7 @@ use std::time::{Duration, Instant};
 
 use algo_absint::Wanted;
 use cfa::Program;
-use cpa_core::{Assurance, Check, Cx, Facts, Invariants, Outcome, Reason, Stop, Verdict};
+use cpa_core::{Assurance, Cx, Facts, Invariants, Outcome, Reason, Stop, Verdict};
 use steps::Steps;
 
 use self::coroutine::{Coroutine, Event, Quantum};
@@ -63,6 +63,15 @@ pub(crate) enum Ending {
     SmallerSlice,
     /// An unsupported construct has turned out to be reachable.
     Obstructed,
+}
+
+/// What a proof covers.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Coverage {
+    /// Only some targets. An unsupported construct may still affect a check that has none.
+    Targets,
+    /// All that is left of the problem.
+    Program,
 }
 
 /// The thread and the results of a stage.
@@ -169,7 +178,7 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         scheduled?;
         self.collect_proofs();
         self.collect_possible(cx);
-        if self.ending != Some(Ending::Finished) {
+        if self.ending != Some(Ending::Finished) && self.goal.is_none() {
             self.result.outcome = self.unknown(cx);
         }
         let ending = self.ending.unwrap_or(Ending::Finished);
@@ -241,6 +250,7 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         let runner = &mut self.runners[index];
         let has_all_cores = runner.is_resident() || is_alone && runner.stage.time_slice.is_none();
         let worker = Worker {
+            is_resident: runner.is_resident(),
             wanted: if runner.is_resident() { self.run.wanted.clone() } else { Wanted::default() },
             cores: if has_all_cores { self.cores } else { 1 },
             max_steps: runner.stage.max_steps().min(cx.allowance()),
@@ -343,7 +353,7 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         });
 
         // The stage may not know yet that another one has closed the target.
-        let reached = event.violation().map(|run| run.end(&self.problem.original));
+        let reached = event.violation().map(|run| run.end(self.problem.original()));
         let is_new = reached.is_some_and(|target| self.problem.facts.is_open(target));
         if let Some(target) = reached.filter(|&target| self.problem.facts.is_unreachable(target)) {
             self.errors.push(self.problem.contradiction(target));
@@ -367,7 +377,7 @@ impl<'a, 'd> Portfolio<'a, 'd> {
             Event::Ended(result) => self.end_stage(index, result),
         }
         if self.awaits_verdict(index) {
-            self.record_proofs(Outcome::proof(), |check| !check.targets.is_empty());
+            self.record_proofs(Outcome::proof(), Coverage::Targets);
         } else {
             self.collect_proofs();
         }
@@ -390,11 +400,11 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         let Verdict::False(run) = outcome.verdict() else {
             unreachable!("callers pass violations")
         };
-        let Problem { original, checks, .. } = &self.problem;
+        let (original, checks) = (self.problem.original(), &self.problem.checks);
         let target = run.end(original);
-        let outcome = under_assumptions(original, outcome);
+        let outcome = under_assumptions(self.run.decisions.checked, outcome);
         let name = self.runners[index].stage.name.clone();
-        for check in checks.iter().filter(|check| check.targets.contains(&target)) {
+        for check in checks.iter().filter(|check| check.fails_at(original, target)) {
             if !self.run.decisions.is_settled(check) {
                 self.run.decisions.reached(check, &outcome);
                 self.result.reached.insert(check.id, name.clone());
@@ -404,15 +414,18 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         self.result.outcome = outcome;
     }
 
-    /// Records the open checks that `is_proved` accepts and whose targets are all unreachable.
-    fn record_proofs(&mut self, proof: Outcome, is_proved: impl Fn(&Check) -> bool) {
-        let Problem { original, checks, facts, .. } = &self.problem;
+    /// Records the open checks whose targets are all unreachable.
+    fn record_proofs(&mut self, proof: Outcome, coverage: Coverage) {
+        let Problem { checks, facts, .. } = &self.problem;
         let proved = Vec::from_iter(checks.iter().filter(|check| {
-            is_proved(check)
+            (coverage == Coverage::Program
+                || check.locations(self.problem.original()).next().is_some())
                 && !self.run.decisions.is_settled(check)
-                && check.targets.iter().all(|&target| facts.is_unreachable(target))
+                && check
+                    .locations(self.problem.original())
+                    .all(|target| facts.is_unreachable(target))
         }));
-        self.run.decisions.proved(&proved, &under_assumptions(original, proof));
+        self.run.decisions.proved(&proved, &under_assumptions(self.run.decisions.checked, proof));
     }
 
     /// Records the checks that running stages have proved, and ends the search if none is left.
@@ -421,7 +434,7 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         if std::mem::replace(&mut self.closed, closed) == closed {
             return;
         }
-        self.record_proofs(Outcome::proof(), |check| !check.targets.is_empty());
+        self.record_proofs(Outcome::proof(), Coverage::Targets);
         if closed == self.result.targets.len() {
             if self.ending != Some(Ending::Finished) && self.result.reached.is_empty() {
                 self.conclude(Outcome::proof());
@@ -433,7 +446,7 @@ impl<'a, 'd> Portfolio<'a, 'd> {
     /// Ends the search with a proof of all open targets.
     fn conclude(&mut self, proof: Outcome) {
         self.problem.facts.prove(self.problem.facts.open());
-        self.record_proofs(proof.clone(), |_| true);
+        self.record_proofs(proof.clone(), Coverage::Program);
         self.result.outcome = proof;
         self.ending = Some(Ending::Finished);
     }
@@ -465,7 +478,8 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         if self.slice_at.take_if(|at| *at <= steps).is_none() || self.ending.is_some() {
             return;
         }
-        let Problem { original, program, facts, .. } = &self.problem;
+        let (original, program, facts) =
+            (self.problem.original(), self.problem.program(), &self.problem.facts);
         let size = |program: &Program| {
             let live = program.nodes.iter().flat_map(|node| &node.leaving);
             live.filter(|&&edge| program.edge(edge).op != cfa::Op::Skip).count()
@@ -529,7 +543,7 @@ impl<'a, 'd> Portfolio<'a, 'd> {
     fn is_obstacle(&self, reason: &Reason) -> bool {
         let Reason::Unsupported { construct, .. } = reason else { return false };
         let op = cfa::Op::Unsupported { construct: construct.clone() };
-        self.problem.program.edges.iter().any(|edge| edge.op == op)
+        self.problem.program().edges.iter().any(|edge| edge.op == op)
     }
 
     /// Cancels stages, and takes the reports that arrive within `grace`.
@@ -592,7 +606,7 @@ impl<'a, 'd> Portfolio<'a, 'd> {
 
     /// The most informative reason: an unsupported construct, a limit, or that of the last stage.
     fn unknown(&self, cx: &Cx) -> Outcome {
-        let program = &*self.problem.program;
+        let program = self.problem.program();
         let outcomes = self.runners.iter().filter_map(|runner| runner.report.outcome.as_ref());
         let mut reasons = outcomes.clone().filter_map(|outcome| match outcome.verdict() {
             Verdict::Unknown(reason) => Some(reason.clone()),

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use algo_absint::Alarm;
+use algo_absint::{Alarm, Reachable};
 use cfa::NodeId;
 use cfa_interp::PossibleViolation;
 use cpa_core::{CheckId, Convergence, Facts, Invariants, Outcome, Statistics};
@@ -18,9 +18,9 @@ pub struct Verification {
     pub checks: BTreeMap<CheckId, Outcome>,
     /// The proved checks that were found to be in dead code.
     pub unreachable: BTreeSet<CheckId>,
-    /// Edges that no execution takes, by abstract interpretation. There are none unless all checks are
+    /// Where executions can get, by abstract interpretation. `None` unless all checks are
     /// proved, since an unsupported construct or an unwinding bound may hide executions.
-    pub infeasible: BTreeSet<cfa::EdgeId>,
+    pub reachable: Option<Reachable>,
     /// What abstract interpretation knows about the checks that it did not prove. A search may have
     /// decided such a check since.
     pub alarms: BTreeMap<CheckId, Alarm>,
@@ -59,7 +59,7 @@ impl Verification {
         Self {
             checks: BTreeMap::new(),
             unreachable: BTreeSet::new(),
-            infeasible: BTreeSet::new(),
+            reachable: None,
             alarms: BTreeMap::new(),
             possible: BTreeMap::new(),
             outlook: Outlook::default(),
@@ -103,7 +103,7 @@ pub struct Outlook {
 /// One run of the portfolio on a set of targets.
 #[derive(Debug)]
 pub struct SearchReport {
-    /// The targets of the checks that were searched jointly.
+    /// The targets of the checks that were searched jointly, in the program. A pass over the module has none.
     pub targets: BTreeSet<NodeId>,
     /// The checks whose targets were reached, each with the name of the stage that found the way.
     pub reached: BTreeMap<CheckId, String>,

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use algo_absint::{INVARIANT_PASS, PassResult, SelfCheck};
 use cfa::{NodeId, Program, Slice};
+use cfa_passes::Loaded;
 use cpa_core::{CancelToken, Check, Counterexample, Cx, Facts, Outcome, Reason, Stop, Verdict};
 use steps::{Cost, Steps};
 
@@ -17,7 +18,7 @@ use crate::resources::Meter;
 use crate::schedule::Schedule;
 use crate::search::Run;
 use crate::threads;
-use crate::{Config, Error, IncrementalRun, Observer, SearchReport, Verification};
+use crate::{Activity, Config, Error, IncrementalRun, Observer, SearchReport, Verification};
 
 /// The most work for finding invariants after a proof.
 const INVARIANT_STEPS: Steps = Steps::giga(2);
@@ -70,21 +71,22 @@ impl Verifier {
         }
     }
 
-    /// Decides the `checks` of `program`. Checks that are still open when a limit is reached or
+    /// Decides the `checks` of a module. Its program is built only when a search begins.
+    /// Checks that are still open when a limit is reached or
     /// `cancel` is triggered are unknown. Limits count from this call.
     ///
-    /// For loop abstraction, load `program` as [`Config::needs_loop_sites`] says.
+    /// For loop abstraction, load the module as [`Config::needs_loop_sites`] says.
     ///
     /// # Errors
     /// If the configuration is invalid, a thread cannot be started, or all stages panic.
     pub fn verify(
         &self,
-        program: &Arc<Program>,
+        loaded: &Loaded,
         checks: &[Check],
         cancel: &CancelToken,
     ) -> Result<Verification, Error> {
         let (cx, meter) = self.start(cancel);
-        self.verify_with(&cx, &meter, program, checks, &Facts::default())
+        self.verify_with(&cx, &meter, loaded, checks, &Facts::default())
     }
 
     /// The context and the accounts of a run that starts now, on this thread.
@@ -98,15 +100,15 @@ impl Verifier {
         &self,
         cx: &Cx,
         meter: &Arc<Meter>,
-        program: &Arc<Program>,
+        loaded: &Loaded,
         checks: &[Check],
         known: &Facts,
     ) -> Result<Verification, Error> {
         // A preset names one analysis, which is then the only one.
-        if threads::applies(program) && Schedule::of(&self.config)?.opening.is_some() {
-            self.verify_threads(cx, meter, program, checks, known)
+        if threads::applies(loaded) && Schedule::of(&self.config)?.opening.is_some() {
+            self.verify_threads(cx, meter, loaded, checks, known)
         } else {
-            Run::new(self, meter, program, checks, known)?.verify(cx)
+            Run::new(self, meter, loaded, checks, known)?.verify(cx)
         }
     }
 
@@ -130,19 +132,29 @@ impl Verifier {
     /// If the schedule is invalid.
     pub fn explain(&self, program: &Program, checks: &[Check]) -> Result<Vec<String>, Error> {
         let schedule = Schedule::of(&self.config)?;
-        let targets = targets(&Vec::from_iter(checks));
+        let targets = targets(program, &Vec::from_iter(checks));
         let slice = self.slice(program, &targets);
         let sliced = slice.as_ref().map_or(program, |slice| &slice.program);
         let mut lines = schedule.explain(&self.features(sliced));
         if let Some(opening) = &schedule.opening {
-            lines.splice(1..1, opening.explain(&run_features(program, self.until)));
+            lines.splice(1..1, opening.explain(&run_features(&program.checked, self.until)));
         }
         Ok(lines)
     }
 
+    /// The program of a module. The observer learns if it has to be built.
+    pub(crate) fn program_of<'l>(&self, loaded: &'l Loaded) -> &'l Arc<Program> {
+        if loaded.built_program().is_none() {
+            self.observer.begins(Activity::Flattening);
+            loaded.program();
+            self.observer.begins(Activity::Search);
+        }
+        loaded.program()
+    }
+
     /// The features of a program, and those of a run on it.
     pub(crate) fn features(&self, program: &Program) -> BTreeSet<Feature> {
-        &features(program) | &run_features(program, self.until)
+        &features(program) | &run_features(&program.checked, self.until)
     }
 
     /// The slice to analyse, if slicing is enabled and removes something.
@@ -158,7 +170,6 @@ impl Verifier {
 impl Run<'_> {
     /// Follows the schedule of the configuration, whose stages know nothing of threads.
     pub(crate) fn verify(mut self, cx: &Cx) -> Result<Verification, Error> {
-        let (program, all) = (self.decisions.program, Vec::from_iter(self.decisions.checks));
         let decided = self.follow_schedule(cx).and_then(|()| self.add_invariants(cx));
         self.stop_resident();
         decided?;
@@ -167,20 +178,15 @@ impl Run<'_> {
         let outcome = self.outcome();
         let Run { decisions, mut searches, unreachable, facts, passes, possible, outlook, .. } =
             self;
-        let mut infeasible = BTreeSet::new();
-        if let Some(result) = passes.latest
-            && *outcome.verdict() == Verdict::True
-            && decisions.blocked.is_empty()
-        {
-            infeasible.extend(program.edge_ids().filter(|&edge| !result.feasible.contains(edge)));
-        }
+        let is_proved = *outcome.verdict() == Verdict::True && decisions.blocked.is_empty();
+        let reachable = passes.latest.filter(|_| is_proved).map(|result| result.reachable.clone());
         if searches.is_empty() {
-            searches.push(SearchReport::new(targets(&all), outcome.clone()));
+            searches.push(SearchReport::new(BTreeSet::new(), outcome.clone()));
         }
         Ok(Verification {
             checks: decisions.outcomes,
             unreachable,
-            infeasible,
+            reachable,
             alarms: passes.alarms,
             possible,
             outlook,
@@ -192,9 +198,8 @@ impl Run<'_> {
     }
 
     fn follow_schedule(&mut self, cx: &Cx) -> Result<(), Error> {
-        let program = self.decisions.program;
         if let Some(opening) = self.schedule.opening.clone() {
-            let features = run_features(program, self.verifier.until);
+            let features = run_features(self.decisions.checked, self.verifier.until);
             if opening.applies(&features) {
                 return self.open_and_search(cx, &opening, &features);
             }
@@ -211,7 +216,7 @@ impl Run<'_> {
         };
         let waiting = Vec::from_iter(self.decisions.open().filter(is_waiting));
         let outcome = Outcome::unknown(Reason::Stopped(limit));
-        self.decisions.report(&waiting, &under_assumptions(self.decisions.program, outcome));
+        self.decisions.report(&waiting, &under_assumptions(self.decisions.checked, outcome));
     }
 
     /// The outcome of the whole run.
@@ -231,21 +236,22 @@ impl Run<'_> {
     fn add_invariants(&mut self, cx: &Cx) -> Result<(), Error> {
         let is_proof = |outcome: &Outcome| *outcome.verdict() == Verdict::True;
         if self.verifier.invariants
-            && !self.decisions.program.loops.heads.is_empty()
             && is_proof(&self.outcome())
+            && self.decisions.checked.flow.loop_heads().next().is_some()
             && let Some(last) = self.searches.iter().rposition(|search| is_proof(&search.outcome))
             && self.searches[last].invariants.locations().next().is_none()
         {
             self.await_passes(&cx.share(INVARIANT_STEPS), INVARIANT_PASS..=INVARIANT_PASS)?;
             let mut results = self.facts.results::<PassResult>();
             if let Some(result) = results.find(|result| result.passes == INVARIANT_PASS) {
-                self.searches[last].invariants = result.invariants.clone();
+                self.searches[last].invariants = result.invariants(self.program());
             }
         }
         Ok(())
     }
 }
 
-pub(crate) fn targets(checks: &[&Check]) -> BTreeSet<NodeId> {
-    checks.iter().flat_map(|check| &check.targets).copied().collect()
+/// The locations of the targets of some checks.
+pub(crate) fn targets(program: &Program, checks: &[&Check]) -> BTreeSet<NodeId> {
+    checks.iter().flat_map(|check| check.locations(program)).collect()
 }

@@ -12,8 +12,9 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use algo_absint::{Feasible, Wanted};
+use algo_absint::{Reachable, Wanted};
 use cfa::{Program, Slice};
+use cfa_passes::Loaded;
 use cpa_core::{Check, CheckId, CheckKind, Convergence, Cx, Facts, Outcome, Reason, Stop, Verdict};
 use itertools::Itertools;
 use steps::Steps;
@@ -68,6 +69,7 @@ fn is_leak(check: &Check) -> bool {
 /// The state of one call of [`Verifier::verify`].
 pub(crate) struct Run<'a> {
     pub(crate) verifier: &'a Verifier,
+    pub(crate) loaded: &'a Loaded,
     pub(crate) schedule: Schedule,
     pub(crate) meter: Arc<Meter>,
     pub(crate) decisions: Decisions<'a>,
@@ -97,17 +99,18 @@ impl<'a> Run<'a> {
     pub(crate) fn new(
         verifier: &'a Verifier,
         meter: &Arc<Meter>,
-        program: &'a Arc<Program>,
+        loaded: &'a Loaded,
         checks: &'a [Check],
         known: &Facts,
     ) -> Result<Self, Error> {
         Ok(Self {
             verifier,
+            loaded,
             schedule: Schedule::of(&verifier.config)?,
             meter: Arc::clone(meter),
-            decisions: Decisions::new(program, checks, &*verifier.observer),
+            decisions: Decisions::new(loaded.checked(), checks, &*verifier.observer),
             searches: Vec::new(),
-            facts: known.with_targets(targets(&Vec::from_iter(checks))),
+            facts: known.with_targets([]),
             wanted: Wanted { all_passes: true, invariants: verifier.invariants, line: None },
             passes: Passes::default(),
             resident: None,
@@ -139,9 +142,14 @@ impl<'a> Run<'a> {
         self.pending().into_iter().filter(|check| !is_for_passes(check)).collect()
     }
 
-    /// What abstract interpretation has left of the program.
-    pub(crate) fn feasible(&self) -> Option<&Feasible> {
-        self.passes.latest.as_ref().map(|result| &result.feasible)
+    /// The program, which is built now unless it has been needed before.
+    pub(crate) fn program(&self) -> &'a Arc<Program> {
+        self.verifier.program_of(self.loaded)
+    }
+
+    /// What abstract interpretation has left of the module.
+    pub(crate) fn reachable(&self) -> Option<&Reachable> {
+        self.passes.latest.as_ref().map(|result| &result.reachable)
     }
 
     /// Whether the run is to stop at the first violation, and has one.
@@ -169,13 +177,15 @@ impl<'a> Run<'a> {
             FIRST_EPOCH
         };
         loop {
-            let is_last = self.is_one_group() && !(opening.is_some() && self.is_too_large(steps));
+            // Only a search that takes place may ask for the size of the program, which builds it.
+            let may_fall_back = opening.is_some() && !self.is_finished() && cx.check().is_ok();
+            let is_last = self.is_one_group() && !(may_fall_back && self.is_too_large(steps));
             let share = cx.share(steps);
             let epoch = if is_last { cx } else { &share };
             self.wants_more_steps = false;
             match opening {
                 Some(opening) => self.search_pending(epoch, opening)?,
-                None => self.decide(epoch, self.decisions.program, &self.pending())?,
+                None => self.decide(epoch, self.program(), &self.pending())?,
             }
             let is_cut_short = self.wants_more_steps || epoch.check().is_err();
             if is_last || !is_cut_short || self.is_finished() || cx.check().is_err() {
@@ -282,8 +292,11 @@ impl<'a> Run<'a> {
                 return Ok(outcome);
             }
             self.verifier.observer.begins(Activity::Slicing);
-            let slice =
-                if may_slice { self.verifier.slice(program, &targets(checks)) } else { None };
+            let slice = if may_slice {
+                self.verifier.slice(program, &targets(program, checks))
+            } else {
+                None
+            };
             match self.attempt(cx, program, slice.as_ref(), checks)? {
                 (outcome, Ending::Finished) => return Ok(outcome),
                 (_, Ending::SmallerSlice) => {
@@ -308,7 +321,14 @@ impl<'a> Run<'a> {
         checks: &mut Vec<&Check>,
     ) -> Result<(Outcome, Ending), Error> {
         let analysed = slice.map_or(program, |slice| &slice.program);
-        let problem = Problem::new(&self.decisions, program, analysed, checks, self.verifier.until);
+        let problem = Problem::new(
+            self.loaded,
+            &self.decisions,
+            program,
+            analysed,
+            checks,
+            self.verifier.until,
+        );
         let features = self.verifier.features(analysed);
         let stages = self.schedule.applicable(&features);
         if self.decisions.open().count() <= 2 * checks.len() {
@@ -333,7 +353,7 @@ impl<'a> Run<'a> {
         if let Some(slice) = slice {
             report.invariants = report.invariants.about(|node, var| slice.agrees(node, var));
         }
-        report.outcome = under_assumptions(program, report.outcome);
+        report.outcome = under_assumptions(&program.checked, report.outcome);
         let outcome = report.outcome.clone();
         self.add_search(report);
         Ok((outcome, ending))
@@ -342,12 +362,19 @@ impl<'a> Run<'a> {
     /// Searches the open checks with one stage, on the program as it is. Returns whether the stage was
     /// cut short while it could still find something.
     pub(crate) fn search_with(&mut self, cx: &Cx, stage: Stage) -> Result<bool, Error> {
-        let (program, mut open) = (self.decisions.program, self.searchable());
-        let problem = Problem::new(&self.decisions, program, program, &open, self.verifier.until);
+        let (program, mut open) = (self.program(), self.searchable());
+        let problem = Problem::new(
+            self.loaded,
+            &self.decisions,
+            program,
+            program,
+            &open,
+            self.verifier.until,
+        );
         self.verifier.observer.begins(Activity::Search);
         let (mut report, _) =
             Portfolio::new(self, problem, vec![stage]).without_slicing().run(cx)?;
-        report.outcome = under_assumptions(program, report.outcome);
+        report.outcome = under_assumptions(&program.checked, report.outcome);
         open.retain(|check| !self.decisions.is_settled(check));
         if let Verdict::Unknown(_) = report.outcome.verdict()
             && !self.is_refuted()

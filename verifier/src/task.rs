@@ -7,10 +7,11 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use algo_absint::{AbstractInterpreter, Analyser, SelfCheck, Wanted};
-use cfa::{NodeId, Program};
+use cfa::{CheckedModule, NodeId, Program};
+use cfa_passes::Lowered;
 use cfa_smt::Encoding;
-use cpa_core::Engine;
 use cpa_core::domain::Interpretable;
+use cpa_core::{Engine, Workers};
 use cpa_predicate::region::Library;
 use cpa_predicate::{Manager, Settings};
 use invgen::SpareCore;
@@ -27,6 +28,8 @@ pub struct Task {
     pub targets: BTreeSet<NodeId>,
     /// The analysis. Limits and schedule are ignored.
     pub config: Config,
+    /// The input of the passes that have made the program. Without it there is no memory abstraction.
+    pub lowered: Option<Arc<Lowered>>,
     pub(crate) observer: Arc<dyn Observer>,
     /// Remarks for the user, shared with nested tasks.
     pub(crate) notes: Rc<RefCell<Vec<String>>>,
@@ -35,6 +38,32 @@ pub struct Task {
     pub(crate) self_check: Option<Arc<SelfCheck>>,
     pub(crate) wanted: Wanted,
     pub(crate) incremental: Option<Arc<IncrementalRun>>,
+}
+
+/// The inputs of abstract interpretation of a module, which needs no program.
+#[derive(Clone)]
+pub(crate) struct ModuleTask {
+    pub(crate) checked: Arc<CheckedModule>,
+    pub(crate) config: Config,
+    pub(crate) workers: Option<Workers>,
+    pub(crate) self_check: Option<Arc<SelfCheck>>,
+    pub(crate) wanted: Wanted,
+    pub(crate) incremental: Option<Arc<IncrementalRun>>,
+}
+
+impl ModuleTask {
+    /// The engine that runs the passes of an analyser.
+    pub(crate) fn interpreter<D: Interpretable>(
+        &self,
+        analyser: Analyser<D>,
+    ) -> AbstractInterpreter {
+        let analyser = analyser.checked_by(self.self_check.as_ref());
+        AbstractInterpreter::new(
+            analyser,
+            self.config.absint_precision as usize,
+            self.wanted.clone(),
+        )
+    }
 }
 
 impl Task {
@@ -46,6 +75,7 @@ impl Task {
             program,
             targets,
             config,
+            lowered: None,
             observer,
             notes,
             spare_core,
@@ -57,17 +87,24 @@ impl Task {
 
     /// The engine that runs the passes of an analyser of the program.
     pub fn interpreter<D: Interpretable>(&self, analyser: Analyser<D>) -> Box<dyn Engine> {
-        Box::new(self.abstract_interpreter(analyser))
+        self.prover(self.on_module().interpreter(analyser))
     }
 
-    /// The same engine, with its own type.
-    pub(crate) fn abstract_interpreter<D: Interpretable>(
-        &self,
-        analyser: Analyser<D>,
-    ) -> AbstractInterpreter {
-        let analyser = analyser.checked_by(self.self_check.as_ref());
-        let (targets, first) = (self.targets.clone(), self.config.absint_precision as usize);
-        AbstractInterpreter::new(analyser, targets, first, self.wanted.clone())
+    /// An abstract interpreter as the engine for the targets.
+    pub(crate) fn prover(&self, interpreter: AbstractInterpreter) -> Box<dyn Engine> {
+        Box::new(interpreter.proving(&self.program, self.targets.clone()))
+    }
+
+    /// The task without its program and its targets.
+    pub(crate) fn on_module(&self) -> ModuleTask {
+        ModuleTask {
+            checked: Arc::clone(&self.program.checked),
+            config: self.config.clone(),
+            workers: self.spare_core.as_ref().map(|core| core.workers.clone()),
+            self_check: self.self_check.clone(),
+            wanted: self.wanted.clone(),
+            incremental: self.incremental.clone(),
+        }
     }
 
     /// The same problem for the nested analysis that `option` names.

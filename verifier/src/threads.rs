@@ -14,7 +14,8 @@ use std::sync::Arc;
 
 use algo_absint::{Analyser, INLINING, Precision};
 use algo_schedules::{Explorer, Gap, Obstacle, Progress};
-use cfa::{Construct, Fault, Mark, NodeId, Program};
+use cfa::{Construct, Fault, Mark, PointId, Program};
+use cfa_passes::Loaded;
 use cpa_core::{Assurance, Check, CheckId, CheckKind, Cx, Facts, Outcome, Reason, Stop, Verdict};
 use cpa_threads::{SharedObject, ThreadDomain};
 use steps::{Steps, Stopwatch};
@@ -66,11 +67,12 @@ fn complete_protections(objects: &mut [SharedObject], is_race_free: bool) {
 }
 
 /// Whether the analyses of threads apply. A contract says nothing about what other threads see meanwhile.
-pub(crate) fn applies(program: &Program) -> bool {
-    program.is_exact
-        && !program.options.has_contracts
-        && program.derivation.module.has_threads()
-        && Mark::IterationStart.sites(program).next().is_none()
+pub(crate) fn applies(loaded: &Loaded) -> bool {
+    let checked = loaded.checked();
+    checked.module.has_threads()
+        && !checked.options.has_contracts
+        && Mark::IterationStart.points(checked).next().is_none()
+        && loaded.built_program().is_none_or(|program| program.is_exact)
 }
 
 fn is_spawn(check: &Check) -> bool {
@@ -83,6 +85,7 @@ fn is_race(check: &Check) -> bool {
 
 struct ThreadRun<'a> {
     verifier: &'a Verifier,
+    loaded: &'a Loaded,
     program: &'a Arc<Program>,
     checks: &'a [Check],
     explorer: Explorer<'a>,
@@ -116,13 +119,16 @@ impl Verifier {
         &self,
         cx: &Cx,
         meter: &Arc<Meter>,
-        program: &Arc<Program>,
+        loaded: &Loaded,
         checks: &[Check],
         known: &Facts,
     ) -> Result<Verification, Error> {
-        let searched = targets(&Vec::from_iter(checks.iter().filter(|check| !is_spawn(check))));
+        let program = self.program_of(loaded);
+        let searched =
+            targets(program, &Vec::from_iter(checks.iter().filter(|check| !is_spawn(check))));
         let mut run = ThreadRun {
             verifier: self,
+            loaded,
             program,
             checks,
             explorer: Explorer::new(program, searched, self.config.execution_seed.into()),
@@ -190,20 +196,21 @@ impl<'a> ThreadRun<'a> {
         }
         for check in checks {
             self.settled.insert(check.id, outcome.clone());
-            check.targets.iter().for_each(|&target| self.explorer.drop_target(target));
+            check.locations(self.program).for_each(|target| self.explorer.drop_target(target));
         }
     }
 
-    /// Records the proofs of an analysis, which may have reached the locations that pass `is_reached`.
+    /// Records the proofs of an analysis, which may have reached the points that pass `is_reached`.
     fn prove(
         &mut self,
         stage: &'static str,
         proved: Vec<&Check>,
-        is_reached: impl Fn(NodeId) -> bool,
+        is_reached: impl Fn(PointId) -> bool,
         assumptions: Vec<String>,
     ) {
         let assumptions = assumptions.into_iter().chain([ORDER.to_owned()]);
-        let proof = under_assumptions(self.program, Outcome::proof()).assuming(assumptions);
+        let proof =
+            under_assumptions(&self.program.checked, Outcome::proof()).assuming(assumptions);
         let (live, dead): (Vec<&Check>, Vec<&Check>) = proved.into_iter().partition(|check| {
             check.kind.limitation().is_some() || check.tests.iter().any(|&it| is_reached(it))
         });
@@ -231,17 +238,18 @@ impl<'a> ThreadRun<'a> {
 
     fn note_violation(&mut self, run: cpa_core::Counterexample) {
         let target = run.end(self.program);
-        let Some(check) = self.checks.iter().find(|check| check.targets.contains(&target)) else {
+        let Some(check) = self.checks.iter().find(|check| check.fails_at(self.program, target))
+        else {
             return;
         };
-        let outcome = limitation_reached(self.program, check).map_or_else(
+        let outcome = limitation_reached(&self.program.checked, check).map_or_else(
             || Outcome::conclude(Verdict::False(run), Assurance::full(), Vec::new()),
             Outcome::unknown,
         );
         if check.kind.limitation().is_none() {
             self.reached.insert(check.id, SCHEDULES.into());
         }
-        self.settle(&[check], &under_assumptions(self.program, outcome));
+        self.settle(&[check], &under_assumptions(&self.program.checked, outcome));
     }
 
     fn prove_by_exhaustion(&mut self) {
@@ -249,19 +257,18 @@ impl<'a> ThreadRun<'a> {
             let explorer = &self.explorer;
             !self.settled.contains_key(&check.id)
                 && check
-                    .targets
-                    .iter()
-                    .all(|&it| explorer.decides(it) && explorer.doubt(it).is_none())
+                    .locations(self.program)
+                    .all(|it| explorer.decides(it) && explorer.doubt(it).is_none())
         };
         let is_proved = |check: &Check| self.settled.get(&check.id).is_some_and(Outcome::is_proof);
         // A bound ends the executions that exceed it.
         if self.checks.iter().all(|check| !is_bound(check) || holds(check) || is_proved(check)) {
             let proved = self.open().filter(|check| is_spawn(check) || holds(check)).collect();
-            let visited = self.explorer.visited();
+            let (program, visited) = (self.program, self.explorer.visited());
             self.prove(
                 SCHEDULES,
                 proved,
-                |node| visited.contains(&node),
+                |point| program.locate(point).is_some_and(|node| visited.contains(&node)),
                 self.explorer.assumptions(),
             );
         }
@@ -284,7 +291,7 @@ impl<'a> ThreadRun<'a> {
             let is_new = precision.unrolled > 0 || analyser.domain().has_new_guesses();
             if is_new && !self.is_finished() && !self.distrusts_modular_passes && cx.check().is_ok()
             {
-                analyser = Analyser::with_domain(self.program, analyser.domain().refined());
+                analyser = Analyser::with_domain(analyser.domain().refined());
                 is_complete |= self.modular_pass(cx, &mut analyser, precision);
             }
         }
@@ -316,8 +323,8 @@ impl<'a> ThreadRun<'a> {
             self.modular_obstacle = Some(Obstacle { construct, span });
             return false;
         }
-        let (feasible, alarms) = (analyser.feasible(), analyser.alarms());
-        let is_reached = |node| feasible.reaches(program, node);
+        let (reachable, alarms) = (analyser.reachable(), analyser.alarms());
+        let is_reached = |point| reachable.reaches(point);
         let may_fail =
             |check: &Check| !is_spawn(check) && check.targets.iter().copied().any(is_reached);
         if result.is_err() || self.checks.iter().any(|check| is_bound(check) && may_fail(check)) {
@@ -370,7 +377,7 @@ impl<'a> ThreadRun<'a> {
         let refuted = Vec::from_iter(self.checks.iter().filter(|check| was_refuted(check)));
         let mut checks = Vec::from_iter(self.open().chain(refuted.iter().copied()).cloned());
         checks.sort_by_key(|check| check.id);
-        let mut run = Run::new(self.verifier, meter, self.program, &checks, known)?;
+        let mut run = Run::new(self.verifier, meter, self.loaded, &checks, known)?;
         for check in refuted {
             run.decisions.reached(check, &self.settled[&check.id]);
         }
@@ -392,7 +399,7 @@ impl<'a> ThreadRun<'a> {
             let outcome = &result.checks[&check.id];
             if !matches!(outcome.verdict(), Verdict::Unknown(_)) {
                 self.settled.insert(check.id, outcome.clone());
-                check.targets.iter().for_each(|&target| self.explorer.drop_target(target));
+                check.locations(self.program).for_each(|target| self.explorer.drop_target(target));
             }
         }
         self.reached.extend(result.searches.iter().flat_map(|search| search.reached.clone()));
@@ -405,7 +412,7 @@ impl<'a> ThreadRun<'a> {
     /// Why a check is open, or the whole program if there is none.
     fn reason(&self, cx: &Cx, check: Option<&Check>) -> Reason {
         let place = |span| self.program.location(span).to_string();
-        let targets = check.map_or(&[][..], |check| &check.targets);
+        let targets = targets(self.program, check.as_slice());
         if self.is_refuted() {
             return Reason::Skipped;
         }
@@ -455,7 +462,7 @@ impl<'a> ThreadRun<'a> {
     fn conclude(mut self, cx: &Cx, known: &Facts) -> Verification {
         for check in Vec::from_iter(self.open()) {
             let outcome = Outcome::unknown(self.reason(cx, Some(check)));
-            self.settle(&[check], &under_assumptions(self.program, outcome));
+            self.settle(&[check], &under_assumptions(&self.program.checked, outcome));
         }
         let may_end_executions = |check: &&Check| {
             !matches!(check.kind, CheckKind::Fault(fault) if !fault.is_fatal())
@@ -478,7 +485,8 @@ impl<'a> ThreadRun<'a> {
         };
         self.stages.iter_mut().for_each(|stage| stage.outcome = Some(outcome.clone()));
         self.stages[0].statistics = self.explorer.statistics();
-        let mut report = SearchReport::new(targets(&Vec::from_iter(checks)), outcome.clone());
+        let mut report =
+            SearchReport::new(targets(self.program, &Vec::from_iter(checks)), outcome.clone());
         report.found_by = self.proved_by.filter(|_| outcome.is_proof()).map(str::to_owned);
         (report.reached, report.stages) = (self.reached, self.stages.into());
 
@@ -488,7 +496,7 @@ impl<'a> ThreadRun<'a> {
         // An alarm of the portfolio holds for any interference, and so says little.
         result.alarms = self.alarms;
         result.alarms.retain(|id, _| matches!(self.settled[id].verdict(), Verdict::Unknown(_)));
-        result.infeasible.clear();
+        result.reachable = None;
         let mut races = checks.iter().filter(|check| is_race(check));
         complete_protections(
             &mut self.shared_objects,
@@ -503,7 +511,7 @@ impl<'a> ThreadRun<'a> {
 
 /// The input that an edge of the module reads, as a noun phrase.
 fn describe_input(program: &Program, edge: cfa::EdgeId) -> String {
-    let module = &program.derivation.module;
+    let module = &program.checked.module;
     let func = module.func_of(edge.index());
     if module.is_model(func) {
         format!("an input in the model of '{}'", module.funcs[func.index()].name)

@@ -10,7 +10,7 @@ use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, HashMap};
 use std::ops::Range;
 
-use cfa::{FuncId, FunctionRole, NodeId, Op, Program, Span};
+use cfa::{CheckedModule, FuncId, FunctionRole, Op, PointId, Span};
 use cfa_analysis::CallGraph;
 use cpa_core::{Check, CheckId};
 use itertools::Itertools;
@@ -22,11 +22,11 @@ type Calls = HashMap<Span, Vec<usize>>;
 /// For each of the `proved` checks that has one, an `open` check in an operand to its left, or to the
 /// left of a call that leads to it.
 pub(crate) fn hiding_checks<'c>(
-    program: &Program,
+    checked: &CheckedModule,
     proved: &[&'c Check],
     open: &[&'c Check],
 ) -> BTreeMap<CheckId, &'c Check> {
-    let module = &program.derivation.module;
+    let module = &checked.module;
     let edges = &module.graph.edges;
     // A handler may as well run before all operands.
     let callee = |at: usize| match edges[at].op {
@@ -37,7 +37,7 @@ pub(crate) fn hiding_checks<'c>(
     };
     let call_edges = (0..edges.len()).filter(|&at| callee(at).is_some());
     let calls: Calls = call_edges.clone().map(|at| (edges[at].span, at)).into_group_map();
-    let [fatal, open] = [proved, open].map(|checks| fatal_checks_by_edge(program, &calls, checks));
+    let [fatal, open] = [proved, open].map(|checks| fatal_checks_by_edge(checked, &calls, checks));
     let pairs = Vec::from_iter(call_edges.filter_map(|at| Some((module.func_of(at), callee(at)?))));
     let callees_of = |operand: &Range<usize>, other: &Range<usize>| {
         // Some edges of an argument have the place of the call that takes it, which follows all operands.
@@ -50,10 +50,10 @@ pub(crate) fn hiding_checks<'c>(
         operand.clone().chain(copies).filter_map(callee)
     };
     let callers = pairs.iter().map(|&(caller, callee)| (callee, caller));
-    let own = open.range(..edges.len()).map(|(&at, checks)| (module.func_of(at), checks[0]));
+    let own = open.iter().map(|(&at, checks)| (module.func_of(at), checks[0]));
     let failing = spread(&CallGraph::from_calls(module.funcs.len(), callers), own.collect());
     let (mut found, mut called) = (BTreeMap::new(), Vec::new());
-    for operands in &program.derivation.unsequenced {
+    for operands in &checked.unsequenced {
         let direct = open.range(operands.left.clone()).map(|(_, checks)| checks[0]);
         let callees =
             callees_of(&operands.left, &operands.right).filter(|_| !operands.is_order_assumed);
@@ -65,11 +65,11 @@ pub(crate) fn hiding_checks<'c>(
     }
     let hidden = spread(&CallGraph::from_calls(module.funcs.len(), pairs), called);
     let guarded = fatal
-        .range(..edges.len())
+        .iter()
         .flat_map(|(&at, checks)| checks.iter().map(move |&check| (module.func_of(at), check)));
     let tested = proved
         .iter()
-        .flat_map(|&check| check.tests.iter().map(move |&test| (program.node(test).func, check)));
+        .flat_map(|&check| check.tests.iter().map(move |&test| (checked.flow.func(test), check)));
     for (func, check) in guarded.chain(tested).filter(|&(func, _)| !module.is_model(func)) {
         if let Some(&earlier) = hidden.get(&func) {
             found.entry(check.id).or_insert(earlier);
@@ -96,20 +96,19 @@ fn spread<'c>(
 /// Those of some checks that end an execution, by the edges of the module that they guard. The edge
 /// for a check in a library model is the user's call.
 fn fatal_checks_by_edge<'c>(
-    program: &Program,
+    checked: &CheckedModule,
     calls: &Calls,
     checks: &[&'c Check],
 ) -> BTreeMap<usize, Vec<&'c Check>> {
-    let ir = &program.derivation;
     let targets = checks.iter().flat_map(|&check| check.targets.iter().map(move |&it| (it, check)));
-    let by_target: HashMap<NodeId, &Check> = targets.collect();
+    let by_target: HashMap<PointId, &Check> = targets.collect();
     let mut found = BTreeMap::<usize, Vec<&Check>>::new();
-    for (guard, edge) in ir.guards.iter().filter(|(guard, _)| guard.is_fatal) {
+    for guard in checked.guards.iter().filter(|guard| guard.is_fatal) {
         let Some(&check) = guard.target.and_then(|target| by_target.get(&target)) else { continue };
-        let is_in_model =
-            *edge < ir.module.graph.edges.len() && ir.module.is_model(ir.module.func_of(*edge));
+        let edge = guard.edge.index();
+        let is_in_model = checked.module.is_model(checked.module.func_of(edge));
         let own =
-            if is_in_model { calls.get(&guard.span).map_or(&[][..], |it| it) } else { &[*edge] };
+            if is_in_model { calls.get(&guard.span).map_or(&[][..], |it| it) } else { &[edge] };
         for &at in own {
             found.entry(at).or_default().push(check);
         }

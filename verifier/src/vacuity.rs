@@ -5,9 +5,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use cfa::{FuncId, Mark, NodeId, Program, Span};
+use cfa::{FuncId, Mark, NodeId, PointId, Program, Span};
 use cfa_analysis::CallGraph;
+use cfa_passes::Loaded;
 use cpa_core::{CancelToken, Check, CheckId, CheckKind, Cx, Facts, Outcome, Reason, Verdict};
+use itertools::Itertools;
 use steps::Steps;
 
 use crate::resources::Meter;
@@ -93,18 +95,19 @@ impl Verifier {
     /// As for [`Verifier::verify`].
     pub fn vacuity(
         &self,
-        program: &Arc<Program>,
+        loaded: &Loaded,
         for_branches: Steps,
         cancel: &CancelToken,
     ) -> Result<Vacuity, Error> {
-        let mut open = conditions(program, &Mark::RESTRICTIONS);
-        if program.calls.iter().all(|call| &*call.0 != "__VERIFIER_assume") {
+        if loaded.checked().calls.iter().all(|call| &*call.0 != "__VERIFIER_assume") {
             return Ok(Vacuity::default());
         }
+        let program = loaded.program();
+        let mut open = conditions(program, &Mark::RESTRICTIONS);
         let verifier = Self { config: Config::preset("bmc-sat")?, ..self.clone() };
         let (cx, meter) = self.start(cancel);
         let mut cx = cx.share(VACUITY_STEPS);
-        let reach = |cx: &Cx, goals| verifier.reach(cx, &meter, program, goals, &Facts::default());
+        let reach = |cx: &Cx, goals| verifier.reach(cx, &meter, loaded, goals, &Facts::default());
         let end = reach(&cx, vec![ends(program)])?.remove(0);
         let is_total = is_unreachable(&end);
         if let Verdict::False(run) = end.verdict() {
@@ -132,30 +135,38 @@ impl Verifier {
     /// As for [`Verifier::verify`].
     pub fn cover(
         &self,
-        program: &Arc<Program>,
+        loaded: &Loaded,
         facts: &Facts,
         cancel: &CancelToken,
     ) -> Result<Vec<(Span, Outcome)>, Error> {
-        let goals = conditions(program, &[Mark::Cover]);
+        let goals = conditions(loaded.program(), &[Mark::Cover]);
         let satisfied = goals.iter().map(|goal| goal.satisfied.clone()).collect();
         let (cx, meter) = self.start(cancel);
-        let outcomes = self.reach(&cx, &meter, program, satisfied, facts)?;
+        let outcomes = self.reach(&cx, &meter, loaded, satisfied, facts)?;
         Ok(goals.iter().map(|goal| goal.span).zip(outcomes).collect())
     }
 
-    /// Whether each set of locations is unreachable.
+    /// Whether each set of locations is unreachable. Each location must be that of a point of the module.
+    ///
     pub(crate) fn reach(
         &self,
         cx: &Cx,
         meter: &Arc<Meter>,
-        program: &Arc<Program>,
+        loaded: &Loaded,
         goals: Vec<Vec<NodeId>>,
         facts: &Facts,
     ) -> Result<Vec<Outcome>, Error> {
         if goals.is_empty() {
             return Ok(Vec::new());
         }
-        let check = |(id, targets): (u32, Vec<NodeId>)| Check {
+        // A location is reached if any of the points is that share it.
+        let (program, wanted) = (loaded.program(), BTreeSet::from_iter(goals.iter().flatten()));
+        let located =
+            program.checked.flow.points().filter_map(|it| Some((program.locate(it)?, it)));
+        let points = located.filter(|(location, _)| wanted.contains(location)).into_group_map();
+        let goals =
+            goals.iter().map(|goal| goal.iter().flat_map(|it| &points[it]).copied().collect());
+        let check = |(id, targets): (u32, Vec<PointId>)| Check {
             id: CheckId(id),
             kind: goal_kind(),
             span: program.func(program.main).span,
@@ -165,7 +176,7 @@ impl Verifier {
         let checks = Vec::from_iter((0..).zip(goals).map(check));
         let until = if checks.len() == 1 { Until::FirstViolation } else { Until::AllDecided };
         let silent = Self { until, invariants: false, observer: Arc::new(()), ..self.clone() };
-        let verification = silent.verify_with(cx, meter, program, &checks, facts)?;
+        let verification = silent.verify_with(cx, meter, loaded, &checks, facts)?;
         Ok(verification.checks.into_values().collect())
     }
 }

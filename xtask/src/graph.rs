@@ -181,6 +181,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "smt-itp",
             "cfa",
             "cfa-analysis",
+            "cfa-passes",
             "cpa-core",
             "cfa-interp",
             "cfa-smt",

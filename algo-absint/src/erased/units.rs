@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Type erasure for a domain with units.
 
-use cfa::{EdgeId, FuncId, NodeId, Program, Span};
+use cfa::{CheckedModule, EdgeId, FuncId, NodeId, Span};
 use cpa_core::domain::{Interpretable, Unit, Units};
 
 use super::State;
@@ -13,7 +13,7 @@ pub(crate) trait AnyUnits {
     fn apply_loop(&mut self, head: NodeId, entry: &State) -> Option<Vec<State>>;
     fn call(&mut self, edge: EdgeId, func: FuncId, entry: &mut State, is_exclusive: bool) -> Unit;
     fn returns(&mut self, unit: Unit, entry: State) -> Vec<State>;
-    fn invariants(&mut self, program: &Program) -> Vec<(Span, String)>;
+    fn invariants(&mut self, checked: &CheckedModule) -> Vec<(Span, String)>;
     fn refinements(&mut self) -> usize;
     fn reopen(&mut self, unit: Unit);
     fn is_stale(&mut self, unit: Unit) -> bool;
@@ -48,8 +48,8 @@ impl<D: Interpretable> AnyUnits for D {
         State::new_all::<D>(units(self).returns(unit, entry.take::<D>()))
     }
 
-    fn invariants(&mut self, program: &Program) -> Vec<(Span, String)> {
-        units(self).invariants(program)
+    fn invariants(&mut self, checked: &CheckedModule) -> Vec<(Span, String)> {
+        units(self).invariants(checked)
     }
 
     fn refinements(&mut self) -> usize {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 
 use cfa::objects::Check;
-use cfa::{FuncId, NodeId, ObjectOp, Op, Program};
+use cfa::{CheckedModule, FuncId, NodeId, ObjectOp, Op};
 use cfa_replay::{Advance, Concretisation, Execution, Mismatch};
 use cpa_core::domain::{Cfg, Interpretable};
 use cpa_core::{Cx, Invariants, Stop};
@@ -26,7 +26,7 @@ const MAX_WORK: usize = 2_000_000;
 pub(crate) struct Claims<'a> {
     pub(crate) domain: &'a dyn AnyDomain,
     pub(crate) functions: &'a Functions,
-    pub(crate) program: &'a Program,
+    pub(crate) checked: &'a CheckedModule,
     /// Its flattened log.
     pub(crate) log: &'a Log,
     /// The functions about which that says nothing.
@@ -55,7 +55,7 @@ struct Comparison<'a, D: Interpretable> {
 impl SelfCheck {
     /// Records a defect at a location, unless there is an earlier one.
     fn fail(&self, claims: &Claims<'_>, node: NodeId, why: &str) -> Stop {
-        let place = claims.program.location(claims.functions.span(node));
+        let place = claims.checked.location(claims.functions.span(node));
         Stop::Internal(self.failure.get_or_init(|| format!("{place}: {why}")).clone())
     }
 
@@ -94,14 +94,14 @@ impl SelfCheck {
             domain: claims.domain.get::<D>(),
             claims,
             states,
-            visits: vec![0; self.ir.module.graph.len()],
+            visits: vec![0; self.program.checked.module.graph.len()],
             dense: (DENSE_VISITS / self.points.len().max(1)).max(1),
             compared: 0,
             work: 0,
         };
         for inputs in &self.runs {
             cx.check()?;
-            let mut execution = Execution::new(&self.ir, &self.leaving, inputs);
+            let mut execution = Execution::new(&self.program, &self.leaving, inputs);
             comparison
                 .follow(&mut execution)
                 .map_err(|why| self.fail(claims, execution.node(), &why))?;
@@ -145,7 +145,7 @@ impl<D: Interpretable + Concretisation> Comparison<'_, D> {
     fn compare_states(&mut self, execution: &Execution<'_>) -> Result<(), Mismatch> {
         let node = execution.node();
         if !self.check.points.contains(&node)
-            || self.claims.unanalysed.contains(&self.check.ir.module.graph.func(node))
+            || self.claims.unanalysed.contains(&self.check.program.checked.module.graph.func(node))
         {
             return Ok(());
         }
@@ -166,8 +166,8 @@ impl<D: Interpretable + Concretisation> Comparison<'_, D> {
         let mut why =
             format!("a run lies in none of the {} abstract states: {reasons}", states.len());
         if let [state] = states[..] {
-            let Claims { domain, functions, program, .. } = self.claims;
-            let facts = domain.describe(state, program, functions.span(node));
+            let Claims { domain, functions, checked, .. } = self.claims;
+            let facts = domain.describe(state, checked, functions.span(node));
             why += &format!(" (the state is: {})", facts.join("; "));
         }
         Err(why)
@@ -175,8 +175,7 @@ impl<D: Interpretable + Concretisation> Comparison<'_, D> {
 
     fn compare_invariants(&self, execution: &Execution<'_>) -> Result<(), Mismatch> {
         let (invariants, node) = (self.claims.invariants, execution.node());
-        // Other nodes with the same image have no operation between them and the head.
-        let cases = self.check.ir.nodes[node.index()].map_or(&[][..], |head| invariants.at(head));
+        let cases = invariants.at(node);
         let holds = |&fact: &cfa::ExprId| {
             cfa::eval::eval(&invariants.exprs, fact, &mut |var| execution.variable(var).number)
                 != Ok(0)
@@ -190,7 +189,7 @@ impl<D: Interpretable + Concretisation> Comparison<'_, D> {
 
     /// Tests that not all guards of an edge are proved, at which a run fails.
     fn require_alarm(&self, edge: usize) -> Result<(), Mismatch> {
-        let op = &self.check.ir.module.graph.edges[edge].op;
+        let op = &self.check.program.checked.module.graph.edges[edge].op;
         let is_decisive = match op.as_object() {
             Some(ObjectOp::Check(Check::Guard { fault, .. })) if fault.is_reservation() => false,
             Some(ObjectOp::Check(check)) => {

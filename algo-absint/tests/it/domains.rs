@@ -259,7 +259,7 @@ fn proves<D: Interpretable>(text: &str, holes: [&str; 2], categories: &[Category
             analyser.refine(&cx, precision).unwrap();
         }
         assert!(check.tested().passes >= 6);
-        let feasible = analyser.feasible();
+        let feasible = analyser.feasible(&program);
         !targets.iter().any(|&target| feasible.reaches(&program, target))
     })
 }

@@ -19,11 +19,11 @@ fn check(functions: &str, body: &str, safe: &str, faulty: &str) {
             let program = crate::load(&text.replace('@', hole), &Category::DEFAULT, machine);
             let program = Arc::new(program);
             let mut analyser =
-                Analyser::with_domain(&program, cpa_memory::MemoryDomain::of(&program));
+                Analyser::with_domain(cpa_memory::MemoryDomain::of(&program.checked));
             for &precision in &PRECISIONS[..7] {
                 analyser.refine(&Cx::unlimited(), precision).unwrap();
             }
-            let feasible = analyser.feasible();
+            let feasible = analyser.feasible(&program);
             !program
                 .targets(&Property::of(&Category::DEFAULT))
                 .iter()
@@ -226,10 +226,10 @@ fn modular_pass_is_the_same_on_any_number_of_threads() {
     let text = format!("{} int main(void) {{ {calls} }}", String::from_iter((0..12).map(pair)));
     let program = Arc::new(crate::load(&text, &Category::DEFAULT, MachineModel::LP64));
     let open_lines = |workers| {
-        let domain = cpa_memory::MemoryDomain::of(&program);
-        let mut analyser = Analyser::with_domain(&program, domain).in_forks(workers);
+        let domain = cpa_memory::MemoryDomain::of(&program.checked);
+        let mut analyser = Analyser::with_domain(domain).in_forks(workers);
         analyser.refine(&Cx::unlimited(), Precision { inlined: 0, ..PRECISIONS[0] }).unwrap();
-        let (alarms, guards) = (analyser.alarms(), program.guards.iter());
+        let (alarms, guards) = (analyser.alarms(), program.checked.guards.iter());
         let open = guards.filter(|it| it.target.is_some_and(|target| alarms.contains_key(&target)));
         let open = open.filter(|guard| guard.fault == Fault::OutOfBoundsWrite);
         BTreeSet::from_iter(open.map(|guard| program.location(guard.span).line))

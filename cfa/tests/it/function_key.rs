@@ -10,8 +10,9 @@ fn keys(units: &[(&str, &str)]) -> Vec<String> {
     );
     let program = cfa_c::load(&sources, &Options::default()).unwrap();
     let edges = program.edges.iter().filter(|edge| program.text(edge.span).contains("/ n"));
-    let mut keys: Vec<String> =
-        edges.map(|edge| program.function_key(program.node(edge.src).func).to_string()).collect();
+    let mut keys: Vec<String> = edges
+        .map(|edge| program.checked.function_key(program.node(edge.src).func).to_string())
+        .collect();
     keys.sort();
     keys.dedup();
     keys

@@ -13,7 +13,7 @@ fn inner_declarations_hide_outer_ones() {
     let program = cfa_c::load(&[source], &Options::default()).unwrap();
     let names = |mark: &str| {
         let at = u32::try_from(text.find(mark).unwrap()).unwrap();
-        let found = program.names_at(0, at);
+        let found = program.checked.names_at(0, at);
         let shown = found.iter().map(|(var, name)| {
             format!(
                 "{}={}{}",

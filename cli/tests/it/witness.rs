@@ -39,7 +39,7 @@ fn compiled_with_checks(program: &Path, witness: &str) -> Result<usize, String> 
     let loaded =
         cfa_c::load(&[source], &cfa::Options::default()).map_err(|error| error.to_string())?;
     let claims = report::lint::read(witness).map_err(|problems| problems.join("\n"))?.invariants;
-    let checked = with_checks(&loaded, &loaded.sources, &claims)?;
+    let checked = with_checks(&loaded, &loaded.checked.sources, &claims)?;
     match complaint(&format!("void {VIOLATED}(void); {}", checked[0].text), model) {
         None => Ok(claims.len()),
         Some(why) => Err(why),

@@ -7,7 +7,7 @@
 
 use std::sync::Arc;
 
-use cfa::{ExprId, Exprs, Fault, FuncId, Program, Span};
+use cfa::{CheckedModule, ExprId, Exprs, Fault, FuncId, Program, Span};
 
 use super::{Cfg, Domain, Env, Units};
 use crate::PartitionKey;
@@ -84,7 +84,7 @@ pub trait Passes: Domain + Sized {
     }
 
     /// The facts of a state about what is in scope at a place, one on a line, for a person.
-    fn describe(&self, state: &Self::State, _program: &Program, _place: Span) -> Vec<String> {
+    fn describe(&self, state: &Self::State, _checked: &CheckedModule, _place: Span) -> Vec<String> {
         vec![format!("{state:?}")]
     }
 }

@@ -6,7 +6,7 @@ use numeric::Interval;
 
 /// Receives the faults that may occur at the current edge.
 pub trait Alarms {
-    /// Whether the program has a guard for the fault here.
+    /// Whether the module has a guard for the fault here.
     fn is_guarded(&self, fault: Fault) -> bool;
 
     /// Reports that the fault may occur.
@@ -61,14 +61,14 @@ pub enum Origin {
 
 impl Origin {
     /// The object by its name in the source, or by the place of its allocation.
-    pub fn describe(self, program: &cfa::Program, module: &cfa::Module) -> String {
+    pub fn describe(self, checked: &cfa::CheckedModule) -> String {
         match self {
             Self::Declared(object) => {
-                let name = &module.objects[object.index()].name;
+                let name = &checked.module.objects[object.index()].name;
                 format!("object `{}`", name.rsplit("::").next().unwrap_or_default())
             }
             Self::Allocated(edge) => {
-                let place = program.location(module.graph.edges[edge.index()].span);
+                let place = checked.location(checked.edge(edge).span);
                 format!("object allocated at {place}")
             }
         }

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use cfa::Derivation;
+use cfa::CheckedModule;
 use cfa::objects::Check;
 use cfa::{
     Edge, EdgeId, ExprId, Exprs, FuncId, Function, NodeId, ObjectOp, Op, Program, Var, VarId,
@@ -13,7 +13,7 @@ use cfa::{
 #[derive(Clone, Debug)]
 pub enum Cfg {
     /// Pointers are objects and offsets, and checks are operations.
-    Module(Arc<Derivation>),
+    Module(Arc<CheckedModule>),
     /// Pointers are integers, and checks are branches.
     Program(Arc<Program>),
 }
@@ -105,11 +105,11 @@ impl Cfg {
         }
     }
 
-    /// The location of the program that stands for one of this code.
-    pub fn image(&self, node: NodeId) -> Option<NodeId> {
+    /// The module, or the module from which the program is built.
+    pub fn checked(&self) -> &Arc<CheckedModule> {
         match self {
-            Self::Module(ir) => ir.nodes[node.index()],
-            Self::Program(_) => Some(node),
+            Self::Module(checked) => checked,
+            Self::Program(program) => &program.checked,
         }
     }
 }

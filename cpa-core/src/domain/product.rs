@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use cfa::{ExprId, Exprs, Fault, FuncId, Program, Span, Step, VarId};
+use cfa::{CheckedModule, ExprId, Exprs, Fault, FuncId, Program, Span, Step, VarId};
 
 use super::{
     CallKey, Candidates, Cfg, Domain, Env, Level, Modular, Passes, Question, Round, Setting,
@@ -131,8 +131,8 @@ impl<A: Passes, B: Passes> Passes for Product<A, B> {
         [self.0.conditions(a, func, exprs), self.1.conditions(b, func, exprs)].concat()
     }
 
-    fn describe(&self, (a, b): &Self::State, program: &Program, place: Span) -> Vec<String> {
-        [self.0.describe(a, program, place), self.1.describe(b, program, place)].concat()
+    fn describe(&self, (a, b): &Self::State, checked: &CheckedModule, place: Span) -> Vec<String> {
+        [self.0.describe(a, checked, place), self.1.describe(b, checked, place)].concat()
     }
 }
 

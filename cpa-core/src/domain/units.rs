@@ -5,7 +5,7 @@
 //! read. The domain keeps those, and any other unknowns that it needs. A unit is *stale* if something has
 //! grown that its last analysis has read. Once none is, those analyses cover all executions.
 
-use cfa::{EdgeId, FuncId, NodeId, Program, Span};
+use cfa::{CheckedModule, EdgeId, FuncId, NodeId, Span};
 use serde::{Deserialize, Serialize};
 
 use super::Modular;
@@ -54,7 +54,7 @@ pub trait Units<S> {
 
     /// After a pass, what holds of objects whenever they are not being changed: each condition in C, with
     /// a place that it concerns.
-    fn invariants(&self, program: &Program) -> Vec<(Span, String)>;
+    fn invariants(&self, checked: &CheckedModule) -> Vec<(Span, String)>;
 
     /// How often the domain has begun to track a new kind of fact. States from before that lack it.
     fn refinements(&self) -> usize;

@@ -141,11 +141,11 @@ impl IntervalProver {
         domain: D,
         precision: Precision,
     ) -> Result<Vec<Visit<D::State>>, Stop> {
-        let mut analyser = Analyser::with_domain(&self.program, domain);
+        let mut analyser = Analyser::with_domain(domain);
         let visits = analyser.loop_visits(cx, precision);
         self.steps += analyser.steps();
         let visits = visits?.ok_or_else(|| Stop::GaveUp("intervals find no invariants".into()))?;
-        let feasible = analyser.feasible();
+        let feasible = analyser.feasible(&self.program);
         match self.transfer.alarms().iter().find(|&&node| feasible.reaches(&self.program, node)) {
             Some(&node) => Err(self.transfer.stop_at(node)),
             None => Ok(visits),

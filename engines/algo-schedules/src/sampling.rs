@@ -161,7 +161,7 @@ impl<'p> Execution<'p> {
             });
         };
         let bias = *self.biases.entry(question.edge).or_insert_with(|| {
-            let op = &executor.program.derivation.module.graph.edges[question.edge].op;
+            let op = &executor.program.checked.module.graph.edges[question.edge].op;
             let is_choice = matches!(
                 op,
                 Op::Havoc { origin: HavocOrigin::Nondet { function }, .. } if Choice::of(function).is_some()

@@ -19,7 +19,7 @@
 //! let program = cfa_c::load(&[cfa::Source { name: "a.c".into(), text: text.into() }], &options)?.into();
 //! let mut analyser = algo_absint::Analyser::<cpa_threads::ThreadDomain>::new(&program).unwrap();
 //! analyser.refine(&cpa_core::Cx::unlimited(), algo_absint::INLINING).unwrap();
-//! let feasible = analyser.feasible();
+//! let feasible = analyser.feasible(&program);
 //! assert!(program.targets(&property).iter().all(|&target| !feasible.reaches(&program, target)));
 //! # Ok::<(), cfa_c::LoadError>(())
 //! ```
@@ -72,7 +72,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use cfa::{
-    Derivation, EdgeId, ExprKind, Fault, FuncId, ObjectId, Program, Scope, Span, Step, VarId,
+    CheckedModule, EdgeId, ExprKind, Fault, FuncId, ObjectId, Program, Scope, Span, Step, VarId,
 };
 use cfa_analysis::CallGraph;
 use cpa_core::PartitionKey;
@@ -95,7 +95,7 @@ use self::value::{ObjectName, ThreadName, Value, Widening};
 #[derive(Clone)]
 pub struct ThreadDomain {
     cfg: Cfg,
-    ir: Arc<Derivation>,
+    ir: Arc<CheckedModule>,
     calls: Arc<CallGraph>,
     checks_races: bool,
     is_synchronising: Vec<bool>,

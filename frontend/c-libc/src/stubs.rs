@@ -14,7 +14,7 @@ use crate::selection::{FILE, callees, declaration, defined_name};
 ///
 /// They are hidden from shared libraries, whose calls the counterexample does not have.
 pub fn reading_functions(program: &Program) -> String {
-    let Some(library) = program.sources.iter().find(|source| source.name == FILE) else {
+    let Some(library) = program.checked.sources.iter().find(|source| source.name == FILE) else {
         return String::new();
     };
     let (declarations, definitions) = library.text.split_once("\n\n").unwrap_or_default();

@@ -12,19 +12,20 @@
 //! The resulting [`Program`] satisfies the invariants of [`cfa::ir`], which debug builds check.
 //! Parsing is in [`c_syntax`], semantic analysis in [`c_sema`], the library in [`c_libc`].
 //!
-//! [`load`] consists of [`crate::link::parse`], [`crate::link::link`] and [`lower()`].
+//! [`load_module`] consists of [`crate::link::parse`], [`crate::link::link`] and [`lower()`].
 
 pub mod link;
 mod lower;
 
 use c_sema::{SemanticModel, layout, literals, symbols, types};
 use c_syntax::{ast, error};
-use cfa::{Options, Program, Source, verify};
+use cfa::{Options, Program, Source};
 use cfa_passes::{Lowered, NeedsExternalsInMemory};
 
 use crate::link::{Kept, Linked, link, parse, with_unused_bodies};
 
 pub use c_libc::modelled_functions;
+pub use cfa_passes::Loaded;
 pub use error::LoadError;
 
 /// Parses, links and lowers preprocessed translation units, given in link order.
@@ -35,22 +36,31 @@ pub use error::LoadError;
 /// and files of 2 GiB or more. A construct that parses but is not modelled is not an error: it
 /// becomes an [`Unsupported`](cfa::ir::Op::Unsupported) edge.
 pub fn load(sources: &[Source], options: &Options) -> Result<Program, LoadError> {
+    load_module(sources, options).map(Loaded::into_program)
+}
+
+/// Like [`load`], but the program is built only on demand.
+///
+/// # Errors
+///
+/// Those of [`load`].
+pub fn load_module(sources: &[Source], options: &Options) -> Result<Loaded, LoadError> {
     lower(link(sources, options, parse(sources, options, &[])?, Kept::All)?)
 }
 
-/// Like [`load`], for units without an entry function. One more source supplies it: an unsupported
+/// Like [`load_module`], for units without an entry function. One more source supplies it: an unsupported
 /// construct that stands for their client, after which each function that it may call has a call.
 ///
 /// # Errors
 ///
 /// Those of [`load`].
-pub fn load_library(sources: &[Source], options: &Options) -> Result<Program, LoadError> {
+pub fn load_library(sources: &[Source], options: &Options) -> Result<Loaded, LoadError> {
     let entry = "__cpa_library".to_owned();
     let client = Source {
         name: "<client>".into(),
         text: format!("void {entry}(void) {{ __cpa_client(); }}"),
     };
-    load(&[sources, &[client]].concat(), &Options { entry, ..options.clone() })
+    load_module(&[sources, &[client]].concat(), &Options { entry, ..options.clone() })
 }
 
 /// Like [`load`], but without the definitions that the entry function, constructors, destructors
@@ -63,7 +73,9 @@ pub fn load_reachable(sources: &[Source], options: &Options) -> Result<Program, 
     let load = |skipped| {
         lower(link(sources, options, parse(sources, options, skipped)?, Kept::Reachable)?)
     };
-    load(&with_unused_bodies(sources, options, &[], &[])?).or_else(|_| load(&[]))
+    load(&with_unused_bodies(sources, options, &[], &[])?)
+        .or_else(|_| load(&[]))
+        .map(Loaded::into_program)
 }
 
 /// Analyses the units, adds the models of the C library that they need, and lowers all of them.
@@ -71,16 +83,10 @@ pub fn load_reachable(sources: &[Source], options: &Options) -> Result<Program, 
 /// # Errors
 ///
 /// False static assertions, invalid types and statements, and missing interrupt handlers.
-pub fn lower(linked: Linked<'_>) -> Result<Program, LoadError> {
-    let program = lower_then(linked, |lowered, sites| {
-        lowered.into_program(|finished, dead_stores| sites.finish(finished, dead_stores))
-    })?;
-    if cfg!(debug_assertions)
-        && let Err(problem) = verify::verify(&program)
-    {
-        panic!("the lowering broke an invariant: {problem}");
-    }
-    Ok(program)
+pub fn lower(linked: Linked<'_>) -> Result<Loaded, LoadError> {
+    lower_then(linked, |lowered, sites| {
+        lowered.load(Box::new(|finished, dead_stores| sites.finish(finished, dead_stores)))
+    })
 }
 
 /// The module to which [`load`] applies the passes, for their tests.

@@ -10,7 +10,7 @@
 //! let source = cfa::Source { name: "wrapper.c".into(), text: text.into() };
 //! let program = cfa_c::load(&[source], &cfa::Options::default())?;
 //!
-//! let tables = cpa_heap_tables::Tables::new(&program);
+//! let tables = cpa_heap_tables::Tables::new(&program.checked);
 //! assert!(tables.allocators.iter().any(|&func| &*program.func(func).name == "wrapper"));
 //! # Ok::<(), cfa_c::LoadError>(())
 //! ```
@@ -22,8 +22,8 @@ use std::collections::BTreeSet;
 
 use cfa::objects::Check;
 use cfa::{
-    AllocKind, CmpOp, Construct, EdgeId, ExprId, ExprKind, Fault, FuncId, FunctionRole,
-    HavocOrigin, Module, NodeId, ObjectId, ObjectOp, Op, PointerExpr, Program, Scope, VarId,
+    AllocKind, CheckedModule, CmpOp, Construct, EdgeId, ExprId, ExprKind, Fault, FuncId,
+    FunctionRole, HavocOrigin, Module, NodeId, ObjectId, ObjectOp, Op, PointerExpr, Scope, VarId,
     maps_memory, sends_bytes,
 };
 use cfa_analysis::{CallGraph, Interference};
@@ -123,8 +123,8 @@ pub struct Tables {
 
 impl Tables {
     /// The properties of the module of a program, in time that is about linear in its size.
-    pub fn new(program: &Program) -> Self {
-        let module = &program.derivation.module;
+    pub fn new(checked: &CheckedModule) -> Self {
+        let module = &checked.module;
         let edges = module.reachable_edges();
         let operations = edges.iter().map(|&at| (module.func_of(at), &module.graph.edges[at].op));
         let calls = CallGraph::from_operations(module.funcs.len(), operations);
@@ -274,11 +274,11 @@ impl Tables {
                 .iter()
                 .filter_map(|&at| Some((module.func_of(at), Interrupt::at(module, at)?)))
                 .collect(),
-            may_execute_data: program.calls.iter().any(|(name, ..)| maps_memory(name)),
-            checks_overlap: program.options.faults.contains(&Fault::OverlappingCopy),
-            outputs: outputs(program, &edges),
+            may_execute_data: checked.calls.iter().any(|(name, ..)| maps_memory(name)),
+            checks_overlap: checked.options.faults.contains(&Fault::OverlappingCopy),
+            outputs: outputs(checked, &edges),
             sizes,
-            interference: Interference::new(program),
+            interference: Interference::new(checked),
         }
     }
 }
@@ -338,9 +338,9 @@ fn changes_lifetime(op: &Op) -> bool {
 }
 
 /// Those of some edges that check a buffer which a call of `fwrite` or the like reads.
-fn outputs(program: &Program, edges: &[usize]) -> FxHashSet<EdgeId> {
-    let calls = Vec::from_iter(program.calls.iter().filter(|(name, ..)| sends_bytes(name)));
-    let all = &program.derivation.module.graph.edges;
+fn outputs(checked: &CheckedModule, edges: &[usize]) -> FxHashSet<EdgeId> {
+    let calls = Vec::from_iter(checked.calls.iter().filter(|(name, ..)| sends_bytes(name)));
+    let all = &checked.module.graph.edges;
     let stream_of = |edge: &cfa::Edge| match edge.op.as_object() {
         Some(&ObjectOp::Check(Check::Stream(stream))) => Some(stream),
         _ => None,

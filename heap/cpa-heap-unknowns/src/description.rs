@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The relations between fields, and the variants of tagged unions, as conditions in C, for a reviewer.
 
-use cfa::{Op, Program, Span};
+use cfa::{CheckedModule, Op, Span};
 use cpa_heap_values::flags::{FieldId, Flags};
 use cpa_heap_values::tags::Variant;
 use cpa_heap_values::targets::{Class, Place};
@@ -23,13 +23,13 @@ impl Heap {
     }
 
     /// The name of a variable, or else the member as a load spells it.
-    fn name(&self, program: &Program, field: FieldId) -> Option<String> {
+    fn name(&self, checked: &CheckedModule, field: FieldId) -> Option<String> {
         let data = self.field(field);
         let name = match data.read_at {
             _ if data.place.class == Class::GLOBALS => {
                 &self.module().vars[Self::variable_at(data.place.first).index()].name
             }
-            Some(span) => program.text(span).trim(),
+            Some(span) => checked.text(span).trim(),
             None => return None,
         };
         let is_in_name = |c: char| c.is_alphanumeric() || c == '_';
@@ -37,9 +37,9 @@ impl Heap {
         (!name.is_empty()).then(|| name.to_owned())
     }
 
-    fn describe(&self, program: &Program, relation: &Relation) -> Option<(Span, String)> {
+    fn describe(&self, checked: &CheckedModule, relation: &Relation) -> Option<(Span, String)> {
         let Bound::AtMost(excess) = relation.bounds.excess else { return None };
-        let [lesser, greater] = relation.fields.map(|field| self.name(program, field));
+        let [lesser, greater] = relation.fields.map(|field| self.name(checked, field));
         let (lesser, greater) = (lesser?, greater?);
         let slack = match excess {
             0 => String::new(),
@@ -65,19 +65,19 @@ impl Heap {
                 }
             }
         };
-        Some(self.located(program, relation.fields, condition))
+        Some(self.located(checked, relation.fields, condition))
     }
 
     /// The conditions under which a member of a tagged union is a pointer to a live object.
-    fn describe_variants(&self, program: &Program, field: FieldId) -> Vec<(Span, String)> {
+    fn describe_variants(&self, checked: &CheckedModule, field: FieldId) -> Vec<(Span, String)> {
         let Field { place, hull, variants, .. } = self.field(field);
         let class = self.class(place.class);
         let is_tag =
             |&other: &FieldId| class.tag.is_some_and(|tag| tag.includes(self.field(other).place));
-        let named = |other: FieldId| Some((other, self.name(program, other)?));
+        let named = |other: FieldId| Some((other, self.name(checked, other)?));
         let (Some((tag, tag_name)), Some(member)) = (
             class.fields.iter().copied().filter(is_tag).find_map(named),
-            self.name(program, field),
+            self.name(checked, field),
         ) else {
             return Vec::new();
         };
@@ -96,13 +96,13 @@ impl Heap {
                 hull.room
             )
         };
-        values.map(|value| self.located(program, [field, tag], condition(value))).collect()
+        values.map(|value| self.located(checked, [field, tag], condition(value))).collect()
     }
 
     /// A condition on two fields, with the objects that have them and a place where one is read.
     fn located(
         &self,
-        program: &Program,
+        checked: &CheckedModule,
         fields: [FieldId; 2],
         condition: String,
     ) -> (Span, String) {
@@ -111,7 +111,7 @@ impl Heap {
         let holder = class.origin.filter(|_| class.declared().is_none());
         let text = match holder {
             Some(origin) => {
-                format!("in each {}: {condition}", origin.describe(program, self.module()))
+                format!("in each {}: {condition}", origin.describe(checked))
             }
             None => condition,
         };
@@ -119,11 +119,11 @@ impl Heap {
     }
 
     /// The relations that hold, each with a place where one of its fields is read.
-    pub fn invariants(&self, program: &Program) -> Vec<(Span, String)> {
-        let described = self.relations.iter().filter_map(|it| self.describe(program, it));
+    pub fn invariants(&self, checked: &CheckedModule) -> Vec<(Span, String)> {
+        let described = self.relations.iter().filter_map(|it| self.describe(checked, it));
         let fields = (0..self.fields.len() as u32).map(FieldId);
         let described =
-            described.chain(fields.flat_map(|field| self.describe_variants(program, field)));
+            described.chain(fields.flat_map(|field| self.describe_variants(checked, field)));
         described.unique_by(|(_, text)| text.clone()).collect()
     }
 }

@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use cfa::{Derivation, EdgeId, IntTy, Module, ObjectId, Scope, Span, VarId};
+use cfa::{CheckedModule, EdgeId, IntTy, Module, ObjectId, Scope, Span, VarId};
 use cpa_core::domain::{Origin, Readers, Schedule, Unit};
 use cpa_heap_tables::Tables;
 use cpa_heap_values::flags::{FieldId, FlagVector, Flags};
@@ -109,7 +109,7 @@ impl Field {
 #[derive(Clone)]
 pub struct Heap {
     /// The module, and how the program is derived from it.
-    pub ir: Arc<Derivation>,
+    pub ir: Arc<CheckedModule>,
     /// The static properties of the module.
     pub tables: Arc<Tables>,
     /// Whether states are kept small, so that the pass ends sooner.
@@ -150,7 +150,7 @@ pub struct Heap {
 
 impl Heap {
     /// The unknowns at the start of a pass: the declared objects, without fields.
-    pub fn new(ir: Arc<Derivation>, tables: Arc<Tables>) -> Self {
+    pub fn new(ir: Arc<CheckedModule>, tables: Arc<Tables>) -> Self {
         let classes = declared_classes(&ir.module, &tables);
         Self {
             word: ir.module.machine.size_type(),

@@ -14,8 +14,8 @@
 //!
 //! let source = cfa::Source { name: "a.c".into(), text: "int main(void) {}".into() };
 //! let program = cfa_c::load(&[source], &cfa::Options::default())?;
-//! let tables = Arc::new(cpa_heap_tables::Tables::new(&program));
-//! let mut heap = Heap::new(Arc::clone(&program.derivation), tables);
+//! let tables = Arc::new(cpa_heap_tables::Tables::new(&program.checked));
+//! let mut heap = Heap::new(Arc::clone(&program.checked), tables);
 //! heap.add_unit();
 //!
 //! let field = heap.field_at(Place::scalar(Class::GLOBALS, 0, 4));

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use cfa::{Derivation, EdgeId, Fault, FuncId, Op, Program, Step, VarId};
+use cfa::{CheckedModule, EdgeId, Fault, FuncId, Op, Program, Step, VarId};
 use cpa_core::PartitionKey;
 use cpa_core::domain::{Cfg, Detail, Domain, Env, Level, Passes, Setting, Simple, Unit, Units};
 use cpa_heap_tables::Tables;
@@ -55,15 +55,15 @@ pub struct HeapDomain {
 
 impl HeapDomain {
     /// The domain for the module of a program; `None` unless its memory accesses are checked.
-    pub fn of(program: &Program) -> Option<Self> {
-        if !REQUIRED_CHECKS.iter().all(|fault| program.options.faults.contains(fault)) {
+    pub fn of(checked: &Arc<CheckedModule>) -> Option<Self> {
+        if !REQUIRED_CHECKS.iter().all(|fault| checked.options.faults.contains(fault)) {
             return None;
         }
-        Some(Self::empty(Arc::clone(&program.derivation), Arc::new(Tables::new(program))))
+        Some(Self::empty(Arc::clone(checked), Arc::new(Tables::new(checked))))
     }
 
     /// The domain before a pass, with the start of the program as its only unit.
-    fn empty(ir: Arc<Derivation>, tables: Arc<Tables>) -> Self {
+    fn empty(ir: Arc<CheckedModule>, tables: Arc<Tables>) -> Self {
         let mut domain = Self {
             cfg: Cfg::Module(Arc::clone(&ir)),
             heap: Heap::new(ir, tables),
@@ -325,7 +325,7 @@ impl Simple for HeapDomain {
 
 impl Passes for HeapDomain {
     fn new(program: &Arc<Program>, cfg: &Cfg) -> Option<Self> {
-        Self::of(program).filter(|_| matches!(cfg, Cfg::Module(_)))
+        Self::of(&program.checked).filter(|_| matches!(cfg, Cfg::Module(_)))
     }
 
     fn begin_pass(&mut self, setting: Setting) {

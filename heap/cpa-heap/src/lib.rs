@@ -24,10 +24,10 @@
 //! let source = Source { name: "list.c".into(), text: text.into() };
 //! let program = Arc::new(cfa_c::load(&[source], &options)?);
 //!
-//! let domain = cpa_heap::HeapDomain::of(&program).expect("accesses are checked");
-//! let mut analyser = Analyser::with_domain(&program, domain);
+//! let domain = cpa_heap::HeapDomain::of(&program.checked).expect("accesses are checked");
+//! let mut analyser = Analyser::with_domain(domain);
 //! analyser.refine(&cpa_core::Cx::unlimited(), UNITS).expect("there is no limit");
-//! let feasible = analyser.feasible();
+//! let feasible = analyser.feasible(&program);
 //! assert!(!program.targets(&property).iter().any(|&node| feasible.reaches(&program, node)));
 //! # Ok::<(), cfa_c::LoadError>(())
 //! ```

@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
-use cfa::{Derivation, Program};
+use cfa::CheckedModule;
 use cfa_analysis::outline::Correspondence;
 use cpa_core::domain::Unit;
 use cpa_heap_unknowns::{Heap, Restoration, SavedHeap};
@@ -41,7 +41,7 @@ pub struct SavedFixpoint {
 
 /// Where the passes over one program find the fixpoints of an earlier version, or leave their own.
 pub struct FixpointStore {
-    ir: Arc<Derivation>,
+    ir: Arc<CheckedModule>,
     /// `None` if there is no earlier version.
     edit: Option<Correspondence>,
     fixpoints: Mutex<Vec<Arc<SavedFixpoint>>>,
@@ -49,17 +49,17 @@ pub struct FixpointStore {
 
 impl FixpointStore {
     /// A store that keeps the first fixpoint of each precision.
-    pub fn empty(program: &Program) -> Self {
-        Self { ir: Arc::clone(&program.derivation), edit: None, fixpoints: Mutex::default() }
+    pub fn empty(checked: &Arc<CheckedModule>) -> Self {
+        Self { ir: Arc::clone(checked), edit: None, fixpoints: Mutex::default() }
     }
 
     /// A store whose passes start from the `fixpoints` of the version before an `edit`. It keeps no others.
     pub fn of_earlier(
-        program: &Program,
+        checked: &Arc<CheckedModule>,
         edit: Correspondence,
         fixpoints: Vec<Arc<SavedFixpoint>>,
     ) -> Self {
-        Self { edit: Some(edit), fixpoints: Mutex::new(fixpoints), ..Self::empty(program) }
+        Self { edit: Some(edit), fixpoints: Mutex::new(fixpoints), ..Self::empty(checked) }
     }
 
     /// The fixpoints that it has.

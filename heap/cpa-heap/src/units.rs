@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use cfa::{EdgeId, FuncId, NodeId, Program, Scope, Span, VarId};
+use cfa::{CheckedModule, EdgeId, FuncId, NodeId, Scope, Span, VarId};
 use cpa_core::domain::{Readers, Unit, Units};
 use cpa_heap_unknowns::{Heap, Kind};
 use cpa_heap_values::flags::{Changes, FlagVector, Flags};
@@ -540,8 +540,8 @@ impl Units<State> for HeapDomain {
         states
     }
 
-    fn invariants(&self, program: &Program) -> Vec<(Span, String)> {
-        self.heap.invariants(program)
+    fn invariants(&self, checked: &CheckedModule) -> Vec<(Span, String)> {
+        self.heap.invariants(checked)
     }
 
     fn refinements(&self) -> usize {

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use cfa::{FuncId, Module, Op, Program};
+use cfa::{CheckedModule, FuncId, Module, Op, Program};
 
 /// Which functions each function calls, whether or not the call site is reachable.
 #[derive(Clone, Debug)]
@@ -23,6 +23,13 @@ impl CallGraph {
     pub fn of_module(module: &Module) -> Self {
         let operations = module.graph.edges.iter().map(|it| (module.graph.func(it.src), &it.op));
         Self::from_operations(module.funcs.len(), operations)
+    }
+
+    /// The call graph of a checked module, without the calls to which no path leads in their functions.
+    pub fn of_checked(checked: &CheckedModule) -> Self {
+        let calls =
+            checked.flow.calls().map(|(link, callee)| (checked.flow.func(link.src), callee));
+        Self::from_calls(checked.module.funcs.len(), calls)
     }
 
     /// The call graph of a number of `functions`, from each operation with the function it is in.

@@ -8,8 +8,8 @@
 use std::collections::BTreeSet;
 
 use cfa::{
-    Construct, ExprId, ExprKind, FuncId, Linkage, Module, ObjectId, ObjectOp, Op, PointerExpr,
-    Program, Role, Scope, VarId, is_long_jump, returns_twice,
+    CheckedModule, Construct, ExprId, ExprKind, FuncId, Linkage, Module, ObjectId, ObjectOp, Op,
+    PointerExpr, Role, Scope, VarId, is_long_jump, returns_twice,
 };
 use fixedbitset::FixedBitSet;
 use rustc_hash::FxHashSet;
@@ -109,8 +109,8 @@ impl Writes {
 
 impl Interference {
     /// Analyses the module of a program.
-    pub fn new(program: &Program) -> Self {
-        let module = &program.derivation.module;
+    pub fn new(checked: &CheckedModule) -> Self {
+        let module = &checked.module;
         let edges = &module.graph.edges;
         let calls = CallGraph::of_module(module);
         let taken = taken_functions(module);
@@ -151,7 +151,7 @@ impl Interference {
             let func = module.graph.func(edge.src);
             if startup.contains(at) {
                 if let Op::Assign { var, .. } = edge.op
-                    && program.is_users(edge.span)
+                    && checked.is_users(edge.span)
                 {
                     defined.insert(var);
                 }
@@ -211,8 +211,8 @@ impl Interference {
             later: calls.reachable(called_after(module, &starts)),
             has_start: !starts.is_empty(),
             may_free: is_lasting || by_callable.frees || taken.iter().any(is_undefined),
-            may_jump: program.mentions.iter().any(is_jump)
-                || is_lasting && program.mentions.iter().any(|(name, _)| returns_twice(name))
+            may_jump: checked.mentions.iter().any(is_jump)
+                || is_lasting && checked.mentions.iter().any(|(name, _)| returns_twice(name))
                 || taken.iter().any(|func| is_long_jump(&module.funcs[func.index()].name)),
             callable,
         }

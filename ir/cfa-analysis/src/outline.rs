@@ -22,7 +22,7 @@
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use cfa::{EdgeId, FuncId, ObjectId, Program, VarId};
+use cfa::{CheckedModule, EdgeId, FuncId, ObjectId, VarId};
 use rustc_hash::{FxHashMap, FxHashSet};
 use serde::{Deserialize, Serialize};
 
@@ -72,8 +72,8 @@ pub struct Outline {
 impl Outline {
     /// The outline of the module of a program. A variable keeps its name only with its type, an object
     /// with its size and alignment, and an edge with its function and its operation.
-    pub fn of(program: &Program) -> Self {
-        let (module, mut namer) = (&program.derivation.module, Namer::default());
+    pub fn of(checked: &CheckedModule) -> Self {
+        let (module, mut namer) = (&checked.module, Namer::default());
         let functions = module.funcs.iter().map(|func| namer.name(("function", &func.name)));
         let functions = Vec::from_iter(functions);
         let variables = module.vars.iter().map(|var| namer.name(("variable", &var.name, var.ty)));

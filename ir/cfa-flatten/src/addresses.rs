@@ -4,17 +4,18 @@
 use cfa::exprs::canonical;
 use cfa::ir::ShortList;
 use cfa::{BinOp, ExprId, ExprKind, Exprs, Module, Object, ObjectOp, Op, PointerExpr};
+use fixedbitset::FixedBitSet;
 
 /// The relation between the expressions before and after [`flatten`].
-pub struct Flat {
+pub(crate) struct Flat {
     /// The new id of each old expression.
-    pub images: Vec<ExprId>,
+    pub(crate) images: Vec<ExprId>,
     /// What each new expression was; see [`cfa::Program::as_pointer`].
-    pub pointers: Vec<Option<PointerExpr>>,
+    pub(crate) pointers: Vec<Option<PointerExpr>>,
 }
 
 /// Replaces all pointer expressions by integer arithmetic, in a new store.
-pub fn flatten(module: &mut Module) -> Flat {
+pub(crate) fn flatten(module: &mut Module) -> Flat {
     let old = std::mem::take(&mut module.exprs);
     module.exprs = Exprs::with_capacity(old.len());
     let mut images: Vec<ExprId> = Vec::with_capacity(old.len());
@@ -73,8 +74,50 @@ fn integer(exprs: &mut Exprs, objects: &[Object], expr: &cfa::Expr, operands: &[
     }
 }
 
+/// Tells which conditions of a module [`flatten`] will make constant, such as `&a[1] == &b[1]`.
+pub(crate) struct Folder<'m> {
+    module: &'m Module,
+    /// The expressions that contain a pointer expression. The others are folded already.
+    with_pointers: FixedBitSet,
+    flat: Exprs,
+    images: Vec<Option<ExprId>>,
+}
+
+impl<'m> Folder<'m> {
+    pub(crate) fn new(module: &'m Module) -> Self {
+        let exprs = &module.exprs;
+        let mut with_pointers = FixedBitSet::with_capacity(exprs.len());
+        for id in exprs.ids() {
+            if matches!(exprs.get(id).kind, ExprKind::Pointer(_))
+                || exprs.operands(id).any(|operand| with_pointers.contains(operand.index()))
+            {
+                with_pointers.insert(id.index());
+            }
+        }
+        Self { module, with_pointers, flat: Exprs::new(), images: vec![None; exprs.len()] }
+    }
+
+    /// Whether a condition holds, if it is constant in the program.
+    pub(crate) fn truth(&mut self, cond: ExprId) -> Option<bool> {
+        if !self.with_pointers.contains(cond.index()) {
+            return self.module.exprs.as_truth(cond);
+        }
+        let image = self.image(cond);
+        self.flat.as_truth(image)
+    }
+
+    fn image(&mut self, id: ExprId) -> ExprId {
+        if let Some(image) = self.images[id.index()] {
+            return image;
+        }
+        let Module { exprs, objects, .. } = self.module;
+        let operands = ShortList::from_iter(exprs.operands(id).map(|operand| self.image(operand)));
+        *self.images[id.index()].insert(integer(&mut self.flat, objects, exprs.get(id), &operands))
+    }
+}
+
 /// Restores the normal form of the branches whose conditions have been simplified.
-pub fn normalise_branches(module: &mut Module) {
+pub(crate) fn normalise_branches(module: &mut Module) {
     let leaving = module.graph.leaving();
     for node in 0..module.graph.len() {
         let &[yes, no] = leaving.of(node) else { continue };

@@ -6,22 +6,34 @@
 
 use std::collections::BTreeSet;
 
+use cfa::ir::ShortList;
 use cfa::objects::Check;
-use cfa::{Edge, ExprId, FuncId, Guard, HavocOrigin, IntTy, Module, NodeId, ObjectOp, Op, Scope};
+use cfa::{
+    Edge, ExprId, Fault, FuncId, Guard, HavocOrigin, IntTy, Module, NodeId, ObjectOp, Op, Scope,
+};
 use rustc_hash::FxHashMap;
 
 use cfa::cursor::Builder;
 
-/// Removes all operations of the object-level IR. Returns the reachable guards, each with its edge.
-pub fn expand(module: &mut Module) -> Vec<(Guard, usize)> {
-    let (mut reachable, mut models) = (vec![false; module.graph.edges.len()], Models::default());
-    for at in module.reachable_edges() {
-        reachable[at] = true;
-        if let Op::Call { callee, .. } = module.graph.edges[at].op {
-            models.calls.entry(callee).or_default().push(at);
-        }
-    }
-    let mut guards = Vec::new();
+/// The branches that have replaced the reachable operations, in the order of their edges.
+pub(crate) struct Expansion {
+    /// The guards, each with its edge.
+    pub(crate) guards: Vec<(Guard, usize)>,
+    /// The node before each unsupported construct that had a condition; `None` if that is false.
+    pub(crate) unsupported: Vec<Option<NodeId>>,
+}
+
+/// Whether a guard keeps a branch past it, even if it always fails.
+pub(crate) fn needs_branch(fault: Fault, is_fatal: bool) -> bool {
+    is_fatal || fault.is_reservation()
+}
+
+/// Removes all operations of the object-level IR.
+pub(crate) fn expand(module: &mut Module) -> Expansion {
+    let (mut reachable, edges) = (vec![false; module.graph.edges.len()], module.reachable_edges());
+    edges.iter().for_each(|&at| reachable[at] = true);
+    let mut models = Models::new(module, &edges);
+    let (mut guards, mut unsupported) = (Vec::new(), Vec::new());
     for (at, is_reachable) in reachable.into_iter().enumerate() {
         let edge = &mut module.graph.edges[at];
         let op = match &edge.op {
@@ -38,14 +50,22 @@ pub fn expand(module: &mut Module) -> Vec<(Guard, usize)> {
         match op {
             _ if !is_reachable => {}
             ObjectOp::When(cond, op) => {
-                Builder::after(module, at, |code| code.when(cond, |code| code.emit(op)));
+                let (is_unsupported, mut start) = (matches!(op, Op::Unsupported { .. }), None);
+                Builder::after(module, at, |code| {
+                    code.when(cond, |code| {
+                        start = Some(code.current);
+                        code.emit(op);
+                    });
+                });
+                if is_unsupported {
+                    unsupported.push(start);
+                }
             }
             ObjectOp::Check(Check::Guard { fault, span, cond, operands, is_fatal }) => {
                 let Edge { src, dst, span: place, .. } = *edge;
                 let [test, failed] = [(); 2].map(|()| module.graph.node(module.func_of(at), false));
                 module.graph.edges[at].dst = test;
-                let needs_branch = is_fatal || fault.is_reservation();
-                if needs_branch && module.exprs.as_truth(cond) == Some(true) {
+                if needs_branch(fault, is_fatal) && module.exprs.as_truth(cond) == Some(true) {
                     // A branch on a variable keeps what follows in the graph, so that its checks
                     // are listed. It also leaves a way past a target that a domain proves harmless.
                     let scope = Scope::Local(module.func_of(at));
@@ -66,12 +86,11 @@ pub fn expand(module: &mut Module) -> Vec<(Guard, usize)> {
         }
     }
     pad_dead_calls(module);
-    guards
+    Expansion { guards, unsupported }
 }
 
 /// The calls that lead into library models.
-#[derive(Default)]
-struct Models {
+pub(crate) struct Models {
     /// The call edges of each function.
     calls: FxHashMap<FuncId, Vec<usize>>,
     /// The parameter of each model that holds the index of the user's call edge.
@@ -79,6 +98,27 @@ struct Models {
 }
 
 impl Models {
+    /// Finds the calls among the reachable `edges`.
+    pub(crate) fn new(module: &Module, edges: &[usize]) -> Self {
+        let mut calls: FxHashMap<FuncId, Vec<usize>> = FxHashMap::default();
+        for &at in edges {
+            if let Op::Call { callee, .. } = module.graph.edges[at].op {
+                calls.entry(callee).or_default().push(at);
+            }
+        }
+        Self { calls, parameters: FxHashMap::default() }
+    }
+
+    /// The calls for each of which a guard in a function counts, the last edge first. A guard in the user's
+    /// code counts once, for no call.
+    pub(crate) fn contexts(&self, module: &Module, func: FuncId) -> ShortList<Option<usize>> {
+        if module.is_model(func) {
+            self.calls_by_user(module, func).into_iter().rev().map(Some).collect()
+        } else {
+            ShortList::from_slice(&[None])
+        }
+    }
+
     /// Connects `failed` to the targets of a guard, and those to `next` unless it is fatal.
     fn dispatch(
         &mut self,
@@ -88,16 +128,13 @@ impl Models {
         next: NodeId,
     ) -> Vec<Guard> {
         let func = module.graph.func(failed);
-        let mut calls = vec![None];
-        if module.is_model(func) {
-            calls = self.calls_by_user(module, func).into_iter().map(Some).collect();
-        }
+        let mut calls = self.contexts(module, func).into_iter().peekable();
         let mut guards = Vec::new();
-        while let Some(call) = calls.pop() {
+        while let Some(call) = calls.next() {
             let (target, otherwise) =
                 (module.graph.node(func, true), module.graph.node(func, false));
             let cond = match call {
-                Some(call) if !calls.is_empty() => {
+                Some(call) if calls.peek().is_some() => {
                     let caller = self.parameter(module, func);
                     module.exprs.equals(caller, call as i128)
                 }

@@ -14,6 +14,7 @@ use cfa::{
     VarId,
 };
 use cfa_analysis::memory::{Offset, Partition, Pointer, Provenance};
+use fixedbitset::FixedBitSet;
 use rustc_hash::FxHashSet;
 
 /// The size in bytes up to which an object is taken for a scalar.
@@ -51,6 +52,7 @@ pub(crate) fn confine(
     module: &mut Module,
     undefined: &BTreeSet<ObjectId>,
     partition: &Partition,
+    provenance: &mut Provenance,
     valid: &FxHashSet<usize>,
 ) {
     if undefined.is_empty() {
@@ -58,17 +60,20 @@ pub(crate) fn confine(
     }
     let edges = module.reachable_edges();
     let startup = FxHashSet::from_iter(module.startup_edges());
-    let provenance = Provenance::new(module, partition.regions.len(), &edges, &startup);
+    provenance.update(module, partition.regions.len(), &edges, &startup);
     let finder = Finder::new(module, provenance, undefined);
     // The two edges of a branch have the same condition.
+    let mut visited = FixedBitSet::with_capacity(module.graph.len());
     let mut suspects = BTreeMap::<NodeId, Vec<Suspect>>::new();
     for at in edges {
-        if !(startup.contains(&at) || valid.contains(&at) || partition.same_object.contains(&at)) {
-            let cfa::Edge { src, op, .. } = module.graph.edges[at].clone();
-            suspects.entry(src).or_insert_with(|| finder.suspects(module, &op));
+        let src = module.graph.edges[at].src;
+        let is_exempt =
+            startup.contains(&at) || valid.contains(&at) || partition.same_object.contains(&at);
+        if !is_exempt && !visited.put(src.index()) {
+            let found = finder.suspects(module, &module.graph.edges[at].op.clone());
+            suspects.extend((!found.is_empty()).then_some((src, found)));
         }
     }
-    suspects.retain(|_, found| !found.is_empty());
     let leaving = module.graph.leaving();
     for (node, found) in suspects {
         let edges = leaving.of(node.index());
@@ -82,18 +87,20 @@ pub(crate) fn confine(
 }
 
 /// Finds the suspect uses by the points-to sets.
-struct Finder<'u> {
-    provenance: Provenance,
-    undefined: &'u BTreeSet<ObjectId>,
+struct Finder<'p> {
+    provenance: &'p Provenance,
+    /// The abstract objects of the undefined objects.
+    undefined: FixedBitSet,
     /// Those that may mark a place in memory: scalars, and the objects that a pointer steps over as
     /// over an element of an array. An index beyond any other is an error of the program.
     markers: BTreeSet<ObjectId>,
 }
 
-impl<'u> Finder<'u> {
-    fn new(module: &Module, provenance: Provenance, undefined: &'u BTreeSet<ObjectId>) -> Self {
+impl<'p> Finder<'p> {
+    fn new(module: &Module, provenance: &'p Provenance, undefined: &BTreeSet<ObjectId>) -> Self {
         let size = |object: &ObjectId| module.objects[object.index()].size;
         let scalars = undefined.iter().copied().filter(|object| size(object) <= SCALAR_BYTES);
+        let undefined = undefined.iter().copied().map(Provenance::declared).collect();
         let mut finder = Self { provenance, undefined, markers: scalars.collect() };
         let signed = cfa::IntTy { signed: true, ..module.machine.size_type() };
         for id in module.exprs.ids() {
@@ -112,9 +119,8 @@ impl<'u> Finder<'u> {
 
     /// The undefined objects that a pointer may have.
     fn targets(&self, pointer: &Pointer) -> Vec<ObjectId> {
-        let declared =
-            pointer.objects().filter_map(|object| self.provenance.objects[object].declared);
-        declared.filter(|object| self.undefined.contains(object)).collect()
+        let undefined = pointer.targets.among(&self.undefined);
+        undefined.filter_map(|object| self.provenance.objects[object].declared).collect()
     }
 
     fn suspects(&self, module: &mut Module, op: &Op) -> Vec<Suspect> {
@@ -186,7 +192,8 @@ fn uses(module: &mut Module, op: &Op) -> Vec<(ExprId, Use)> {
     }
     let (mut open, mut seen) = (op.operands(), FxHashSet::default());
     while let Some(id) = open.pop() {
-        if !seen.insert(id) {
+        // A leaf uses no pointer.
+        if module.exprs.depth(id) == 1 || !seen.insert(id) {
             continue;
         }
         match module.exprs.get(id).kind {

@@ -5,9 +5,11 @@
 //! into two of them that may overlap are equal or not by an unmodelled choice.
 
 use std::collections::BTreeMap;
+use std::ops::Neg;
 
 use cfa::{CmpOp, ExprId, ExprKind, HavocOrigin, Module, ObjectId, ObjectOp, Op};
 use cfa_analysis::memory::{Offset, Partition, Pointer, Provenance};
+use itertools::Itertools;
 use rustc_hash::FxHashMap;
 
 use crate::havoc::{Rewrite, rewrite_with_havocs};
@@ -51,6 +53,17 @@ struct Target<'l> {
 }
 
 impl Target<'_> {
+    /// A byte that it shares with an overlapping literal, if both have one: the first common byte at a known
+    /// `distance`, and otherwise the last character of a string.
+    fn shared_byte(&self, distance: Option<i128>) -> Option<u8> {
+        match distance {
+            Some(distance) => {
+                self.literal.bytes.as_ref()?.get(usize::try_from(distance.max(0)).ok()?).copied()
+            }
+            None => self.string?.iter().nth_back(1).copied(),
+        }
+    }
+
     /// Whether it may overlap `other` at any distance. Linkers merge a string into the end of another.
     fn may_overlap_anywhere(&self, other: &Self) -> bool {
         if let (Some(own), Some(others)) = (self.string, other.string) {
@@ -70,22 +83,25 @@ pub(crate) fn over_approximate(
     module: &mut Module,
     literals: &BTreeMap<ObjectId, Literal>,
     partition: &Partition,
+    provenance: &mut Provenance,
 ) {
     let comparisons = &partition.placement.literal_comparisons;
     if comparisons.is_empty() {
         return;
     }
     let (edges, startup) = (module.reachable_edges(), module.startup_edges().into_iter().collect());
-    let provenance = Provenance::new(module, partition.regions.len(), &edges, &startup);
-    let mut overlaps = Overlaps::default();
+    provenance.update(module, partition.regions.len(), &edges, &startup);
+    let (mut overlaps, mut by_pointers) = (Overlaps::default(), FxHashMap::default());
     for &id in comparisons {
         let ExprKind::Cmp(CmpOp::Eq | CmpOp::Ne, left, right) = module.exprs.get(id).kind else {
             continue;
         };
         let pointers = [left, right].map(|pointer| provenance.value(module, pointer));
-        let objects = overlapping(module, literals, &provenance, &pointers);
+        let objects = by_pointers
+            .entry(pointers)
+            .or_insert_with_key(|pointers| overlapping(module, literals, provenance, pointers));
         if !objects[0].is_empty() {
-            overlaps.insert(id, objects);
+            overlaps.insert(id, objects.clone());
         }
     }
     if overlaps.is_empty() {
@@ -120,17 +136,40 @@ fn overlapping(
         }))
     };
     let signed = cfa::IntTy { signed: true, ..module.machine.size_type() };
-    let may_coincide = |one: &Target<'_>, other: &Target<'_>| match (left.offset, right.offset) {
-        _ if one.object == other.object => false,
-        (Offset::Constant(a), Offset::Constant(b)) => {
-            one.literal.may_overlap(other.literal, signed.wrap(a - b))
-        }
-        _ => one.may_overlap_anywhere(other),
+    let distance = match (left.offset, right.offset) {
+        (Offset::Constant(a), Offset::Constant(b)) => Some(signed.wrap(a - b)),
+        _ => None,
     };
-    let (mut ones, mut others) = (targets(left), targets(right));
-    ones.retain(|one| others.iter().any(|other| may_coincide(one, other)));
-    others.retain(|other| ones.iter().any(|one| may_coincide(one, other)));
-    [ones, others].map(|targets| targets.iter().map(|target| target.object).collect())
+    let (ones, others) = (targets(left), targets(right));
+    [with_partner(&ones, &others, distance), with_partner(&others, &ones, distance.map(Neg::neg))]
+}
+
+/// Those of `ones` that another literal among `others` may overlap, if that starts `distance` bytes later.
+/// `None` stands for any distance.
+fn with_partner(
+    ones: &[Target<'_>],
+    others: &[Target<'_>],
+    distance: Option<i128>,
+) -> Vec<ObjectId> {
+    let by_byte =
+        others.iter().into_group_map_by(|other| other.shared_byte(distance.map(Neg::neg)));
+    let has_partner = |one: &&Target<'_>| {
+        let may_coincide = |other: &Target<'_>| match distance {
+            _ if one.object == other.object => false,
+            Some(distance) => one.literal.may_overlap(other.literal, distance),
+            None => one.may_overlap_anywhere(other),
+        };
+        match one.shared_byte(distance) {
+            None => others.iter().any(may_coincide),
+            byte => [None, byte]
+                .iter()
+                .filter_map(|it| by_byte.get(it))
+                .flatten()
+                .copied()
+                .any(may_coincide),
+        }
+    };
+    ones.iter().filter(has_partner).map(|one| one.object).collect()
 }
 
 fn with_overlaps(rewrite: &mut Rewrite<'_>, overlaps: &Overlaps, id: ExprId) -> ExprId {

@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The input of the passes, and the assembly of the program from their result.
+//! The input of the passes, and the assembly of the checked module from their result.
 
 use std::sync::Arc;
 
-use cfa::builder::Finished;
 use cfa::location::LineTable;
 use cfa::names::{Declaration, LoopStatement};
-use cfa::{
-    Derivation, Guard, LoopSites, Loops, Module, NodeId, Op, Options, Program, Source, Span,
-};
+use cfa::{CheckedModule, Module, Options, Source, Span};
+use cfa_flatten::{Details, Flattening, Input, LoopSitesBuilder, shadow};
 
-use crate::pipeline::State;
-use crate::{Annotations, Flattened, NeedsExternalsInMemory, Sites, flatten, iteration};
+use crate::pipeline::{Results, State};
+use crate::{Annotations, Loaded, NeedsExternalsInMemory, Sites, iteration, regions};
 
-/// What the front end makes of a program. See [`Program`] for the fields that it has too.
+/// What the front end makes of a program. See [`CheckedModule`] for the fields that it has too.
 #[derive(Clone)]
 #[expect(missing_docs, reason = "those fields")]
 pub struct Lowered {
@@ -34,25 +32,49 @@ pub struct Lowered {
 }
 
 impl Lowered {
-    /// Runs all passes. `loop_sites` is given the final graph, and the stores that were removed.
+    /// Runs all passes, and lists the checks.
     ///
     /// # Errors
     ///
     /// If a variable that is no object may be accessed through a pointer from the environment.
-    pub fn into_program(
-        self,
-        loop_sites: impl FnOnce(&Finished, Vec<(usize, Op)>) -> LoopSites,
-    ) -> Result<Program, NeedsExternalsInMemory> {
+    pub fn load(self, loop_sites: LoopSitesBuilder) -> Result<Loaded, NeedsExternalsInMemory> {
         let options = &self.options;
         // Once the frames are code, loop abstraction has taken place.
         let is_abstracted = self.annotations.frames.as_ref().is_some_and(|it| it.is_instrumented);
         let keeps_skips = options.loop_sites && !is_abstracted;
         let is_kept = keeps_skips && iteration::permits_guesses(&self);
-        let lowered = if is_kept { Some(Arc::new(self.clone()) as _) } else { None };
+        let lowered = is_kept.then(|| self.clone());
         let mut state = State::new(self.module, self.annotations, self.sites, options);
         state.run(|_, _| {})?;
-        let flat = flatten(state);
-        let Flattened { module, sites: Sites { calls, labels, marks }, .. } = flat;
+        let State { module: expanded, annotations, sites, mut results, .. } = state;
+
+        let module = compact(&expanded, &results);
+        let placement = std::mem::take(&mut results.partition.placement.assumptions);
+        let called = sites.calls.iter().map(|(name, node, _)| (name.clone(), *node));
+        let named = called.chain(sites.labels.clone());
+        let mentions = named.map(|(name, node)| (name, module.graph.func(node))).collect();
+        let input = Input {
+            module: expanded,
+            partition: results.partition,
+            provenance: results.provenance,
+            annotations: shadow::Annotations {
+                scopes: annotations.scopes,
+                lvalues: annotations.lvalues,
+                prechecked: annotations.prechecked,
+                valid: results.valid_accesses,
+                tracks_lifetimes: results.tracks_lifetimes,
+            },
+            details: Details {
+                sites,
+                device_tests: results.hardware.device_tests().clone(),
+                dead_stores: results.dead_stores,
+                has_memory: results.has_memory,
+                keeps_skips,
+                loop_statements: self.loop_statements,
+                loop_sites,
+            },
+        };
+        let (flattening, listing) = Flattening::new(input, options);
 
         let (sources, library) = (self.sources, module.library);
         let lines =
@@ -65,9 +87,16 @@ impl Lowered {
             format!("first at {}", lines[file].location(&sources[file].name, span.start))
         };
         let mut assumptions = self.assumptions;
-        assumptions
-            .extend(flat.placement.iter().map(|(what, &at)| format!("{what} ({})", place(at))));
-        assumptions.extend(flat.assumptions);
+        assumptions.extend(placement.iter().map(|(what, &at)| format!("{what} ({})", place(at))));
+        assumptions.extend(listing.assumptions);
+        if results.orders.exits_come_first {
+            assumptions.push(
+                "an operand that ends the process is evaluated before those to its right; gcc \
+                 evaluates arguments in reverse"
+                    .into(),
+            );
+        }
+        assumptions.extend(results.assumptions);
         if !options.machine.has_glibc() && sources.len() > library {
             assumptions.push(
                 "the C library behaves like one of musl, newlib, picolibc and avr-libc".into(),
@@ -75,7 +104,7 @@ impl Lowered {
         }
         assumptions
             .extend(self.relied_on.iter().map(|(what, at)| format!("{what} ({})", place(*at))));
-        if let Some(first) = self.one_order.or(flat.one_order) {
+        if let Some(first) = self.one_order.or(results.orders.one_order) {
             assumptions.push(format!(
                 "operands that change what others use are evaluated from left to right; C allows \
                  other orders ({})",
@@ -83,81 +112,39 @@ impl Lowered {
             ));
         }
 
-        let Module { graph, mut funcs, start, main, .. } = module;
-        let named = calls.iter().map(|(name, node, _)| (name.clone(), *node)).chain(labels.clone());
-        let mentions = named.map(|(name, node)| (name, graph.func(node))).collect();
-        let finished = graph.finish(start, &mut funcs, !keeps_skips);
-        let map = |node: NodeId| finished.map[node.index()];
-        // A guard behind one that always fails has no location.
-        let located = |guard: Guard| Guard {
-            node: guard.node.and_then(map),
-            target: guard.target.and_then(map),
-            ..guard
-        };
-        let statement = |it: LoopStatement| Some(LoopStatement { head: map(it.head)?, ..it });
-        let guards = flat.guards.iter().map(|(guard, at)| (located(guard.clone()), *at));
-        let derivation = Derivation {
-            nodes: finished.map[..flat.uninstrumented.graph.len()].to_vec(),
-            guards: guards.collect(),
-            unsequenced: flat.unsequenced,
-            cycles: flat.cycles,
-            input_edges: input_edges(&flat.uninstrumented, &finished),
-            module: flat.uninstrumented,
-            replay_graph: flat.replay_graph,
-            lowered,
-        };
-        let mut program = Program {
-            guards: derivation.guards.iter().map(|(guard, _)| guard.clone()).collect(),
-            derivation: derivation.into(),
-            is_exact: true,
-            pointers: flat.pointers.into(),
-            heap_counter: flat.heap_counter,
-            machine: module.machine,
+        let Sites { calls, labels, marks } = listing.sites;
+        let checked = CheckedModule {
+            module,
+            replay_graph: results.replay_graph,
+            flow: listing.flow,
+            guards: listing.guards,
+            unsupported: listing.unsupported,
+            calls: calls.into_iter().map(|(name, node, span)| (name, node.into(), span)).collect(),
+            labels: labels.into_iter().map(|(name, node)| (name, node.into())).collect(),
+            marks: marks.into_iter().map(|(mark, node, span)| (mark, node.into(), span)).collect(),
+            mentions,
+            unsequenced: results.orders.unsequenced,
+            cycles: results.cycles,
             options: self.options,
             sources,
-            user_sources: library,
             lines,
-            vars: module.vars,
-            objects: module.objects,
-            regions: flat.regions,
-            exprs: module.exprs,
-            funcs,
-            entry: map(start).expect("the entry is reachable"),
-            main,
-            loop_sites: loop_sites(&finished, flat.dead_stores),
-            loops: Loops::default(),
-            calls: calls
-                .into_iter()
-                .filter_map(|(name, at, span)| Some((name, map(at)?, span)))
-                .collect(),
-            labels: labels.into_iter().filter_map(|(name, at)| Some((name, map(at)?))).collect(),
-            marks: marks
-                .into_iter()
-                .filter_map(|(mark, at, span)| Some((mark, map(at)?, span)))
-                .collect(),
-            loop_statements: self.loop_statements.into_iter().filter_map(statement).collect(),
-            mentions,
             assumptions,
             undefined: self.undefined,
             drafts: self.drafts,
             declarations: self.declarations,
-            nodes: finished.nodes,
-            edges: finished.edges,
         };
-        program.loops = Loops::find(&program);
-        Ok(program)
+        Ok(Loaded::new(checked, flattening, lowered))
     }
 }
 
-/// The havocs and allocations of a module, by the edges that the passes have made of them.
-fn input_edges(module: &Module, finished: &Finished) -> rustc_hash::FxHashMap<cfa::EdgeId, usize> {
-    let mut edges = rustc_hash::FxHashMap::default();
-    for (at, edge) in module.graph.edges.iter().enumerate() {
-        if matches!(edge.op, cfa::Op::Havoc { .. } | cfa::Op::Alloc { .. })
-            && let Some(id) = finished.edge_map[at]
-        {
-            edges.insert(id, at);
-        }
+/// The form of a module that abstract interpretation analyses: its copies and fills are single operations
+/// again, and it bypasses the guards that only concern counterexamples.
+fn compact(expanded: &Module, results: &Results) -> Module {
+    let mut module = expanded.clone();
+    for (at, original) in &results.block_ops {
+        let edge = &mut module.graph.edges[*at];
+        *edge = cfa::Edge { src: edge.src, ..original.clone() };
     }
-    edges
+    regions::bypass_guards(&mut module, &results.scratch);
+    module
 }

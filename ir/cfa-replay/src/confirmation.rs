@@ -9,7 +9,7 @@
 use std::collections::BTreeMap;
 
 use cfa::objects::Check;
-use cfa::{Derivation, EdgeId, Fault, HavocOrigin, NodeId, ObjectOp, Program, Span};
+use cfa::{CheckedModule, EdgeId, Fault, HavocOrigin, NodeId, ObjectOp, Program, Span};
 
 use crate::machine::{MAX_STEPS, Machine, Stop};
 
@@ -41,7 +41,8 @@ pub fn confirm(
     if !program.is_exact || !has_memory {
         return Ok(());
     }
-    let derivation @ Derivation { module, replay_graph: graph, .. } = &*program.derivation;
+    let CheckedModule { module, replay_graph: graph, .. } = &*program.checked;
+    let derivation = &*program.derivation;
     let guard = derivation.guards.iter().find(|(guard, _)| guard.target == Some(target));
     let (fault, failing) = guard.map(|(guard, edge)| (guard.fault, *edge)).unzip();
     if length > MAX_STEPS || fault.is_some_and(|fault| !fault.is_conclusive()) {
@@ -50,7 +51,7 @@ pub fn confirm(
     // These are decided on the program's run; the module must get to the same place.
     let is_delegated =
         matches!(fault, Some(Fault::MemoryLeak | Fault::UnfreedMemory | Fault::UninitializedRead));
-    let (mut machine, leaving) = (Machine::new(derivation, graph, inputs, memory), graph.leaving());
+    let (mut machine, leaving) = (Machine::new(program, graph, inputs, memory), graph.leaving());
     let (mut node, mut span) = (module.start, module.funcs[module.main.index()].span);
     while failing.is_some() || derivation.nodes[node.index()] != Some(target) {
         machine.steps += 1;

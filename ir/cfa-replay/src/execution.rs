@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use cfa::builder::Adjacency;
-use cfa::{Derivation, EdgeId, IntTy, NodeId, ObjectId, ObjectOp, Op, VarId};
+use cfa::{EdgeId, IntTy, NodeId, ObjectId, ObjectOp, Op, Program, VarId};
 
 use crate::machine::{Machine, Stop};
 use crate::objects::{Provenance, Range, Value};
@@ -74,10 +74,10 @@ pub struct Execution<'p> {
 }
 
 impl<'p> Execution<'p> {
-    /// An execution at the start of a module, whose graph has the edges `leaving`.
-    pub fn new(ir: &'p Derivation, leaving: &'p Adjacency, inputs: &'p RunInputs) -> Self {
-        let module = &ir.module;
-        let mut machine = Machine::new(ir, &module.graph, &inputs.values, &inputs.memory);
+    /// An execution at the start of the module of a program, whose graph has the edges `leaving`.
+    pub fn new(program: &'p Program, leaving: &'p Adjacency, inputs: &'p RunInputs) -> Self {
+        let module = &program.checked.module;
+        let mut machine = Machine::new(program, &module.graph, &inputs.values, &inputs.memory);
         machine.objects.input_provenance = Provenance::None;
         machine.chooses_addresses = true;
         let declared = (0..module.objects.len()).map(ObjectId::new);

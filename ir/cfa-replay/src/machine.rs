@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, VecDeque};
 use cfa::builder::{Adjacency, RawGraph};
 use cfa::objects::{Check, Query};
 use cfa::{
-    AllocKind, Derivation, EdgeId, ExprId, Fault, Filling, FuncId, HavocOrigin, IntTy, MARGIN,
-    Module, NodeId, ObjectId, ObjectOp, Op, Role, Scope, VarId,
+    AllocKind, EdgeId, ExprId, Fault, Filling, FuncId, HavocOrigin, IntTy, MARGIN, Module, NodeId,
+    ObjectId, ObjectOp, Op, Program, Role, Scope, VarId,
 };
 use rustc_hash::{FxHashMap, FxHashSet};
 use steps::Cost;
@@ -80,11 +80,12 @@ fn require(holds: bool, fault: Fault) -> Result<(), Stop> {
 impl<'p> Machine<'p> {
     /// A machine for one of the two graphs of a module. The inputs are `given` for edges of the program.
     pub(crate) fn new(
-        Derivation { module, input_edges, .. }: &'p Derivation,
+        program: &'p Program,
         graph: &'p RawGraph,
         given: &[(EdgeId, i128)],
         memory: &'p BTreeMap<u64, u8>,
     ) -> Self {
+        let (module, input_edges) = (&program.checked.module, &program.derivation.input_edges);
         let (mut inputs, mut unused) = (FxHashMap::<_, VecDeque<_>>::default(), 0);
         for (edge, value) in given {
             if let Some(&at) = input_edges.get(edge)

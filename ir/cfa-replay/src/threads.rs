@@ -118,8 +118,8 @@ impl<'p> Runner<'p> {
     /// A runner for the module of a program, with no switch points but the primitives. It reports all guards that
     /// fail, and the other `targets`.
     pub fn new(program: &'p Program, targets: &BTreeSet<NodeId>) -> Self {
-        let module = &program.derivation.module;
-        let mut machine = Machine::new(&program.derivation, &module.graph, &[], &NO_CONTENTS);
+        let module = &program.checked.module;
+        let mut machine = Machine::new(program, &module.graph, &[], &NO_CONTENTS);
         machine.chooses_addresses = true;
         let main = Thread::new(std::mem::take(&mut machine.stack), module.start, None);
         Self {

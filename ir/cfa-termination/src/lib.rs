@@ -18,7 +18,7 @@
 //! let mut options = cfa::Options::default();
 //! options.faults.insert(cfa::Fault::NonTermination);
 //! let program = cfa_c::load(&[cfa::Source { name: "a.c".into(), text: text.into() }], &options)?;
-//! let mut guesses = program.derivation.cycles.rankings.iter().map(|ranking| ranking.describe(&program));
+//! let mut guesses = program.checked.cycles.rankings.iter().map(|ranking| ranking.describe(&program.checked));
 //! assert!(guesses.any(|guess| guess == "`left` decreases"));
 //! # Ok::<(), cfa_c::LoadError>(())
 //! ```

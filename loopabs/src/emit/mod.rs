@@ -76,7 +76,7 @@ impl<'a> Emitter<'a> {
             .filter_map(|(at, site)| Some((site.span, loops.template(at, strategy(at))?)))
             .collect();
         plan.sort_by_key(|(span, _)| span.start);
-        let source = &program.sources[file];
+        let source = &program.checked.sources[file];
         let violation = Some(Violation::Assertion);
         Self { program, name: &source.name, file: File::new(&source.text), plan, violation }
     }

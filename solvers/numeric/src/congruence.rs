@@ -29,7 +29,12 @@ impl Congruence {
         }
         let modulus =
             if modulus != 0 && small(modulus) { modulus.abs() } else { power_of_two_in(modulus) };
-        Self { modulus, residue: residue.rem_euclid(modulus) }
+        // A division of 128 bits is slow, and most moduli are powers of two.
+        let mask = modulus - 1;
+        Self {
+            modulus,
+            residue: if modulus & mask == 0 { residue & mask } else { residue.rem_euclid(modulus) },
+        }
     }
 
     /// A singleton.
@@ -74,7 +79,11 @@ impl Congruence {
 
     /// Adds all multiples of `modulus` to the elements.
     pub fn modulo(self, modulus: i128) -> Self {
-        if self == Self::TOP { self } else { Self::new(gcd(self.modulus, modulus), self.residue) }
+        if self == Self::TOP || modulus == 0 || modulus == self.modulus {
+            self
+        } else {
+            Self::new(gcd(self.modulus, modulus), self.residue)
+        }
     }
 
     /// Reduces the elements modulo 2^bits into `ty`.

@@ -75,8 +75,8 @@ fn main() {
         let run = run(&program);
         let id = |name: &str| BenchmarkId::new(name, run.steps.len());
         let (sources, check) =
-            (SourceMap::new(&program), Check::all(&program, &property).remove(0));
-        let explain = || Violation::new(&sources, &check, &run);
+            (SourceMap::new(&program.checked), Check::all(&program.checked, &property).remove(0));
+        let explain = || Violation::new(&program, &sources, &check, &run);
         group.bench_function(id("steps"), |bench| bench.iter(|| black_box(explain())));
         let (source, status) = (sources.excerpt(check.span), Status::Violated(explain().into()));
         let (Check { id: check, kind, .. }, (function, findings, accepted_because)) =

@@ -2,7 +2,7 @@
 //! What an assertion says: the clause of a contract for which it stands, or the text that it was given.
 
 use cfa::assertions::Claim;
-use cfa::{NodeId, Program};
+use cfa::{CheckedModule, NodeId, PointId, Program};
 use cpa_core::{Check, CheckKind};
 
 use crate::source::tokens;
@@ -12,15 +12,15 @@ const WITH_TEXT: [&str; 4] =
     ["__CPROVER_assert", "__CPROVER_precondition", "__CPROVER_postcondition", "__ESBMC_assert"];
 
 /// The claim whose failure leads to a target. Its call site precedes that of the failure.
-fn claim(program: &Program, check: &Check, target: NodeId) -> Option<Claim> {
-    let at = program.calls.iter().position(|&(_, node, _)| node == target)?;
-    let (name, _, span) = &program.calls[at.checked_sub(1)?];
+fn claim(checked: &CheckedModule, check: &Check, target: PointId) -> Option<Claim> {
+    let at = checked.calls.iter().position(|&(_, point, _)| point == target)?;
+    let (name, _, span) = &checked.calls[at.checked_sub(1)?];
     Claim::asserted_by(name).filter(|_| *span == check.span)
 }
 
 /// The literal that is the last argument of an assertion, with its quotes.
-fn text<'p>(program: &'p Program, check: &Check) -> Option<&'p str> {
-    let source = &program.sources[check.span.file as usize].text;
+fn text<'p>(checked: &'p CheckedModule, check: &Check) -> Option<&'p str> {
+    let source = &checked.sources[check.span.file as usize].text;
     let all = tokens(source, check.span.start as usize..check.span.end as usize);
     let [callee, .., last, _] = &all[..] else { return None };
     let literal = &source[last.clone()];
@@ -29,12 +29,12 @@ fn text<'p>(program: &'p Program, check: &Check) -> Option<&'p str> {
 }
 
 /// A noun phrase for what a check asserts, such as "the postcondition"; `None` if only its code says that.
-pub fn subject(program: &Program, check: &Check) -> Option<String> {
+pub fn subject(checked: &CheckedModule, check: &Check) -> Option<String> {
     let (CheckKind::Call(_), &[target, ..]) = (&check.kind, &check.targets[..]) else {
         return None;
     };
-    let name = match claim(program, check, target) {
-        None => return text(program, check).map(|text| format!("the assertion {text}")),
+    let name = match claim(checked, check, target) {
+        None => return text(checked, check).map(|text| format!("the assertion {text}")),
         Some(Claim::Precondition) => "the precondition",
         Some(Claim::Postcondition) => "the postcondition",
         Some(Claim::InvariantBase | Claim::InvariantStep) => "the loop invariant",
@@ -46,8 +46,9 @@ pub fn subject(program: &Program, check: &Check) -> Option<String> {
 
 /// A sentence for the failure of an assertion at one of its targets.
 pub(crate) fn failure(program: &Program, check: &Check, target: NodeId) -> String {
-    let subject = subject(program, check).unwrap_or_else(|| "the assertion".into());
-    match claim(program, check, target) {
+    let subject = subject(&program.checked, check).unwrap_or_else(|| "the assertion".into());
+    let point = check.targets.iter().find(|&&point| program.locate(point) == Some(target));
+    match point.and_then(|&point| claim(&program.checked, check, point)) {
         Some(Claim::InvariantBase) => format!("{subject} does not hold before the loop"),
         Some(Claim::InvariantStep) => format!("{subject} does not hold after an iteration"),
         Some(Claim::Target) => "the target of the clause cannot be written".into(),

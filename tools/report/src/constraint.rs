@@ -31,7 +31,7 @@ pub(crate) fn pure_expression(program: &Program, text: &str) -> Result<String, S
     let is_value = |name: &str| {
         program.find_func(name).is_some()
             || program.calls.iter().any(|call| &*call.0 == name)
-            || program.declarations.iter().any(|declaration| &*declaration.name == name)
+            || program.checked.declarations.iter().any(|declaration| &*declaration.name == name)
     };
     // A pair of parentheses before another one is a cast if it starts with the name of a type.
     let (mut open, mut may_be_callee) = (Vec::new(), false);

@@ -25,8 +25,11 @@ fn shown(var: &Var, value: i128) -> String {
 
 /// One line per input in execution order, such as `a.c:3:9: x = __VERIFIER_nondet_int() = 5`,
 /// followed by the non-zero uninitialised bytes read.
-pub fn inputs(sources: &SourceMap<'_>, counterexample: &Counterexample) -> Vec<String> {
-    let program = sources.program;
+pub fn inputs(
+    program: &Program,
+    sources: &SourceMap<'_>,
+    counterexample: &Counterexample,
+) -> Vec<String> {
     let objects = environment::objects(program, counterexample);
     let bytes = environment::uninitialised(&objects, counterexample);
     let arguments = objects.iter().filter(|object| object.is_argument).enumerate();
@@ -40,11 +43,14 @@ pub fn inputs(sources: &SourceMap<'_>, counterexample: &Counterexample) -> Vec<S
     all.retain(|input| !is_unused(input));
     let is_same_array = |first: &Input, next: &Input| {
         let var = program.var(first.var);
-        first.edge == next.edge && var.ty.bits == 8 && !var.truth && is_element(sources, first)
+        first.edge == next.edge
+            && var.ty.bits == 8
+            && !var.truth
+            && is_element(program, sources, first)
     };
     let interrupted = external::interrupted(program, counterexample);
     all.chunk_by(is_same_array)
-        .filter_map(|inputs| line(sources, &interrupted, inputs))
+        .filter_map(|inputs| line(program, sources, &interrupted, inputs))
         .chain(arguments)
         .chain(values.map(|object| format!("getenv() obtains {}", object.literal())))
         .chain(
@@ -82,18 +88,19 @@ fn dead_definitions(program: &Program, run: &Counterexample) -> BTreeSet<usize> 
 }
 
 /// Whether an input is the result of a call that is assigned to an element of an array.
-fn is_element(sources: &SourceMap<'_>, input: &Input) -> bool {
-    let call = || sources.excerpt(sources.program.edge(input.edge).span);
-    input.called(sources.program).is_some() && receiver(&call()).is_some_and(|it| it.ends_with(']'))
+fn is_element(program: &Program, sources: &SourceMap<'_>, input: &Input) -> bool {
+    let call = || sources.excerpt(program.edge(input.edge).span);
+    input.called(program).is_some() && receiver(&call()).is_some_and(|it| it.ends_with(']'))
 }
 
 /// Formats one input, or the bytes of an array; `None` for temporaries and default library choices.
 fn line(
+    program: &Program,
     sources: &SourceMap<'_>,
     interrupted: &BTreeMap<usize, Span>,
     inputs: &[Input],
 ) -> Option<String> {
-    let (program, input) = (sources.program, &inputs[0]);
+    let input = &inputs[0];
     let var = program.var(input.var);
     let source = sources.excerpt(program.edge(input.edge).span);
     let place = &source.location;

@@ -39,9 +39,16 @@ impl GoalStatus {
 
 impl Goal {
     /// The goal at a place, given the outcome of the claim that it is never satisfied.
-    pub fn new(sources: &SourceMap<'_>, span: Span, outcome: &Outcome) -> Self {
+    pub fn new(
+        program: &cfa::Program,
+        sources: &SourceMap<'_>,
+        span: Span,
+        outcome: &Outcome,
+    ) -> Self {
         let status = match outcome.verdict() {
-            Verdict::False(run) => GoalStatus::Satisfied(counterexample::inputs(sources, run)),
+            Verdict::False(run) => {
+                GoalStatus::Satisfied(counterexample::inputs(program, sources, run))
+            }
             Verdict::True => GoalStatus::Unsatisfiable,
             Verdict::Unknown(reason) => GoalStatus::Open(reason.to_string()),
         };

@@ -160,6 +160,7 @@ fn head(
         _ => "CROSS-COMPILER".into(),
     };
     let files: Vec<&str> = program
+        .checked
         .sources
         .iter()
         .filter(|source| !source.name.starts_with('<'))
@@ -330,7 +331,8 @@ fn other_functions(program: &Program, property: &Property, text: &mut String) {
     }
     let inputs = nondet_functions(program);
     let gives_input = |name: &str| inputs.contains_key(name) || cfa::Choice::of(name).is_some();
-    for name in program.undefined.iter().filter(|name| missing(name) && !gives_input(name)) {
+    for name in program.checked.undefined.iter().filter(|name| missing(name) && !gives_input(name))
+    {
         let _ = writeln!(text, "void {name}() {{ }}");
     }
 }

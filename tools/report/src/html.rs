@@ -267,7 +267,7 @@ struct File<'a> {
 
 /// The JSON text of [`Data`].
 fn data(program: &Program, summary: &Summary) -> String {
-    let (sources, review) = (SourceMap::new(program), Review::new(&summary.checks));
+    let (sources, review) = (SourceMap::new(&program.checked), Review::new(&summary.checks));
     let mut texts = IndexSet::new();
     let mut row = |check: &CheckResult| {
         let mut index = |text: &str| match texts.get_index_of(text) {
@@ -288,7 +288,9 @@ fn data(program: &Program, summary: &Summary) -> String {
     };
     let mut rows: HashMap<&str, _> =
         summary.checks.iter().map(|it| (&*it.source.location.file, row(it))).into_group_map();
-    let given = program.sources[..program.user_sources].iter().map(|source| &*source.name);
+    let given = program.checked.sources[..program.checked.module.library]
+        .iter()
+        .map(|source| &*source.name);
     let file = |name| File {
         name,
         text: sources.lines(name).join("\n"),

@@ -96,7 +96,7 @@ impl<'s, 'p> Identities<'s, 'p> {
                 _ => text[token].to_owned(),
             }
         };
-        let name = |func| self.sources.program.func(func).name.to_string();
+        let name = |func| self.sources.checked.func(func).name.to_string();
         Line {
             file: file.clone(),
             function: func.map(name).unwrap_or_default(),
@@ -135,20 +135,20 @@ fn is_member(text: &str, word: &Range<usize>) -> bool {
 
 /// The parameters and the local variables, static or not, of each function.
 fn locals<'p>(sources: &SourceMap<'p>) -> HashMap<FuncId, HashMap<&'p str, usize>> {
-    let (program, mut names) = (sources.program, HashMap::<&str, HashSet<&str>>::new());
-    let variables = program.vars.iter().filter(|var| !var.temporary).map(|var| &var.name);
-    for name in variables.chain(program.objects.iter().map(|object| &object.name)) {
+    let (checked, mut names) = (sources.checked, HashMap::<&str, HashSet<&str>>::new());
+    let variables = checked.module.vars.iter().filter(|var| !var.temporary).map(|var| &var.name);
+    for name in variables.chain(checked.module.objects.iter().map(|object| &object.name)) {
         // The name is qualified by its function, and may have a number or a member after it.
         if let Some((function, own)) = name.split_once("::") {
             names.entry(function).or_default().extend(own.split(|c| !is_word(c)).next());
         }
     }
     let numbered = |(index, func): (usize, &cfa::Function)| {
-        let (names, text) = (names.get(&*func.name)?, program.text(func.span));
+        let (names, text) = (names.get(&*func.name)?, checked.text(func.span));
         let words = tokens(text, 0..text.len()).into_iter().filter(|word| !is_member(text, word));
         let own = words.map(|word| &text[word]).filter(|word| names.contains(word));
         Some((FuncId::new(index), own.unique().zip(0..).collect()))
     };
-    let functions = program.funcs.iter().enumerate().filter(|(_, func)| func.body.is_some());
+    let functions = checked.module.funcs.iter().enumerate().filter(|(_, func)| func.body.is_some());
     functions.filter_map(numbered).collect()
 }

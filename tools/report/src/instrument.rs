@@ -29,13 +29,13 @@ pub fn with_checks(
 ) -> Result<Vec<Source>, String> {
     let mut edits: Vec<Vec<Edit>> = vec![Vec::new(); sources.len()];
     let mut loops: Vec<(&LoopStatement, Vec<String>)> = Vec::new();
-    let map = SourceMap::new(program);
+    let map = SourceMap::new(&program.checked);
     for claim in claims {
         let WitnessLocation { file, line, .. } = &claim.at;
         let value = pure_expression(program, &claim.value)
             .map_err(|why| format!("{file}:{line}: {why}"))?;
         if claim.of_loop {
-            let statement = find_loop(&map, &claim.at)
+            let statement = find_loop(program, &map, &claim.at)
                 .ok_or_else(|| format!("{file}:{line}: there is no loop for the invariant"))?;
             match loops.iter_mut().find(|(known, _)| *known == statement) {
                 Some((_, values)) => values.push(value),
@@ -96,15 +96,19 @@ fn check(value: &str) -> String {
 }
 
 /// The loop whose keyword is at a location; the leftmost on the line if no column is given.
-fn find_loop<'a>(map: &SourceMap<'a>, at: &WitnessLocation) -> Option<&'a LoopStatement> {
+fn find_loop<'a>(
+    program: &'a Program,
+    map: &SourceMap<'_>,
+    at: &WitnessLocation,
+) -> Option<&'a LoopStatement> {
     let is_at = |it: &&LoopStatement| is_at(map, it.span.file, it.span.start as usize, at);
-    map.program.loop_statements.iter().filter(is_at).min_by_key(|it| it.span.start)
+    program.loop_statements.iter().filter(is_at).min_by_key(|it| it.span.start)
 }
 
 /// Whether a location of a witness names a byte of a preprocessed source.
 pub(crate) fn is_at(map: &SourceMap, file: u32, offset: usize, at: &WitnessLocation) -> bool {
     let offset = offset as u32;
-    map.program.lines[file as usize].place(offset).1 == at.line
+    map.checked.lines[file as usize].place(offset).1 == at.line
         && at.names(&map.location(file, offset))
 }
 
@@ -215,7 +219,7 @@ mod tests {
                 Claim { of_loop, at, value: value.into() }
             })
             .collect();
-        Ok(with_checks(&program, &program.sources, &claims)?.remove(0).text)
+        Ok(with_checks(&program, &program.checked.sources, &claims)?.remove(0).text)
     }
 
     #[test]

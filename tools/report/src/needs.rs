@@ -54,8 +54,11 @@ fn site(program: &Program, need: &Need) -> Span {
 }
 
 /// One condition for each place and kind of value, in the order of the execution.
-pub(crate) fn conditions(sources: &SourceMap<'_>, needs: &[Need]) -> Vec<Condition> {
-    let program = sources.program;
+pub(crate) fn conditions(
+    program: &Program,
+    sources: &SourceMap<'_>,
+    needs: &[Need],
+) -> Vec<Condition> {
     let mut groups = IndexMap::<_, Vec<String>>::new();
     for need in needs {
         let Op::Havoc { var, origin } = &program.edge(need.edge).op else { continue };

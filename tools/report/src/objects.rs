@@ -78,7 +78,8 @@ impl Object<'_> {
             let inner = declaration.visible;
             outer.file == inner.file && (outer.start..=outer.end).contains(&inner.start)
         };
-        let mut all = program.declarations.iter().filter(|found| program.is_users(found.visible));
+        let mut all =
+            program.checked.declarations.iter().filter(|found| program.is_users(found.visible));
         match self.origin {
             Origin::Allocated(AllocKind::Heap | AllocKind::Arguments, _) => None,
             Origin::Allocated(kind, _) if kind.is_supplied() => None,
@@ -94,7 +95,7 @@ impl Object<'_> {
 pub(crate) fn resolve<'p>(program: &'p Program, name: &str, at: Span) -> Option<&'p Declaration> {
     let is_visible =
         |scope: Span| scope.file == at.file && (scope.start..scope.end).contains(&at.start);
-    let all = program.declarations.iter();
+    let all = program.checked.declarations.iter();
     all.filter(|found| *found.name == *name && is_visible(found.visible))
         .max_by_key(|found| found.visible.start)
 }
@@ -102,7 +103,7 @@ pub(crate) fn resolve<'p>(program: &'p Program, name: &str, at: Span) -> Option<
 /// The declared identifier: the last occurrence of the name that is not inside its scope.
 pub(crate) fn identifier(program: &Program, declaration: &Declaration) -> Option<Span> {
     let Declaration { name, visible, .. } = declaration;
-    let text = &program.sources[visible.file as usize].text;
+    let text = &program.checked.sources[visible.file as usize].text;
     let is_whole = |&at: &usize| {
         !text[..at].ends_with(is_word) && !text[at + name.len()..].starts_with(is_word)
     };

@@ -183,11 +183,11 @@ impl<'p> Sites<'p> {
         for (file, source) in (0..).zip(sources) {
             let is_users = program.is_users(Span { file, start: 0, end: 0 });
             for site in is_users.then(|| sites(&source.text)).into_iter().flatten().flatten() {
-                let line = program.lines[file as usize].place(site.anchor as u32).1;
+                let line = program.checked.lines[file as usize].place(site.anchor as u32).1;
                 by_line.entry(line).or_default().push((file, site));
             }
         }
-        Self { program, map: SourceMap::new(program), by_line }
+        Self { program, map: SourceMap::new(&program.checked), by_line }
     }
 
     fn on_line(&self, line: u32) -> impl Iterator<Item = (u32, &Site)> {
@@ -284,7 +284,7 @@ impl<'p> Sites<'p> {
             // A function is entered once its arguments are evaluated. Only those that may have
             // waypoints of their own need to be waited for.
             SiteKind::Call { arguments, .. } => {
-                let text = &self.program.sources[file as usize].text;
+                let text = &self.program.checked.sources[file as usize].text;
                 let late = arguments.iter().filter(|&it| text[it.clone()].contains(['(', '?']));
                 let (late, last) = (late.collect_vec(), format!("if (!--{PENDING}) {code}"));
                 let open = match late.len() {
@@ -321,7 +321,7 @@ fn observation(
         },
         (SiteKind::Switch(cases), _) if constraint == "default" => {
             let text = |range: &Range<usize>| {
-                program.sources[file as usize].text[range.clone()].replace('\n', " ")
+                program.checked.sources[file as usize].text[range.clone()].replace('\n', " ")
             };
             let bound = |range: &Range<usize>| format!("(__typeof__({VALUE}))({})", text(range));
             let misses = |[low, high]: &[_; 2]| {

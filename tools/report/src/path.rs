@@ -175,13 +175,17 @@ pub(crate) struct Tracer<'a> {
 }
 
 impl<'a> Tracer<'a> {
-    pub(crate) fn new(sources: &'a SourceMap<'a>, run: &'a Counterexample) -> Self {
-        let program = sources.program;
+    pub(crate) fn new(
+        program: &'a Program,
+        sources: &'a SourceMap<'a>,
+        run: &'a Counterexample,
+    ) -> Self {
         let inputs = inputs(program, run);
         let targets = program.guards.iter().filter_map(|guard| guard.target);
         let failing =
             targets.flat_map(|target| &program.node(target).entering).map(|&id| program.edge(id));
-        let pointers = program.declarations.iter().filter(|declaration| declaration.pointer);
+        let pointers =
+            program.checked.declarations.iter().filter(|declaration| declaration.pointer);
         Self {
             program,
             sources,

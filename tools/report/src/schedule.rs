@@ -43,7 +43,7 @@ pub(crate) fn steps(sources: &SourceMap<'_>, interleaving: &Interleaving) -> Vec
     let step = |(index, event): (usize, &Event)| {
         let source = sources.excerpt(event.span);
         let text = match event.action {
-            Action::Starts(func, _) => format!("{}() starts", sources.program.func(func).name),
+            Action::Starts(func, _) => format!("{}() starts", sources.checked.func(func).name),
             Action::Creates(thread) => format!("creates {thread}"),
             Action::Synchronises => source.text(),
             Action::Accesses(AccessKind::Deallocation) => source.text(),
@@ -61,7 +61,7 @@ pub(crate) fn steps(sources: &SourceMap<'_>, interleaving: &Interleaving) -> Vec
     };
     let events = interleaving.events.iter().enumerate();
     // Generated code has an empty span.
-    let is_written = |span: Span| sources.program.is_users(span) && span.start < span.end;
+    let is_written = |span: Span| sources.checked.is_users(span) && span.start < span.end;
     events.filter(|(_, event)| is_written(event.span)).map(step).dedup().collect()
 }
 
@@ -75,7 +75,7 @@ fn name(sources: &SourceMap<'_>, interleaving: &Interleaving, thread: ThreadId) 
     });
     named.map_or_else(
         || thread.to_string(),
-        |(kind, func)| format!("the {kind} '{}'", sources.program.func(func).name),
+        |(kind, func)| format!("the {kind} '{}'", sources.checked.func(func).name),
     )
 }
 

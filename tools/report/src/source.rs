@@ -12,7 +12,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::location::LineTable;
-use cfa::{FuncId, Location, Program, Span};
+use cfa::{CheckedModule, FuncId, Location, Span};
 use similar::{Algorithm, DiffTag};
 
 /// Lines with more tokens are shown as preprocessed, since a diff may take quadratic time.
@@ -44,9 +44,9 @@ impl Excerpt {
 
 type Lines = Rc<[Arc<str>]>;
 
-/// The original sources of a program, which are read on demand.
+/// The original sources of a module, which are read on demand.
 pub struct SourceMap<'a> {
-    pub(crate) program: &'a Program,
+    pub(crate) checked: &'a CheckedModule,
     files: RefCell<BTreeMap<String, Lines>>,
     /// By source and first byte.
     alignments: RefCell<BTreeMap<(u32, usize), Rc<Alignment>>>,
@@ -63,10 +63,10 @@ struct Alignment {
 }
 
 impl<'a> SourceMap<'a> {
-    /// The map of a program.
-    pub fn new(program: &'a Program) -> Self {
-        let definitions = cfa::Definitions::of(program);
-        Self { program, files: RefCell::default(), alignments: RefCell::default(), definitions }
+    /// The map of a module.
+    pub fn new(checked: &'a CheckedModule) -> Self {
+        let definitions = cfa::Definitions::of(checked);
+        Self { checked, files: RefCell::default(), alignments: RefCell::default(), definitions }
     }
 
     /// The function in whose definition a span starts.
@@ -77,12 +77,12 @@ impl<'a> SourceMap<'a> {
     /// The lines of a file that a location names; none if it cannot be read.
     pub(crate) fn lines(&self, name: &str) -> Lines {
         let read = || {
-            let is_on_disk = self.program.options.line_markers && Path::new(name).is_file();
+            let is_on_disk = self.checked.options.line_markers && Path::new(name).is_file();
             let text = if is_on_disk {
                 cfa::encoding::decode(&std::fs::read(name).ok()?)
             } else {
-                let source = self.program.sources.iter().find(|source| source.name == name);
-                source.filter(|_| !self.program.options.line_markers)?.text.clone()
+                let source = self.checked.sources.iter().find(|source| source.name == name);
+                source.filter(|_| !self.checked.options.line_markers)?.text.clone()
             };
             Some(text.lines().map(Arc::from).collect())
         };
@@ -93,7 +93,7 @@ impl<'a> SourceMap<'a> {
     /// The original of the first line of a span.
     pub fn excerpt(&self, span: Span) -> Excerpt {
         let (start, end) = (span.start as usize, span.end as usize);
-        let mut location = self.program.location(span);
+        let mut location = self.checked.location(span);
         let Alignment { extent, line, origins } = &*self.alignment(span);
         let next_line =
             self.lines(&location.file).get(location.line as usize).cloned().unwrap_or_default();
@@ -107,7 +107,7 @@ impl<'a> SourceMap<'a> {
         let mut range =
             covered.reduce(|a, b| a.start.min(b.start)..a.end.max(b.end)).unwrap_or(0..0);
         // An argument of a macro appears literally in the invocation.
-        let text = self.program.text(span);
+        let text = self.checked.text(span);
         if let [(at, _)] = Vec::from_iter(line[range.clone()].match_indices(text))[..] {
             range = range.start + at..range.start + at + text.len();
         }
@@ -118,16 +118,16 @@ impl<'a> SourceMap<'a> {
     /// Where a byte was written; for the expansion of a macro, where the invocation starts.
     pub(crate) fn location(&self, file: u32, offset: u32) -> Location {
         let span = Span { file, start: offset, end: offset };
-        match self.program.options.line_markers {
+        match self.checked.options.line_markers {
             true => self.excerpt(span).location,
-            false => self.program.location(span),
+            false => self.checked.location(span),
         }
     }
 
     /// Where the closing parenthesis of a call was written, also in an argument of a macro.
     pub(crate) fn end_of_call(&self, call: Span) -> Location {
-        let excerpt = self.program.options.line_markers.then(|| self.excerpt(call));
-        match excerpt.filter(|it| it.line[it.range.clone()] == *self.program.text(call)) {
+        let excerpt = self.checked.options.line_markers.then(|| self.excerpt(call));
+        match excerpt.filter(|it| it.line[it.range.clone()] == *self.checked.text(call)) {
             Some(Excerpt { location, range, .. }) => {
                 Location { column: location.column + range.len() as u32 - 1, ..location }
             }
@@ -141,7 +141,7 @@ impl<'a> SourceMap<'a> {
         if let Some((_, found)) = before.filter(|(_, found)| at <= found.extent.end) {
             return found.clone();
         }
-        let text = &self.program.sources[span.file as usize].text;
+        let text = &self.checked.sources[span.file as usize].text;
         let alignment = Rc::new(self.align(span).unwrap_or_else(|| {
             let extent = line_at(text, at);
             Alignment { line: text[extent.clone()].trim_end().into(), extent, origins: Vec::new() }
@@ -151,8 +151,8 @@ impl<'a> SourceMap<'a> {
     }
 
     fn align(&self, span: Span) -> Option<Alignment> {
-        let text = &self.program.sources[span.file as usize].text;
-        let table = &self.program.lines[span.file as usize];
+        let text = &self.checked.sources[span.file as usize].text;
+        let table = &self.checked.lines[span.file as usize];
         let (file, number, _) = table.place(span.start);
         let line = self.lines(file?).get(number.checked_sub(1)? as usize)?.clone();
         // GCC splits a line around each macro of a system header.

@@ -45,10 +45,14 @@ pub struct Violation {
 
 impl Violation {
     /// Explains the counterexample of a check.
-    pub fn new(sources: &SourceMap<'_>, check: &Check, run: &Counterexample) -> Self {
-        let program = sources.program;
+    pub fn new(
+        program: &Program,
+        sources: &SourceMap<'_>,
+        check: &Check,
+        run: &Counterexample,
+    ) -> Self {
         let guard = failed_guard(program, run);
-        let mut tracer = Tracer::new(sources, run);
+        let mut tracer = Tracer::new(program, sources, run);
         let steps = tracer.trace(check.span, guard);
         let interleaving = run.interleaving.as_deref();
         let is_needed = |guard: &&Guard| {
@@ -84,7 +88,7 @@ impl Violation {
                 .into_iter()
                 .map(|(span, role)| (sources.excerpt(span), role))
                 .collect(),
-            inputs: counterexample::inputs(sources, run),
+            inputs: counterexample::inputs(program, sources, run),
             needs: Vec::new(),
             steps,
             schedule: interleaving.map(|it| schedule::steps(sources, it)).unwrap_or_default(),
@@ -94,9 +98,14 @@ impl Violation {
     }
 
     /// Explains a possible violation of a check.
-    pub fn possible(sources: &SourceMap<'_>, check: &Check, possible: &PossibleViolation) -> Self {
-        let needs = conditions(sources, &possible.needs);
-        Self { needs, ..Self::new(sources, check, &possible.run) }
+    pub fn possible(
+        program: &Program,
+        sources: &SourceMap<'_>,
+        check: &Check,
+        possible: &PossibleViolation,
+    ) -> Self {
+        let needs = conditions(program, sources, &possible.needs);
+        Self { needs, ..Self::new(program, sources, check, &possible.run) }
     }
 
     /// Its needs as one clause, such as "if `getpid()` at f.c:12:7 returns 0". The last is named, since

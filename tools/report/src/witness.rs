@@ -67,7 +67,8 @@ pub fn file_hash(contents: &[u8]) -> String {
 
 /// A correctness witness.
 pub fn correctness(program: &Program, invariants: &Invariants, metadata: &Metadata) -> String {
-    let (invariants, map) = (loop_invariants(program, invariants), SourceMap::new(program));
+    let (invariants, map) =
+        (loop_invariants(program, invariants), SourceMap::new(&program.checked));
     let content = invariants.iter().map(|known| {
         let at = map.location(known.place.file, known.place.start);
         json!({"invariant": {
@@ -105,7 +106,7 @@ pub fn loop_invariants(program: &Program, invariants: &Invariants) -> Vec<LoopIn
             continue;
         }
         // The start of the body has the same scope as the loop head.
-        let names = program.names_at(statement.body.file, statement.body.start);
+        let names = program.checked.names_at(statement.body.file, statement.body.start);
         if let Some(text) =
             invariant(program, &invariants.exprs, invariants.at(statement.head), &names)
         {
@@ -126,7 +127,7 @@ pub fn violation(
 ) -> Option<String> {
     let (node, end) = target(program, property, counterexample)?;
 
-    let (inputs, map) = (inputs(program, counterexample), SourceMap::new(program));
+    let (inputs, map) = (inputs(program, counterexample), SourceMap::new(&program.checked));
     let allocates = |input: &Input| {
         input.origin == Origin::Library(cfa::Choice::AllocationFailure)
             && program.is_users(program.edge(input.edge).span)

@@ -3,31 +3,41 @@
 
 use std::sync::Arc;
 
-use algo_absint::Analyser;
-use cpa_core::{Engine, Workers};
+use algo_absint::{AbstractInterpreter, Analyser};
+use cpa_core::Engine;
+use cpa_core::domain::Domain;
 use cpa_heap::HeapDomain;
 use cpa_memory::MemoryDomain;
 
-use crate::Task;
+use crate::config::Technique;
+use crate::task::ModuleTask;
+use crate::{Config, Task};
 
 pub(super) fn interpret(task: &Task) -> Option<Box<dyn Engine>> {
-    let workers = task.spare_core.as_ref().map(|core| core.workers.clone());
-    let heap = {
-        let (task, workers) = (task.clone(), workers.clone());
-        move || heap_analyser(&task, workers)
-    };
-    let memory = Analyser::with_domain(&task.program, MemoryDomain::of(&task.program));
-    let memory = memory.in_forks(workers.clone()).compared_with_runs();
-    Some(Box::new(task.abstract_interpreter(memory).with_companion(heap, workers)))
+    Some(task.prover(interpreter(task.on_module())))
 }
 
-fn heap_analyser(task: &Task, workers: Option<Workers>) -> Option<Analyser<HeapDomain>> {
+/// Whether the analysis of a configuration is this one.
+pub(crate) fn is_selected(config: &Config) -> bool {
+    config.algorithm == Technique::AbstractInterpretation
+        && config.absint_domain.name == MemoryDomain::NAME
+        && !config.loop_abstraction
+}
+
+/// The engine that runs the passes over a module.
+pub(crate) fn interpreter(task: ModuleTask) -> AbstractInterpreter {
+    let workers = task.workers.clone();
+    let memory = Analyser::with_domain(MemoryDomain::of(&task.checked));
+    let memory = memory.in_forks(workers.clone()).compared_with_runs();
+    task.interpreter(memory).with_companion(move || heap_analyser(&task), workers)
+}
+
+fn heap_analyser(task: &ModuleTask) -> Option<Analyser<HeapDomain>> {
     let incremental = task.incremental.as_deref();
     let store = incremental.map(|incremental| Arc::clone(&incremental.store));
     let expectations = incremental.and_then(|incremental| incremental.expectations.as_ref());
-    let analyser =
-        Analyser::with_domain(&task.program, HeapDomain::of(&task.program)?.with_store(store))
-            .with_unit_forks(task.config.absint_group_steps.into(), workers)
-            .ignoring(expectations.map(|it| it.ignored.clone()).unwrap_or_default());
+    let analyser = Analyser::with_domain(HeapDomain::of(&task.checked)?.with_store(store))
+        .with_unit_forks(task.config.absint_group_steps.into(), task.workers.clone())
+        .ignoring(expectations.map(|it| it.ignored.clone()).unwrap_or_default());
     Some(analyser.compared_with_runs().checked_by(task.self_check.as_ref()))
 }

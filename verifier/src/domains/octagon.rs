@@ -24,7 +24,7 @@ pub(super) fn install(task: &Task, assembly: &mut Assembly) -> Result<(), Error>
 pub(super) fn interpret(task: &Task) -> Option<Box<dyn Engine>> {
     let (transfer, thresholds) = configured(task);
     let domain = OctagonDomain::with_transfer(transfer, thresholds);
-    Some(task.interpreter(Analyser::with_domain(&task.program, domain)))
+    Some(task.interpreter(Analyser::with_domain(domain)))
 }
 
 /// The transfer relation and the widening thresholds that the options select.

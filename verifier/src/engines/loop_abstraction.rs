@@ -293,7 +293,9 @@ impl LoopAbstraction {
     fn with_guesses(&self) -> Result<Option<Attempt>, Error> {
         let chosen = Vec::from_iter(self.allowed.iter().filter_map(BTreeSet::last).copied());
         let wanted = |site: usize| chosen[site] == Strategy::Memory;
-        let Some(cfa) = Augmented::with_guesses(&self.task.program, wanted, &self.refuted) else {
+        let guess =
+            |lowered| Augmented::with_guesses(&self.task.program, lowered, wanted, &self.refuted);
+        let Some(cfa) = self.task.lowered.as_deref().and_then(guess) else {
             return Ok(None);
         };
         let task = self.task_on(&cfa.program);

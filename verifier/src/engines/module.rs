@@ -34,7 +34,7 @@ impl ModuleAnalysis {
     pub(super) fn new(task: &Task) -> Self {
         let (program, config) = (task.program.clone(), task.config.clone());
         let partitioning = (config.algorithm == Technique::Bam).then(|| config.partitioning());
-        let cpa = ModuleCpa::new(&program, MemoryDomain::of(&program), partitioning);
+        let cpa = ModuleCpa::new(&program, MemoryDomain::of(&program.checked), partitioning);
         let facts = Facts::new(task.targets.iter().copied());
         Self { program, config, facts, cpa, round: None, result: None }
     }

@@ -28,14 +28,15 @@ impl Portfolio<'_, '_> {
     /// Reports the first possible violation of each open check, as one of the unsliced program.
     pub(super) fn collect_possible(&mut self, cx: &Cx) {
         let problem = self.problem.clone();
-        let Problem { original, program, checks, facts, .. } = &problem;
+        let Problem { checks, facts, .. } = &problem;
         for found in facts.results::<PossibleViolation>().skip(self.collected.count) {
             if self.collected.steps > FREE_STEPS + self.steps() / SHARE_DIVISOR {
                 return;
             }
             self.collected.count += 1;
+            let (original, program) = (problem.original(), problem.program());
             let target = found.run.end(program);
-            let Some(check) = checks.iter().find(|check| check.targets.contains(&target)) else {
+            let Some(check) = checks.iter().find(|check| check.fails_at(original, target)) else {
                 continue;
             };
             if is_limitation(check)

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use cfa::{NodeId, Program};
+use cfa_passes::Loaded;
 use cpa_core::{Check, Counterexample, Cx, Facts};
 use steps::Steps;
 
@@ -20,14 +21,14 @@ const CONCRETISATION_STEPS: Steps = Steps::mega(1500);
 
 #[derive(Clone)]
 pub(crate) struct Problem {
-    /// The program with all its guards, also the proved ones.
-    complete: Arc<Program>,
-    /// Its targets that were proved unreachable before this search.
+    /// The module, and the complete program, which has all guards, also the proved ones.
+    pub(super) loaded: Loaded,
+    /// The targets of the complete program that were proved unreachable before this search.
     proved: Arc<BTreeSet<NodeId>>,
-    /// The program before slicing.
-    pub(super) original: Arc<Program>,
-    /// The program to analyse: the original, or a slice with the same locations and edges.
-    pub(super) program: Arc<Program>,
+    /// See [`Problem::original`]. `None` stands for the complete program, which need not be built yet.
+    original: Option<Arc<Program>>,
+    /// The same for [`Problem::program`].
+    program: Option<Arc<Program>>,
     pub(super) checks: Arc<[Check]>,
     pub(super) facts: Facts,
     until: Until,
@@ -35,27 +36,46 @@ pub(crate) struct Problem {
 
 impl Problem {
     pub(crate) fn new(
+        loaded: &Loaded,
         decisions: &Decisions<'_>,
         original: &Arc<Program>,
         program: &Arc<Program>,
         checks: &[&Check],
         until: Until,
     ) -> Self {
+        let proved = decisions.proved_targets.iter().filter_map(|&point| original.locate(point));
         Self {
-            complete: Arc::clone(decisions.program),
-            proved: Arc::new(decisions.proved_targets.clone()),
-            original: Arc::clone(original),
-            program: Arc::clone(program),
+            loaded: loaded.clone(),
+            proved: Arc::new(proved.collect()),
+            original: Some(Arc::clone(original)),
+            program: Some(Arc::clone(program)),
             checks: checks.iter().copied().cloned().collect(),
-            facts: Facts::new(targets(checks)),
+            facts: Facts::new(targets(original, checks)),
             until,
         }
     }
 
-    /// The whole program with the targets of `facts`, for a stage that finds no violations.
-    pub(super) fn whole(decisions: &Decisions<'_>, facts: Facts) -> Self {
-        let program = decisions.program;
-        Self { facts, ..Self::new(decisions, program, program, &[], Until::AllDecided) }
+    /// The whole module with the targets of `facts`, for a stage that finds no violations.
+    pub(super) fn whole(loaded: &Loaded, facts: Facts) -> Self {
+        Self {
+            loaded: loaded.clone(),
+            proved: Arc::default(),
+            original: None,
+            program: None,
+            checks: Arc::default(),
+            facts,
+            until: Until::AllDecided,
+        }
+    }
+
+    /// The program before slicing.
+    pub(super) fn original(&self) -> &Arc<Program> {
+        self.original.as_ref().unwrap_or_else(|| self.loaded.program())
+    }
+
+    /// The program to analyse: the original, or a slice with the same locations and edges.
+    pub(super) fn program(&self) -> &Arc<Program> {
+        self.program.as_ref().unwrap_or_else(|| self.loaded.program())
     }
 
     /// The same problem with facts of its own.
@@ -71,12 +91,12 @@ impl Problem {
         analysed: &Arc<Program>,
         run: &Counterexample,
     ) -> Option<Counterexample> {
-        if Arc::ptr_eq(analysed, &self.original) {
+        if Arc::ptr_eq(analysed, self.original()) {
             return Some(run.clone());
         }
         let mut targets = self.facts.open();
         targets.insert(run.end(analysed));
-        let found = Concretisation { from: analysed, run, to: &self.original, targets: &targets };
+        let found = Concretisation { from: analysed, run, to: self.original(), targets: &targets };
         found.of_slice(&share_to_concretise(cx)).ok().flatten()
     }
 
@@ -88,12 +108,13 @@ impl Problem {
         analysed: &Program,
         run: &Counterexample,
     ) -> Result<(), Error> {
-        let searched = self.checks.iter().flat_map(|check| &check.targets).copied();
+        let complete = self.loaded.program();
+        let searched = self.checks.iter().flat_map(|check| check.locations(complete));
         let mut targets = BTreeSet::clone(&self.proved);
         targets.extend(searched.filter(|&target| self.facts.is_unreachable(target)));
         // Of several uses of a pointer whose object is unknown, only the first need stay open. The guard
         // of a reservation fails whenever it is reached.
-        for guard in &self.complete.guards {
+        for guard in &complete.guards {
             if let Some(target) = guard.target
                 && (guard.fault == cfa::Fault::UnknownPointer || guard.fault.is_reservation())
             {
@@ -103,27 +124,27 @@ impl Problem {
         if targets.is_empty() {
             return Ok(());
         }
-        let rerun = Concretisation { from: analysed, run, to: &self.complete, targets: &targets };
+        let rerun = Concretisation { from: analysed, run, to: complete, targets: &targets };
         match rerun.if_short(&share_to_concretise(cx)) {
-            Ok(Some(found)) => Err(self.contradiction(found.end(&self.complete))),
+            Ok(Some(found)) => Err(self.contradiction(found.end(complete))),
             Ok(None) | Err(_) => Ok(()),
         }
     }
 
     /// The error for an execution that reaches a proved target.
     pub(super) fn contradiction(&self, target: NodeId) -> Error {
-        Error::Contradiction(self.complete.place(target).to_string())
+        Error::Contradiction(self.loaded.program().place(target).to_string())
     }
 
     /// The open targets that are still of interest once `target` is reached, and the others.
     pub(super) fn split_at(&self, target: NodeId) -> (BTreeSet<NodeId>, BTreeSet<NodeId>) {
         let (reached, mut rest): (Vec<_>, Vec<_>) =
-            self.checks.iter().partition(|check| check.targets.contains(&target));
+            self.checks.iter().partition(|check| check.fails_at(self.original(), target));
         if self.until == Until::FirstViolation {
             let is_violation = !reached.into_iter().all(is_limitation);
             rest.retain(|check| !is_violation && !is_limitation(check));
         }
-        let wanted = targets(&rest);
+        let wanted = targets(self.original(), &rest);
         self.facts.open().into_iter().partition(|target| wanted.contains(target))
     }
 }
@@ -143,11 +164,18 @@ mod tests {
     fn test_claimed_proof(text: &str) -> Result<(), Error> {
         let source = Source { name: "a.c".into(), text: text.into() };
         let program = Arc::new(cfa_c::load(&[source], &Default::default()).unwrap());
-        let checks = Check::all(&program, &Property::default_errors());
-        let mut decisions = Decisions::new(&program, &checks, &());
+        let checks = Check::all(&program.checked, &Property::default_errors());
+        let mut decisions = Decisions::new(&program.checked, &checks, &());
         decisions.proved(&[&checks[0]], &Outcome::proof());
         let cx = Cx::unlimited();
-        let problem = Problem::new(&decisions, &program, &program, &[], Until::AllDecided);
+        let problem = Problem::new(
+            &Loaded::from(&program),
+            &decisions,
+            &program,
+            &program,
+            &[],
+            Until::AllDecided,
+        );
         problem.test_proofs(&cx, &program, &Counterexample::default())
     }
 

@@ -2,15 +2,20 @@
 //! The resident stage: the one that an opening names, or that is asked for the result of a pass.
 //!
 //! Any other stage works on the slice of one search, and ends with it. The resident stage works on
-//! the whole program and on the facts of the run, so each portfolio takes it over from the one before.
+//! the whole module and on the facts of the run, so each portfolio takes it over from the one before.
 //! It waits after each pass of abstract interpretation until the scheduler has read the result.
 
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use std::thread;
 
+use algo_absint::{PassResult, Reachable};
+use cfa::NodeId;
 use cpa_core::{Cx, Outcome, Reason, Stop};
 
 use super::{Ending, Portfolio, Problem, Runner};
+use crate::domains::memory;
+use crate::run::targets;
 use crate::schedule::Stage;
 use crate::search::Run;
 use crate::{Activity, Error};
@@ -18,7 +23,12 @@ use crate::{Activity, Error};
 impl Run<'_> {
     /// Makes a stage the resident one. It starts with its first time slice.
     pub(crate) fn make_resident(&mut self, stage: Stage) {
-        let problem = Problem::whole(&self.decisions, self.facts.clone());
+        let mut facts = self.facts.clone();
+        if !memory::is_selected(&stage.config) {
+            facts =
+                facts.with_targets(targets(self.program(), &Vec::from_iter(self.decisions.checks)));
+        }
+        let problem = Problem::whole(self.loaded, facts);
         self.resident = Some(Runner { own_problem: Some(problem), ..Runner::new(stage) });
     }
 
@@ -41,7 +51,7 @@ impl Run<'_> {
         self.verifier.observer.begins(Activity::Search);
         let resident = self.resident.iter();
         let stages = resident.map(|runner| runner.stage.to_completion()).collect();
-        let problem = Problem::whole(&self.decisions, self.facts.with_targets([]));
+        let problem = Problem::whole(self.loaded, self.facts.clone());
         Portfolio { goal: Some(passes), ..Portfolio::new(self, problem, stages) }.run(cx).map(drop)
     }
 
@@ -73,15 +83,10 @@ impl Run<'_> {
 impl Portfolio<'_, '_> {
     /// Takes over the proofs of the passes that have ended.
     pub(super) fn read_passes(&mut self) {
-        if self.run.completed_passes() == 0 {
-            return;
-        }
+        let Some(latest) = self.run.facts.results::<PassResult>().last() else { return };
         self.run.read_passes();
         let (run, facts) = (&*self.run, &self.problem.facts);
-        let mut proved = facts.open();
-        proved.retain(|&target| {
-            run.facts.is_unreachable(target) || run.decisions.proved_targets.contains(&target)
-        });
+        let proved = self.proved_targets(&latest.reachable);
         if !proved.is_empty() {
             facts.prove(proved);
             if facts.open().is_empty() && self.result.reached.is_empty() && self.ending.is_none() {
@@ -93,6 +98,25 @@ impl Portfolio<'_, '_> {
         if self.goal.is_some_and(|goal| run.completed_passes() >= goal || ends_turn) {
             self.ending = Some(Ending::Finished);
         }
+    }
+
+    /// The open targets of the problem whose checks are proved, or that a pass has excluded together with
+    /// all unsupported constructs.
+    fn proved_targets(&self, reachable: &Reachable) -> BTreeSet<NodeId> {
+        let decisions = &self.run.decisions;
+        let mut unsupported = decisions.checked.unsupported.iter();
+        let is_supported = !unsupported.any(|&(_, point, _)| reachable.reaches(point));
+        let mut proved = self.problem.facts.open();
+        for &point in self.problem.checks.iter().flat_map(|check| &check.targets) {
+            let is_excluded = is_supported && !reachable.reaches(point);
+            if !is_excluded
+                && !decisions.proved_targets.contains(&point)
+                && let Some(target) = self.problem.original().locate(point)
+            {
+                proved.remove(&target);
+            }
+        }
+        proved
     }
 
     /// Leaves the resident stage to the next portfolio, or removes it from the schedule if it has

@@ -19,8 +19,10 @@ use steps::{Cost, Steps, Stopwatch};
 use super::Problem;
 use super::coroutine::{EngineStatus, Event, Shared, Yielder};
 use crate::config::Technique;
+use crate::domains::memory;
 use crate::resources::{Meter, RunBudget, stack_size, thread_time};
 use crate::schedule::Stage;
+use crate::task::ModuleTask;
 use crate::{Error, StageReport, Task, Verifier};
 
 /// The most further threads of a stage. Each has an arena of the allocator.
@@ -34,6 +36,7 @@ const MIN_OVERRUN: Steps = Steps::mega(300);
 const MIN_ALLOWANCE: Steps = Steps::mega(10);
 
 pub(super) struct Worker {
+    pub(super) is_resident: bool,
     pub(super) wanted: Wanted,
     /// How many threads it may run at the same time.
     pub(super) cores: usize,
@@ -59,7 +62,13 @@ impl Worker {
         };
         let mut cx = Cx::new(Box::new(budget), yielder.shared.cancel.clone());
         let mut engine = None;
-        let search = AssertUnwindSafe(|| self.search(&mut cx, &yielder, &mut engine));
+        let search = AssertUnwindSafe(|| {
+            if self.is_resident && memory::is_selected(&self.stage.config) {
+                Ok((self.interpret_module(&mut cx, &yielder, &mut engine), Invariants::new()))
+            } else {
+                self.search(&mut cx, &yielder, &mut engine)
+            }
+        });
         yielder.finish(panic::catch_unwind(search).unwrap_or(Err(Error::Panic)));
         // An engine that has panicked may do so again.
         let _ = panic::catch_unwind(AssertUnwindSafe(|| drop(engine)));
@@ -67,8 +76,11 @@ impl Worker {
 
     /// The program to analyse. Loop abstraction works on whole loop statements, so not on a slice.
     fn program(&self) -> &Arc<Program> {
-        let Problem { original, program, .. } = &self.problem;
-        if self.stage.config.loop_abstraction { original } else { program }
+        if self.stage.config.loop_abstraction {
+            self.problem.original()
+        } else {
+            self.problem.program()
+        }
     }
 
     /// Further threads for the engine, which may end the stage with a proof. Hence there are none for
@@ -102,6 +114,39 @@ impl Worker {
         Ok(engine)
     }
 
+    fn wanted(&self) -> Wanted {
+        // Invariants are tested even if nobody asks for them.
+        let invariants = self.wanted.invariants || self.verifier.self_check.is_some();
+        Wanted { invariants, ..self.wanted.clone() }
+    }
+
+    /// Runs the passes of abstract interpretation without a program. They publish their results in the facts.
+    fn interpret_module(
+        &self,
+        cx: &mut Cx,
+        yielder: &Rc<Yielder>,
+        engine: &mut Option<Box<dyn Engine>>,
+    ) -> StageReport {
+        let checked = self.problem.loaded.checked();
+        let engine = engine.insert(Box::new(memory::interpreter(ModuleTask {
+            checked: Arc::clone(checked),
+            config: self.stage.config.clone(),
+            workers: self.spare_core(yielder).map(|core| core.workers),
+            self_check: self.verifier.self_check.clone(),
+            wanted: self.wanted(),
+            incremental: self.verifier.incremental.clone(),
+        })));
+        engine.share(&self.problem.facts);
+        steps::charge(Cost::ENGINE_EDGE, checked.flow.size());
+        cx.on_progress(self.listener(Rc::clone(yielder), None));
+        StageReport {
+            name: self.stage.name.clone(),
+            outcome: Some(engine.run(cx)),
+            statistics: engine.statistics(),
+            ..StageReport::default()
+        }
+    }
+
     fn search(
         &self,
         cx: &mut Cx,
@@ -114,14 +159,13 @@ impl Worker {
         task.observer = verifier.observer.clone();
         task.self_check = verifier.self_check.clone();
         task.incremental = verifier.incremental.clone();
-        task.wanted = self.wanted.clone();
-        // Invariants are tested even if nobody asks for them.
-        task.wanted.invariants |= task.self_check.is_some();
+        task.lowered = self.problem.loaded.lowered().cloned();
+        task.wanted = self.wanted();
         task.spare_core = self.spare_core(yielder);
         let engine = engine.insert(self.build(&mut task)?);
         let is_incremental = engine.is_incremental();
         yielder.status.update(|status| EngineStatus { is_incremental, ..status });
-        cx.on_progress(self.listener(Rc::clone(yielder)));
+        cx.on_progress(self.listener(Rc::clone(yielder), Some(Arc::clone(program))));
         let outcome = loop {
             let outcome = self.repeat_violation(cx).unwrap_or_else(|| engine.run(cx));
             yielder.without_pausing(|| self.test_proofs(cx, &outcome))?;
@@ -149,21 +193,28 @@ impl Worker {
     }
 
     /// Passes the progress of the engine on to the observer and to the scheduler.
-    fn listener(&self, yielder: Rc<Yielder>) -> impl FnMut(&Progress) + 'static {
+    fn listener(
+        &self,
+        yielder: Rc<Yielder>,
+        program: Option<Arc<Program>>,
+    ) -> impl FnMut(&Progress) + 'static {
         let observer = Arc::clone(&self.verifier.observer);
-        let (name, program) = (self.stage.name.clone(), Arc::clone(self.program()));
+        let name = self.stage.name.clone();
         move |progress| {
             if let Progress::Convergence(convergence) = *progress {
                 return yielder.status.update(|status| EngineStatus { convergence, ..status });
             }
-            observer.progress(&name, &program, progress);
+            if let Some(program) = &program {
+                observer.progress(&name, program, progress);
+            }
             if let Progress::Interpreting { pass } = *progress {
                 // The steps so far belong to the pass before.
                 if yielder.status.get().pass.is_some() {
                     yielder.pause(Event::Progress);
                 }
                 yielder.status.update(|status| EngineStatus { pass: Some(pass), ..status });
-            } else if let Progress::Interpreted { .. } = progress {
+            } else if let Progress::Interpreted { passes } = *progress {
+                observer.pass_ended(&name, passes);
                 let is_complete = !yielder.shared.cancel.is_cancelled();
                 yielder.pause(Event::PassResult { is_complete });
             }
@@ -204,7 +255,7 @@ impl Worker {
             });
             return ControlFlow::Break(Outcome::unknown(reason));
         };
-        let (wanted, dropped) = problem.split_at(run.end(&problem.original));
+        let (wanted, dropped) = problem.split_at(run.end(problem.original()));
         let assumptions = outcome.assumptions().to_vec();
         let outcome =
             Outcome::conclude(Verdict::False(run), outcome.assurance().clone(), assumptions);

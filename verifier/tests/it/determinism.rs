@@ -46,8 +46,9 @@ fn events(options: &[(&str, &str)]) -> Vec<String> {
     let events = Arc::new(Events::default());
     let verifier =
         Verifier { observer: events.clone(), ..Verifier::new(config("default", options)) };
-    let checks = Check::all(&program, &property);
-    let result = verifier.verify(&program, &checks, &CancelToken::new()).unwrap();
+    let checks = Check::all(&program.checked, &property);
+    let result =
+        verifier.verify(&cfa_c::Loaded::from(&program), &checks, &CancelToken::new()).unwrap();
     let at_limit = Verdict::Unknown(Reason::Stopped(Stop::StepLimit));
     assert!(result.checks.values().any(|outcome| *outcome.verdict() == at_limit));
     assert!(result.outcome.is_violation());

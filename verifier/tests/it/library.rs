@@ -5,6 +5,7 @@ use std::sync::{Arc, Barrier, Once};
 use std::time::Duration;
 
 use cfa::{Fault, Program, Property};
+use cfa_c::Loaded;
 use cpa_core::{CancelToken, Check, Progress, Reason, Stop, Verdict};
 use verifier::{Error, Observer, Until, Verification, Verifier};
 
@@ -26,11 +27,11 @@ const DIVERGENT: &str = "int main(void) {
 
 fn verify(verifier: &Verifier, text: &str, cancel: &CancelToken) -> Result<Verification, Error> {
     let (program, _) = task(&format!("{HEADER}{text}"), "main");
-    let checks = Check::all(&program, &Property::default_errors());
-    let result = verifier.verify(&program, &checks, cancel)?;
+    let checks = Check::all(&program.checked, &Property::default_errors());
+    let result = verifier.verify(&Loaded::from(&program), &checks, cancel)?;
     for check in checks {
         if let Verdict::False(cex) = result.checks[&check.id].verdict() {
-            assert!(check.targets.contains(&cex.end(&program)));
+            assert!(check.fails_at(&program, cex.end(&program)));
         }
     }
     Ok(result)
@@ -121,9 +122,10 @@ fn a_proof_up_to_an_unwinding_bound_is_bounded() {
         let source = cfa::Source { name: "a.c".into(), text: format!("{HEADER}{text}") };
         let program = Arc::new(cfa_c::load(&[source], &options).unwrap());
         let faults = faults.iter().copied().collect();
-        let checks = Check::all(&program, &Property { faults, ..Property::default_errors() });
+        let checks =
+            Check::all(&program.checked, &Property { faults, ..Property::default_errors() });
         let verifier = Verifier::new(config("bmc-sat", &[]));
-        letters(&verifier.verify(&program, &checks, &CancelToken::new()).unwrap())
+        letters(&verifier.verify(&Loaded::from(&program), &checks, &CancelToken::new()).unwrap())
     };
     assert_eq!(decide(1, &[Fault::UnwindingBound]), "BTUB");
     assert_eq!(decide(10, &[Fault::UnwindingBound]), "BTUB");
@@ -280,8 +282,8 @@ fn inputs_of_a_violation_are_repeated_on_a_similar_program() {
     };
     let (verifier, cancel) = (Verifier::new(config("bmc", &[])), CancelToken::new());
     let first = load("x == 1234");
-    let checks = Check::all(&first, &Property::default_errors());
-    let result = verifier.verify(&first, &checks, &cancel).unwrap();
+    let checks = Check::all(&first.checked, &Property::default_errors());
+    let result = verifier.verify(&Loaded::from(&first), &checks, &cancel).unwrap();
     let Verdict::False(run) = result.outcome.verdict() else { panic!("it is not refuted") };
     let is_repeated = |condition| {
         let other = load(condition);

@@ -14,7 +14,7 @@ use loopabs::{Augmented, Choice, Emitter, Loops, Order, Purpose, Strategy};
 use verifier::Task;
 use verifier::engines::{self, CegarAnalysis, LoopAbstraction, Strategies};
 
-use crate::{HEADER, analysis, config, load_with};
+use crate::{HEADER, analysis, config, load_module, load_with, loop_task};
 
 fn emit(program: &Program, loops: &Loops, strategy: impl Fn(usize) -> Strategy) -> String {
     Emitter::new(program, loops, 0, strategy).preprocessed().unwrap()
@@ -25,9 +25,12 @@ fn load(text: &str) -> Program {
 }
 
 fn run(body: &str, preset: &str, options: &[(&str, &str)]) -> (Outcome, cpa_core::Statistics) {
-    let program = load(&format!("{HEADER}{body}"));
-    let targets = program.targets(&Property::default_errors());
-    let mut analysis = analysis(Arc::new(program), targets, &config(preset, options)).unwrap();
+    let loaded = load_module(
+        &format!("{HEADER}{body}"),
+        &Options { loop_sites: true, ..Options::default() },
+    );
+    let task = loop_task(&loaded, &Property::default_errors(), config(preset, options));
+    let mut analysis = engines::build(&task).unwrap();
     (analysis.run(&mut Cx::unlimited()), analysis.statistics())
 }
 

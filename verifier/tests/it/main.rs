@@ -12,6 +12,7 @@ mod loop_abstraction;
 mod memory;
 mod memory_abstraction;
 mod octagon;
+mod on_demand;
 mod opening;
 mod predicate;
 mod random_programs;
@@ -23,6 +24,7 @@ use std::sync::Arc;
 
 use cfa::ids::NodeId;
 use cfa::{Options, Program, Property, Source};
+use cfa_c::Loaded;
 use verifier::{Config, Error, Task};
 
 /// Beyer, Dangl, Wendler, *A Unifying View on SMT-Based Software Verification*, figure 2.
@@ -52,8 +54,13 @@ void reach_error(void) { abort(); }
 
 /// Reads a program.
 fn load_with(text: &str, options: &Options) -> Program {
+    load_module(text, options).into_program()
+}
+
+/// Reads a module, whose program is not built yet.
+fn load_module(text: &str, options: &Options) -> Loaded {
     let source = Source { name: "example.c".into(), text: text.into() };
-    cfa_c::load(&[source], options).unwrap_or_else(|error| panic!("{error}\n{text}"))
+    cfa_c::load_module(&[source], options).unwrap_or_else(|error| panic!("{error}\n{text}"))
 }
 
 /// A program and its targets.
@@ -78,4 +85,11 @@ fn analysis(
     config: &Config,
 ) -> Result<Box<dyn cpa_core::Engine>, Error> {
     verifier::engines::build(&Task::new(program, targets, config.clone()))
+}
+
+/// A task in which loops may get guessed contracts.
+fn loop_task(loaded: &Loaded, property: &Property, config: Config) -> Task {
+    let mut task = Task::new(loaded.program().clone(), loaded.program().targets(property), config);
+    task.lowered = loaded.lowered().cloned();
+    task
 }

@@ -2,13 +2,12 @@
 //! Memory abstraction in the `-la` presets: it proves safe programs, and none of their unsafe variants.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use cfa::{Category, MachineModel, Options, Property};
 use cpa_core::{Cx, Verdict};
 use loopabs::Augmented;
 
-use crate::{HEADER, analysis, config, load_with};
+use crate::{HEADER, config, load_module, loop_task};
 
 const PRELUDE: &str = "
 void *malloc(__typeof__(sizeof 0));
@@ -25,9 +24,10 @@ fn verdict(text: &str, machine: MachineModel, checks: &[Category]) -> Verdict {
         faults: property.faults.clone(),
         ..Options::default()
     };
-    let program = load_with(&format!("{HEADER}{PRELUDE}{text}"), &options);
-    let targets = program.targets(&property);
-    let grafted = Augmented::with_guesses(&program, |_| true, &BTreeSet::new()).unwrap().program;
+    let loaded = load_module(&format!("{HEADER}{PRELUDE}{text}"), &options);
+    let (program, lowered) = (loaded.program(), loaded.lowered().unwrap());
+    let grafted =
+        Augmented::with_guesses(program, lowered, |_| true, &BTreeSet::new()).unwrap().program;
     assert_eq!(cfa::verify::verify(&grafted), Ok(()));
     assert_eq!(
         grafted.loops.heads.len() + program.loop_sites.sites.len(),
@@ -35,7 +35,7 @@ fn verdict(text: &str, machine: MachineModel, checks: &[Category]) -> Verdict {
     );
 
     let config = config("bmc-la", &[("loopabs.strategies", "m"), ("loopabs.fallback", "false")]);
-    let mut analysis = analysis(Arc::new(program), targets, &config).unwrap();
+    let mut analysis = verifier::engines::build(&loop_task(&loaded, &property, config)).unwrap();
     analysis.run(&mut Cx::unlimited()).verdict().clone()
 }
 

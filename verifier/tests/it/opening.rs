@@ -3,8 +3,9 @@
 
 use std::sync::{Arc, Mutex};
 
-use cfa::{Category, Options, Program, Property};
-use cpa_core::{CancelToken, Check, Progress, Verdict};
+use cfa::{Category, Options, Property};
+use cfa_c::Loaded;
+use cpa_core::{CancelToken, Check, Verdict};
 use verifier::{Observer, Until, Verification, Verifier};
 
 use crate::{HEADER, config, load_with};
@@ -14,10 +15,8 @@ use crate::{HEADER, config, load_with};
 struct Passes(Mutex<Vec<usize>>);
 
 impl Observer for Passes {
-    fn progress(&self, _: &str, _: &Program, progress: &Progress) {
-        if let Progress::Interpreted { passes } = *progress {
-            self.0.lock().unwrap().push(passes);
-        }
+    fn pass_ended(&self, _: &str, passes: usize) {
+        self.0.lock().unwrap().push(passes);
     }
 }
 
@@ -29,7 +28,11 @@ fn run(text: &str, schedule: &str) -> (Verification, Vec<usize>) {
     let config = config("default", &[("analysis.schedule", schedule), ("analysis.cores", "1")]);
     let passes = Arc::new(Passes::default());
     let verifier = Verifier { observer: passes.clone(), ..Verifier::new(config) };
-    let result = verifier.verify(&program, &Check::all(&program, &property), &CancelToken::new());
+    let result = verifier.verify(
+        &Loaded::from(&program),
+        &Check::all(&program.checked, &property),
+        &CancelToken::new(),
+    );
     (result.unwrap(), passes.0.lock().unwrap().clone())
 }
 
@@ -121,8 +124,8 @@ fn the_fallback_gets_the_turn_if_a_search_cannot_be_set_up() {
     let program = Arc::new(load_with(&source, &options));
     let config = config("default", &[("analysis.schedule", &path), ("analysis.cores", "1")]);
     let verifier = Verifier { until: Until::FirstViolation, ..Verifier::new(config) };
-    let checks = Check::all(&program, &property);
-    let result = verifier.verify(&program, &checks, &CancelToken::new()).unwrap();
+    let checks = Check::all(&program.checked, &property);
+    let result = verifier.verify(&Loaded::from(&program), &checks, &CancelToken::new()).unwrap();
     assert!(matches!(result.outcome.verdict(), Verdict::False(_)));
     let stages = result.searches.iter().flat_map(|search| &search.stages);
     assert_eq!(Vec::from_iter(stages.map(|stage| &*stage.name)), ["fuzzer"]);

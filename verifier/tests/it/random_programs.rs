@@ -155,7 +155,7 @@ fn describe(seed: usize, program: &Program, edge: EdgeId) -> String {
         "seed {seed}: {} {}\n{}",
         program.location(span),
         program.text(span),
-        program.sources[0].text
+        program.checked.sources[0].text
     )
 }
 
@@ -163,14 +163,14 @@ fn describe(seed: usize, program: &Program, edge: EdgeId) -> String {
 fn abstract_interpretation_contains_executions() {
     let mut infeasible = 0;
     for Sample { seed, program, covered } in samples() {
-        let mut analyser = Analyser::with_domain(&program, cpa_memory::MemoryDomain::of(&program));
+        let mut analyser = Analyser::with_domain(cpa_memory::MemoryDomain::of(&program.checked));
         for precision in &PRECISIONS[..8] {
             // Every other program has its calls summarised, however small the functions are.
             let inlined = if seed % 4 < 2 { 0 } else { precision.inlined };
             let precision = Precision { unrolling_steps: 300, inlined, ..*precision };
             analyser.refine(&Cx::unlimited(), precision).unwrap();
         }
-        let feasible = analyser.feasible();
+        let feasible = analyser.feasible(&program);
         infeasible += program.edge_ids().filter(|&edge| !feasible.contains(edge)).count();
         for edge in covered {
             assert!(feasible.contains(edge), "{}", describe(seed, &program, edge));

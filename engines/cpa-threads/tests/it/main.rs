@@ -33,9 +33,9 @@ fn open_checks(text: &str) -> Vec<String> {
     let program = cfa_c::load(&[source], &options).unwrap().into();
     let mut first = Analyser::<ThreadDomain>::new(&program).unwrap();
     _ = first.refine(&Cx::unlimited(), INLINING);
-    let mut second = Analyser::with_domain(&program, first.domain().refined());
+    let mut second = Analyser::with_domain(first.domain().refined());
     _ = second.refine(&Cx::unlimited(), INLINING);
-    let results = [first.feasible(), second.feasible()];
+    let results = [first.feasible(&program), second.feasible(&program)];
     let guards = program.derivation.guards.iter().map(|(guard, _)| guard);
     let open = guards.filter(|guard| {
         guard.target.is_some_and(|target| results.iter().all(|it| it.reaches(&program, target)))

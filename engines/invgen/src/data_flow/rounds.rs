@@ -79,13 +79,13 @@ impl Refinement {
         let (sets, precision) = self.precisions(round);
         let may_partition = sets.important.len() < self.tested.len();
         let domain = SetDomain::along(Arc::clone(&self.transfer), sets);
-        let mut analyser = Analyser::with_domain(&self.program, domain);
+        let mut analyser = Analyser::with_domain(domain);
         let heads = match analyser.loop_visits(cx, precision) {
             Ok(visits) => visits.map(by_cutpoint),
             Err(Stop::GaveUp(_)) => None,
             Err(stop) => return Err(stop),
         };
-        let feasible = analyser.feasible();
+        let feasible = analyser.feasible(&self.program);
         let is_reached = |&node: &NodeId| feasible.reaches(&self.program, node);
         let is_safe = heads.is_some() && !self.transfer.alarms().iter().any(is_reached);
         let may_improve = round < BASIC_ROUNDS || may_partition || analyser.domain().has_widened();

@@ -242,7 +242,7 @@ struct Lower<'a> {
     /// The bodyless functions whose behaviour is assumed.
     undefined: BTreeSet<String>,
     fixed_code: c_expand::FixedCode,
-    /// See [`Program::drafts`].
+    /// See [`cfa::CheckedModule::drafts`].
     drafts: std::collections::BTreeMap<Arc<str>, String>,
     /// What such functions can reach; it is made for the first of them.
     pointees: Option<c_sema::pointees::PointeeBuilder<'a>>,

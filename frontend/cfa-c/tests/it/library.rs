@@ -254,7 +254,7 @@ fn library_functions_have_definitions() {
         assert!(has_body(&program, name), "{name}");
     }
     assert!(!has_body(&program, "isspace"));
-    assert_eq!(program.sources.len(), 2);
+    assert_eq!(program.checked.sources.len(), 2);
 }
 
 #[test]

@@ -37,7 +37,7 @@ fn load(text: &str) -> (Arc<Program>, Analyser<HeapDomain>) {
     let source = Source { name: "t.c".into(), text: format!("{PRELUDE}{text}") };
     let program = cfa_c::load(&[source], &Options { machine, faults, ..Options::default() });
     let program = Arc::new(program.unwrap());
-    let analyser = Analyser::with_domain(&program, HeapDomain::of(&program).unwrap());
+    let analyser = Analyser::with_domain(HeapDomain::of(&program.checked).unwrap());
     (program, analyser)
 }
 
@@ -61,9 +61,9 @@ fn three_workers() -> Workers {
 }
 
 fn lines_left_by(program: &Program, analyser: &Analyser<HeapDomain>) -> BTreeSet<u32> {
-    let (feasible, property) = (analyser.feasible(), Property::of(&Category::DEFAULT));
-    let is_open = |check: &Check| check.targets.iter().any(|&it| feasible.reaches(program, it));
-    let open = Check::all(program, &property).into_iter().filter(is_open);
+    let (reachable, property) = (analyser.reachable(), Property::of(&Category::DEFAULT));
+    let is_open = |check: &Check| check.targets.iter().any(|&it| reachable.reaches(it));
+    let open = Check::all(&program.checked, &property).into_iter().filter(is_open);
     open.map(|check| program.location(check.span).line).collect()
 }
 
@@ -119,7 +119,7 @@ fn alarms_have_evidence_and_origins() {
         }";
     let (program, analyser) = analyse(text, UNITS);
     let (alarms, line) = (analyser.alarms(), |span| program.location(span).line);
-    let found = program.guards.iter().filter_map(|guard| {
+    let found = program.checked.guards.iter().filter_map(|guard| {
         let alarm = alarms.get(&guard.target?)?;
         Some((line(guard.span), alarm.cause, alarm.origin.map(line)))
     });

@@ -20,17 +20,18 @@ pub(crate) struct Effect {
 /// The effects of a pass over one text, and of one over another that starts from its stored fixpoint.
 pub(crate) fn before_and_after(old: &str, new: &str) -> [Effect; 2] {
     let [(old, _), (new, _)] = [old, new].map(load);
-    let pass = |program, store: &Arc<FixpointStore>| {
-        let domain = HeapDomain::of(Arc::as_ref(program)).unwrap().with_store(Some(store.clone()));
-        let mut analyser = Analyser::with_domain(program, domain);
+    let pass = |program: &cfa::Program, store: &Arc<FixpointStore>| {
+        let domain = HeapDomain::of(&program.checked).unwrap().with_store(Some(store.clone()));
+        let mut analyser = Analyser::with_domain(domain);
         analyser.refine(&Cx::unlimited(), Precision { inlined: 0, ..UNITS }).unwrap();
         Effect { open: lines_left_by(program, &analyser), steps: analyser.steps() }
     };
-    let store = Arc::new(FixpointStore::empty(&old));
+    let store = Arc::new(FixpointStore::empty(&old.checked));
     let before = pass(&old, &store);
     let stored = serde_json::to_string(&store.fixpoints()).unwrap();
-    let edit = Correspondence::between(&Outline::of(&old), &Outline::of(&new));
-    let store = FixpointStore::of_earlier(&new, edit, serde_json::from_str(&stored).unwrap());
+    let edit = Correspondence::between(&Outline::of(&old.checked), &Outline::of(&new.checked));
+    let store =
+        FixpointStore::of_earlier(&new.checked, edit, serde_json::from_str(&stored).unwrap());
     [before, pass(&new, &Arc::new(store))]
 }
 

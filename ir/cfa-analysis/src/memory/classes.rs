@@ -133,6 +133,8 @@ pub(super) struct Classes {
     classes: Vec<Class>,
     /// The classes whose addresses the program inspects.
     inspected: Vec<usize>,
+    /// Whether a class has been added to those since this was cleared.
+    pub(super) has_new_inspected: bool,
     /// Pending flows into fields: class, offset and value.
     deferred: Vec<(usize, i64, Value)>,
     /// The classes that have grown or were unified since this was emptied.
@@ -142,7 +144,14 @@ pub(super) struct Classes {
 impl Classes {
     pub(super) fn new(classes: Vec<Class>) -> Self {
         let sets = UnionFind::new(classes.len());
-        Self { sets, classes, inspected: Vec::new(), deferred: Vec::new(), changed: Vec::new() }
+        Self {
+            sets,
+            classes,
+            inspected: Vec::new(),
+            has_new_inspected: false,
+            deferred: Vec::new(),
+            changed: Vec::new(),
+        }
     }
 
     /// The representative of a class.
@@ -172,11 +181,15 @@ impl Classes {
         if !self.get(class).inspected {
             self.set(class, |class| &mut class.inspected);
             self.inspected.push(class);
+            self.has_new_inspected = true;
         }
     }
 
     /// Unifies a class with all whose addresses the program has inspected.
     pub(super) fn unify_with_inspected(&mut self, class: Option<usize>) -> Option<usize> {
+        if let [all] = self.inspected[..] {
+            return self.unify(class, Some(all));
+        }
         let inspected = std::mem::take(&mut self.inspected).into_iter();
         let all = inspected.fold(None, |all, one| self.unify(all, Some(one)));
         self.inspected.extend(all);
@@ -224,16 +237,23 @@ impl Classes {
         if !self.sets.union(a, b) {
             return Some(a);
         }
-        self.changed.extend([a, b]);
         let root = self.find(a);
-        let other = std::mem::take(&mut self.classes[if root == a { b } else { a }]);
+        let absorbed = if root == a { b } else { a };
+        self.changed.push(absorbed);
+        let other = std::mem::take(&mut self.classes[absorbed]);
         let class = &mut self.classes[root];
+        // A large class absorbs many others, which rarely changes what its own accesses see.
+        let flags = |class: &Class| (class.align, class.external, class.has_table, class.unified);
+        let before = flags(class);
         class.align = class.align.min(other.align);
         class.external |= other.external;
         class.has_table |= other.has_table;
         class.allocated |= other.allocated;
         class.inspected |= other.inspected;
         class.unified = true;
+        if flags(class) != before {
+            self.changed.push(root);
+        }
         let stride = gcd(class.stride, other.stride);
         self.set_stride(root, stride);
         for field in other.fields.into_values() {
@@ -323,11 +343,9 @@ impl Classes {
     /// Records a load from a field, and returns the field's content.
     pub(super) fn load(&mut self, class: usize, offset: i64) -> Value {
         let field = self.field_mut(class, offset);
-        let (was_loaded, content) = (std::mem::replace(&mut field.loaded, true), field.content);
-        if !was_loaded {
-            self.changed.push(self.find(class));
-        }
-        content
+        // No edge depends on this flag.
+        field.loaded = true;
+        field.content
     }
 
     /// Records that code outside the program may write some bytes of a class.

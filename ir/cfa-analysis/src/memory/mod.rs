@@ -9,6 +9,7 @@ mod bases;
 mod callbacks;
 mod classes;
 mod members;
+mod object_set;
 mod padding;
 mod placement;
 mod points_to;
@@ -26,6 +27,7 @@ use cfa::pointees::{PointeeId, Pointees};
 use cfa::{ExprId, FuncId, Module, ObjectId};
 
 pub use callbacks::nodes_called_by;
+pub use object_set::ObjectSet;
 pub use placement::{Assumption, Dependence, Dependences, Observation};
 pub use provenance::{AbstractObject, Offset, Pointer, Provenance, Source, Tag};
 pub use reach::{Callback, Reach, Targets, callbacks};

@@ -12,13 +12,14 @@ use cfa::{
     AllocKind, BinOp, CmpOp, ExprId, ExprKind, FuncId, HavocOrigin, IntTy, MARGIN, ObjectOp, Op,
     PointerExpr, Scope, UnOp, VarId,
 };
+use fixedbitset::FixedBitSet;
 use numeric::Congruence;
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::FxHashMap;
 
 use super::Input;
 use super::classes::{Class, Classes, Value, bounded};
 use super::reach::{Walk, successors};
-use super::worklist::Worklist;
+use super::worklist::{Event, Worklist};
 
 /// The iteration limit, after which the analysis gives up. A few iterations usually suffice.
 const MAX_ITERATIONS: usize = 1000;
@@ -40,7 +41,9 @@ pub(super) struct PointsTo<'p> {
     pub(super) classes: Classes,
     values: Vec<Value>,
     /// The variables that are read with pointer type.
-    pointer_vars: FxHashSet<VarId>,
+    pointer_vars: FixedBitSet,
+    /// The expressions that occur with pointer type.
+    pointer_exprs: FixedBitSet,
     /// The class of the object that an edge allocates.
     sites: FxHashMap<usize, usize>,
     phase: Phase,
@@ -52,13 +55,29 @@ pub(super) struct PointsTo<'p> {
     pub(super) converged: bool,
     /// Whether an input is used as an address, and so may point anywhere.
     pub(super) wild: bool,
+    /// Whether a load or a store may go through a pointer that the environment has supplied.
+    accesses_unknown: bool,
+    /// Whether that ends the iteration.
+    stops_at_unknown: bool,
     /// The comparisons of an address with a pointer that is made from an input number, each with that address.
     pub(super) guesses: FxHashMap<ExprId, ExprId>,
 }
 
 impl<'p> PointsTo<'p> {
     pub(super) fn new(input: &'p Input<'p>) -> Self {
-        Self::with_copiers(input, Vec::new())
+        Self::unsolved(input, Vec::new()).solved()
+    }
+
+    /// The same, but `None` as soon as it is certain that a load or a store goes through a pointer from
+    /// the environment, unless the externals are in memory. The module is then lowered again.
+    pub(super) fn for_regions(input: &'p Input<'p>) -> Option<Self> {
+        let stops_at_unknown = !input.environment.externals_in_memory;
+        Some(Self { stops_at_unknown, ..Self::unsolved(input, Vec::new()) }.solved())
+            .filter(|analysis| !analysis.has_stopped())
+    }
+
+    fn has_stopped(&self) -> bool {
+        self.stops_at_unknown && self.accesses_unknown
     }
 
     /// An analysis in which each call of `memcpy` or `memmove` copies field by field, and `memset`
@@ -71,10 +90,10 @@ impl<'p> PointsTo<'p> {
                 && matches!(&*module.funcs[func.index()].name, "memcpy" | "memmove" | "memset")
         };
         let copiers = Vec::from_iter((0..module.funcs.len()).map(FuncId::new).filter(is_copier));
-        (!copiers.is_empty()).then(|| Self::with_copiers(input, copiers))
+        (!copiers.is_empty()).then(|| Self::unsolved(input, copiers).solved())
     }
 
-    fn with_copiers(input: &'p Input<'p>, copiers: Vec<FuncId>) -> Self {
+    fn unsolved(input: &'p Input<'p>, copiers: Vec<FuncId>) -> Self {
         let module = input.module;
         let (mut classes, mut sites) = (declared_classes(input), FxHashMap::default());
         for &(at, edge) in &input.edges {
@@ -96,10 +115,10 @@ impl<'p> PointsTo<'p> {
             }
         }
         let variable = |id: &ExprId| match module.exprs.get(*id).kind {
-            ExprKind::Var(var) => Some(var),
+            ExprKind::Var(var) => Some(var.index()),
             _ => None,
         };
-        let mut analysis = PointsTo {
+        Self {
             guesses: FxHashMap::default(),
             input,
             copiers,
@@ -108,18 +127,21 @@ impl<'p> PointsTo<'p> {
             classes: Classes::new(classes),
             values: vec![Value::default(); module.vars.len()],
             pointer_vars: module.pointers.iter().filter_map(variable).collect(),
+            pointer_exprs: module.pointers.iter().map(|id| id.index()).collect(),
             sites,
             phase: Phase::Initial,
             converged: false,
             wild: false,
-        };
-        analysis.converged = analysis.solve();
-        debug_assert!(
-            !analysis.converged || analysis.is_fixpoint(),
-            "the worklist misses a dependency"
-        );
-        analysis.wild |= !analysis.converged;
-        analysis
+            stops_at_unknown: false,
+            accesses_unknown: false,
+        }
+    }
+
+    fn solved(mut self) -> Self {
+        self.converged = self.solve();
+        debug_assert!(!self.converged || self.is_fixpoint(), "the worklist misses a dependency");
+        self.wild |= !self.converged;
+        self
     }
 
     /// Iterates to a fixpoint; returns whether it is reached.
@@ -130,6 +152,9 @@ impl<'p> PointsTo<'p> {
                 self.edge(at, &edge.op);
                 self.propagate_changes();
             }
+            if self.has_stopped() {
+                return false;
+            }
             self.escape();
             self.propagate_changes();
             if !std::mem::take(&mut self.has_grown) {
@@ -138,6 +163,7 @@ impl<'p> PointsTo<'p> {
                     Phase::MinuendsKnown => Phase::Settled,
                     Phase::Settled => return true,
                 };
+                self.worklist.announce(Event::NewPhase);
             }
         }
         false
@@ -156,6 +182,9 @@ impl<'p> PointsTo<'p> {
     /// Puts the edges that have read a changed class on the worklist.
     fn propagate_changes(&mut self) {
         self.classes.propagate();
+        if std::mem::take(&mut self.classes.has_new_inspected) {
+            self.worklist.announce(Event::NewInspection);
+        }
         while let Some(class) = self.classes.changed.pop() {
             self.worklist.memory_changed(class);
             self.has_grown = true;
@@ -169,10 +198,10 @@ impl<'p> PointsTo<'p> {
         }
     }
 
-    /// Whether a phase has begun. Until then, the current edge stays on the worklist.
+    /// Whether a phase has begun. If not, the current edge is evaluated again in the next phase.
     fn has_reached(&mut self, phase: Phase) -> bool {
         if self.phase < phase {
-            self.worklist.repeat();
+            self.worklist.wait_for(Event::NewPhase);
         }
         self.phase >= phase
     }
@@ -216,7 +245,7 @@ impl<'p> PointsTo<'p> {
         let mut others = value.derived;
         if value.forged {
             // Further classes may be inspected later.
-            self.worklist.repeat();
+            self.worklist.wait_for(Event::NewInspection);
             others = self.classes.unify_with_inspected(others);
         }
         let class = self.classes.unify(value.class, others);
@@ -228,7 +257,13 @@ impl<'p> PointsTo<'p> {
     /// The class and field offset of an access; `None` if the address has no object.
     pub(super) fn access(&mut self, addr: ExprId, bytes: u32) -> Option<(usize, i64)> {
         let value = self.target(addr);
+        self.access_target(value, bytes)
+    }
+
+    /// The same for a result of [`Self::target`].
+    fn access_target(&mut self, value: Value, bytes: u32) -> Option<(usize, i64)> {
         self.wild |= value.unknown;
+        self.accesses_unknown |= value.unknown;
         let Some(class) = value.class else {
             if (value.input || self.input.environment.isolated) && self.has_reached(Phase::Settled)
             {
@@ -250,7 +285,7 @@ impl<'p> PointsTo<'p> {
     /// Whether an expression is a pointer, possibly converted to an integer.
     pub(super) fn is_pointer(&self, id: ExprId) -> bool {
         match self.input.module.exprs.get(id).kind {
-            _ if self.input.module.pointers.contains(&id) => true,
+            _ if self.pointer_exprs.contains(id.index()) => true,
             ExprKind::Cast(arg) => self.is_pointer(arg),
             ExprKind::Pointer(pointer) => !matches!(pointer, PointerExpr::Distance(..)),
             _ => false,
@@ -281,7 +316,7 @@ impl<'p> PointsTo<'p> {
 
     /// An arbitrary value that the environment supplies for a variable.
     fn input_for(&self, var: VarId) -> Value {
-        let unknown = self.pointer_vars.contains(&var);
+        let unknown = self.pointer_vars.contains(var.index());
         Value { input: true, unknown, ..Value::number(Congruence::TOP) }
     }
 
@@ -380,7 +415,7 @@ impl<'p> PointsTo<'p> {
         if pointer.unknown || pointer.class.is_some_and(|class| self.classes.get(class).external) {
             self.assign(var, self.input_for(var));
         }
-        let Some((class, start)) = self.access(addr, bits / 8) else {
+        let Some((class, start)) = self.access_target(pointer, bits / 8) else {
             // A later iteration may still resolve the address.
             return self.assign(var, indeterminate());
         };
@@ -391,7 +426,7 @@ impl<'p> PointsTo<'p> {
         // also if they were never initialised. A buffer that is read bytewise has no members.
         let has_members = self.copiers.is_empty() || bits > 8;
         let &Class { stride, has_table, .. } = self.classes.get(class);
-        if has_table || stride != 0 && has_members && !self.pointer_vars.contains(&var) {
+        if has_table || stride != 0 && has_members && !self.pointer_vars.contains(var.index()) {
             self.classes.store(class, start, Value { number: true, ..Value::default() });
         }
         let content = self.classes.load(class, start);
@@ -422,7 +457,7 @@ impl<'p> PointsTo<'p> {
                 let value = self.values[var.index()];
                 if value.class.is_none() && value.input {
                     self.assign(var, address.somewhere());
-                    if !value.unknown && self.pointer_vars.contains(&var) {
+                    if !value.unknown && self.pointer_vars.contains(var.index()) {
                         self.guesses.insert(cond, other);
                     }
                 }
@@ -452,7 +487,7 @@ impl<'p> PointsTo<'p> {
         let is_computed = value.number && value.at.is_some_and(|at| at.modulus() != 0);
         if value.class.is_none()
             && (value.input || is_computed)
-            && self.input.module.pointers.contains(&id)
+            && self.pointer_exprs.contains(id.index())
             && self.has_reached(Phase::Settled)
         {
             value.unknown |= value.input;

@@ -12,6 +12,7 @@ use cfa::{
 use fixedbitset::FixedBitSet;
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use super::object_set::{FIRST_OBJECT, ObjectSet};
 use super::taint::{Carrier, Tainted, taint};
 use super::worklist::Worklist;
 
@@ -44,9 +45,6 @@ pub enum Tag {
     Freed,
 }
 
-/// The abstract objects `0..FIRST_OBJECT` stand for the first three tags.
-const FIRST_OBJECT: usize = 3;
-
 /// A declared object, all objects of an allocation site, or the absence of an object.
 #[derive(Clone, Copy, Debug)]
 pub struct AbstractObject {
@@ -59,7 +57,7 @@ pub struct AbstractObject {
 }
 
 /// The flat lattice of byte offsets.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
 pub enum Offset {
     /// There is no object.
     #[default]
@@ -71,21 +69,21 @@ pub enum Offset {
 }
 
 /// An abstract pointer.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Pointer {
     /// Indices into [`Provenance::objects`].
-    pub targets: FixedBitSet,
+    pub targets: ObjectSet,
     /// The offset from the start of the object, if there is one.
     pub offset: Offset,
 }
 
 impl Pointer {
     fn to(object: usize, offset: Offset) -> Self {
-        Self { targets: FixedBitSet::from_iter([object]), offset }
+        Self { targets: ObjectSet::of(object), offset }
     }
 
     fn or(mut self, tag: Tag) -> Self {
-        self.targets.grow_and_insert(tag as usize);
+        self.targets.insert(tag as usize);
         self
     }
 
@@ -96,15 +94,14 @@ impl Pointer {
             (a, b) if a == b => a,
             _ => Offset::Top,
         };
-        let grows = offset != self.offset || !other.targets.is_subset(&self.targets);
-        self.targets.union_with(&other.targets);
+        let grows = self.targets.union_with(&other.targets) || offset != self.offset;
         self.offset = offset;
         grows
     }
 
     /// The abstract objects, without those that stand for the absence of one.
     pub fn objects(&self) -> impl Iterator<Item = usize> {
-        self.targets.ones().filter(|&object| object >= FIRST_OBJECT)
+        self.targets.iter().filter(|&object| object >= FIRST_OBJECT)
     }
 
     /// Whether it may have the tag `Invalid`, `Null` or `Unknown`.
@@ -151,7 +148,7 @@ pub struct Provenance {
     /// The contents of each region.
     pub regions: Vec<Pointer>,
     /// The objects that are accessed through each region.
-    pub members: Vec<FixedBitSet>,
+    pub members: Vec<ObjectSet>,
     /// The expressions that may contain an address; it selects the pointer operand of integer
     /// arithmetic.
     addresses: Tainted,
@@ -159,6 +156,7 @@ pub struct Provenance {
     external: FixedBitSet,
     /// The objects that have tables.
     tables: FixedBitSet,
+    by_tag: [FixedBitSet; Tag::Freed as usize + 1],
 }
 
 impl Provenance {
@@ -170,13 +168,47 @@ impl Provenance {
         edges: &[usize],
         startup: &FxHashSet<usize>,
     ) -> Self {
-        let mut this = Self {
-            vars: vec![Pointer::default(); module.vars.len()],
-            regions: vec![Pointer::default(); regions],
-            members: vec![FixedBitSet::new(); regions],
-            addresses: addresses(module, edges),
-            ..Self::default()
-        };
+        let mut this = Self::default();
+        this.update(module, regions, edges, startup);
+        this
+    }
+
+    /// Like [`Self::new`], for a module to which passes have added code since it was last analysed. The
+    /// iteration resumes from the earlier sets if the abstract objects are still the same.
+    pub fn update(
+        &mut self,
+        module: &Module,
+        regions: usize,
+        edges: &[usize],
+        startup: &FxHashSet<usize>,
+    ) {
+        let earlier = std::mem::replace(self, Self::with_objects(module, edges, startup));
+        if earlier.objects.len() == self.objects.len() && earlier.sites == self.sites {
+            (self.vars, self.regions) = (earlier.vars, earlier.regions);
+        }
+        self.vars.resize(module.vars.len(), Pointer::default());
+        self.regions.resize(regions, Pointer::default());
+        self.members.resize(regions, ObjectSet::default());
+        let mut worklist = Worklist::new(edges.len(), module.vars.len(), regions);
+        while !worklist.is_empty() {
+            while let Some(position) = worklist.next_in_round() {
+                let at = edges[position];
+                self.flow(module, &mut worklist, at, startup);
+            }
+        }
+        for &at in edges {
+            if let Op::Load { addr, region, .. } | Op::Store { addr, region, .. } =
+                module.graph.edges[at].op
+            {
+                let pointer = self.value(module, addr);
+                self.members[region.index()].union_with(&pointer.targets);
+            }
+        }
+    }
+
+    /// The abstract objects of a module, without any pointers.
+    fn with_objects(module: &Module, edges: &[usize], startup: &FxHashSet<usize>) -> Self {
+        let mut this = Self { addresses: addresses(module, edges), ..Self::default() };
         let absent = |tag| AbstractObject { tag, declared: None, size: Some(0) };
         this.objects.extend([Tag::Invalid, Tag::Null, Tag::Unknown].map(absent));
         this.external.grow(FIRST_OBJECT + module.objects.len());
@@ -218,14 +250,15 @@ impl Provenance {
                 _ => {}
             }
         }
-        let mut worklist = Worklist::new(edges.len(), module.vars.len(), regions);
-        while !worklist.is_empty() {
-            while let Some(position) = worklist.next_in_round() {
-                let at = edges[position];
-                this.flow(module, &mut worklist, at, startup);
-            }
+        for (index, object) in this.objects.iter().enumerate() {
+            this.by_tag[object.tag as usize].grow_and_insert(index);
         }
         this
+    }
+
+    /// The abstract objects that have a tag.
+    pub fn tagged(&self, tag: Tag) -> &FixedBitSet {
+        &self.by_tag[tag as usize]
     }
 
     /// The abstract object that stands for a declared one.
@@ -269,7 +302,7 @@ impl Provenance {
                 if module.vars[var.index()].ty.bits != module.machine.pointer_bits {
                     value = value.resized();
                 }
-                let targets = self.access(module, worklist, addr, region);
+                let targets = self.read(module, worklist, addr).targets;
                 if !targets.is_disjoint(&self.external) {
                     value = value.or(Tag::Unknown);
                 }
@@ -282,8 +315,7 @@ impl Provenance {
                 self.store(worklist, region, &value);
                 value
             }
-            Op::Store { addr, value, region } => {
-                self.access(module, worklist, addr, region);
+            Op::Store { value, region, .. } => {
                 let value = self.read(module, worklist, value);
                 return self.store(worklist, region, &value);
             }
@@ -304,18 +336,6 @@ impl Provenance {
         if self.regions[region.index()].join(value) {
             worklist.memory_changed(region.index());
         }
-    }
-
-    fn access(
-        &mut self,
-        module: &Module,
-        worklist: &mut Worklist,
-        addr: ExprId,
-        region: RegionId,
-    ) -> FixedBitSet {
-        let targets = self.read(module, worklist, addr).targets;
-        self.members[region.index()].union_with(&targets);
-        targets
     }
 
     /// The value of an expression on the current edge of `worklist`.

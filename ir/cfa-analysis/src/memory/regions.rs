@@ -2,7 +2,7 @@
 //! Partitions memory into regions, one per field of each points-to class, and finds dead stores.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::rc::Rc;
+use std::sync::Arc;
 
 use cfa::ir::Offsets;
 use cfa::objects::{Check, CopyShape};
@@ -22,7 +22,7 @@ pub struct UnknownAccess {
     /// The index of its edge.
     pub edge: usize,
     /// The inclusive address intervals of the objects that the program itself lets it point into.
-    pub known: Rc<[(u64, u64)]>,
+    pub known: Arc<[(u64, u64)]>,
 }
 
 /// The regions of a module, and the other results of the first stage.
@@ -55,7 +55,7 @@ pub struct Partition {
 /// `None` if a pointer from the environment is accessed without [`Environment::externals_in_memory`].
 pub fn partition(module: &Module, environment: &Environment) -> Option<Partition> {
     let input = &Input::new(module, environment);
-    let found = &mut PointsTo::new(input);
+    let found = &mut PointsTo::for_regions(input)?;
     let mut result = Partition::undivided(input, found)?;
     let bases = Bases::new(input, found);
     result.placement = placement::dependences(input, found, &bases);
@@ -75,7 +75,7 @@ pub fn partition(module: &Module, environment: &Environment) -> Option<Partition
 /// than half of the time.
 pub fn regions(module: &Module, environment: &Environment) -> Option<Partition> {
     let input = &Input::new(module, environment);
-    let found = &mut PointsTo::new(input);
+    let found = &mut PointsTo::for_regions(input)?;
     let mut result = Partition::undivided(input, found)?;
     result.assign_regions(input, found);
     Some(result)
@@ -97,7 +97,7 @@ fn unknown_accesses(input: &Input<'_>, found: &mut PointsTo<'_>) -> Vec<UnknownA
     if !found.wild {
         return unknown;
     }
-    let mut of_class: FxHashMap<Option<usize>, Rc<[_]>> = FxHashMap::default();
+    let mut of_class: FxHashMap<Option<usize>, Arc<[_]>> = FxHashMap::default();
     for &(at, edge) in &input.edges {
         if let Op::Load { addr, .. } | Op::Store { addr, .. } | Op::Zero { addr, .. } = edge.op {
             let class = found.target(addr).class;

@@ -7,7 +7,7 @@ use std::ops::Range;
 use cfa::{ExprKind, Module, Op, PointerExpr, Scope};
 use rustc_hash::FxHashSet;
 
-use super::{Partition, Pointer, Provenance, Tag};
+use super::{ObjectSet, Partition, Provenance, Tag};
 
 /// The program dereferences a pointer from the environment, so its module must be built with
 /// [`externals_in_memory`](super::Environment::externals_in_memory).
@@ -61,17 +61,19 @@ impl Survey {
         let (module, provenance) = (&self.module, self.provenance());
         let is_global = |&(index, _): &(usize, _)| module.vars[index].scope == Scope::Global;
         let globals = provenance.vars.iter().enumerate().filter(is_global).map(|(_, held)| held);
-        let mut escaped =
-            FxHashSet::from_iter(globals.chain(&provenance.regions).flat_map(Pointer::objects));
+        let mut escaped = ObjectSet::default();
+        for held in globals.chain(&provenance.regions) {
+            escaped.union_with(&held.targets);
+        }
         for id in module.exprs.ids() {
             if let ExprKind::Pointer(PointerExpr::Expose(pointer)) = module.exprs.get(id).kind {
-                escaped.extend(provenance.value(module, pointer).objects());
+                escaped.union_with(&provenance.value(module, pointer).targets);
             }
         }
         let is_private = |object: usize| {
             let declared = provenance.objects[object].declared;
             declared.is_some_and(|it| module.objects[it.index()].scope != Scope::Global)
-                && !escaped.contains(&object)
+                && !escaped.contains(object)
         };
         let mut edges = module.reachable_edges();
         edges.retain(|&at| match module.graph.edges[at].op {

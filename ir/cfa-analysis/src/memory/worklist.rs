@@ -19,6 +19,17 @@ pub(super) struct Worklist {
     reads: Vec<Read>,
     /// For each part of memory, the edges that have read it since its last change.
     memory_readers: Vec<Vec<usize>>,
+    /// The edges that wait for each [`Event`].
+    waiting: [Vec<usize>; 2],
+}
+
+/// A change of the analysis that concerns neither one variable nor one part of memory.
+#[derive(Clone, Copy)]
+pub(super) enum Event {
+    /// Its next phase begins.
+    NewPhase,
+    /// The program turns out to inspect the addresses of a further class.
+    NewInspection,
 }
 
 /// An element of the linked list of the edges that read one variable.
@@ -39,6 +50,7 @@ impl Worklist {
             latest_read: vec![None; vars],
             reads: Vec::new(),
             memory_readers: vec![Vec::new(); parts],
+            waiting: Default::default(),
         }
     }
 
@@ -58,11 +70,13 @@ impl Worklist {
         self.current
     }
 
-    /// Evaluates the current edge again in the next round.
-    pub(super) fn repeat(&mut self) {
-        if let Some(edge) = self.current {
-            self.pending.insert(edge);
-        }
+    /// Evaluates the current edge again after the next event of a kind.
+    pub(super) fn wait_for(&mut self, event: Event) {
+        self.waiting[event as usize].extend(self.current);
+    }
+
+    pub(super) fn announce(&mut self, event: Event) {
+        self.pending.extend(self.waiting[event as usize].drain(..));
     }
 
     /// Records that the current edge reads a variable. It must read the same ones in each round.
@@ -119,9 +133,12 @@ mod tests {
             match edge {
                 0 | 3 => worklist.read_var(var),
                 1 => worklist.read_memory(0),
-                _ => worklist.repeat(),
+                _ => worklist.wait_for(Event::NewPhase),
             }
         }
+        worklist.announce(Event::NewInspection);
+        assert!(worklist.is_empty());
+        worklist.announce(Event::NewPhase);
         assert_eq!(round(&mut worklist), [2]);
         assert!(worklist.is_empty());
         worklist.var_changed(var);

@@ -26,7 +26,7 @@ enum Use {
     Torn { edge: usize, var: VarId },
 }
 
-impl Instrumenter<'_> {
+impl Instrumenter {
     /// Instruments all uses. A program whose loops are bounded always gets masks, since bounded model
     /// checking is expected to prove it.
     pub(super) fn havoc_address_bits(&mut self, is_bounded: bool) {
@@ -69,7 +69,7 @@ impl Instrumenter<'_> {
             }
             if let Op::Load { var, .. } = *op
                 && self.partition.placement.torn.contains(&var)
-                && !self.valid.contains(&edge)
+                && !self.annotations.valid.contains(&edge)
             {
                 uses.push(Use::Torn { edge, var });
             }
@@ -87,7 +87,7 @@ impl Instrumenter<'_> {
                 seeds.push(Carrier::Var(var));
             }
         }
-        taint(self.module, &self.edges, seeds, |id, operand| match exprs.get(id).kind {
+        taint(&self.module, &self.edges, seeds, |id, operand| match exprs.get(id).kind {
             ExprKind::Cast(_) | ExprKind::Binary(..) => true,
             ExprKind::Ite(_, yes, no) => operand == yes || operand == no,
             ExprKind::Pointer(PointerExpr::Expose(base) | PointerExpr::Offset { base, .. }) => {

@@ -15,7 +15,7 @@ use cfa_analysis::memory::{Carrier, Provenance, taint};
 use super::Instrumenter;
 use super::state::{Field, TAG};
 
-impl Instrumenter<'_> {
+impl Instrumenter {
     pub(super) fn guard_reads(&mut self) {
         if !self.has(Fault::UninitializedRead) {
             return;
@@ -41,7 +41,7 @@ impl Instrumenter<'_> {
         let regions = self.provenance.members.iter().enumerate();
         let regions = regions.filter(|(_, members)| !members.is_disjoint(&self.poisoned));
         seeds.extend(regions.map(|(region, _)| Carrier::Region(RegionId::new(region))));
-        self.indeterminate = taint(self.module, &self.edges, seeds, |_, _| true);
+        self.indeterminate = taint(&self.module, &self.edges, seeds, |_, _| true);
         for at in self.edges.clone() {
             let Some(Check::Initialised(value)) = self.check(at) else { continue };
             let (mask, span) = (self.poison(value), self.module.graph.edges[at].span);

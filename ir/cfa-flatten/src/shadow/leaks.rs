@@ -34,7 +34,7 @@ struct Root {
     mirror: Option<VarId>,
 }
 
-impl Instrumenter<'_> {
+impl Instrumenter {
     pub(super) fn guard_leaks(&mut self) {
         let allocates =
             |&at: &usize| matches!(self.op(at), Op::Alloc { kind: AllocKind::Heap, .. });
@@ -49,7 +49,7 @@ impl Instrumenter<'_> {
             _ => None,
         }));
         let with_stack = sites.iter().filter(|site| site.roots == Roots::StaticAndStack);
-        let active = super::lifetimes::callers(self.module, &self.edges)
+        let active = super::lifetimes::callers(&self.module, &self.edges)
             .reachable(with_stack.map(|site| self.module.func_of(site.edge)));
         let roots = self.root_variables(&active);
         for at in self.edges.clone() {
@@ -85,7 +85,7 @@ impl Instrumenter<'_> {
     fn count_live_objects(&mut self) -> VarId {
         let ty = self.module.machine.size_type();
         let var = self.module.ghost("__live_objects", ty, Scope::Global);
-        self.result.heap_counter = Some(var);
+        self.heap_counter = Some(var);
         let (count, zero, one) = (self.module.read(var), self.module.word(0), self.module.word(1));
         self.prologue.push(Op::Assign { var, value: zero });
         for at in self.edges.clone() {
@@ -278,9 +278,7 @@ impl Instrumenter<'_> {
             }
         }
         if seen.len() > endless.len() && self.has(Fault::MemoryLeak) {
-            self.result
-                .assumptions
-                .push("after a leak, loops that have an exit can terminate".into());
+            self.assumptions.push("after a leak, loops that have an exit can terminate".into());
         }
         endless
     }

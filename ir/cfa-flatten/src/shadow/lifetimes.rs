@@ -3,7 +3,7 @@
 
 use cfa::{AllocKind, Construct, ExprId, FuncId, Module, ObjectId, ObjectOp, Op, Scope, VarId};
 use cfa_analysis::CallGraph;
-use cfa_analysis::memory::{Partition, Provenance, Tag};
+use cfa_analysis::memory::{ObjectSet, Partition, Provenance, Tag};
 use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -49,42 +49,59 @@ fn escaping(
         }
     }
     let callers = callers(module, edges);
-    let mut ancestors = FxHashMap::default();
-    for &Local { func, .. } in locals.values() {
-        let direct = callers.callees(func).iter().copied();
-        ancestors.entry(func).or_insert_with(|| callers.reachable(direct));
+    let mut of_function: FxHashMap<FuncId, Vec<usize>> = FxHashMap::default();
+    for (&object, local) in &locals {
+        of_function.entry(local.func).or_default().push(object);
     }
     let mut escaping: FxHashSet<usize> =
         locals.keys().copied().filter(|object| locals[object].in_expression).collect();
+    // What global variables hold, and objects other than locals.
+    let mut lasting = ObjectSet::default();
     for (index, pointer) in provenance.vars.iter().enumerate() {
         let (var, data) = (VarId::new(index), &module.vars[index]);
+        let Scope::Local(func) = data.scope else {
+            lasting.union_with(&pointer.targets);
+            continue;
+        };
+        if data.temporary && module.funcs[func.index()].ret != Some(var) {
+            continue;
+        }
         // The variables of callers receive addresses only through results, globals and memory.
-        let outlives = |local: &Local| match data.scope {
-            Scope::Global => true,
-            Scope::Local(func) if func != local.func => false,
-            Scope::Local(func) if data.temporary => module.funcs[func.index()].ret == Some(var),
-            Scope::Local(_) => !local.encloses(scopes.declared_at.get(&var).copied()),
-        };
-        escaping
-            .extend(pointer.objects().filter(|object| locals.get(object).is_some_and(outlives)));
+        let own = of_function.get(&func).into_iter().flatten().copied();
+        escaping.extend(own.filter(|&object| {
+            pointer.targets.contains(object)
+                && (data.temporary
+                    || !locals[&object].encloses(scopes.declared_at.get(&var).copied()))
+        }));
     }
+    let (all_locals, mut ancestors) = (locals.keys().copied().collect(), FxHashMap::default());
     for (pointer, members) in provenance.regions.iter().zip(&provenance.members) {
-        let outlives = |local: &Local| {
-            members.ones().filter(|&member| member > Tag::Null as usize).any(|member| {
-                locals.get(&member).is_none_or(|holder| {
-                    scopes.has_threads
-                        || ancestors[&local.func].contains(&holder.func)
-                        || holder.func == local.func && !local.encloses(Some(holder.declared_at))
-                })
-            })
+        let members = members.iter().filter(|&member| member > Tag::Null as usize);
+        let Some(holders) = members.map(|member| locals.get(&member)).collect::<Option<Vec<_>>>()
+        else {
+            lasting.union_with(&pointer.targets);
+            continue;
         };
-        escaping
-            .extend(pointer.objects().filter(|object| locals.get(object).is_some_and(outlives)));
+        for object in pointer.targets.among(&all_locals) {
+            let local = &locals[&object];
+            let ancestors = ancestors
+                .entry(local.func)
+                .or_insert_with(|| callers.reachable(callers.callees(local.func).iter().copied()));
+            let outlives = |holder: &&Local| {
+                scopes.has_threads
+                    || ancestors.contains(&holder.func)
+                    || holder.func == local.func && !local.encloses(Some(holder.declared_at))
+            };
+            if holders.iter().any(outlives) {
+                escaping.insert(object);
+            }
+        }
     }
+    escaping.extend(lasting.among(&all_locals));
     // Only exit handlers and other threads run after the entry function.
     let is_last = |func| {
         func == module.main
-            && ancestors[&func].is_empty()
+            && callers.callees(func).is_empty()
             && !scopes.has_exit_handlers
             && !scopes.has_threads
     };
@@ -107,7 +124,7 @@ fn is_unsupported_call(op: &Op) -> bool {
     matches!(construct.innermost(), Construct::UndefinedCall(_) | Construct::UnmodelledCall(_))
 }
 
-impl Instrumenter<'_> {
+impl Instrumenter {
     /// The pointer whose object an edge frees or closes.
     fn released(&self, at: usize) -> Option<ExprId> {
         match &self.module.graph.edges[at].op {
@@ -149,7 +166,7 @@ impl Instrumenter<'_> {
         {
             return Vec::new();
         }
-        let escaping = escaping(module, annotations.scopes, provenance, edges, startup);
+        let escaping = escaping(module, &annotations.scopes, provenance, edges, startup);
         let escapes =
             |at: &usize| provenance.sites.get(at).is_some_and(|site| escaping.contains(site));
         let sites = Vec::from_iter(edges.iter().copied().filter(escapes));
@@ -167,15 +184,34 @@ impl Instrumenter<'_> {
         seen.contains(&edges[edge].src)
     }
 
-    /// Records in the tables when objects are freed or leave their scope.
-    pub(super) fn end_lifetimes(&mut self, escaping: &[usize]) {
+    /// The edges that end the lifetime of the local at each address, other than by a return.
+    fn ends_of_blocks(&self) -> FxHashMap<ExprId, Vec<usize>> {
         let mut ends: FxHashMap<ExprId, Vec<usize>> = FxHashMap::default();
+        for &at in &self.edges {
+            if let Some(&ObjectOp::StorageDead(address)) =
+                self.module.graph.edges[at].op.as_object()
+            {
+                ends.entry(address).or_default().push(at);
+            }
+        }
+        ends
+    }
+
+    /// Whether an escaping local may be allocated again before its lifetime has ended.
+    pub(super) fn may_repeat_escaping_allocation(&mut self) -> bool {
+        let ends = self.ends_of_blocks();
+        self.escaping.clone().into_iter().any(|site| {
+            let address = self.module.read(self.op(site).written().expect("it allocates"));
+            self.may_repeat(site, ends.get(&address).map_or(&[], Vec::as_slice))
+        })
+    }
+
+    /// Records in the tables when objects are freed or leave their scope.
+    pub(super) fn end_lifetimes(&mut self) {
+        let ends = self.ends_of_blocks();
         let mut returns: FxHashMap<FuncId, Vec<usize>> = FxHashMap::default();
         for at in self.edges.clone() {
             let edge = &self.module.graph.edges[at];
-            if let Some(&ObjectOp::StorageDead(address)) = edge.op.as_object() {
-                ends.entry(address).or_default().push(at);
-            }
             if self.annotations.scopes.returns.contains(&edge.dst) {
                 returns.entry(self.module.func_of(at)).or_default().push(at);
             }
@@ -188,7 +224,7 @@ impl Instrumenter<'_> {
                 }
             }
         }
-        for &site in escaping {
+        for site in self.escaping.clone() {
             let func = self.module.func_of(site);
             let latest =
                 self.module.ghost("local", self.module.machine.size_type(), Scope::Local(func));

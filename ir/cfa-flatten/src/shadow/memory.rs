@@ -19,7 +19,7 @@ struct Access {
     operands: Operands,
 }
 
-impl Instrumenter<'_> {
+impl Instrumenter {
     pub(super) fn guard_accesses(&mut self) {
         for at in self.edges.clone() {
             match self.op(at) {
@@ -64,7 +64,8 @@ impl Instrumenter<'_> {
 
     /// Whether an access needs no guard because its whole range was checked before.
     fn is_known_valid(&self, at: usize) -> bool {
-        self.valid.contains(&at) || self.annotations.prechecked.contains(&self.module.func_of(at))
+        self.annotations.valid.contains(&at)
+            || self.annotations.prechecked.contains(&self.module.func_of(at))
     }
 
     /// Guards against an overlap of two valid ranges, independently of where objects are placed.
@@ -95,7 +96,7 @@ impl Instrumenter<'_> {
 
     /// Whether the pointer has a tag; constantly false if none of its abstract objects has it.
     fn has_tag(&mut self, access: &Access, tag: Tag) -> ExprId {
-        if access.pointer.targets.ones().any(|object| self.provenance.objects[object].tag == tag) {
+        if !access.pointer.targets.is_disjoint(self.provenance.tagged(tag)) {
             self.module.exprs.equals(access.tag, tag as i128)
         } else {
             self.module.exprs.truth_const(false)
@@ -110,10 +111,9 @@ impl Instrumenter<'_> {
 
     /// Guards against an object of the `live` kind whose table entry has become `dead`.
     fn fail_if_dead(&mut self, access: &Access, [live, dead]: [Tag; 2], fault: Fault) {
-        let mut dying = self.may_die.intersection(&access.pointer.targets);
-        let Some(object) = dying.find(|&object| self.provenance.objects[object].tag == live) else {
-            return;
-        };
+        let tagged = self.provenance.tagged(live);
+        let is_mortal = |&object: &usize| self.may_die.contains(object);
+        let Some(object) = access.pointer.targets.among(tagged).find(is_mortal) else { return };
         let table = self.table(object, Field::Tag);
         let (load, state) = self.load(access.edge, table, access.base, TAG);
         self.before(access.edge, load);
@@ -127,7 +127,7 @@ impl Instrumenter<'_> {
         if !self.has(Fault::OutOfBoundsRead) {
             return;
         }
-        let span = lvalue_span(self.annotations.lvalues, self.span(at), address);
+        let span = lvalue_span(&self.annotations.lvalues, self.span(at), address);
         let access = &self.access(at, span, address, bytes);
         let [null, invalid, unknown, constant] =
             [Tag::Null, Tag::Invalid, Tag::Unknown, Tag::Constant]

@@ -27,32 +27,34 @@ use cfa::{
 };
 use cfa_analysis::memory::{Partition, Pointer, Provenance, Tainted};
 use fixedbitset::FixedBitSet;
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::FxHashSet;
 
 pub use self::lifetimes::escaping_objects;
 pub use self::scopes::{Local, Scopes};
 use self::state::Shadows;
 
 /// What the instrumentation must know about the source of a module.
-#[derive(Clone, Copy)]
-pub struct Annotations<'a> {
+pub struct Annotations {
     /// The blocks of the locals.
-    pub scopes: &'a Scopes,
+    pub scopes: Scopes,
     /// Its lvalues.
-    pub lvalues: &'a Lvalues,
+    pub lvalues: Lvalues,
     /// The library models whose accesses are covered by checks at their calls.
-    pub prechecked: &'a FxHashSet<FuncId>,
+    pub prechecked: FxHashSet<FuncId>,
+    /// The edges whose accesses are valid by construction. They get no guards.
+    pub valid: FxHashSet<usize>,
+    /// Whether the ends of the lifetimes of locals are marked.
+    pub tracks_lifetimes: bool,
 }
 
-/// What the instrumentation produces besides the edges.
-#[derive(Default)]
-pub struct Instrumentation {
-    /// The edge to which each inserted edge belongs.
-    pub origins: FxHashMap<usize, usize>,
+/// A module with shadow state and guards.
+pub(crate) struct Instrumented {
+    pub(crate) module: Module,
+    pub(crate) regions: Vec<Region>,
+    /// For each inserted edge, in their order, the edge to which it belongs. They are the last edges.
+    pub(crate) origins: Vec<usize>,
     /// The ghost variable that counts the live heap objects.
-    pub heap_counter: Option<VarId>,
-    /// What the checks assume.
-    pub assumptions: Vec<String>,
+    pub(crate) heap_counter: Option<VarId>,
 }
 
 /// The operations to insert around an edge.
@@ -63,15 +65,16 @@ struct Insertions {
 }
 
 /// Collects operations to insert around edges, which keep their indices meanwhile.
-struct Instrumenter<'m> {
-    module: &'m mut Module,
-    annotations: Annotations<'m>,
-    faults: &'m Faults,
-    partition: &'m mut Partition,
-    /// The edges whose accesses are valid by construction.
-    valid: &'m FxHashSet<usize>,
+///
+/// [`Instrumenter::new`] only states the guards. The larger part, which keeps the shadow state that they
+/// read up to date, waits for [`Instrumenter::finish`].
+pub(crate) struct Instrumenter {
+    pub(crate) module: Module,
+    annotations: Annotations,
+    faults: Faults,
+    partition: Partition,
     /// The reachable edges.
-    edges: Vec<usize>,
+    pub(crate) edges: Vec<usize>,
     /// Those that run before the entry function.
     startup: FxHashSet<usize>,
     leaving: Adjacency,
@@ -90,7 +93,13 @@ struct Instrumenter<'m> {
     at_nodes: BTreeMap<NodeId, Vec<Op>>,
     /// The initialisation of the shadow state.
     prologue: Vec<Op>,
-    result: Instrumentation,
+    /// The allocations of the locals that may be used after their lifetime.
+    escaping: Vec<usize>,
+    /// Whether the updates of the shadow state are yet to be collected.
+    lacks_updates: bool,
+    heap_counter: Option<VarId>,
+    /// What the checks assume.
+    pub(crate) assumptions: Vec<String>,
 }
 
 /// Whether an operation is expanded with the help of shadow state.
@@ -106,7 +115,7 @@ fn needs_shadows(op: &Op) -> bool {
     )
 }
 
-/// Whether [`instrument`] may change a module.
+/// Whether a module may get shadow state or guards of memory.
 pub fn needs_instrumentation(
     module: &Module,
     partition: &Partition,
@@ -117,53 +126,86 @@ pub fn needs_instrumentation(
         || module.graph.edges.iter().any(|edge| needs_shadows(&edge.op))
 }
 
-/// Adds shadow state and guards to a module with regions. The accesses on `valid` edges get no guards.
-pub fn instrument(
-    module: &mut Module,
-    annotations: Annotations<'_>,
-    options: &cfa::Options,
-    partition: &mut Partition,
-    valid: &FxHashSet<usize>,
-    tracks_lifetimes: bool,
-) -> Instrumentation {
-    if !needs_instrumentation(module, partition, options) {
-        return Instrumentation::default();
+impl Instrumenter {
+    /// States the guards of a module that has the regions of `partition`.
+    pub(crate) fn new(
+        module: Module,
+        annotations: Annotations,
+        options: &cfa::Options,
+        partition: Partition,
+        mut provenance: Provenance,
+    ) -> Self {
+        let is_needed = needs_instrumentation(&module, &partition, options);
+        let (edges, startup) =
+            (module.reachable_edges(), module.startup_edges().into_iter().collect());
+        let analysed = if is_needed { &edges[..] } else { &[] };
+        provenance.update(&module, partition.regions.len(), analysed, &startup);
+        let mut pass = Self {
+            shadows: Shadows::new(&module, &provenance, analysed),
+            leaving: module.graph.leaving(),
+            module,
+            annotations,
+            faults: options.faults.clone(),
+            partition,
+            edges,
+            startup,
+            provenance,
+            may_die: FixedBitSet::new(),
+            poisoned: FixedBitSet::new(),
+            indeterminate: Tainted::default(),
+            addresses: Tainted::default(),
+            insertions: BTreeMap::new(),
+            at_nodes: BTreeMap::new(),
+            prologue: Vec::new(),
+            escaping: Vec::new(),
+            lacks_updates: is_needed,
+            heap_counter: None,
+            assumptions: Vec::new(),
+        };
+        if is_needed {
+            pass.state_guards(options);
+        }
+        pass
     }
-    let (edges, startup) = (module.reachable_edges(), module.startup_edges().into_iter().collect());
-    let provenance = Provenance::new(module, partition.regions.len(), &edges, &startup);
-    let mut pass = Instrumenter {
-        shadows: Shadows::new(module, &provenance, &edges),
-        leaving: module.graph.leaving(),
-        module,
-        annotations,
-        faults: &options.faults,
-        partition,
-        valid,
-        edges,
-        startup,
-        provenance,
-        may_die: FixedBitSet::new(),
-        poisoned: FixedBitSet::new(),
-        indeterminate: Tainted::default(),
-        addresses: Tainted::default(),
-        insertions: BTreeMap::new(),
-        at_nodes: BTreeMap::new(),
-        prologue: Vec::new(),
-        result: Instrumentation::default(),
-    };
-    pass.find_freed_objects();
-    let escaping = if tracks_lifetimes { pass.find_escaping_locals() } else { Vec::new() };
-    // Guards come first: they read the shadow state before an operation updates it.
-    pass.havoc_address_bits(options.unwinding.default.is_some());
-    pass.guard_accesses();
-    pass.guard_reads();
-    pass.guard_leaks();
-    pass.propagate_shadows();
-    pass.end_lifetimes(&escaping);
-    pass.insert()
-}
 
-impl Instrumenter<'_> {
+    fn state_guards(&mut self, options: &cfa::Options) {
+        self.find_freed_objects();
+        if self.annotations.tracks_lifetimes {
+            self.escaping = self.find_escaping_locals();
+        }
+        // Guards come first: they read the shadow state before an operation updates it.
+        self.havoc_address_bits(options.unwinding.default.is_some());
+        self.guard_accesses();
+        self.guard_reads();
+        self.guard_leaks();
+        // Only the updates tell whether such an allocation is unsupported, and so is a check.
+        if self.may_repeat_escaping_allocation() {
+            self.collect_updates();
+        }
+    }
+
+    fn collect_updates(&mut self) {
+        if std::mem::take(&mut self.lacks_updates) {
+            self.propagate_shadows();
+            self.end_lifetimes();
+        }
+    }
+
+    /// The reachable operations, followed by the operations to be inserted, each with the edge to which it
+    /// belongs. [`Self::finish`] keeps this order, and adds neither guards nor unsupported constructs.
+    pub(crate) fn operations(&self) -> impl Iterator<Item = (usize, &Op)> {
+        let own = self.edges.iter().map(|&at| (at, &self.module.graph.edges[at].op));
+        let at_nodes = self.at_nodes.iter().flat_map(|(node, ops)| {
+            let first = self.leaving.of(node.index()).first();
+            ops.iter().filter_map(move |op| Some((*first? as usize, op)))
+        });
+        let around_edges =
+            self.insertions.iter().flat_map(|(&at, Insertions { before, after })| {
+                before.iter().chain(after).map(move |op| (at, op))
+            });
+        own.chain(at_nodes).chain(around_edges)
+    }
+
     fn op(&self, at: usize) -> Op {
         self.module.graph.edges[at].op.clone()
     }
@@ -185,7 +227,7 @@ impl Instrumenter<'_> {
     }
 
     fn pointer(&self, id: ExprId) -> Pointer {
-        self.provenance.value(self.module, id)
+        self.provenance.value(&self.module, id)
     }
 
     fn before(&mut self, at: usize, op: Op) {
@@ -249,42 +291,45 @@ impl Instrumenter<'_> {
         RegionId::new(self.partition.regions.len() - 1)
     }
 
-    /// Performs all insertions.
-    fn insert(mut self) -> Instrumentation {
+    /// Adds the updates of the shadow state, and performs all insertions.
+    pub(crate) fn finish(mut self) -> Instrumented {
+        self.collect_updates();
         let (prologue, start) = (std::mem::take(&mut self.prologue), self.module.start);
         // Static objects are zeroed before anything else happens.
         if let Some(last) = self.zeroings(start).filter(|at| self.startup.contains(at)).last() {
             prologue.into_iter().for_each(|op| self.after(last, op));
         } else if !prologue.is_empty() {
-            let Module { graph, funcs, main, .. } = self.module;
+            let Module { graph, funcs, main, start: first, .. } = &mut self.module;
             let span = funcs[main.index()].span;
-            self.module.start = graph.node(*main, true);
-            let end = graph.chain(self.module.start, prologue, span);
+            *first = graph.node(*main, true);
+            let end = graph.chain(*first, prologue, span);
             graph.edge(end, start, Op::Skip, span);
         }
-        let (graph, origins) = (&mut self.module.graph, &mut self.result.origins);
-        let mut chain = |graph: &mut cfa::builder::RawGraph, from, ops, at: usize| {
-            let first = graph.edges.len();
-            let end = graph.chain(from, ops, graph.edges[at].span);
-            origins.extend((first..graph.edges.len()).map(|inserted| (inserted, at)));
-            end
-        };
+        let (graph, mut origins) = (&mut self.module.graph, Vec::new());
+        let first_inserted = graph.edges.len();
         for (node, ops) in self.at_nodes {
             let leaving = self.leaving.of(node.index());
             let Some(&first) = leaving.first() else { continue };
-            let end = chain(graph, node, ops, first as usize);
+            let end = graph.chain(node, ops, graph.edges[first as usize].span);
             leaving.iter().for_each(|&at| graph.edges[at as usize].src = end);
+            origins.resize(graph.edges.len() - first_inserted, first as usize);
         }
         for (at, Insertions { before, after }) in self.insertions {
             let cfa::Edge { src, dst, span, .. } = graph.edges[at];
-            graph.edges[at].src = chain(graph, src, before, at);
+            graph.edges[at].src = graph.chain(src, before, span);
             if !after.is_empty() {
                 let middle = graph.node(graph.func(src), false);
                 graph.edges[at].dst = middle;
-                let end = chain(graph, middle, after, at);
+                let end = graph.chain(middle, after, span);
                 graph.edge(end, dst, Op::Skip, span);
             }
+            origins.resize(graph.edges.len() - first_inserted, at);
         }
-        self.result
+        Instrumented {
+            module: self.module,
+            regions: self.partition.regions,
+            origins,
+            heap_counter: self.heap_counter,
+        }
     }
 }

@@ -12,11 +12,11 @@ use super::state::{Field, TAG};
 const LOWEST_ADDRESS: i128 = 1 << 16;
 const HIGHEST_ADDRESS: i128 = 1 << 62;
 
-impl Instrumenter<'_> {
+impl Instrumenter {
     /// Whether a pointer has an object.
     fn has_object(&mut self, pointer: ExprId) -> ExprId {
         let value = self.pointer(pointer);
-        if value.objects().count() == value.targets.count_ones(..) {
+        if ![Tag::Invalid, Tag::Null, Tag::Unknown].into_iter().any(|tag| value.may_be(tag)) {
             return self.module.exprs.truth_const(true);
         }
         let tag = self.metadata(pointer, Field::Tag);

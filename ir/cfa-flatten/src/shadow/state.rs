@@ -5,9 +5,10 @@
 //! pointer in memory has only the base, byte for byte in a shadow region; loading it looks up the rest
 //! in tables indexed by the base. Metadata is created on demand and omitted where it is constant.
 
+use cfa::ir::ShortList;
 use cfa::{
-    BinOp, CmpOp, ExprId, ExprKind, FuncId, HavocOrigin, IntTy, MARGIN, Module, Op, PointerExpr,
-    RegionId, Scope, Var, VarId,
+    BinOp, CmpOp, ExprId, ExprKind, HavocOrigin, IntTy, MARGIN, Module, Op, PointerExpr, RegionId,
+    Scope, Var, VarId,
 };
 use cfa_analysis::memory::{Carrier, Offset, Pointer, Provenance, Source, Tag};
 use fixedbitset::FixedBitSet;
@@ -35,6 +36,19 @@ pub(super) enum Field {
     AddressBits,
 }
 
+impl Field {
+    /// The suffix of the names of its ghost variables.
+    fn name(self) -> &'static str {
+        match self {
+            Self::Base => "base",
+            Self::Size => "size",
+            Self::Tag => "tag",
+            Self::Poison => "poison",
+            Self::AddressBits => "addressbits",
+        }
+    }
+}
+
 /// The metadata created so far.
 pub(super) struct Shadows {
     vars: FxHashMap<(VarId, Field), VarId>,
@@ -43,11 +57,10 @@ pub(super) struct Shadows {
     pub(super) tables: IndexMap<(usize, Field), RegionId>,
     /// The fields of declared objects that are in the tables.
     entered: FxHashMap<Field, FixedBitSet>,
+    /// The regions whose contents have only such declared objects.
+    entered_regions: FxHashSet<(RegionId, Field)>,
     /// Objects are in one group if a pointer may point to either.
     pub(super) groups: UnionFind<usize>,
-    /// The edges that define each variable or region.
-    definitions: FxHashMap<Carrier, Vec<usize>>,
-    calls: FxHashMap<FuncId, Vec<usize>>,
     /// Metadata whose definitions are not yet instrumented.
     pending: Vec<(Carrier, Field)>,
 }
@@ -59,14 +72,13 @@ impl Shadows {
             regions: FxHashMap::default(),
             tables: IndexMap::new(),
             entered: FxHashMap::default(),
+            entered_regions: FxHashSet::default(),
             groups: UnionFind::new(provenance.objects.len()),
-            definitions: FxHashMap::default(),
-            calls: FxHashMap::default(),
             pending: Vec::new(),
         };
         let mut united = FxHashSet::default();
         let mut unite = |pointer: &Pointer| {
-            if united.insert(pointer.targets.clone()) {
+            if pointer.objects().nth(1).is_some() && united.insert(pointer.targets.clone()) {
                 pointer.objects().tuple_windows().for_each(|(a, b)| _ = this.groups.union(a, b))
             }
         };
@@ -76,20 +88,12 @@ impl Shadows {
             if let Op::Load { addr, .. } | Op::Store { addr, .. } | Op::Free { addr } = *op {
                 unite(&provenance.value(module, addr));
             }
-            if let Op::Call { callee, .. } = *op {
-                this.calls.entry(callee).or_default().push(at);
-            }
-            if let Some(defined) =
-                op.written().map(Carrier::Var).or(op.accessed().map(Carrier::Region))
-            {
-                this.definitions.entry(defined).or_default().push(at);
-            }
         }
         this
     }
 }
 
-impl Instrumenter<'_> {
+impl Instrumenter {
     fn field_type(&self, field: Field, of: IntTy) -> IntTy {
         match field {
             Field::Base | Field::Poison | Field::AddressBits => of,
@@ -122,7 +126,7 @@ impl Instrumenter<'_> {
             Field::Base | Field::Size | Field::Tag => {}
         }
         let ty = self.field_type(field, self.module.exprs.ty(id));
-        match self.provenance.source(self.module, id) {
+        match self.provenance.source(&self.module, id) {
             Source::Object(object, _) => self
                 .field_of(object, field, ty)
                 .unwrap_or_else(|| self.module.exprs.constant(ty, 0)),
@@ -171,7 +175,7 @@ impl Instrumenter<'_> {
         let ty = self.field_type(field, self.module.exprs.ty(value));
         let is_word = ty.bits == self.module.machine.pointer_bits;
         let candidates = match (field, pointer.offset) {
-            (Field::Tag, _) => Either::Left(pointer.targets.ones()),
+            (Field::Tag, _) => Either::Left(pointer.targets.iter()),
             (_, Offset::Bottom) => return Some(self.module.exprs.constant(ty, 0)),
             (Field::Base, Offset::Constant(offset)) => {
                 let offset = self.module.exprs.constant(ty, offset);
@@ -188,7 +192,7 @@ impl Instrumenter<'_> {
         if let Offset::Constant(offset) = self.pointer(id).offset {
             return self.module.exprs.constant(self.module.exprs.ty(id), offset);
         }
-        match (self.module.exprs.get(id).kind.clone(), self.provenance.source(self.module, id)) {
+        match (self.module.exprs.get(id).kind.clone(), self.provenance.source(&self.module, id)) {
             (ExprKind::Pointer(PointerExpr::Offset { base, index, scale }), _) => {
                 let offset = self.offset(base);
                 self.module.exprs.integer_offset(offset, index, scale)
@@ -218,7 +222,7 @@ impl Instrumenter<'_> {
                 }
                 scope => scope,
             };
-            let name = format!("{}@{}", data.name, format!("{field:?}").to_lowercase());
+            let name = format!("{}@{}", data.name, field.name());
             let ty = self.field_type(field, data.ty);
             let shadow = VarId::new(self.module.vars.len());
             let name = self.module.names.fresh(&name);
@@ -267,8 +271,21 @@ impl Instrumenter<'_> {
 
     /// Instruments the definitions of all metadata that is used, transitively.
     pub(super) fn propagate_shadows(&mut self) {
+        let mut definitions: FxHashMap<Carrier, ShortList<usize>> = FxHashMap::default();
+        let mut calls = vec![Vec::new(); self.module.funcs.len()];
+        for &at in &self.edges {
+            let op = &self.module.graph.edges[at].op;
+            if let Op::Call { callee, .. } = *op {
+                calls[callee.index()].push(at);
+            }
+            if let Some(defined) =
+                op.written().map(Carrier::Var).or(op.accessed().map(Carrier::Region))
+            {
+                definitions.entry(defined).or_default().push(at);
+            }
+        }
         while let Some((carrier, field)) = self.shadows.pending.pop() {
-            for at in self.shadows.definitions.get(&carrier).cloned().unwrap_or_default() {
+            for &at in definitions.get(&carrier).into_iter().flatten() {
                 match carrier {
                     Carrier::Var(var) => self.define(at, var, field),
                     _ if field == Field::Poison => self.store_poison(at),
@@ -276,7 +293,7 @@ impl Instrumenter<'_> {
                 }
             }
             if let Carrier::Var(var) = carrier {
-                self.pass_as_parameter(var, field);
+                self.pass_as_parameter(var, field, &calls);
             }
         }
         for at in self.edges.clone() {
@@ -292,13 +309,15 @@ impl Instrumenter<'_> {
         self.poison_new_objects();
     }
 
-    fn pass_as_parameter(&mut self, var: VarId, field: Field) {
+    /// If a variable is a parameter, adds one for its field. `calls` has the call edges of each function.
+    fn pass_as_parameter(&mut self, var: VarId, field: Field, calls: &[Vec<usize>]) {
         let Scope::Local(func) = self.module.vars[var.index()].scope else { return };
         let params = &mut self.module.funcs[func.index()].params;
         let position = params.iter().position(|&param| param == var);
-        let Some((position, calls)) = position.zip(self.shadows.calls.get(&func)) else { return };
+        let calls = &calls[func.index()];
+        let Some(position) = position.filter(|_| !calls.is_empty()) else { return };
         params.push(self.shadows.vars[&(var, field)]);
-        for at in calls.clone() {
+        for &at in calls {
             let value = self.metadata(self.op(at).operands()[position], field);
             if let Op::Call { args, .. } = &mut self.module.graph.edges[at].op {
                 args.push(value);
@@ -386,14 +405,20 @@ impl Instrumenter<'_> {
         let is_unknown = field == Field::Tag && content.may_be(Tag::Unknown);
         let mut result =
             self.module.exprs.constant(ty, if is_unknown { Tag::Unknown as i128 } else { 0 });
-        let (mut fixed, mut in_table): (Vec<_>, Vec<_>) = content
-            .objects()
-            .partition(|&object| self.provenance.objects[object].declared.is_some());
-        if fixed.len() > LINEAR_SEARCH {
-            self.enter(&fixed, field);
-            in_table.append(&mut fixed);
-        }
-        if let Some(&object) = in_table.first() {
+        // Declared objects precede the others.
+        let is_declared = |&object: &usize| self.provenance.objects[object].declared.is_some();
+        let mut fixed =
+            Vec::from_iter(content.objects().take_while(is_declared).take(LINEAR_SEARCH + 1));
+        let in_table = if fixed.len() > LINEAR_SEARCH {
+            if self.shadows.entered_regions.insert((region, field)) {
+                self.enter(&Vec::from_iter(content.objects().take_while(is_declared)), field);
+            }
+            // The loaded variable may have any of the objects, so they are in one group.
+            fixed.drain(..).next()
+        } else {
+            content.objects().nth(fixed.len())
+        };
+        if let Some(object) = in_table {
             let table = self.table(object, field);
             let (load, entry) = self.load(at, table, base, ty);
             self.after(at, load);

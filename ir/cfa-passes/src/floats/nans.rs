@@ -6,9 +6,10 @@
 //! over-approximates the variables and regions whose bits are observed. A NaN result that flows
 //! into one of them becomes an arbitrary quiet NaN; operations never yield signalling NaNs.
 
-use cfa::ir::{BinOp, CmpOp, ExprKind, FloatTy, HavocOrigin, IntTy, Op, Region};
+use cfa::ir::{BinOp, CmpOp, ExprKind, FloatTy, HavocOrigin, IntTy, Op, Region, ShortList};
 use cfa::{ExprId, Exprs, Module};
 use fixedbitset::FixedBitSet;
+use smallvec::smallvec;
 
 use crate::havoc::{Rewrite, rewrite_with_havocs};
 
@@ -53,11 +54,10 @@ pub(crate) fn havoc_observed(module: &mut Module, regions: &[Region]) {
         regions: vec![false; regions.len()],
         visited: [(); 2].map(|()| FixedBitSet::with_capacity(module.exprs.len())),
     };
+    let mut open = Vec::from_iter(live.iter().rev().map(|&at| &module.graph.edges[at].op));
     loop {
         let before = observed.count();
-        for &at in live.iter().rev() {
-            mark(module, &mut observed, &module.graph.edges[at].op);
-        }
+        open.retain(|op| !mark(module, &mut observed, op));
         if observed.count() == before {
             break;
         }
@@ -72,10 +72,10 @@ pub(crate) fn havoc_observed(module: &mut Module, regions: &[Region]) {
 }
 
 /// How the operands of an operation are used, in their order.
-fn uses(module: &Module, observed: &Observed, op: &Op) -> Vec<Use> {
+fn uses(module: &Module, observed: &Observed, op: &Op) -> ShortList<Use> {
     match op {
-        Op::Assign { var, .. } => vec![Use::of(observed.vars[var.index()])],
-        Op::Store { region, .. } => vec![Use::Bits, Use::of(observed.regions[region.index()])],
+        Op::Assign { var, .. } => smallvec![Use::of(observed.vars[var.index()])],
+        Op::Store { region, .. } => smallvec![Use::Bits, Use::of(observed.regions[region.index()])],
         Op::Call { callee, .. } => {
             let params = &module.funcs[callee.index()].params;
             params.iter().map(|param| Use::of(observed.vars[param.index()])).collect()
@@ -83,34 +83,40 @@ fn uses(module: &Module, observed: &Observed, op: &Op) -> Vec<Use> {
         Op::Object(op)
             if matches!(**op, cfa::ObjectOp::Check(cfa::objects::Check::Initialised(_))) =>
         {
-            vec![Use::Number]
+            smallvec![Use::Number]
         }
-        _ => vec![Use::Bits; op.operands().len()],
+        _ => smallvec![Use::Bits; op.operands().len()],
     }
 }
 
-fn mark(module: &Module, observed: &mut Observed, op: &Op) {
+/// Marks what an operation observes. Returns whether no later call can mark more.
+fn mark(module: &Module, observed: &mut Observed, op: &Op) -> bool {
+    let mut is_final = true;
     for (expr, used) in op.operands().into_iter().zip(uses(module, observed, op)) {
         mark_vars(module, observed, expr, used);
+        is_final &= used == Use::Bits || module.exprs.is_constant(expr);
     }
     match op {
         Op::Load { var, region, .. } => {
-            observed.regions[region.index()] |= observed.vars[var.index()]
+            observed.regions[region.index()] |= observed.vars[var.index()];
+            is_final &= observed.regions[region.index()];
         }
         Op::Call { callee, result: Some(result), .. } => {
             if let Some(ret) = module.funcs[callee.index()].ret {
                 observed.vars[ret.index()] |= observed.vars[result.index()];
+                is_final &= observed.vars[ret.index()];
             }
         }
         _ => {}
     }
+    is_final
 }
 
 fn mark_vars(module: &Module, observed: &mut Observed, id: ExprId, used: Use) {
     if observed.visited[used as usize].contains(id.index()) {
         return;
     }
-    let mut todo = vec![(id, used)];
+    let mut todo: ShortList<_> = smallvec![(id, used)];
     while let Some(next) = todo.pop() {
         if observed.visited[next.1 as usize].put(next.0.index()) {
             continue;
@@ -125,25 +131,27 @@ fn mark_vars(module: &Module, observed: &mut Observed, id: ExprId, used: Use) {
 }
 
 /// Propagates the use of an expression to its operands, in order.
-fn operand_uses(module: &Module, id: ExprId, used: Use) -> Vec<Use> {
+fn operand_uses(module: &Module, id: ExprId, used: Use) -> ShortList<Use> {
     let expr = module.exprs.get(id);
     match expr.kind {
-        ExprKind::Float(..) | ExprKind::FloatCmp(..) => vec![Use::Number; 2],
+        ExprKind::Float(..) | ExprKind::FloatCmp(..) => smallvec![Use::Number; 2],
         ExprKind::FloatFn(..) | ExprKind::FloatToFloat(..) | ExprKind::FloatToInt(..) => {
-            vec![Use::Number]
+            smallvec![Use::Number]
         }
-        ExprKind::Ite(..) => vec![Use::Bits, used, used],
-        ExprKind::Cast(a) if module.exprs.ty(a).bits == expr.ty.bits => vec![used],
+        ExprKind::Ite(..) => smallvec![Use::Bits, used, used],
+        ExprKind::Cast(a) if module.exprs.ty(a).bits == expr.ty.bits => smallvec![used],
         // Changing the sign of a NaN yields a NaN.
-        ExprKind::Binary(BinOp::BitXor, _, b) if is_mask(module, b, |sign| sign) => vec![used; 2],
-        ExprKind::Binary(BinOp::BitAnd, ..) if is_magnitude(module, id) => vec![used; 2],
+        ExprKind::Binary(BinOp::BitXor, _, b) if is_mask(module, b, |sign| sign) => {
+            smallvec![used; 2]
+        }
+        ExprKind::Binary(BinOp::BitAnd, ..) if is_magnitude(module, id) => smallvec![used; 2],
         // A classification: the magnitude bits of every NaN exceed those of all other values.
         ExprKind::Cmp(_, a, b) => {
             let number =
                 |side, other| is_magnitude(module, side) && is_at_most_infinity(module, other);
-            vec![Use::of(!number(a, b)), Use::of(!number(b, a))]
+            smallvec![Use::of(!number(a, b)), Use::of(!number(b, a))]
         }
-        _ => vec![Use::Bits; module.exprs.operands(id).count()],
+        _ => smallvec![Use::Bits; module.exprs.operands(id).count()],
     }
 }
 

@@ -129,7 +129,7 @@ pub fn abstract_loops(
     }
     lazy_havoc::apply(module);
 
-    let mut program = lowered.into_program(|_, _| LoopSites::default()).ok()?;
+    let mut program = lowered.load(Box::new(|_, _| LoopSites::default())).ok()?.into_program();
     for (guard, at) in &program.derivation.guards {
         // A failing check of the new code would end executions of the original. A pointer that is
         // havocked as a number has no object, so it would pass the other checks.

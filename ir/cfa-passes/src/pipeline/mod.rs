@@ -14,7 +14,7 @@ use cfa::builder::RawGraph;
 use cfa::objects::Sites;
 use cfa::termination::Cycles;
 use cfa::{Edge, ExprId, Module, ObjectId, Op, Options, VarId};
-use cfa_analysis::memory::{NeedsExternalsInMemory, Partition};
+use cfa_analysis::memory::{NeedsExternalsInMemory, Partition, Provenance};
 use cfa_firmware::Hardware;
 use rustc_hash::FxHashSet;
 
@@ -94,6 +94,8 @@ pub(crate) struct Results {
     analysed_edges: Vec<usize>,
     /// [`Property::PointsTo`]: whether the program accesses, allocates or frees memory.
     pub(crate) has_memory: bool,
+    /// The objects of the pointers, as the last pass that has needed them has found them.
+    pub(crate) provenance: Provenance,
     /// [`Property::StrayingAccesses`]: their edges and addresses.
     straying: Vec<(usize, ExprId)>,
     /// [`Property::ReplayGraph`]: the graph on which counterexamples are replayed.

@@ -366,7 +366,12 @@ fn argument_vector(State { module, annotations, .. }: &mut State<'_>) -> PassRes
 }
 
 fn literals(State { module, annotations, results, .. }: &mut State<'_>) -> PassResult {
-    literals::over_approximate(module, &annotations.literals, &results.partition);
+    literals::over_approximate(
+        module,
+        &annotations.literals,
+        &results.partition,
+        &mut results.provenance,
+    );
     Ok(())
 }
 
@@ -375,6 +380,7 @@ fn linker_symbols(State { module, annotations, results, .. }: &mut State<'_>) ->
         module,
         &annotations.undefined,
         &results.partition,
+        &mut results.provenance,
         &results.valid_accesses,
     );
     Ok(())

@@ -31,17 +31,16 @@ pub(super) struct Targets {
 
 impl Targets {
     pub(super) fn new(program: &Program, targets: &BTreeSet<NodeId>) -> Self {
-        let ir = &*program.derivation;
+        let (module, ir) = (&program.checked.module, &*program.derivation);
         let (mut guards, mut undecided) = (FxHashMap::default(), FxHashSet::default());
         for &(Guard { fault, span, target, is_fatal, .. }, edge) in &ir.guards {
-            if edge >= ir.module.graph.edges.len() || !cfa::threads::is_checked(fault) {
+            if edge >= module.graph.edges.len() || !cfa::threads::is_checked(fault) {
                 undecided.extend(target);
                 continue;
             }
-            let call = ir.module.is_model(ir.module.func_of(edge)).then_some(span);
+            let call = module.is_model(module.func_of(edge)).then_some(span);
             let is_primitives = fault == Fault::Deadlock
-                || fault == Fault::Precondition
-                    && ir.module.primitive(ir.module.func_of(edge)).is_some();
+                || fault == Fault::Precondition && module.primitive(module.func_of(edge)).is_some();
             let key = (fault, (!is_primitives).then_some(edge), call);
             // Guards with one key belong to one check, so any target of theirs stands for it.
             let known = guards.entry(key).or_insert(Found { span, target, is_fatal });

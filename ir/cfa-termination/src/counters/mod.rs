@@ -9,7 +9,7 @@
 //! let text = "void pause(void); unsigned input(void);
 //!     int main(void) { unsigned left = input(); do pause(); while (--left); }";
 //! let program = cfa_c::load(&[cfa::Source { name: "a.c".into(), text: text.into() }], &Default::default())?;
-//! let module = &program.derivation.module;
+//! let module = &program.checked.module;
 //! let left = cfa::VarId::new(module.vars.iter().position(|var| var.name.ends_with("left")).unwrap());
 //! let edges = Vec::from_iter(0..module.graph.edges.len());
 //! let is_pause = |edge: &&Edge| matches!(edge.op, Op::Call { callee, .. } if &*module.funcs[callee.index()].name == "pause");

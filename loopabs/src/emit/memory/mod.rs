@@ -41,7 +41,7 @@ const OFFSET: ScalarType = ScalarType::Int(IntTy { bits: 64, signed: true });
 /// The code for each loop of the program, or why there is none.
 pub(crate) fn templates(facts: &Facts<'_>, builtins: Builtins) -> Vec<Result<Template, String>> {
     let program = facts.program;
-    let sources = &program.sources[..program.user_sources];
+    let sources = &program.checked.sources[..program.checked.module.library];
     let trees = Vec::from_iter(sources.iter().map(|source| c_syntax::parse(&source.text).ok()));
     let mut model = SemanticModel::new(&program.options);
     let unparsed = Default::default();

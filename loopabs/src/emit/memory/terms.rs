@@ -38,7 +38,7 @@ impl<'a> Code<'a> {
         match base {
             Base::Object(object) => self.address(*object),
             Base::Value(value) => {
-                self.pointer(self.site.program.derivation.module.exprs.converted_var(*value)?)
+                self.pointer(self.site.program.checked.module.exprs.converted_var(*value)?)
             }
             Base::Loaded(cell, offset) => Some(load(&self.base(cell)?, *offset, "char *")),
         }

@@ -74,7 +74,7 @@ pub(super) struct Frames<'p> {
 impl<'p> Frames<'p> {
     /// `None` if the program has been rewritten, so that its module does not describe it exactly.
     pub(super) fn new(program: &'p Program, hints: &'p Hints) -> Option<Self> {
-        let cfa::Derivation { module, replay_graph: graph, .. } = &*program.derivation;
+        let cfa::CheckedModule { module, replay_graph: graph, .. } = &*program.checked;
         let own =
             program.funcs.iter().filter(|func| func.body.is_some() && program.is_users(func.span));
         let defined = own.map(|func| &*func.name).collect();

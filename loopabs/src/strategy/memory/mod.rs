@@ -48,13 +48,14 @@ pub(crate) enum Claim {
 
 impl Augmented {
     /// Applies [`Strategy::Memory`] to the `wanted` loops, with all guesses but the `refuted` ones.
-    /// `None` if it applies to none of them.
+    /// `program` must be made from `lowered`. `None` if it applies to none of them.
     pub fn with_guesses(
         program: &Program,
+        lowered: &Lowered,
         wanted: impl Fn(usize) -> bool,
         refuted: &BTreeSet<Guess>,
     ) -> Option<Self> {
-        let mut lowered = program.derivation.lowered.as_ref()?.downcast_ref::<Lowered>()?.clone();
+        let mut lowered = lowered.clone();
         let (targets, invariants) = Default::default();
         let facts = Facts::new(program, &targets, Purpose::Analysis);
         let (mut loops, mut claims) = (Vec::new(), Vec::new());

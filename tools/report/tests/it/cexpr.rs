@@ -123,7 +123,7 @@ impl ExprGenerator {
 fn expressions_round_trip_through_c() {
     let base = load(format!("{HEAD}int main(void) {{ while (e) e--; }}"));
     let statement = base.loop_statements[0];
-    let names = base.names_at(0, statement.body.start);
+    let names = base.checked.names_at(0, statement.body.start);
     let vars: Vec<(VarId, IntTy)> = names
         .iter()
         .filter(|(_, name)| !name.pointer)
@@ -165,7 +165,7 @@ fn unnamed_variables_are_omitted() {
     let program =
         load("int g; int main(void) { int x = 1; { int g = 2; while (x < g) x++; } }".into());
     let statement = program.loop_statements[0];
-    let names = program.names_at(0, statement.body.start);
+    let names = program.checked.names_at(0, statement.body.start);
     let var =
         |name: &str| VarId::new(program.vars.iter().position(|var| &*var.name == name).unwrap());
     let mut known = Invariants::new();

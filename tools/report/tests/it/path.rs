@@ -19,8 +19,11 @@ fn run(text: &str) -> Vec<String> {
     machine.run(&mut NoInputs, 10_000).unwrap();
     let steps = machine.steps().iter().copied();
     let run = Counterexample { steps: steps.collect(), ..Counterexample::default() };
-    let check = &Check::all(&program, &property)[0];
-    report::path::lines(&Violation::new(&SourceMap::new(&program), check, &run).steps, false)
+    let check = &Check::all(&program.checked, &property)[0];
+    report::path::lines(
+        &Violation::new(&program, &SourceMap::new(&program.checked), check, &run).steps,
+        false,
+    )
 }
 
 #[test]
