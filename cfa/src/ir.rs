@@ -432,7 +432,7 @@ impl Op {
 /// A half-open byte range of a source file.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug)]
 pub struct Span {
-    /// The index into [`crate::Program::sources`].
+    /// The index into [`crate::CheckedModule::sources`].
     pub file: u32,
     /// First byte.
     pub start: u32,

@@ -14,7 +14,7 @@
 //! };
 //! let old = load("int one(void) { return 1; } int main(void) { return one(); }")?;
 //! let new = load("int one(void) { int x = 2; return x; }\nint main(void) { return one(); }")?;
-//! let edit = Correspondence::between(&Outline::of(&old), &Outline::of(&new));
+//! let edit = Correspondence::between(&Outline::of(&old.checked), &Outline::of(&new.checked));
 //! let edited = Vec::from_iter(edit.edited_functions().map(|func| &*new.func(func).name));
 //! assert_eq!(edited, ["one"]);
 //! # Ok::<(), cfa_c::LoadError>(())
