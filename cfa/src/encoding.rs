@@ -10,6 +10,9 @@ const ESCAPES: u32 = 0x10_FF00;
 
 /// The text of a source file. [`encode`] is its inverse.
 pub fn decode(bytes: &[u8]) -> String {
+    if bytes.is_ascii() {
+        return str::from_utf8(bytes).expect("ASCII is UTF-8").to_owned();
+    }
     let escape = |byte: u8| char::from_u32(ESCAPES + u32::from(byte)).expect("a scalar value");
     let mut text = String::with_capacity(bytes.len());
     for chunk in bytes.utf8_chunks() {

@@ -47,7 +47,7 @@ pub(crate) struct Input {
     pub(crate) remarks: Remarks,
     /// The preprocessed text of each unit.
     pub(crate) sources: Vec<Source>,
-    /// The declarations in each that are not parsed.
+    /// What need not be parsed of each.
     pub(crate) unused: Vec<Skipped>,
     pub(crate) options: Options,
     /// Whether a compiler has decided the target and the dialect.
@@ -136,13 +136,15 @@ impl Input {
             firmware,
             ..Options::default()
         };
-        let mut sources = Vec::new();
+        let (mut sources, mut trees) = (Vec::new(), Vec::new());
         let is_reducible = texts.iter().all(|text| text.is_preprocessed);
         let follows_markers = purpose != Purpose::Witness && args.spec.is_none();
         for (unit, read) in units.iter().zip(texts) {
             options.line_markers |=
                 read.is_preprocessed || (follows_markers && origin(&read.text).is_some());
             sources.push(Source { name: unit.path.display().to_string(), text: read.text });
+            // Rewriting may replace the text.
+            trees.push(read.tree.filter(|_| purpose != Purpose::Rewriting));
         }
         let substitutions = Substitutions {
             removed: args.remove_function_body.clone(),
@@ -247,7 +249,8 @@ impl Input {
             sources,
             unused: unused
                 .into_iter()
-                .map(|declarations| Skipped { declarations, bodies: Vec::new() })
+                .zip(trees)
+                .map(|(declarations, tree)| Skipped::new(declarations).reusing(tree))
                 .collect(),
             options,
             is_measured,
@@ -489,11 +492,11 @@ fn uses_program_memory(tokens: &[Token<'_>]) -> bool {
 
 /// The functions that options name, and what the models of the C library and harnesses refer to.
 fn roots<'a>(args: &'a InputArgs, options: &'a Options) -> Vec<&'a str> {
-    let mut names = vec![&*options.entry, "size_t"];
+    let mut names = vec![&*options.entry];
     names.extend(functions_in_options(args));
     names.extend(options.firmware.vectors.iter().map(|handler| handler.name.as_str()));
     names.extend(options.firmware.startup_calls.iter().map(String::as_str));
-    names.extend(c_libc::imports().chain(c_libc::imported_types()).map(|name| -> &str { name }));
+    names.extend(c_libc::needed_declarations());
     names
 }
 
@@ -542,4 +545,33 @@ pub(crate) fn origin(text: &str) -> Option<PathBuf> {
 fn read_specifications(paths: &[PathBuf]) -> Result<Vec<Source>, String> {
     let file = |path: &PathBuf| Ok(Source { name: path.display().to_string(), text: read(path)? });
     paths.iter().map(file).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use clap::Parser;
+
+    use super::*;
+    use crate::args::Args;
+
+    #[test]
+    fn the_files_of_a_build_are_parsed_once() {
+        let folder = tempfile::tempdir().unwrap();
+        let files = [
+            ("main.c", "#include <stdlib.h>\nint one(void); int main(void) { return one(); }"),
+            ("one.c", "#include <stdio.h>\nint one(void) { return 1; }"),
+        ];
+        let commands = files.map(|(name, text)| {
+            std::fs::write(folder.path().join(name), text).unwrap();
+            serde_json::json!({"directory": ".", "file": name, "arguments": ["cc", "-c", name]})
+        });
+        let database = folder.path().join("compile_commands.json");
+        std::fs::write(&database, serde_json::to_string(&commands).unwrap()).unwrap();
+        let args = Args::parse_from([Path::new("cpa-verify"), Path::new("-p"), &database]);
+        let config = Config::preset("default").unwrap();
+        let input = Input::read(&[], &args.input, &config, Purpose::Verification).unwrap();
+        assert_eq!(Vec::from_iter(input.unused.iter().map(Skipped::reuses_tree)), [true, true]);
+    }
 }

@@ -2,6 +2,9 @@
 //! The translation units of a program, each with its compiler options.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use c_syntax::ParseTree;
 
 use crate::target::{self, Measurements, Target};
 use crate::{
@@ -30,6 +33,8 @@ pub struct Text {
     pub text: String,
     /// Whether it is read through the preprocessor.
     pub is_preprocessed: bool,
+    /// Its tree, if it has been parsed to choose the files of a build.
+    pub tree: Option<Arc<ParseTree>>,
 }
 
 /// The units of a program in link order, with their texts.
@@ -159,7 +164,7 @@ impl Unit {
             }
             Preprocess::Never => false,
         };
-        Ok(Text { text, is_preprocessed })
+        Ok(Text { text, is_preprocessed, tree: None })
     }
 
     /// The output of the preprocessor.

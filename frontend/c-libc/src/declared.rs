@@ -61,7 +61,7 @@ pub(crate) const STRUCTURES: [Imported; 13] = [
 pub(crate) const TYPEDEFS: [&str; 2] = ["off_t", "time_t"];
 
 /// The tags and typedef names whose definitions the models take from the program.
-pub fn imported_types() -> impl Iterator<Item = &'static str> {
+pub(crate) fn imported_types() -> impl Iterator<Item = &'static str> {
     STRUCTURES.into_iter().map(|imported| imported.tag).chain(TYPEDEFS)
 }
 

@@ -93,7 +93,6 @@ pub use c_syntax::usage::{Usage, usages};
 pub use callbacks::call_back;
 pub use caller::{Call, Caller};
 pub use conditions::model_covers;
-pub use declared::imported_types;
 pub use drafts::draft_specification;
 pub use entries::{alias_for, entry_for, expand_entry, specifications};
 pub use exits::{may_end_process, run_exit_handlers};
@@ -112,7 +111,9 @@ pub use preconditions::{check_preconditions, covers_accesses, reads_argument};
 pub use printf::printing;
 pub use scanf::{places_read, reads_characters, restricts_characters};
 pub use selection::{any_order_variant, fits_declaration, modelled_functions, reads_inputs};
-pub use selection::{called_name, forget_inline_copies, imports, is_redirected, source};
+pub use selection::{
+    called_name, forget_inline_copies, imports, is_redirected, needed_declarations, source,
+};
 pub use startup::{EntryFunction, Step};
 pub use streams::{USE_BUFFERS, expect_open_stream, use_buffers};
 pub use stubs::reading_functions;

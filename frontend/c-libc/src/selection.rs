@@ -240,12 +240,24 @@ pub(crate) fn callees(text: &str) -> impl Iterator<Item = &str> {
 
 /// The symbols that models use and that a program may define, such as `malloc`.
 pub fn imports() -> impl Iterator<Item = &'static str> {
-    let known = definitions();
-    let called = CHUNKS.iter().flat_map(|text| callees(text));
-    called
-        .filter(move |name| !known.contains_key(name))
-        .chain(names::GLOBALS.map(|(name, _)| name))
-        .chain(names::SYSTEM_CALLS.split_whitespace())
+    static IMPORTS: LazyLock<BTreeSet<&str>> = LazyLock::new(|| {
+        let known = definitions();
+        let called = CHUNKS.iter().flat_map(|text| callees(text));
+        called
+            .filter(move |name| !known.contains_key(name))
+            .chain(names::GLOBALS.map(|(name, _)| name))
+            .chain(names::SYSTEM_CALLS.split_whitespace())
+            .collect()
+    });
+    IMPORTS.iter().copied()
+}
+
+/// The functions, objects and types whose declarations the models need, even if a unit never names them.
+pub fn needed_declarations<'a>() -> Vec<&'a str> {
+    imports()
+        .chain(crate::declared::imported_types())
+        .chain(["size_t"])
+        .collect::<Vec<&'static str>>()
 }
 
 fn is_separator(c: char) -> bool {

@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Cached ids of the node kinds and fields of tree-sitter-c.
 
+use std::sync::LazyLock;
+
 use rustc_hash::FxHashMap;
 use tree_sitter::Language;
+
+/// The grammar of C.
+pub(crate) static GRAMMAR: LazyLock<Grammar> = LazyLock::new(Grammar::new);
 
 pub(crate) struct Grammar {
     pub(crate) language: Language,
@@ -45,7 +50,7 @@ const FIELDS: [&str; 30] = [
 ];
 
 impl Grammar {
-    pub(crate) fn new() -> Self {
+    fn new() -> Self {
         let language: Language = tree_sitter_c::LANGUAGE.into();
         let kinds = (0..language.node_kind_count())
             .map(|id| {

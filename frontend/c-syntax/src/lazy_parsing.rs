@@ -5,11 +5,13 @@
 //! everything is parsed. But an unreachable body is never skipped if it may matter, by a static
 //! assertion or by taking the address of a global variable that is used.
 
+use std::sync::Arc;
+
 use cfa::Source;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::ast::Range;
-use crate::{parallel, prepass};
+use crate::{ParseTree, parallel, prepass};
 
 /// The parts of a unit that are not parsed. All others keep their offsets.
 #[derive(Clone, Default)]
@@ -17,7 +19,28 @@ pub struct Skipped {
     /// The result of [`crate::unused_declarations::find`].
     pub declarations: Vec<Range>,
     /// The function bodies that are read as empty.
-    pub bodies: Vec<Range>,
+    pub(crate) bodies: Vec<Range>,
+    /// An earlier tree of the unit that has all other parts. With it, nothing is parsed.
+    pub(crate) tree: Option<Arc<ParseTree>>,
+}
+
+impl Skipped {
+    /// Skips some declarations, given in ascending order.
+    pub fn new(declarations: Vec<Range>) -> Self {
+        Self { declarations, ..Self::default() }
+    }
+
+    /// Skips the whole parse if an earlier `tree` has all that is needed. It must be a tree of the
+    /// same text.
+    #[must_use]
+    pub fn reusing(self, tree: Option<Arc<ParseTree>>) -> Self {
+        Self { tree: tree.filter(|tree| tree.lacks_only(&self.declarations)), ..self }
+    }
+
+    /// Whether an earlier tree takes the place of a parse.
+    pub fn reuses_tree(&self) -> bool {
+        self.tree.is_some()
+    }
 }
 
 fn words(text: &[u8]) -> impl DoubleEndedIterator<Item = &[u8]> {
@@ -68,6 +91,9 @@ fn addressed_words(text: &[u8]) -> impl Iterator<Item = &[u8]> {
 /// Adds to what is `skipped` of each source the bodies of the functions that no chain of names
 /// connects to one of `roots`. It uses at most so many `cores`.
 pub fn skip_unused_bodies(sources: &[Source], roots: &[&str], cores: u32, skipped: &mut [Skipped]) {
+    if skipped.iter().all(Skipped::reuses_tree) {
+        return;
+    }
     let scan = |unit: usize| prepass::scan(&sources[unit].text, &skipped[unit].declarations).ok();
     let scans = parallel::map(cores, sources.len(), scan);
     let mut definitions: FxHashMap<&[u8], Vec<&[u8]>> = FxHashMap::default();

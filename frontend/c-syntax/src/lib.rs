@@ -18,6 +18,7 @@
 //! | [`attribute_lists`], [`attributes`], [`annotations`] | attributes and pragmas; those that affect layout or symbols |
 //! | [`check_pragmas`] | pragmas that turn checks on and off |
 //! | `parse`, `grammar`, `tree` | tree-sitter driver and a compact copy of its tree |
+//! | `recovery` | syntax errors in function bodies; the [`ParseTree`], which can be kept |
 //! | `repair` | resolution of the typedef-name ambiguity |
 //! | `builder`, [`ast`], [`contracts`], `prefix_notation` | AST construction, definition and printing |
 //! | `literal_lists` | long initialisers of literals, which bypass tree-sitter |
@@ -48,6 +49,7 @@ pub mod parallel;
 mod parse;
 mod prefix_notation;
 mod prepass;
+mod recovery;
 mod repair;
 pub mod sites;
 pub mod strings;
@@ -61,10 +63,10 @@ use cfa::Source;
 
 use ast::Ast;
 use error::{LoadError, ParseError};
-use grammar::Grammar;
 use lazy_parsing::Skipped;
 
 pub use embed::expand_embedded_data;
+pub use recovery::{ParseTree, parse_with_recovery};
 pub use text::without_comments;
 
 /// Whether `text` contains directives or predefined macros that require preprocessing.
@@ -127,7 +129,7 @@ pub fn notation_around(text: &str, holes: &[std::ops::Range<usize>]) -> Option<V
 ///
 /// The first syntax error.
 pub fn parse(text: &str) -> Result<Ast<'_>, ParseError> {
-    parse_without(text, &Skipped::default(), &Grammar::new())
+    builder::build(Ast::default(), &parse::parse(text, &Skipped::default(), &[], 0)?, text)
 }
 
 /// Extends the tree of a unit by the items that have been appended to its `text` from offset `start`
@@ -148,46 +150,5 @@ pub fn parse_appended<'a>(
         }
     }
     let appended = " ".repeat(start) + &text[start..];
-    builder::build(
-        ast,
-        &parse::parse(&appended, &Skipped::default(), &typedefs, &Grammar::new(), 0)?,
-        text,
-    )
-}
-
-fn parse_without<'a>(
-    text: &'a str,
-    skipped: &Skipped,
-    grammar: &Grammar,
-) -> Result<Ast<'a>, ParseError> {
-    builder::build(Ast::default(), &parse::parse(text, skipped, &[], grammar, 0)?, text)
-}
-
-/// Parses a file, deferring the syntax errors in function bodies. A skipped body counts as one.
-///
-/// # Errors
-///
-/// A syntax error outside function bodies, or too many within them.
-pub fn parse_with_recovery(text: &str, mut skipped: Skipped) -> Result<Ast<'_>, ParseError> {
-    /// Each error costs another parse of the file.
-    const MAX_ERRORS: usize = 64;
-    let mut errors = Vec::from_iter(
-        skipped.bodies.iter().map(|body| ParseError::new(body.0, "a skipped body", "parse it")),
-    );
-    let grammar = Grammar::new();
-    let most = errors.len() + MAX_ERRORS;
-    loop {
-        let error = match parse_without(text, &skipped, &grammar) {
-            Ok(ast) => return Ok(Ast { errors, ..ast }),
-            Err(error) => error,
-        };
-        let bodies = prepass::scan(text, &skipped.declarations)?.bodies;
-        match bodies.into_iter().find(|body| (body.0..body.1).contains(&error.at)) {
-            Some(body) if errors.len() < most && !skipped.bodies.contains(&body) => {
-                skipped.bodies.push(body)
-            }
-            _ => return Err(error),
-        }
-        errors.push(error);
-    }
+    builder::build(ast, &parse::parse(&appended, &Skipped::default(), &typedefs, 0)?, text)
 }

@@ -7,7 +7,7 @@ use crate::annotations::Annotation;
 use crate::attributes::LayoutAttribute;
 use crate::contracts::Clause;
 use crate::error::ParseError;
-use crate::grammar::Grammar;
+use crate::grammar::GRAMMAR;
 use crate::lazy_parsing::Skipped;
 use crate::prepass::{self, LocalLabels, UnderlyingType};
 use crate::repair;
@@ -21,8 +21,8 @@ pub(crate) const NESTING_LIMIT: u32 = 1000;
 const MAX_ITERATIONS: u32 = 12;
 
 /// A parsed source file.
-pub(crate) struct Parsed<'g> {
-    pub(crate) tree: Tree<'g>,
+pub(crate) struct Parsed {
+    pub(crate) tree: Tree,
     pub(crate) text: Text,
     pub(crate) layout_attributes: Vec<(u32, LayoutAttribute)>,
     pub(crate) packs: Vec<(u32, Option<u64>)>,
@@ -31,17 +31,16 @@ pub(crate) struct Parsed<'g> {
     pub(crate) underlying_types: Vec<UnderlyingType>,
     pub(crate) clauses: Vec<Clause>,
     /// The operands of `typeof`, parsed as operands of `sizeof` at the same offsets.
-    pub(crate) typeofs: Option<Box<Parsed<'g>>>,
+    pub(crate) typeofs: Option<Box<Parsed>>,
 }
 
 /// Parses a source with predeclared typedef names. `depth` is the nesting depth of `typeof`.
-pub(crate) fn parse<'s, 'g>(
+pub(crate) fn parse<'s>(
     source: &'s str,
     skipped: &Skipped,
     known: &[&'s str],
-    grammar: &'g Grammar,
     depth: u32,
-) -> Result<Parsed<'g>, ParseError> {
+) -> Result<Parsed, ParseError> {
     let mut prepass = prepass::scan(source, &skipped.declarations)?;
     let mut edits = prepass.edits;
     for &(start, end) in &skipped.bodies {
@@ -49,16 +48,16 @@ pub(crate) fn parse<'s, 'g>(
         prepass.typeofs.retain(|(at, ..)| !(start as usize..end as usize).contains(at));
     }
     let mut parser = Parser::new();
-    parser.set_language(&grammar.language).expect("the grammar fits this tree-sitter");
+    parser.set_language(&GRAMMAR.language).expect("the grammar fits this tree-sitter");
     let mut previous: Option<(tree_sitter::Tree, Text)> = None;
     for _ in 0..MAX_ITERATIONS {
         let text = Text::new(&prepass.base, &edits);
         let reusable =
             previous.take().and_then(|(tree, old)| edited(tree, &old.bytes, &text.bytes));
         let raw = parser.parse(&text.bytes, reusable.as_ref()).expect("no cancellation is set");
-        let tree = Tree::new(&raw, grammar);
+        let tree = Tree::new(&raw);
         let before = edits.changes();
-        let names = repair::check(&tree, &text, source, known, depth > 0, grammar, &mut edits)?;
+        let names = repair::check(&tree, &text, source, known, depth > 0, &mut edits)?;
         if edits.changes() == before {
             let prepass::Prepass {
                 layout_attributes,
@@ -73,9 +72,7 @@ pub(crate) fn parse<'s, 'g>(
             // On failure the types stay unknown, which matters only if such a value is used.
             let inner = fragments(source, &typeofs).filter(|_| depth < 8);
             let typeofs = inner
-                .and_then(|inner| {
-                    parse(&inner, &Skipped::default(), &names, grammar, depth + 1).ok()
-                })
+                .and_then(|inner| parse(&inner, &Skipped::default(), &names, depth + 1).ok())
                 .map(Box::new);
             return Ok(Parsed {
                 tree,
@@ -122,13 +119,11 @@ fn edited(mut tree: tree_sitter::Tree, old: &[u8], new: &[u8]) -> Option<tree_si
     Some(tree)
 }
 
-/// Rewrites `typeof(..)` to `sizeof(..);` and blanks everything else, preserving offsets. Both
+/// Rewrites `typeof(..)` to `sizeof(..);` and blanks everything before them, preserving offsets. Both
 /// operators accept an expression or a type.
 fn fragments(source: &str, typeofs: &[(usize, usize, usize)]) -> Option<String> {
-    if typeofs.is_empty() {
-        return None;
-    }
-    let mut text = vec![b' '; source.len() + 1];
+    let last_close = typeofs.iter().map(|&(.., close)| close).max()?;
+    let mut text = vec![b' '; last_close + 1];
     for (start, end, close) in typeofs {
         text[*start..*start + 6].copy_from_slice(b"sizeof");
         text[*end..*close].copy_from_slice(&source.as_bytes()[*end..*close]);

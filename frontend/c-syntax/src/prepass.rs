@@ -35,6 +35,9 @@ pub(crate) use labels::LocalLabels;
 /// The alignment limit after a pragma that is not understood.
 const UNKNOWN_PACKING: Option<u64> = Some(0);
 
+/// A run of blanks that is skipped at once. The text for the operands of `typeof` is nearly all blank.
+const BLANKS: [u8; 16] = [b' '; 16];
+
 /// The result of the pre-pass.
 pub(crate) struct Prepass {
     /// The text with the same offsets as the source.
@@ -247,6 +250,10 @@ impl Scanner<'_> {
                 b'\n' => {
                     line_start = true;
                     self.at += 1;
+                    continue;
+                }
+                b' ' if self.src[self.at..].starts_with(&BLANKS) => {
+                    self.at += BLANKS.len();
                     continue;
                 }
                 b' ' | b'\t' | b'\r' | 0x0b | 0x0c => {

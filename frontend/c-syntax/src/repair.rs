@@ -9,7 +9,7 @@ use rustc_hash::FxHashMap;
 
 use crate::error::ParseError;
 use crate::file_scope_assembly;
-use crate::grammar::Grammar;
+use crate::grammar::GRAMMAR;
 use crate::parse::NESTING_LIMIT;
 use crate::text::{Edits, Text, identifier_at};
 use crate::tree::{ErrorSite, Node, Tree};
@@ -111,12 +111,11 @@ pub(crate) type TypeNames<'s> = Vec<&'s str>;
 /// Checks a tree for misparses; `known` holds predeclared typedef names. `fragments` says that the
 /// text consists of the operands of `typeof`.
 pub(crate) fn check<'s>(
-    tree: &Tree<'_>,
+    tree: &Tree,
     text: &Text,
     source: &'s str,
     known: &[&'s str],
     fragments: bool,
-    grammar: &Grammar,
     edits: &mut Edits,
 ) -> Result<TypeNames<'s>, ParseError> {
     let mut checker = Checker {
@@ -127,7 +126,7 @@ pub(crate) fn check<'s>(
         undo: Vec::new(),
         declared_types: Vec::new(),
         fragments,
-        roles: grammar.kinds().map(Role::of).collect(),
+        roles: GRAMMAR.kinds().map(Role::of).collect(),
         ancestors: Vec::new(),
         error: None,
     };
@@ -181,7 +180,7 @@ struct Checker<'c, 's, 't> {
 }
 
 impl<'s, 't> Checker<'_, 's, 't> {
-    fn run(&mut self, tree: &'t Tree<'t>) -> Result<(), ParseError> {
+    fn run(&mut self, tree: &'t Tree) -> Result<(), ParseError> {
         for node in tree.all() {
             self.leave_ancestors(|above| !above.contains(node));
             let role = self.roles.get(usize::from(node.kind_id())).copied().unwrap_or(Role::Plain);

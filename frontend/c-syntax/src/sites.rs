@@ -45,7 +45,7 @@ pub enum SiteKind {
 
 /// The sites of a preprocessed source, in no particular order; `None` if it does not parse.
 pub fn sites(text: &str) -> Option<Vec<Site>> {
-    let ast = crate::parse_with_recovery(text, Default::default()).ok()?;
+    let (ast, _) = crate::parse_with_recovery(text, Default::default()).ok()?;
     let mut finder = Finder { text, ast: &ast, found: Vec::new() };
     let (mut listed, mut initialisers) = (FxHashSet::default(), FxHashSet::default());
     for (at, (expr, _)) in (0..).zip(&ast.exprs) {

@@ -45,18 +45,24 @@ impl Edits {
 /// and skipped code, which are blanked, make up most of a text.
 const LONG_BLANK: usize = 12;
 
+/// The bytes of edited text for each entry in the index of its pieces.
+const BLOCK: usize = 64;
+
 /// The edited text.
 #[derive(Clone, Debug)]
 pub(crate) struct Text {
     pub(crate) bytes: Vec<u8>,
     /// The segments of the edited text: edited offset, source offset, source length.
     pieces: Vec<(u32, u32, u32)>,
+    /// For each [`BLOCK`] of the edited text, the index of the piece in which it starts.
+    first_pieces: Vec<u32>,
 }
 
 impl Text {
     /// Applies the edits to `base`, which has the offsets of the source.
     pub(crate) fn new(base: &[u8], edits: &Edits) -> Self {
-        let mut text = Self { bytes: Vec::new(), pieces: vec![(0, 0, u32::MAX)] };
+        let mut text =
+            Self { bytes: Vec::new(), pieces: vec![(0, 0, u32::MAX)], first_pieces: Vec::new() };
         let mut done = 0u32;
         for (&(start, _), (end, new)) in &edits.by_start {
             if start < done {
@@ -76,7 +82,18 @@ impl Text {
             done = *end;
         }
         text.append(&base[done as usize..], done);
+        let mut piece = 0;
+        for start in (0..=text.bytes.len()).step_by(BLOCK) {
+            piece = text.piece_at(start, piece);
+            text.first_pieces.push(offset(piece));
+        }
         text
+    }
+
+    /// The index of the piece with an edited offset, given the index of a piece that starts no later.
+    fn piece_at(&self, at: usize, earlier: usize) -> usize {
+        earlier
+            + self.pieces[earlier + 1..].iter().take_while(|piece| piece.0 as usize <= at).count()
     }
 
     /// Appends bytes that stand at an offset of the source.
@@ -102,10 +119,9 @@ impl Text {
 
     /// Maps an edited offset to a source offset.
     pub(crate) fn original(&self, at: usize) -> u32 {
-        let at = offset(at);
-        let (start, source, length) =
-            self.pieces[self.pieces.partition_point(|piece| piece.0 <= at) - 1];
-        source + (at - start).min(length)
+        let first = self.first_pieces[at / BLOCK] as usize;
+        let (start, source, length) = self.pieces[self.piece_at(at, first)];
+        source + (offset(at) - start).min(length)
     }
 }
 

@@ -19,10 +19,9 @@ pub struct Token<'t> {
 
 impl<'t> Token<'t> {
     /// The words of a directive after the `#`, also those in strings, but not those in comments.
+    #[inline]
     pub fn directive(self) -> Option<Vec<&'t str>> {
-        let tokens = tokenize(self.text.strip_prefix('#')?);
-        let words = tokens.iter().flat_map(|token| token.text.split(|c| !is_word(c)));
-        Some(words.filter(|word| !word.is_empty()).collect())
+        self.text.strip_prefix('#').map(words_outside_comments)
     }
 
     /// Whether it is a pragma that must precede a loop and affects only its optimisation.
@@ -42,6 +41,11 @@ impl<'t> Token<'t> {
         let name = rest.trim_start().split(|c| !is_word(c)).next().unwrap_or_default();
         name == "line" || name.parse::<u64>().is_ok()
     }
+}
+
+fn words_outside_comments(text: &str) -> Vec<&str> {
+    let words = tokenize(text).into_iter().flat_map(|token| token.text.split(|c| !is_word(c)));
+    words.filter(|word| !word.is_empty()).collect()
 }
 
 pub(crate) fn is_word(c: char) -> bool {

@@ -3,7 +3,7 @@
 
 use std::num::NonZeroU16;
 
-use crate::grammar::Grammar;
+use crate::grammar::GRAMMAR;
 
 /// The kind of error nodes.
 const ERROR: u16 = u16::MAX;
@@ -28,8 +28,7 @@ pub(crate) struct ErrorSite {
     pub(crate) missing: Option<String>,
 }
 
-pub(crate) struct Tree<'g> {
-    grammar: &'g Grammar,
+pub(crate) struct Tree {
     nodes: Vec<NodeData>,
     pub(crate) site: Option<ErrorSite>,
 }
@@ -37,7 +36,7 @@ pub(crate) struct Tree<'g> {
 /// A node of a [`Tree`].
 #[derive(Clone, Copy)]
 pub(crate) struct Node<'t> {
-    tree: &'t Tree<'t>,
+    tree: &'t Tree,
     at: u32,
 }
 
@@ -47,8 +46,8 @@ impl PartialEq for Node<'_> {
     }
 }
 
-impl<'g> Tree<'g> {
-    pub(crate) fn new(tree: &tree_sitter::Tree, grammar: &'g Grammar) -> Self {
+impl Tree {
+    pub(crate) fn new(tree: &tree_sitter::Tree) -> Self {
         let root = tree.root_node();
         let mut nodes: Vec<NodeData> = Vec::with_capacity(root.descendant_count());
         let mut open: Vec<usize> = Vec::new();
@@ -57,7 +56,7 @@ impl<'g> Tree<'g> {
             let at = nodes.len();
             // tree-sitter takes long to find the field of an element of a long list, which has none.
             let is_element =
-                open.last().is_some_and(|&parent| is_list(grammar.kind(nodes[parent].kind)));
+                open.last().is_some_and(|&parent| is_list(GRAMMAR.kind(nodes[parent].kind)));
             let field = if is_element { None } else { cursor.field_id() };
             nodes.push(raw(cursor.node(), field));
             if cursor.goto_first_child() {
@@ -77,7 +76,7 @@ impl<'g> Tree<'g> {
             node.next = node.next.max(position(at + 1));
         }
         let site = root.has_error().then(|| first_error(root));
-        Tree { grammar, nodes, site }
+        Tree { nodes, site }
     }
 
     pub(crate) fn root(&self) -> Node<'_> {
@@ -138,7 +137,7 @@ impl<'t> Node<'t> {
 
     /// The name of the node's kind.
     pub(crate) fn kind(self) -> &'t str {
-        self.tree.grammar.kind(self.raw().kind)
+        GRAMMAR.kind(self.raw().kind)
     }
 
     pub(crate) fn is_named(self) -> bool {
@@ -159,7 +158,7 @@ impl<'t> Node<'t> {
 
     /// Whether the node is the child of its parent in this field.
     pub(crate) fn is_in_field(self, field: &str) -> bool {
-        self.raw().field == self.tree.grammar.field(field)
+        self.raw().field == GRAMMAR.field(field)
     }
 
     /// Whether `other` is a descendant of this node.
@@ -184,9 +183,9 @@ impl<'t> Node<'t> {
         self.named_children().next()
     }
 
-    /// The children in a field, which must be known to [`Grammar`].
+    /// The children in a field, which must be known to [`GRAMMAR`].
     pub(crate) fn children_by_field(self, field: &str) -> impl Iterator<Item = Node<'t>> {
-        let field = self.tree.grammar.field(field);
+        let field = GRAMMAR.field(field);
         self.children().filter(move |child| child.raw().field == field)
     }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The prototypes, types and static inline functions that a unit never names.
+//! The prototypes, types and inline functions that a unit never names.
 //!
 //! They are most of the text of headers, and are recognised by their tokens, so that the parser can
 //! skip them. This is mark and sweep: whatever has none of a few simple forms is used, and so is each
@@ -92,14 +92,33 @@ impl<'a, 't> Item<'a, 't> {
         Some(Self { tokens: &tokens[..=at], head, has_body })
     }
 
+    /// Whether it may make the compiler emit a function that the unit does not use. An `extern inline`
+    /// definition with the attribute `gnu_inline`, as in gcc's `<immintrin.h>`, serves only for inlining,
+    /// unless another declaration says `inline` without `extern` (GCC manual, "An Inline Function is As
+    /// Fast As a Macro").
+    fn may_emit_function(&self) -> bool {
+        let says = |word| self.head.iter().any(|token| token.trim_matches('_') == word);
+        let has_gnu_semantics = || {
+            let mut before_body =
+                self.tokens.iter().map(|token| token.text).take_while(|&text| text != "{");
+            // The head has all words other than those of attributes.
+            before_body.any(|text| {
+                matches!(text, "gnu_inline" | "__gnu_inline__") && !self.head.contains(&text)
+            })
+        };
+        if !says("inline") {
+            self.has_body
+        } else if self.head.contains(&"extern") {
+            self.has_body && !has_gnu_semantics()
+        } else {
+            !says("static")
+        }
+    }
+
     /// The names that it declares, except for the tags that it only mentions. `None` if it must be kept.
     fn names(&self) -> Option<Vec<&'t str>> {
         let head = &self.head[..];
-        if self.has_body
-            && !["static", "inline"]
-                .iter()
-                .all(|word| head.iter().any(|token| token.trim_matches('_') == *word))
-        {
+        if self.may_emit_function() {
             return None;
         }
         if self.tokens.iter().any(|token| has_effect(token.text)) {
@@ -306,6 +325,7 @@ mod tests {
     fn simple_declarations_are_unused() {
         for text in [
             "double __sin(double x);\nvoid (a)(T *p);",
+            "extern __inline int __attribute__((__gnu_inline__)) a(void) { return 1; }",
             "typedef int t(void); typedef void (*u)(int); typedef char v[2];",
             "struct s; struct s *a(void); typedef struct s { int x; } t; enum { A, B = 2 };",
         ] {
@@ -317,6 +337,9 @@ mod tests {
     fn what_may_matter_is_kept() {
         for text in [
             "int root(void);",
+            "extern inline int a(int gnu_inline) { return 1; }",
+            "__attribute__((gnu_inline)) inline void a(void) {}",
+            "__attribute__((gnu_inline)) extern inline void a(void) {} inline void a(void);",
             "unsigned int (x);",
             "const __float128 (x);",
             "typedef int T; static T (x);",

@@ -74,7 +74,7 @@ pub fn parse<'a>(
     check_lengths(sources)?;
     let parse_unit = |file: usize| {
         let source = &sources[file];
-        let mut ast = c_syntax::parse_with_recovery(
+        let (mut ast, _) = c_syntax::parse_with_recovery(
             &source.text,
             skipped.get(file).cloned().unwrap_or_default(),
         )

@@ -21,7 +21,7 @@ use crate::{Remarks, Settings, outline, read};
 /// The functions of which each program has its own.
 pub(super) const ENTRY_FUNCTIONS: [&str; 2] = ["main", FUZZ_TARGET];
 
-/// How many syntax trees are in memory at a time.
+/// How many abstract syntax trees are in memory at a time.
 const BATCH: usize = 32;
 
 /// One compilation of a file. A build may compile a file several times with different flags.
@@ -79,7 +79,7 @@ impl Member {
 /// Reads the symbols of files.
 pub(super) struct Reader<'a> {
     settings: &'a Settings<'a>,
-    /// The functions that are wanted even if their unit does not use them.
+    /// The names whose declarations are wanted even if their unit does not use them.
     roots: Vec<&'a str>,
     cores: u32,
     pub(super) measurements: Measurements,
@@ -104,6 +104,7 @@ impl<'a> Reader<'a> {
             .copied()
             .chain(vectors.iter().copied())
             .chain([entry])
+            .chain(c_libc::needed_declarations())
             .collect();
         Self { settings, roots, cores, measurements: Measurements::default() }
     }
@@ -185,15 +186,15 @@ impl<'a> Reader<'a> {
             let source = &sources[index..=index];
             members[index].obstacle.is_none().then(|| {
                 let declarations = unused_declarations::find(source, &self.roots, 1).remove(0);
-                let skipped = Skipped { declarations, bodies: Vec::new() };
-                c_syntax::parse_with_recovery(&source[0].text, skipped)
+                c_syntax::parse_with_recovery(&source[0].text, Skipped::new(declarations))
             })
         });
         for (index, tree) in trees.into_iter().enumerate() {
             let (member, source) = (&mut members[index], &sources[index]);
             if let Some(tree) = tree {
                 let tree = tree.map_err(|error| error.locate(source, true));
-                let interface = tree.and_then(|mut ast| {
+                let interface = tree.and_then(|(mut ast, parse_tree)| {
+                    member.text.tree = Some(parse_tree);
                     if member.command.unit.compiler.has_common_symbols(options[index].dialect) {
                         make_common(&mut ast);
                     }

@@ -25,7 +25,7 @@ use rustc_hash::FxHashMap;
 /// Adds the items of a parsed text to a tree.
 pub(crate) fn build<'a>(
     mut ast: Ast<'a>,
-    parsed: &Parsed<'_>,
+    parsed: &Parsed,
     source: &'a str,
 ) -> Result<Ast<'a>, ParseError> {
     let mut typeofs = FxHashMap::default();
@@ -89,7 +89,7 @@ impl<'a, 'p> Builder<'a, 'p> {
     fn new(
         ast: Ast<'a>,
         typeofs: FxHashMap<u32, TypeSpec<'a>>,
-        parsed: &'p Parsed<'_>,
+        parsed: &'p Parsed,
         source: &'a str,
     ) -> Self {
         let (layout, packs, labels) = (&parsed.layout_attributes, &parsed.packs, &parsed.labels);
