@@ -68,3 +68,6 @@ pub use path_check::PathCheck;
 pub use precision::{Precision, Scope, Sharing};
 pub use reducer::{BlockPredicates, PredicateReducer};
 pub use refiner::{PredicateRefiner, RefinerOptions, Strategy};
+
+#[cfg(test)]
+mod api_tests;

@@ -41,3 +41,6 @@ pub use crate::reducer::ValueReducer;
 pub use crate::refiner::{RefinerStatistics, Restart, Tracker, ValueRefiner, ValueTracker};
 pub use crate::state::ValueState;
 pub use crate::transfer::ValueTransfer;
+
+#[cfg(test)]
+mod api_tests;

@@ -20,11 +20,7 @@ const COMPLETIONS: [(&str, &str); 3] = [
 
 /// Writes `target/dist/cpa-tools-VERSION-HOST.tar.gz`, and a wheel with the same files beside it.
 pub(crate) fn build(root: &Path) -> Result<String, String> {
-    // Built one by one, the packages have the features that `./verify` has compiled already.
-    for package in ["cli", "bench-harness"] {
-        let arguments = format!("build --release --locked --package {package}");
-        run(system::cargo(root, &arguments).env("CPA_RELOCATABLE", "1"))?;
-    }
+    run(system::cargo(root, "build --release --locked").env("CPA_RELOCATABLE", "1"))?;
     let name = format!("cpa-tools-{}-{}", env!("CARGO_PKG_VERSION"), licences::host(root)?);
     let (target, scratch) = (system::target_dir(root), system::temp_dir()?);
     let stage = scratch.path().join(&name);

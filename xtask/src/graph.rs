@@ -241,6 +241,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
         ],
     ),
     ("bench-harness", &["cli-docs", "cluster", "report"]),
+    ("workspace-features", &[]),
     ("xtask", &[]),
 ];
 

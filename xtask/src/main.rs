@@ -21,6 +21,7 @@ mod manifests;
 mod results;
 mod sources;
 mod system;
+mod test_targets;
 
 use std::{
     env, fmt,
@@ -153,6 +154,7 @@ fn tidy(root: &Path) -> Result<String, String> {
     let mut findings = graph::check(&workspace);
     findings.extend(manifests::check(root, &workspace)?);
     findings.extend(sources::check(&files));
+    findings.extend(test_targets::check(root, &files)?);
     findings.extend(licences::check(&licences::packages(root)?));
     if findings.is_empty() {
         return Ok(format!(

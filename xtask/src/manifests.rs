@@ -43,11 +43,15 @@ pub(crate) struct Dependency {
 }
 
 /// Runs `cargo metadata`.
-pub(crate) fn load(root: &Path) -> Result<Workspace, String> {
+pub(crate) fn metadata(root: &Path) -> Result<Value, String> {
     let json =
         system::output(system::cargo(root, "metadata --format-version=1 --no-deps --locked"))?;
-    let metadata: Value =
-        serde_json::from_str(&json).map_err(|e| format!("cargo metadata: {e}"))?;
+    serde_json::from_str(&json).map_err(|e| format!("cargo metadata: {e}"))
+}
+
+/// Reads the crates of the workspace.
+pub(crate) fn load(root: &Path) -> Result<Workspace, String> {
+    let metadata = metadata(root)?;
     let mut crates: Vec<Crate> =
         array(&metadata["packages"]).map(|package| read_crate(root, package)).collect();
     crates.sort_by(|a, b| a.name.cmp(&b.name));

@@ -49,8 +49,8 @@ const EXCEPTIONS: &[(&str, &str)] = &[
 #[derive(Debug)]
 pub(crate) struct Source {
     /// Relative to the root.
-    path: String,
-    text: String,
+    pub(crate) path: String,
+    pub(crate) text: String,
 }
 
 impl Source {
@@ -110,7 +110,7 @@ fn header(file: &Source) -> Option<Finding> {
 
 fn forbidden_io(file: &Source) -> Vec<Finding> {
     let Some(owner) = file.owner() else { return Vec::new() };
-    let is_test = file.path.ends_with("/tests.rs") || file.path.contains("/tests/");
+    let is_test = file.path.split(['/', '.']).any(|part| matches!(part, "tests" | "api_tests"));
     if IO_CRATES.contains(&owner) || is_test {
         return Vec::new();
     }

@@ -271,7 +271,7 @@ fn invariants_are_in_scope() {
     assert!(claims >= 2, "{claims}");
 }
 
-/// The same for the tasks of a list, which takes minutes: `CPA_SET=abe.set cargo test -p cli --test
+/// The same for the tasks of a list, which takes minutes: `CPA_SET=abe.set cargo test-crate cli --test
 /// it in_scope`.
 #[test]
 fn invariants_of_tasks_are_in_scope() {

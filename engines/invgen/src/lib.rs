@@ -53,3 +53,6 @@ pub use data_flow::{DataFlow, SpareCore};
 pub use houdini::instantiation::with_instances;
 pub use schedule::{InvariantGenerator, Strategy};
 pub use system::{Segments, TransitionSystem};
+
+#[cfg(test)]
+mod api_tests;

@@ -342,3 +342,6 @@ fn validate(handler: &Handler, machine: MachineModel) -> Result<(), String> {
     }
     Ok(())
 }
+
+#[cfg(test)]
+mod api_tests;

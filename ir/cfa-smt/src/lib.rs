@@ -520,3 +520,6 @@ fn numbered_copy(terms: &mut Terms, symbol: SymId, number: u32) -> SymId {
 fn moves(terms: &mut Terms, from: &[SymId], to: &[SymId]) -> Vec<Stmt> {
     from.iter().zip(to).map(|(&from, &to)| Stmt::Assign(to, terms.var(from, 0))).collect()
 }
+
+#[cfg(test)]
+mod api_tests;

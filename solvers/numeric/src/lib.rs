@@ -38,3 +38,6 @@ pub use float_interval::FloatInterval;
 pub use interval::Interval;
 pub use interval_set::IntervalSet;
 pub use value_interval::ValueInterval;
+
+#[cfg(test)]
+mod api_tests;

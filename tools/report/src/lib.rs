@@ -62,3 +62,6 @@ pub mod text;
 pub mod verdict;
 pub mod violation;
 pub mod witness;
+
+#[cfg(test)]
+mod api_tests;

@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use cfa::{Options, Program, Property, Source};
 use cpa_core::Cx;
-use invgen::Refinement;
+
+use crate::Refinement;
 
 fn load(text: &str) -> Arc<Program> {
     let head = "void reach_error(void); int __VERIFIER_nondet_int(void);

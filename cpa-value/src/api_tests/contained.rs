@@ -8,11 +8,11 @@ use std::sync::Arc;
 use cfa::IntTy;
 use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter as Concrete, Setup, Storage};
 use cpa_core::Step;
-use cpa_value::{SlotSet, Tracked, ValueState, ValueTransfer};
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
 
-use crate::program;
+use crate::api_tests::program;
+use crate::{SlotSet, Tracked, ValueState, ValueTransfer};
 
 /// Programs that do a bit of everything; most branches depend on inputs.
 const PROGRAMS: &[&str] = &[

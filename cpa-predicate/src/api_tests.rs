@@ -9,7 +9,8 @@ use algo_cegar::Cegar;
 use cpa_core::{
     CallstackCpa, Composite, Cx, Dfs, Engine, Exploration, LocationCpa, Remerge, Verdict,
 };
-use cpa_predicate::*;
+
+use crate::*;
 
 const LOCK: &str = "int main() { int lock = 0, flag = 0;
     while (input()) { if (flag) { if (!lock) reach_error(); lock = 0; } else lock = 1;

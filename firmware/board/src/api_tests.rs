@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What is read from a description in CMSIS-SVD.
 
-use board::svd::{Device, parse};
+use crate::svd::{Device, parse};
 
 /// A device with two timers, whose only register has a field with this kind of access and a plain one.
 fn device(access: &str) -> Device {
@@ -43,5 +43,5 @@ fn nothing_is_expected_of_a_field_whose_access_is_not_standard() {
 #[test]
 fn a_file_of_another_kind_is_an_error() {
     assert!(parse("<html></html>").is_err());
-    assert!(board::image::parse(b":020000040800F2").is_err());
+    assert!(crate::image::parse(b":020000040800F2").is_err());
 }

@@ -11,9 +11,9 @@ use cpa_core::{
     CallstackCpa, Composite, Cx, Exploration, LocationCpa, Refinement, Refiner, Remerge,
     ReversePostOrder, Status, run,
 };
-use cpa_value::{Precision, ValueCpa, ValueRefiner, ValueTracker, ValueTransfer};
 
-use crate::program;
+use crate::api_tests::program;
+use crate::{Precision, ValueCpa, ValueRefiner, ValueTracker, ValueTransfer};
 
 /// The verdict, the number of states, and the names of the tracked variables.
 fn verify(text: &str, initial: Precision) -> (String, usize, String) {

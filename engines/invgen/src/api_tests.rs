@@ -16,11 +16,12 @@ use cfa_smt::Encoding;
 use cpa_core::Cx;
 use cpa_predicate::Manager;
 use cpa_predicate::region::Library;
-use invgen::houdini::nonlinear::is_unsat;
-use invgen::{InvariantGenerator, Strategy, TransitionSystem};
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
 use smt::Value;
+
+use crate::houdini::nonlinear::is_unsat;
+use crate::{InvariantGenerator, Strategy, TransitionSystem};
 
 const RUNS: u32 = 40;
 const JUMPS: u32 = 60;

@@ -5,8 +5,9 @@ use std::time::UNIX_EPOCH;
 
 use cfa::{Op, Property, Source};
 use cpa_core::{Counterexample, Invariants, Step};
-use report::witness::{self, Metadata, Version, file_hash};
-use report::{graphml, lint};
+
+use crate::witness::{self, Metadata, Version, file_hash};
+use crate::{graphml, lint};
 
 #[test]
 fn witnesses_round_trip() {

@@ -4,8 +4,9 @@
 use std::sync::Arc;
 
 use cfa::{BinOp, CmpOp, ExprId, IntTy, Program, Source, UnOp, VarId};
-use cfa_smt::{Decoder, Encoder, Encoding};
 use smt::Terms;
+
+use crate::{Decoder, Encoder, Encoding};
 
 /// A program with the variables `x` and `y` of type `ty`.
 fn program(ty: IntTy) -> (Program, [VarId; 2]) {

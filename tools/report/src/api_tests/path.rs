@@ -4,8 +4,9 @@
 use cfa::{Options, Property, Source};
 use cfa_interp::{Code, Interpreter, NoInputs, Setup, Storage};
 use cpa_core::{Check, Counterexample};
-use report::source::SourceMap;
-use report::violation::Violation;
+
+use crate::source::SourceMap;
+use crate::violation::Violation;
 
 fn run(text: &str) -> Vec<String> {
     let source = Source { name: "t.c".into(), text: text.into() };
@@ -20,7 +21,7 @@ fn run(text: &str) -> Vec<String> {
     let steps = machine.steps().iter().copied();
     let run = Counterexample { steps: steps.collect(), ..Counterexample::default() };
     let check = &Check::all(&program.checked, &property)[0];
-    report::path::lines(
+    crate::path::lines(
         &Violation::new(&program, &SourceMap::new(&program.checked), check, &run).steps,
         false,
     )

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Intervals, congruences and their product against the concrete semantics.
 
-use numeric::machine::BinOp::{self, *};
-use numeric::machine::{
+use crate::machine::BinOp::{self, *};
+use crate::machine::{
     CmpOp, FloatFn, FloatOp, FloatTy, IntTy, UnOp, binary_value, cmp_value, unary_value,
 };
-use numeric::{Congruence, FloatInterval, Interval, IntervalSet, floats};
+use crate::{Congruence, FloatInterval, Interval, IntervalSet, floats};
 
 const OPS: [BinOp; 10] = [Add, Sub, Mul, Div, Rem, Shl, Shr, BitAnd, BitOr, BitXor];
 const COMPARISONS: [CmpOp; 4] = [CmpOp::Eq, CmpOp::Ne, CmpOp::Lt, CmpOp::Le];
