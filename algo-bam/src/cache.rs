@@ -51,7 +51,7 @@ impl Cache {
     }
 
     /// The number of graphs ever created.
-    pub fn created(&self) -> usize {
+    pub(crate) fn created(&self) -> usize {
         self.slots.len()
     }
 

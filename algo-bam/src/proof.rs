@@ -25,7 +25,7 @@ pub struct Proof {
 
 impl Bam {
     /// The graphs that the proof consists of, the whole program first.
-    pub fn used(&self) -> Vec<GraphId> {
+    pub(crate) fn used(&self) -> Vec<GraphId> {
         let mut found: Vec<GraphId> = self.main.into_iter().collect();
         let mut seen: BTreeSet<GraphId> = found.iter().copied().collect();
         let mut at = 0;
@@ -42,7 +42,7 @@ impl Bam {
     ///
     /// # Errors
     /// Describes the first violated condition.
-    pub fn verify(&self) -> Result<(), String> {
+    pub(crate) fn verify(&self) -> Result<(), String> {
         let Some(main) = self.main else { return Err("nothing was explored".to_owned()) };
         let mut open = vec![main];
         let mut seen: BTreeSet<GraphId> = BTreeSet::from([main]);

@@ -152,7 +152,7 @@ impl Bmc {
     }
 
     /// Time per phase.
-    pub fn times(&self) -> Times {
+    pub(crate) fn times(&self) -> Times {
         self.times
     }
 
@@ -162,12 +162,12 @@ impl Bmc {
     }
 
     /// The number of bounds checked.
-    pub fn bounds_checked(&self) -> u32 {
+    pub(crate) fn bounds_checked(&self) -> u32 {
         self.bounds_checked
     }
 
     /// The unrolled program as a graph.
-    pub fn graph(&self) -> &Arg {
+    pub(crate) fn graph(&self) -> &Arg {
         self.unrolling.arg()
     }
 

@@ -192,7 +192,7 @@ impl Unrolling {
     }
 
     /// The heads of the loops cut off by the bound.
-    pub fn unfinished_loops(&self) -> BTreeSet<NodeId> {
+    pub(crate) fn unfinished_loops(&self) -> BTreeSet<NodeId> {
         let arg = self.arg();
         let heads = self.frontier.iter().flat_map(|&id| {
             let counters = arg.state(id).get(self.bound);
@@ -203,12 +203,12 @@ impl Unrolling {
     }
 
     /// Prunes the frontier. For soundness, only infeasible states may fail `keep`.
-    pub fn retain_frontier(&mut self, mut keep: impl FnMut(ArgId) -> bool) {
+    pub(crate) fn retain_frontier(&mut self, mut keep: impl FnMut(ArgId) -> bool) {
         self.frontier.retain(|&id| keep(id));
     }
 
     /// The predicate component of a state.
-    pub fn state(&self, id: ArgId) -> &PredicateState {
+    pub(crate) fn state(&self, id: ArgId) -> &PredicateState {
         self.arg().state(id).get(self.predicate)
     }
 

@@ -100,7 +100,7 @@ pub fn compare<'a>(old: &'a [Record], new: &'a [Record]) -> Comparison<'a> {
 
 impl Comparison<'_> {
     /// Whether there is a wrong verdict, a lost task, or a total slowdown above `slower`.
-    pub fn is_regression(&self, slower: Option<f64>) -> bool {
+    pub(crate) fn is_regression(&self, slower: Option<f64>) -> bool {
         let too_slow = slower.is_some_and(|factor| self.ratio() > factor);
         !self.wrong.is_empty() || !self.lost.is_empty() || too_slow
     }

@@ -40,12 +40,12 @@ pub(crate) fn row(name: &str, cells: impl IntoIterator<Item: ToString>) -> Vec<S
 
 impl Grid {
     /// A table with only a header.
-    pub fn new(header: Vec<String>) -> Self {
+    pub(crate) fn new(header: Vec<String>) -> Self {
         Grid { header, rows: Vec::new(), footer: Vec::new() }
     }
 
     /// Renders the table, with all columns but the first right-aligned. HTML falls back to text.
-    pub fn render(&self, format: Format) -> String {
+    pub(crate) fn render(&self, format: Format) -> String {
         let right = self.header.len().saturating_sub(1);
         match format {
             Format::Text | Format::Html => self.text(),

@@ -43,13 +43,13 @@ pub struct Row {
 
 impl Row {
     /// The values of the named metric in all columns that have it.
-    pub fn values(&self, metric: &str) -> impl Iterator<Item = f64> {
+    pub(crate) fn values(&self, metric: &str) -> impl Iterator<Item = f64> {
         let metric = Metric::from(metric);
         self.cells.iter().flatten().filter_map(move |record| metric.of(record))
     }
 
     /// Whether the configurations differ in status or verdict.
-    pub fn differs(&self) -> bool {
+    pub(crate) fn differs(&self) -> bool {
         !self.cells.iter().map(|cell| cell.as_ref().map(|r| (r.status, r.verdict))).all_equal()
     }
 }
@@ -84,7 +84,7 @@ impl<T: AsRef<str>> From<T> for Metric {
 
 impl Metric {
     /// Its value; a statistic may be missing.
-    pub fn of(&self, record: &Record) -> Option<f64> {
+    pub(crate) fn of(&self, record: &Record) -> Option<f64> {
         match self {
             Metric::Cpu => Some(record.cpu_s),
             Metric::Wall => Some(record.wall_s),
@@ -94,7 +94,7 @@ impl Metric {
     }
 
     /// The axis label.
-    pub fn title(&self) -> String {
+    pub(crate) fn title(&self) -> String {
         match self {
             Metric::Cpu => "CPU time (s)".into(),
             Metric::Wall => "wall time (s)".into(),
@@ -119,7 +119,7 @@ pub enum VerdictFilter {
 
 impl VerdictFilter {
     /// Whether a record is correct and passes the filter.
-    pub fn counts(self, record: &Record) -> bool {
+    pub(crate) fn counts(self, record: &Record) -> bool {
         record.is_solved()
             && (self == VerdictFilter::All || record.is_proof() == (self == VerdictFilter::Proofs))
     }
@@ -168,40 +168,40 @@ impl Matrix {
     }
 
     /// The column labels.
-    pub fn labels(&self) -> impl Iterator<Item = &String> {
+    pub(crate) fn labels(&self) -> impl Iterator<Item = &String> {
         self.columns.iter().map(|column| &column.label)
     }
 
     /// The column with this label, or else the only column of this configuration.
-    pub fn column(&self, name: &str) -> Option<usize> {
+    pub(crate) fn column(&self, name: &str) -> Option<usize> {
         let by_config = self.columns.iter().positions(|column| column.config == name);
         self.labels().position(|label| label == name).or_else(|| by_config.exactly_one().ok())
     }
 
     /// The (parameter value, column) pairs of a parameter sweep, in ascending order.
-    pub fn series(&self, config: &str) -> Vec<(f64, usize)> {
+    pub(crate) fn series(&self, config: &str) -> Vec<(f64, usize)> {
         let columns = self.columns.iter().positions(|column| column.config == config);
         let point = |at: usize| Some((self.columns[at].first.parameter.as_ref()?.value, at));
         columns.filter_map(point).sorted_by(|a, b| a.0.total_cmp(&b.0)).collect()
     }
 
     /// The records of a column.
-    pub fn records(&self, column: usize) -> impl Iterator<Item = &Record> {
+    pub(crate) fn records(&self, column: usize) -> impl Iterator<Item = &Record> {
         self.rows.iter().filter_map(move |row| row.cells[column].as_ref())
     }
 
     /// The records of two columns for each task that both ran.
-    pub fn pairs(&self, [a, b]: [usize; 2]) -> impl Iterator<Item = [&Record; 2]> {
+    pub(crate) fn pairs(&self, [a, b]: [usize; 2]) -> impl Iterator<Item = [&Record; 2]> {
         self.rows.iter().filter_map(move |r| Some([r.cells[a].as_ref()?, r.cells[b].as_ref()?]))
     }
 
     /// The totals of a column.
-    pub fn counts(&self, column: usize) -> Counts {
+    pub(crate) fn counts(&self, column: usize) -> Counts {
         summary::count(self.records(column))
     }
 
     /// The sorted labels of all statistics.
-    pub fn statistics(&self) -> BTreeSet<&str> {
+    pub(crate) fn statistics(&self) -> BTreeSet<&str> {
         let records = self.rows.iter().flat_map(|row| row.cells.iter().flatten());
         records.flat_map(|record| record.statistics.keys()).map(String::as_str).collect()
     }
@@ -225,7 +225,7 @@ impl Matrix {
     }
 
     /// The number of tasks that only this column solves.
-    pub fn uniquely_solved(&self, column: usize) -> usize {
+    pub(crate) fn uniquely_solved(&self, column: usize) -> usize {
         let solved = |cell: &Option<Record>| cell.as_ref().is_some_and(Record::is_solved);
         self.rows.iter().filter(|row| row.cells.iter().positions(solved).eq([column])).count()
     }

@@ -43,7 +43,7 @@ pub enum Status {
 
 impl Status {
     /// All statuses, in report order.
-    pub const ALL: [Status; 8] = [
+    pub(crate) const ALL: [Status; 8] = [
         Status::Correct,
         Status::Wrong,
         Status::Unjudged,
@@ -55,7 +55,7 @@ impl Status {
     ];
 
     /// The spelling in result files and reports.
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Status::Correct => "correct",
             Status::Wrong => "wrong",
@@ -145,7 +145,7 @@ pub struct Parameter {
 }
 
 /// The label of a configuration, such as `lbe k=10`.
-pub fn column(config: Option<&str>, parameter: Option<&Parameter>) -> Option<String> {
+pub(crate) fn column(config: Option<&str>, parameter: Option<&Parameter>) -> Option<String> {
     match (config, parameter) {
         (config, None) => config.map(String::from),
         (config, Some(Parameter { name, value })) => {
@@ -159,12 +159,12 @@ pub type Key = (String, String, String);
 
 impl Record {
     /// Whether the run gave the expected verdict within its limits.
-    pub fn is_solved(&self) -> bool {
+    pub(crate) fn is_solved(&self) -> bool {
         self.status == Status::Correct
     }
 
     /// SV-COMP points: 2 for a proof, 1 for an alarm, and -16 times that if the verdict is wrong.
-    pub fn score(&self) -> i64 {
+    pub(crate) fn score(&self) -> i64 {
         let points = if self.is_proof() { 2 } else { 1 };
         match self.status {
             Status::Correct => points,
@@ -174,17 +174,17 @@ impl Record {
     }
 
     /// The identity of this run.
-    pub fn key(&self) -> Key {
+    pub(crate) fn key(&self) -> Key {
         (self.column().unwrap_or_default(), self.task.clone(), self.property.clone())
     }
 
     /// The configuration with its parameter, such as `lbe k=10`; none if the file holds only one.
-    pub fn column(&self) -> Option<String> {
+    pub(crate) fn column(&self) -> Option<String> {
         column(self.config.as_deref(), self.parameter.as_ref())
     }
 
     /// Whether the verdict is TRUE, correct or not.
-    pub fn is_proof(&self) -> bool {
+    pub(crate) fn is_proof(&self) -> bool {
         self.verdict == Some(Verdict::True)
     }
 }

@@ -40,7 +40,7 @@ pub struct Counts {
 
 impl Counts {
     /// Counts a record.
-    pub fn add(&mut self, record: &Record) {
+    pub(crate) fn add(&mut self, record: &Record) {
         self.tasks += 1;
         *self.by_status.entry(record.status).or_default() += 1;
         self.cpu_all += record.cpu_s;
@@ -55,31 +55,31 @@ impl Counts {
     }
 
     /// The number of correct verdicts.
-    pub fn solved(&self) -> usize {
+    pub(crate) fn solved(&self) -> usize {
         self.of(Status::Correct)
     }
 
     /// Inconclusive runs that did not exhaust a resource.
-    pub fn other(&self) -> usize {
+    pub(crate) fn other(&self) -> usize {
         let statuses = [Status::Unjudged, Status::Unknown, Status::Error, Status::Crash];
         statuses.into_iter().map(|status| self.of(status)).sum()
     }
 
     /// How many have this status.
-    pub fn of(&self, status: Status) -> usize {
+    pub(crate) fn of(&self, status: Status) -> usize {
         self.by_status.get(&status).copied().unwrap_or(0)
     }
 }
 
 /// Counts over all records.
-pub fn count<'a>(records: impl IntoIterator<Item = &'a Record>) -> Counts {
+pub(crate) fn count<'a>(records: impl IntoIterator<Item = &'a Record>) -> Counts {
     let mut counts = Counts::default();
     records.into_iter().for_each(|record| counts.add(record));
     counts
 }
 
 /// Renders the summary.
-pub fn report(records: &[Record]) -> String {
+pub(crate) fn report(records: &[Record]) -> String {
     let mut text = wrong(records);
     let total = count(records);
     totals(&mut text, records, &total);
@@ -90,7 +90,7 @@ pub fn report(records: &[Record]) -> String {
 }
 
 /// Lists the wrong verdicts; empty if there are none.
-pub fn wrong(records: &[Record]) -> String {
+pub(crate) fn wrong(records: &[Record]) -> String {
     let mut text = String::new();
     let wrong: Vec<_> = records.iter().filter(|record| record.status == Status::Wrong).collect();
     if !wrong.is_empty() {
@@ -174,7 +174,7 @@ fn setup_line(records: &[Record]) -> String {
 }
 
 /// Sorts the values and returns their median.
-pub fn median(values: &mut [f64]) -> Option<f64> {
+pub(crate) fn median(values: &mut [f64]) -> Option<f64> {
     values.sort_by(f64::total_cmp);
     match values.len() {
         0 => None,

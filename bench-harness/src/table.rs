@@ -52,7 +52,7 @@ pub fn table(matrix: &Matrix, style: Style, rows: Rows, metric: &Metric) -> Grid
 }
 
 /// Formats one cell.
-pub fn show(record: &Record, style: Style, metric: &Metric) -> String {
+pub(crate) fn show(record: &Record, style: Style, metric: &Metric) -> String {
     let value = match (metric.of(record), metric) {
         (Some(value), Metric::Cpu | Metric::Wall) => thesis_seconds(value),
         (Some(value), Metric::Memory) => format!("{} MB", significant(value / 1e6, 3)),
@@ -136,7 +136,7 @@ fn hours(seconds: f64) -> String {
 }
 
 /// A table with the status, verdict, resource usage and statistics of every run.
-pub fn raw(matrix: &Matrix) -> Grid {
+pub(crate) fn raw(matrix: &Matrix) -> Grid {
     let labels = matrix.statistics();
     let mut grid = Grid::new(row("task", ["property", "expected"]));
     for label in matrix.labels() {
@@ -163,7 +163,7 @@ pub fn raw(matrix: &Matrix) -> Grid {
 
 /// Scores per category and in total. The weighted total normalises categories to equal weight, as
 /// in SV-COMP.
-pub fn scores(matrix: &Matrix) -> Grid {
+pub(crate) fn scores(matrix: &Matrix) -> Grid {
     let mut grid = Grid::new(row("category", row("tasks", matrix.labels())));
     let categories = matrix.rows.iter().into_group_map_by(|row| &row.category);
     let categories: BTreeMap<_, _> = categories.into_iter().collect();

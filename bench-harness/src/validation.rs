@@ -20,7 +20,7 @@ pub enum ValidationStatus {
 
 impl ValidationStatus {
     /// The spelling in result files and reports.
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             ValidationStatus::Confirmed => "confirmed",
             ValidationStatus::Rejected => "rejected",

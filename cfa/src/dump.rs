@@ -421,7 +421,7 @@ impl Program {
     }
 
     /// One line for an edge: `n3 -> n5: [x < 10]   // file:line:column`.
-    pub fn display_edge(&self, id: EdgeId) -> String {
+    pub(crate) fn display_edge(&self, id: EdgeId) -> String {
         let edge = self.edge(id);
         let text = format!("{} -> {}: {}", edge.src, edge.dst, self.display_op(&edge.op));
         format!("{text}   // {}", self.location(edge.span))

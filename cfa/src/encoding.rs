@@ -44,7 +44,7 @@ pub fn encode(text: &str) -> Vec<u8> {
 }
 
 /// The byte that an escape character represents.
-pub fn escaped_byte(c: char) -> Option<u8> {
+pub(crate) fn escaped_byte(c: char) -> Option<u8> {
     u8::try_from(u32::from(c).checked_sub(ESCAPES)?).ok().filter(|byte| !byte.is_ascii())
 }
 

@@ -135,7 +135,7 @@ impl Irq {
     /// That of the hard fault. Neither it nor the NMI before it can be masked.
     pub const HARD_FAULT: Self = Self(-13);
     /// That of the instruction `svc`.
-    pub const SUPERVISOR_CALL: Self = Self(-5);
+    pub(crate) const SUPERVISOR_CALL: Self = Self(-5);
     /// That by which a kernel switches tasks.
     pub const PEND_SV: Self = Self(-2);
     /// That of the system timer.

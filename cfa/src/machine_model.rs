@@ -389,7 +389,7 @@ impl Dialect {
     }
 
     /// The name of the standard, such as `C17`.
-    pub fn standard_name(self) -> &'static str {
+    pub(crate) fn standard_name(self) -> &'static str {
         match self.standard {
             ..199_901 => "C90",
             199_901..201_112 => "C99",
@@ -461,7 +461,7 @@ impl MachineModel {
     }
 
     /// The address of the first dynamic allocation, given where the fixed objects end.
-    pub fn heap_start(self, fixed_end: Option<u64>) -> u64 {
+    pub(crate) fn heap_start(self, fixed_end: Option<u64>) -> u64 {
         if self.pointer_bits == 64 {
             return 0x55d3_c000_0000;
         }

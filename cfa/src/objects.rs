@@ -202,7 +202,7 @@ pub enum Query {
 
 impl ObjectOp {
     /// The expressions that the operation evaluates.
-    pub fn operands_mut(&mut self) -> ShortList<&mut ExprId> {
+    pub(crate) fn operands_mut(&mut self) -> ShortList<&mut ExprId> {
         match self {
             Self::Check(check) => check.operands_mut(),
             Self::Copy { to, from: other, size, .. }

@@ -9,7 +9,7 @@ use crate::arg::{Arg, ArgId};
 /// The heads of the loops that enclose a node, outermost first, with the iterations since each was
 /// entered. Follows the oldest parents; of a recursive function only the innermost activation
 /// counts. Takes time linear in the length of the path.
-pub fn active_loops(program: &Program, graph: &Arg, id: ArgId) -> Vec<(NodeId, u64)> {
+pub(crate) fn active_loops(program: &Program, graph: &Arg, id: ArgId) -> Vec<(NodeId, u64)> {
     iterations_on_path(program, &path(graph, id))
 }
 

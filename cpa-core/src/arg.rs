@@ -327,7 +327,7 @@ impl Arg {
 
     /// Whether `to` is a descendant of `from` or equal to it. The search is bidirectional, since
     /// either side alone can be most of the graph.
-    pub fn is_reachable(&self, from: ArgId, to: ArgId) -> bool {
+    pub(crate) fn is_reachable(&self, from: ArgId, to: ArgId) -> bool {
         let mut sides = [(from, to), (to, from)].map(|(start, goal)| {
             let mut seen = FxHashSet::default();
             seen.insert(start);
@@ -426,7 +426,7 @@ impl Arg {
     ///
     /// # Errors
     /// Describes the first violated invariant.
-    pub fn verify(&self) -> Result<(), String> {
+    pub(crate) fn verify(&self) -> Result<(), String> {
         let Some(root) = self.root else {
             return if self.is_empty() {
                 Ok(())

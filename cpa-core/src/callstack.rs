@@ -47,7 +47,7 @@ impl Callstack {
     }
 
     /// The number of calls.
-    pub fn depth(&self) -> u32 {
+    pub(crate) fn depth(&self) -> u32 {
         self.top.as_ref().map_or(0, |frame| frame.depth)
     }
 

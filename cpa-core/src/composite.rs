@@ -280,12 +280,12 @@ impl Composite {
     }
 
     /// Whether some component may merge.
-    pub fn merges(&self) -> bool {
+    pub(crate) fn merges(&self) -> bool {
         self.components.iter().any(|cpa| cpa.merges())
     }
 
     /// The combination of the fingerprints of the components that have some.
-    pub fn fingerprint(&self, state: &State) -> Option<Fingerprint> {
+    pub(crate) fn fingerprint(&self, state: &State) -> Option<Fingerprint> {
         let parts = self.paired(state).filter_map(|(cpa, state)| cpa.fingerprint(state));
         parts.reduce(|all, part| Fingerprint {
             shape: combine(all.shape, part.shape),
@@ -294,7 +294,7 @@ impl Composite {
     }
 
     /// The combination of [`Cpa::project`] over the components.
-    pub fn project(&self, state: &State, example: &State) -> Option<u64> {
+    pub(crate) fn project(&self, state: &State, example: &State) -> Option<u64> {
         let mut content = None;
         for ((cpa, state), example) in self.paired(state).zip(example.0.iter()) {
             if cpa.fingerprint(example).is_some() {
@@ -335,7 +335,7 @@ impl Composite {
     }
 
     /// Whether a state takes part in covering: all components agree, and it is not a target.
-    pub fn coverable(&self, state: &State) -> bool {
+    pub(crate) fn coverable(&self, state: &State) -> bool {
         self.target(state).is_none() && self.paired(state).all(|(cpa, s)| cpa.coverable(s))
     }
 
@@ -369,7 +369,7 @@ impl Composite {
     }
 
     /// The waitlist priority of a state.
-    pub fn rank(&self, state: &State) -> Rank {
+    pub(crate) fn rank(&self, state: &State) -> Rank {
         let ranks = self.paired(state).map(|(cpa, state)| cpa.rank(state));
         ranks.fold(Rank::default(), |sum, rank| Rank {
             depth: sum.depth.max(rank.depth),

@@ -32,7 +32,7 @@ pub enum Remerge {
 }
 
 /// The maximum number of prunings per partition.
-pub const PRUNE_LIMIT: u32 = 64;
+pub(crate) const PRUNE_LIMIT: u32 = 64;
 
 /// Event counters of an exploration.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -141,7 +141,7 @@ impl Exploration {
     ///
     /// # Errors
     /// If the budget is exhausted or a component fails.
-    pub fn start(&mut self, cx: &mut Cx, cpa: &mut Composite) -> Result<(), Stop> {
+    pub(crate) fn start(&mut self, cx: &mut Cx, cpa: &mut Composite) -> Result<(), Stop> {
         if self.arg.root().is_none() {
             let (state, precision, location) = cpa.initial(cx)?;
             self.start_at(cpa, state, precision, location);
@@ -559,7 +559,7 @@ impl Exploration {
     }
 
     /// Restarts from the initial state with a refined precision. Returns whether it changed.
-    pub fn restart(&mut self, cpa: &Composite, precisions: &[ComponentPrecision]) -> bool {
+    pub(crate) fn restart(&mut self, cpa: &Composite, precisions: &[ComponentPrecision]) -> bool {
         let (Some(root), Some((state, _, location))) = (self.arg.root(), self.initial.clone())
         else {
             return false;

@@ -58,7 +58,7 @@ pub mod statistics;
 pub mod verdict;
 pub mod waitlist;
 
-pub use crate::active_loops::active_loops;
+pub(crate) use crate::active_loops::active_loops;
 
 pub use crate::arg::{Arg, ArgId, ArgPath};
 pub use crate::callstack::{Callstack, CallstackCpa};

@@ -112,11 +112,11 @@ impl Assurance {
         Self::default()
     }
     /// Whether a proof is valid.
-    pub fn sound(&self) -> bool {
+    pub(crate) fn sound(&self) -> bool {
         self.not_sound.is_empty()
     }
     /// Records that states were dropped.
-    pub fn lower_sound(&mut self, why: impl Into<String>) {
+    pub(crate) fn lower_sound(&mut self, why: impl Into<String>) {
         self.not_sound.push(why.into());
     }
 }

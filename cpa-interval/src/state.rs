@@ -63,7 +63,7 @@ impl IntervalState {
     }
 
     /// The possible values of a variable.
-    pub fn interval(&self, var: VarId) -> ValueInterval {
+    pub(crate) fn interval(&self, var: VarId) -> ValueInterval {
         self.get(var).interval
     }
 

@@ -163,7 +163,7 @@ impl<E: Bound> Octagon<E> {
     }
 
     /// Adds `a + b <= bound`; both may be the same, which bounds twice the dimension. O(n²).
-    pub fn constrain_entry(&mut self, a: Signed, b: Signed, bound: E) {
+    pub(crate) fn constrain_entry(&mut self, a: Signed, b: Signed, bound: E) {
         if self.empty {
             return;
         }
@@ -192,12 +192,12 @@ impl<E: Bound> Octagon<E> {
     }
 
     /// The least upper bound of `a + b`; [`Bound::INF`] if there is none. O(1).
-    pub fn upper_entry(&self, a: Signed, b: Signed) -> E {
+    pub(crate) fn upper_entry(&self, a: Signed, b: Signed) -> E {
         self.at(b.index() ^ 1, a.index())
     }
 
     /// Removes all constraints of a dimension. O(n).
-    pub fn forget(&mut self, dim: usize) {
+    pub(crate) fn forget(&mut self, dim: usize) {
         if self.empty {
             return;
         }
@@ -213,7 +213,7 @@ impl<E: Bound> Octagon<E> {
     }
 
     /// `x := -x`. O(n).
-    pub fn negate(&mut self, dim: usize) {
+    pub(crate) fn negate(&mut self, dim: usize) {
         let (plus, minus) = (2 * dim, 2 * dim + 1);
         for i in (0..2 * self.dims).filter(|i| i / 2 != dim) {
             self.entries.swap(position(i, plus), position(i, minus));
@@ -234,7 +234,7 @@ impl<E: Bound> Octagon<E> {
     }
 
     /// The intersection. O(n³).
-    pub fn meet(&self, other: &Self) -> Self {
+    pub(crate) fn meet(&self, other: &Self) -> Self {
         let entries = self.entries.iter().zip(&other.entries).map(|(a, b)| a.lesser(*b)).collect();
         let mut result = Self { entries, dims: self.dims, empty: self.empty || other.empty };
         if !result.empty {
@@ -244,7 +244,7 @@ impl<E: Bound> Octagon<E> {
     }
 
     /// Inclusion; exact if `self` is closed. O(n²).
-    pub fn leq(&self, other: &Self) -> bool {
+    pub(crate) fn leq(&self, other: &Self) -> bool {
         self.empty || (!other.empty && self.entries.iter().zip(&other.entries).all(|(a, b)| a <= b))
     }
 
@@ -279,7 +279,7 @@ impl<E: Bound> Octagon<E> {
     }
 
     /// Appends unconstrained dimensions. O(n²).
-    pub fn add_dims(&mut self, count: usize) {
+    pub(crate) fn add_dims(&mut self, count: usize) {
         let mut bigger = Self::top(self.dims + count);
         bigger.entries[..self.entries.len()].copy_from_slice(&self.entries);
         bigger.empty = self.empty;
@@ -287,7 +287,7 @@ impl<E: Bound> Octagon<E> {
     }
 
     /// The octagon over some of the dimensions, in the given order. O(n²).
-    pub fn project(&self, dims: &[usize]) -> Self {
+    pub(crate) fn project(&self, dims: &[usize]) -> Self {
         steps::charge(Cost::OCTAGON_ENTRY, self.entries.len());
         let mut result = Self::top(dims.len());
         result.empty = self.empty;
@@ -301,7 +301,7 @@ impl<E: Bound> Octagon<E> {
     }
 
     /// Whether a point lies in the octagon; with rounded entries also points outside may. O(n²).
-    pub fn contains(&self, point: &[E]) -> bool {
+    pub(crate) fn contains(&self, point: &[E]) -> bool {
         // The sum of the value of a column and a bound.
         let fits = |i: usize, j: usize| {
             let at = self.at(i, j);
@@ -342,7 +342,7 @@ impl Octagon<i64> {
     }
 
     /// `x := x + c` for some c between the bounds. O(n).
-    pub fn shift(&mut self, dim: usize, least: i128, greatest: i128) {
+    pub(crate) fn shift(&mut self, dim: usize, least: i128, greatest: i128) {
         if self.empty {
             return;
         }

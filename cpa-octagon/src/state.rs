@@ -64,7 +64,7 @@ impl OctagonState {
     }
 
     /// The variables with a dimension, ascending.
-    pub fn vars(&self) -> &[VarId] {
+    pub(crate) fn vars(&self) -> &[VarId] {
         &self.vars
     }
 

@@ -68,7 +68,7 @@ impl Transfer {
     }
 
     /// The analysed program.
-    pub fn program(&self) -> &Arc<Program> {
+    pub(crate) fn program(&self) -> &Arc<Program> {
         &self.program
     }
 

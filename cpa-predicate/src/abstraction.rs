@@ -129,7 +129,7 @@ impl Manager {
     ///
     /// # Errors
     /// If `cx` stops the run.
-    pub fn feasible(
+    pub(crate) fn feasible(
         &mut self,
         cx: &mut Cx,
         formula: Formula,

@@ -94,7 +94,13 @@ impl BlockOperator {
 
     /// Whether and why the block ends at `node` after `step`. `length` is the longest path of the
     /// block in edges, including `step`.
-    pub fn ends(&self, node: NodeId, step: Step, length: u32, target: bool) -> Option<BlockEnd> {
+    pub(crate) fn ends(
+        &self,
+        node: NodeId,
+        step: Step,
+        length: u32,
+        target: bool,
+    ) -> Option<BlockEnd> {
         let options = &self.options;
         if target && options.at_targets {
             return Some(BlockEnd::Target);
@@ -120,7 +126,7 @@ impl BlockOperator {
     }
 
     /// Whether a block may span several loop iterations, which must then be partitioned.
-    pub fn unrolls(&self) -> bool {
+    pub(crate) fn unrolls(&self) -> bool {
         let options = &self.options;
         let single =
             options.threshold == 1 && (options.from_threshold || options.loops_from_threshold);

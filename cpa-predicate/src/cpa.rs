@@ -76,7 +76,7 @@ impl PredicateState {
     }
 
     /// The predicates that the abstraction formula at the start of the block was computed with.
-    pub fn tracked(&self) -> &[PredId] {
+    pub(crate) fn tracked(&self) -> &[PredId] {
         &self.tracked
     }
 

@@ -81,7 +81,7 @@ impl Manager {
     }
 
     /// Whether the formula is the constant false.
-    pub fn is_false(&mut self, formula: Formula) -> bool {
+    pub(crate) fn is_false(&mut self, formula: Formula) -> bool {
         match formula {
             Formula::Region(region) => region == self.regions.constant(false),
             Formula::Term(term) => term == Terms::fls(),
@@ -93,7 +93,7 @@ impl Manager {
     ///
     /// # Errors
     /// If `cx` stops the run or the BDD library runs out of nodes.
-    pub fn conjoin(
+    pub(crate) fn conjoin(
         &mut self,
         cx: &mut Cx,
         formula: Formula,
@@ -116,7 +116,7 @@ impl Manager {
     ///
     /// # Errors
     /// If `cx` stops the run or the BDD library runs out of nodes.
-    pub fn implies(&mut self, cx: &mut Cx, f: Formula, g: Formula) -> Result<bool, Stop> {
+    pub(crate) fn implies(&mut self, cx: &mut Cx, f: Formula, g: Formula) -> Result<bool, Stop> {
         self.stats.coverage_checks += 1;
         let start = cx.elapsed();
         let answer = match (f, g) {

@@ -34,7 +34,7 @@
 //! - [`refiner`], [`impact`], [`forced_covering`], `abstract_path`: refinement by interpolation.
 //! - `unwinding`: counterexamples with more iterations than the abstract path.
 //! - [`reducer`]: operators for block-abstraction memoization.
-//! - [`path_check`]: counterexample checks for other domains.
+//! - `path_check`: counterexample checks for other domains.
 //! - `symbolic_execution`, `model_cache`: incremental feasibility checks.
 //! - `iterations`, `activations`: loops and recursion within a block.
 //! - [`manager`], [`stats`]: shared solvers, caches and counters.
@@ -50,7 +50,7 @@ pub mod impact;
 mod iterations;
 pub mod manager;
 mod model_cache;
-pub mod path_check;
+mod path_check;
 pub mod precision;
 pub mod reducer;
 pub mod refiner;

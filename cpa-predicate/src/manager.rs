@@ -193,7 +193,7 @@ impl Manager {
     ///
     /// # Errors
     /// [`Stop::Internal`] if the step cannot be encoded, which [`Manager::new`] rules out.
-    pub fn follow(
+    pub(crate) fn follow(
         &mut self,
         path: &PathFormula,
         step: Step,
@@ -209,7 +209,7 @@ impl Manager {
     }
 
     /// A region as a term over the program variables.
-    pub fn region_term(&mut self, region: RegionId) -> TermId {
+    pub(crate) fn region_term(&mut self, region: RegionId) -> TermId {
         if let Some(&known) = self.region_terms.get(&region) {
             return known;
         }

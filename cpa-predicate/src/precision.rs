@@ -78,7 +78,7 @@ pub struct Precision {
 
 impl Precision {
     /// The predicates that `self` or `other` tracks at `location` in `func`, in ascending order.
-    pub fn tracked(&self, other: &Self, func: FuncId, location: NodeId) -> Rc<[PredId]> {
+    pub(crate) fn tracked(&self, other: &Self, func: FuncId, location: NodeId) -> Rc<[PredId]> {
         let scopes = [Scope::Global, Scope::Function(func), Scope::Location(location)];
         let sets = scopes
             .iter()
@@ -91,7 +91,7 @@ impl Precision {
     }
 
     /// Adds predicates to one scope. Clones share their parts until they change.
-    pub fn add(&mut self, scope: Scope, predicates: impl IntoIterator<Item = PredId>) {
+    pub(crate) fn add(&mut self, scope: Scope, predicates: impl IntoIterator<Item = PredId>) {
         for predicate in predicates {
             if !self.scopes.get(&scope).is_some_and(|set| set.contains(&predicate)) {
                 let set = Rc::make_mut(&mut self.scopes).entry(scope).or_default();
@@ -106,7 +106,7 @@ impl Precision {
     }
 
     /// Keeps the scopes and predicates that pass the filters.
-    pub fn restrict(
+    pub(crate) fn restrict(
         &self,
         scope: impl Fn(Scope) -> bool,
         predicate: impl Fn(Scope, PredId) -> bool,
@@ -125,7 +125,7 @@ impl Precision {
     }
 
     /// The predicates of both precisions.
-    pub fn union(&self, other: &Self) -> Self {
+    pub(crate) fn union(&self, other: &Self) -> Self {
         let mut both = self.clone();
         if !Rc::ptr_eq(&self.scopes, &other.scopes) {
             for (scope, set) in other.iter() {

@@ -75,7 +75,7 @@ impl Tracked<'_> {
 
 impl Precision {
     /// The tracked lvalues.
-    pub fn tracked(&self) -> Tracked<'_> {
+    pub(crate) fn tracked(&self) -> Tracked<'_> {
         match self {
             Precision::Full => Tracked::All,
             Precision::Everywhere(set) => Tracked::Set(set),

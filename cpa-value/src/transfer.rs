@@ -88,7 +88,7 @@ impl ValueTransfer {
     }
 
     /// The initial state: only the heap pointer is known.
-    pub fn initial(&self) -> ValueState {
+    pub(crate) fn initial(&self) -> ValueState {
         let mut state = ValueState::default();
         state.put(self.heap(), Some(self.program.heap_start()));
         state

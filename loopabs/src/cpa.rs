@@ -47,14 +47,14 @@ pub struct StrategyPrecision {
 
 impl StrategyPrecision {
     /// This precision without a strategy at a choice.
-    pub fn without(&self, choice: ChoiceId, strategy: Strategy) -> Self {
+    pub(crate) fn without(&self, choice: ChoiceId, strategy: Strategy) -> Self {
         let mut excluded = (*self.excluded).clone();
         excluded.insert((choice, strategy));
         Self { excluded: Rc::new(excluded) }
     }
 
     /// Whether a strategy may be taken.
-    pub fn allows(&self, choice: ChoiceId, strategy: Strategy) -> bool {
+    pub(crate) fn allows(&self, choice: ChoiceId, strategy: Strategy) -> bool {
         !self.excluded.contains(&(choice, strategy))
     }
 }

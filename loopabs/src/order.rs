@@ -47,7 +47,7 @@ impl Order {
     }
 
     /// Whether the first strategy is more precise than the second one.
-    pub fn less(&self, one: Strategy, other: Strategy) -> bool {
+    pub(crate) fn less(&self, one: Strategy, other: Strategy) -> bool {
         self.less.contains(&(one, other))
     }
 

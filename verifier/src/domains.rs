@@ -33,7 +33,7 @@ use crate::config::{Traversal, value};
 use crate::{Config, Error, Task};
 
 /// The domains that the options `CompositeCPA.cpas` and `absint.domain` can name.
-pub const DOMAINS: &[Domain] = &[
+pub(crate) const DOMAINS: &[Domain] = &[
     Domain::of_cpa("predicate", predicate::install),
     Domain::of_cpa("value", value::install),
     Domain::of::<IntervalDomain>(),
@@ -61,12 +61,12 @@ pub type Interpret = fn(&Task) -> Option<Box<dyn Engine>>;
 
 impl Domain {
     /// A domain for all algorithms: abstract interpretation, CPA, CEGAR and BAM.
-    pub const fn of<D: Simple + Passes + 'static>() -> Self {
+    pub(crate) const fn of<D: Simple + Passes + 'static>() -> Self {
         Self { name: D::NAME, install: install::<D>, interpret: Some(interpret::<D>) }
     }
 
     /// A domain that implements [`cpa_core::Cpa`] itself, as one with a precision must.
-    pub const fn of_cpa(name: &'static str, install: Install) -> Self {
+    pub(crate) const fn of_cpa(name: &'static str, install: Install) -> Self {
         Self { name, install, interpret: None }
     }
 }

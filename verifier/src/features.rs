@@ -73,7 +73,7 @@ pub(crate) fn run_features(checked: &CheckedModule, until: Until) -> BTreeSet<Fe
 }
 
 /// The syntactic features of a program.
-pub fn features(program: &Program) -> BTreeSet<Feature> {
+pub(crate) fn features(program: &Program) -> BTreeSet<Feature> {
     let mut found = BTreeSet::new();
     let seen = vec![false; program.exprs.len()];
     let functions = Scanner { program, found: &mut found, seen }.reachable();

@@ -323,7 +323,7 @@ impl Schedule {
     }
 
     /// The stages for a program with these features.
-    pub fn applicable(&self, features: &BTreeSet<Feature>) -> Vec<Stage> {
+    pub(crate) fn applicable(&self, features: &BTreeSet<Feature>) -> Vec<Stage> {
         self.stages.iter().filter(|stage| stage.when.unmet(features).is_none()).cloned().collect()
     }
 

@@ -86,7 +86,7 @@ impl Task {
     }
 
     /// The engine that runs the passes of an analyser of the program.
-    pub fn interpreter<D: Interpretable>(&self, analyser: Analyser<D>) -> Box<dyn Engine> {
+    pub(crate) fn interpreter<D: Interpretable>(&self, analyser: Analyser<D>) -> Box<dyn Engine> {
         self.prover(self.on_module().interpreter(analyser))
     }
 

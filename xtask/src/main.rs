@@ -8,6 +8,7 @@ mod bench_report;
 mod dist;
 mod docs;
 mod execute;
+mod exports;
 mod fuzz;
 mod fuzz_checks;
 mod fuzz_invariants;
@@ -155,6 +156,7 @@ fn tidy(root: &Path) -> Result<String, String> {
     findings.extend(manifests::check(root, &workspace)?);
     findings.extend(sources::check(&files));
     findings.extend(test_targets::check(root, &files)?);
+    findings.extend(exports::check(&files));
     findings.extend(licences::check(&licences::packages(root)?));
     if findings.is_empty() {
         return Ok(format!(

@@ -55,7 +55,7 @@ pub(crate) struct Source {
 
 impl Source {
     /// The crate in whose folder `src` the file lies.
-    fn owner(&self) -> Option<&str> {
+    pub(crate) fn owner(&self) -> Option<&str> {
         let (folder, _) = self.path.split_once("/src/")?;
         folder.rsplit('/').next()
     }

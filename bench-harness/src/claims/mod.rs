@@ -133,7 +133,7 @@ impl Outcome {
     }
 
     /// The wording in reports.
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Outcome::Holds => "holds",
             Outcome::Inconclusive => "inconclusive",
@@ -157,7 +157,7 @@ pub struct Finding {
 impl Claim {
     /// Evaluates each check; the claim has the worst of their outcomes. `unavailable` are
     /// configurations that could not run, and why.
-    pub fn check(&self, matrix: &Matrix, unavailable: &[(String, String)]) -> Vec<Finding> {
+    pub(crate) fn check(&self, matrix: &Matrix, unavailable: &[(String, String)]) -> Vec<Finding> {
         let evaluate = |check: &Check| {
             let (outcome, observed) = check
                 .outcome(matrix, unavailable)

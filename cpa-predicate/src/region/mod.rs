@@ -68,7 +68,7 @@ trait BddLibrary {
     fn decision(&self, f: &Self::Bdd) -> Option<(u32, Self::Bdd, Self::Bdd)>;
 }
 
-/// A region manager; see [`new_manager`].
+/// A region manager; see `new_manager`.
 ///
 /// # Errors
 /// Operations fail with [`OutOfNodes`] when the node table is full.
@@ -115,7 +115,7 @@ pub enum Library {
 }
 
 /// A manager without regions yet.
-pub fn new_manager(library: Library) -> Box<dyn Regions> {
+pub(crate) fn new_manager(library: Library) -> Box<dyn Regions> {
     match library {
         Library::Oxidd => Box::new(Interned::new(oxidd::Oxidd::new)),
         #[cfg(any(test, feature = "cudd"))]

@@ -155,12 +155,12 @@ impl Template {
     }
 
     /// Whether all its results come from the environment.
-    pub fn reads_inputs(&self) -> bool {
+    pub(crate) fn reads_inputs(&self) -> bool {
         self.words().all(|words| INPUTS.contains(&words[0]))
     }
 
     /// Whether all that it stores to are memory operands, by the atomic instructions of RISC-V. An address in a register would need brackets.
-    pub fn accesses_only_operands(&self) -> bool {
+    pub(crate) fn accesses_only_operands(&self) -> bool {
         let is_plain = |it: &Statement| {
             let is_atomic =
                 ["amo", "lr.", "sc."].iter().any(|prefix| it.mnemonic.starts_with(prefix));
@@ -178,7 +178,7 @@ impl Template {
     }
 
     /// Whether it ends the process at once.
-    pub fn traps(&self) -> bool {
+    pub(crate) fn traps(&self) -> bool {
         self.words().next().is_some_and(|words| words[0] == "ud2")
     }
 
@@ -244,7 +244,7 @@ impl Template {
 
     /// The unsupported construct, if an instruction or a word that `is_symbol` does more than the operands
     /// declare. With `may_call`, the instruction `call` does not count.
-    pub fn undeclared_effect(
+    pub(crate) fn undeclared_effect(
         &self,
         may_call: bool,
         is_symbol: impl Fn(&str) -> bool,

@@ -124,7 +124,7 @@ impl Compiler {
     }
 
     /// The options of the preprocessor that decide where `#include <...>` finds a header.
-    pub fn search_options(&self) -> Vec<String> {
+    pub(crate) fn search_options(&self) -> Vec<String> {
         let (mut found, mut words) = (Vec::new(), self.preprocessor.iter());
         while let Some(word) = words.next() {
             match word.as_str() {
@@ -160,7 +160,7 @@ impl Compiler {
     /// # Errors
     ///
     /// The first message of the assembler.
-    pub fn assemble(&self, path: &Path) -> Result<Vec<u8>, String> {
+    pub(crate) fn assemble(&self, path: &Path) -> Result<Vec<u8>, String> {
         let executable = self.executable()?;
         let failed = |error: io::Error| format!("cannot run {executable}: {error}");
         let scratch = tempfile::tempdir().map_err(failed)?;

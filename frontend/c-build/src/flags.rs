@@ -60,7 +60,7 @@ const NEUTRAL: &str = "-- -c -S -o* -g* -M* -W* -w -L* -l* -O* -pedantic* -pipe 
 
 /// What is assumed because `-O` is not passed on. With it, glibc's headers replace modelled functions
 /// by their internals.
-pub fn about_optimisation(arguments: &[String]) -> Option<String> {
+pub(crate) fn about_optimisation(arguments: &[String]) -> Option<String> {
     let level = arguments.iter().rfind(|flag| flag.starts_with("-O"))?;
     (level != "-O0").then(|| "the program does not depend on the macro __OPTIMIZE__".into())
 }
@@ -94,7 +94,7 @@ pub fn is_harmless(flag: &str) -> bool {
 }
 
 /// Whether an option lets the compiler change the results of floating-point operations.
-pub fn is_fast_math(flag: &str) -> bool {
+pub(crate) fn is_fast_math(flag: &str) -> bool {
     FAST_MATH.split_whitespace().any(|known| known == flag)
 }
 

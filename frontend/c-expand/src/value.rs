@@ -28,7 +28,7 @@ impl Val {
     }
 
     /// Whether not even its type is known, so that it may be any number in any format.
-    pub fn is_typeless(&self) -> bool {
+    pub(crate) fn is_typeless(&self) -> bool {
         matches!(self, Val::Opaque(Type::Unknown(_), _))
     }
 

@@ -124,7 +124,7 @@ pub(crate) fn contains_percent_n(format: &[u8]) -> bool {
 }
 
 /// Whether an argument may give the callee access to writable memory.
-pub fn may_be_written(ast: &Ast<'_>, exprs: &Exprs, arg: ExprRef, value: &Val) -> bool {
+pub(crate) fn may_be_written(ast: &Ast<'_>, exprs: &Exprs, arg: ExprRef, value: &Val) -> bool {
     match value {
         _ if matches!(ast.expr(arg), Expr::Str(_)) => false,
         Val::Int(expr, Type::Pointer(_)) => exprs.as_const(*expr) != Some(0),

@@ -420,11 +420,11 @@ fn class_of(out: &mut impl Caller, function: &str, expr: ExprId, format: FloatTy
 }
 
 /// The bits of positive infinity.
-pub fn infinity(format: FloatTy) -> i128 {
+pub(crate) fn infinity(format: FloatTy) -> i128 {
     if format == FloatTy::F32 { 0x7f80_0000 } else { 0x7ff0_0000_0000_0000 }
 }
 
 /// The bits that are set in every quiet NaN.
-pub fn quiet_nan(format: FloatTy) -> i128 {
+pub(crate) fn quiet_nan(format: FloatTy) -> i128 {
     infinity(format) | 1 << if format == FloatTy::F32 { 22 } else { 51 }
 }

@@ -57,7 +57,7 @@ pub fn may_be_predefined(name: &str) -> bool {
 }
 
 /// Whether a function has a model that holds only for glibc.
-pub fn needs_glibc(name: &str) -> bool {
+pub(crate) fn needs_glibc(name: &str) -> bool {
     static NAMES: Names = LazyLock::new(|| {
         names(
             "signal raise sigaction sigprocmask sigemptyset sigfillset sigaddset sigdelset sigismember
@@ -72,7 +72,7 @@ pub fn needs_glibc(name: &str) -> bool {
 }
 
 /// Whether a function of `<stdio.h>` works on a stream.
-pub fn uses_streams(function: &str) -> bool {
+pub(crate) fn uses_streams(function: &str) -> bool {
     static NAMES: Names = LazyLock::new(|| {
         names(
             "printf fprintf dprintf iprintf fiprintf vprintf vfprintf vdprintf viprintf vfiprintf
@@ -93,14 +93,15 @@ pub fn known_length(array: &str) -> u64 {
 }
 
 /// The system calls of newlib. A program for a small system defines them itself.
-pub const SYSTEM_CALLS: &str = "_close _close_r _execve _execve_r _exit _fcntl _fcntl_r _fork _fork_r
+pub(crate) const SYSTEM_CALLS: &str = "_close _close_r _execve _execve_r _exit _fcntl _fcntl_r _fork _fork_r
     _fstat _fstat_r _getentropy _getentropy_r _getpid _getpid_r _gettimeofday _gettimeofday_r _isatty
     _isatty_r _kill _kill_r _link _link_r _lseek _lseek_r _mkdir _mkdir_r _open _open_r _read _read_r
     _rename _rename_r _sbrk _sbrk_r _stat _stat_r _times _times_r _unlink _unlink_r _wait _wait_r
     _write _write_r __malloc_lock __malloc_unlock _malloc_r _calloc_r _realloc_r _free_r _memalign_r";
 
 /// Those by which a program replaces newlib's allocator.
-pub const ALLOCATOR: [&str; 5] = ["_malloc_r", "_calloc_r", "_realloc_r", "_free_r", "_memalign_r"];
+pub(crate) const ALLOCATOR: [&str; 5] =
+    ["_malloc_r", "_calloc_r", "_realloc_r", "_free_r", "_memalign_r"];
 
 /// Whether newlib may allocate or free memory in a function that uses no stream.
 fn allocates(function: &str) -> bool {
@@ -116,7 +117,7 @@ fn allocates(function: &str) -> bool {
 
 /// The [`SYSTEM_CALLS`] to which newlib may pass a call of a function, such as `_write` and
 /// `_write_r` for `write`.
-pub fn system_calls(function: &str) -> Vec<String> {
+pub(crate) fn system_calls(function: &str) -> Vec<String> {
     let calls: &[&str] = match function {
         "exit" | "_Exit" | "quick_exit" => &["exit"],
         "abort" | "raise" => &["exit", "kill", "getpid"],
@@ -162,10 +163,10 @@ pub const DELIVER_SIGNAL: &str = "__deliver_signal";
 pub const MASK_FOR_HANDLER: &str = "__mask_for_handler";
 
 /// The model that runs the handler of `SIGABRT`, before `abort` ends the process.
-pub const HANDLE_ABORT: &str = "__handle_abort";
+pub(crate) const HANDLE_ABORT: &str = "__handle_abort";
 
 /// The model that runs the destructors of `pthread_key_create`, when the thread ends.
-pub const RUN_KEY_DESTRUCTORS: &str = "__run_key_destructors";
+pub(crate) const RUN_KEY_DESTRUCTORS: &str = "__run_key_destructors";
 
 /// The model that stores the set of blocked signals in the buffer of `sigsetjmp`.
 pub const SAVE_SIGNAL_MASK: &str = "__save_signal_mask";
@@ -180,10 +181,10 @@ pub(crate) const NEW_STREAM: &str = "__allocate_stream";
 pub(crate) const MAY_BECOME_CHILD: &str = "__may_become_child";
 
 /// The model that closes the descriptor of a stream.
-pub const CLOSE_DESCRIPTOR: &str = "__close_descriptor_of";
+pub(crate) const CLOSE_DESCRIPTOR: &str = "__close_descriptor_of";
 
 /// The model that records whether an execution relies on `POSIXLY_CORRECT` being set.
-pub const NOTE_POSIXLY_CORRECT: &str = "__note_posixly_correct";
+pub(crate) const NOTE_POSIXLY_CORRECT: &str = "__note_posixly_correct";
 
 /// The functions that never return, even if their declarations do not say so. In a program with one
 /// thread, the end of that thread is the end of the process.
@@ -224,7 +225,7 @@ pub fn belongs_to_implementation(name: &str) -> bool {
 }
 
 /// `div` and its relatives.
-pub const DIVISIONS: [&str; 4] = ["div", "ldiv", "lldiv", "imaxdiv"];
+pub(crate) const DIVISIONS: [&str; 4] = ["div", "ldiv", "lldiv", "imaxdiv"];
 
 /// Whether a name is reserved for the harness language of CBMC.
 pub fn belongs_to_cbmc(name: &str) -> bool {
@@ -233,7 +234,7 @@ pub fn belongs_to_cbmc(name: &str) -> bool {
 
 /// Whether a name that is called without a declaration may be an operator or a builtin of the
 /// compiler, which is unlike any function without a body.
-pub fn may_be_operator(name: &str) -> bool {
+pub(crate) fn may_be_operator(name: &str) -> bool {
     let is_reserved = matches!(name.as_bytes(), [b'_', b'A'..=b'Z', ..]);
     (is_reserved || name.starts_with("__builtin_"))
         && !is_function(name)

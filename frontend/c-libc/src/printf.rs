@@ -169,7 +169,7 @@ fn prints_to_stream(name: &str) -> bool {
 }
 
 /// Expands a call of `printf` or a relative; `None` for other functions and formats.
-pub fn printing(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
+pub(crate) fn printing(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     print_literal(out, call).or_else(|| print_by_cases(out, call))
 }
 

@@ -367,7 +367,7 @@ pub fn forget_inline_copies(ast: &mut Ast<'_>, source: &str) {
 }
 
 /// Whether an assembler label turns a library function into another function, or vice versa.
-pub fn is_redirected(symbols: &Symbols<'_>, file: usize, name: &str) -> bool {
+pub(crate) fn is_redirected(symbols: &Symbols<'_>, file: usize, name: &str) -> bool {
     symbols.label(file, name).is_some_and(|label| {
         // System headers redirect to reserved names and to large-file variants.
         let is_variant = [name, label].iter().any(|name| name.starts_with("__"))

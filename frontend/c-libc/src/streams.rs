@@ -85,7 +85,7 @@ pub(crate) fn helpers(
 }
 
 /// Rejects a counterexample unless the stream of a call is open for what the call does with it.
-pub fn expect_open_stream(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) {
+pub(crate) fn expect_open_stream(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) {
     let Some((access, stream)) = transfer(call.name) else { return };
     if access == Access::Write && call.usage == Usage::Discarded {
         return;

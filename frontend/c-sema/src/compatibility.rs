@@ -11,7 +11,7 @@ use crate::types::{FunctionType, Type};
 
 /// Whether two types are compatible, apart from their top-level qualifiers; `None` if
 /// that is unknown, because a [`Qualification`] is partial.
-pub fn are_compatible(
+pub(crate) fn are_compatible(
     (left, ours): (&Type, &Qualification),
     (right, theirs): (&Type, &Qualification),
     machine: MachineModel,
@@ -66,7 +66,7 @@ fn both(left: Option<bool>, right: Option<bool>) -> Option<bool> {
 }
 
 /// The composite of two compatible types (C17 6.2.7p3).
-pub fn composite(ty: Type, earlier: &Type) -> Type {
+pub(crate) fn composite(ty: Type, earlier: &Type) -> Type {
     match (ty, earlier) {
         (Type::Array(element, length), Type::Array(other, known)) => {
             Type::Array(composite((*element).clone(), other).into(), length.or(*known))

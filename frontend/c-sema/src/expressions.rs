@@ -348,7 +348,7 @@ impl UnitModel<'_> {
     }
 
     /// The type of the value of an expression (C17 6.3.2.1), with a bit-field promoted.
-    pub fn value_type(self, at: ExprRef) -> Type {
+    pub(crate) fn value_type(self, at: ExprRef) -> Type {
         let ty = self.type_of(at);
         match self.bit_width(at) {
             Some(width) => bit_field_value(&ty, width, self.options),

@@ -61,7 +61,7 @@ pub fn walk(
 }
 
 /// An array without a length takes it from its initialiser.
-pub fn completed_by(cx: UnitModel<'_>, ty: Type, init: Option<ExprRef>) -> Type {
+pub(crate) fn completed_by(cx: UnitModel<'_>, ty: Type, init: Option<ExprRef>) -> Type {
     let (Type::Array(element, None), Some(init)) = (&ty, init) else { return ty };
     Type::Array(element.clone(), walk(cx, &ty, init, &mut |_, _, _| {}))
 }

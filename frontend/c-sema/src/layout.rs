@@ -90,7 +90,7 @@ pub struct Alignment {
 }
 
 /// The alignments of a type as in gcc 11 and later; `atomic` refers to the elements of an array.
-pub fn alignment(
+pub(crate) fn alignment(
     ty: &Type,
     atomic: bool,
     records: &[Record],
@@ -268,7 +268,7 @@ impl Placement {
 }
 
 /// Assigns member offsets and returns the layout of a record, if known.
-pub fn lay_out(
+pub(crate) fn lay_out(
     members: &mut [Member],
     Attributes { union, limit, least }: Attributes,
     records: &[Record],

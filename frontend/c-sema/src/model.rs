@@ -16,7 +16,7 @@ use crate::qualifiers::Qualification;
 use crate::types::Type;
 
 /// The advice for errors that may stem from the sizes of types.
-pub const CHECK_THE_MODEL: &str =
+pub(crate) const CHECK_THE_MODEL: &str =
     "correct it, or choose the program's target with --cc, --target, --32 or --64";
 
 /// The range of the file scope.
@@ -333,11 +333,6 @@ impl<'a> UnitModel<'a> {
     /// The last declaration of a name at file scope.
     pub fn at_file_scope(self, name: &str) -> Option<DeclarationId> {
         self.tables.file_scope.get(name).copied()
-    }
-
-    /// What a tag denotes at file scope.
-    pub fn tag_at_file_scope(self, name: &str) -> Option<&'a Tag> {
-        self.tables.file_tags.get(name)
     }
 
     /// The declarations of parameters and in blocks that are visible at an offset: those of the

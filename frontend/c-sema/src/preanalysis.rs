@@ -340,7 +340,7 @@ pub fn loop_bound(
 
 /// The number that CBMC gives to a loop statement of the function at an offset. Loops and backward
 /// jumps are numbered by their ends.
-pub fn loop_number(ast: &Ast<'_>, function: u32, statement: Range) -> usize {
+pub(crate) fn loop_number(ast: &Ast<'_>, function: u32, statement: Range) -> usize {
     let ends_earlier = |at: Range| function <= at.0 && (at.1, statement.0) < (statement.1, at.0);
     let is_earlier_loop = |&&(ref stmt, at): &&(Stmt<'_>, Range)| match stmt {
         _ if !ends_earlier(at) => false,

@@ -25,7 +25,7 @@ pub enum Rank {
 
 impl Rank {
     /// The rank of the type that the keywords spell.
-    pub fn of_keywords(words: &[&str]) -> Self {
+    pub(crate) fn of_keywords(words: &[&str]) -> Self {
         match words.iter().filter(|word| **word == "long").count() {
             _ if words.iter().any(|word| matches!(*word, "void" | "float" | "double")) => {
                 Self::NonInteger
@@ -68,12 +68,12 @@ impl Qualification {
     }
 
     /// The rank of a basic type, if it is known.
-    pub fn rank(&self) -> Option<Rank> {
+    pub(crate) fn rank(&self) -> Option<Rank> {
         if let Self::Basic(_, rank) = self { *rank } else { None }
     }
 
     /// Adds top-level qualifiers.
-    pub fn with(&self, more: Qualifiers) -> Self {
+    pub(crate) fn with(&self, more: Qualifiers) -> Self {
         let own = self.top();
         let all = Qualifiers {
             constant: own.constant || more.constant,
@@ -85,7 +85,7 @@ impl Qualification {
     }
 
     /// Replaces the top-level qualifiers.
-    pub fn with_only(&self, all: Qualifiers) -> Self {
+    pub(crate) fn with_only(&self, all: Qualifiers) -> Self {
         match self {
             Self::Basic(_, rank) => Self::Basic(all, *rank),
             Self::Pointer(_, target) => Self::Pointer(all, target.clone()),
@@ -95,7 +95,7 @@ impl Qualification {
     }
 
     /// Applies the derivations of a declarator.
-    pub fn derive(self, declarator: &Declarator<'_>) -> Self {
+    pub(crate) fn derive(self, declarator: &Declarator<'_>) -> Self {
         match declarator {
             Declarator::Name(..) | Declarator::Abstract => self,
             Declarator::Pointer(inner, own) => Self::Pointer(*own, self.into()).derive(inner),
@@ -105,12 +105,12 @@ impl Qualification {
     }
 
     /// An unqualified pointer to this type.
-    pub fn pointer(self) -> Self {
+    pub(crate) fn pointer(self) -> Self {
         Self::Pointer(Qualifiers::default(), self.into())
     }
 
     /// The result of a dereference.
-    pub fn target(&self) -> Self {
+    pub(crate) fn target(&self) -> Self {
         match self {
             Self::Basic(..) => Self::default(),
             Self::Pointer(_, target) | Self::Array(target) => (**target).clone(),
@@ -119,7 +119,7 @@ impl Qualification {
     }
 
     /// The result of lvalue conversion and decay (C17 6.3.2.1).
-    pub fn rvalue(&self) -> Self {
+    pub(crate) fn rvalue(&self) -> Self {
         if matches!(self, Self::Basic(..)) {
             self.with_only(Qualifiers::default())
         } else {
@@ -128,7 +128,7 @@ impl Qualification {
     }
 
     /// The result of pointer arithmetic or `?:` with two operands.
-    pub fn join(&self, other: &Self) -> Self {
+    pub(crate) fn join(&self, other: &Self) -> Self {
         match (self.target(), other.target()) {
             _ if matches!((self, other), (Self::Basic(..), Self::Basic(..))) => Self::default(),
             _ if matches!(self, Self::Basic(..)) => other.rvalue(),

@@ -278,7 +278,7 @@ pub fn common_arithmetic(left: &Type, right: &Type, machine: MachineModel) -> Op
 }
 
 /// The type `_BitInt(bits)`, if it is modelled.
-pub fn bit_precise(bits: i128, signed: bool, machine: MachineModel) -> Type {
+pub(crate) fn bit_precise(bits: i128, signed: bool, machine: MachineModel) -> Type {
     match u32::try_from(bits) {
         _ if machine.architecture == cfa::Architecture::Avr => Type::Unknown("_BitInt on AVR"),
         Ok(bits @ 1..=64) if bits > 1 || !signed => Type::BitInt(IntTy { bits, signed }),

@@ -129,7 +129,7 @@ pub enum Expr {
 
 impl Expr {
     /// Whether the expression depends on the result of the call.
-    pub fn mentions_result(&self) -> bool {
+    pub(crate) fn mentions_result(&self) -> bool {
         match self {
             Expr::Result => true,
             Expr::Binary(_, left, right) => left.mentions_result() || right.mentions_result(),

@@ -12,7 +12,7 @@ use crate::lexer::{Source, is_word, sources, tokens};
 use crate::{Alias, Entry, Item, Structure};
 
 /// The name and the text of each file of the table.
-pub const FILES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/files.rs"));
+pub(crate) const FILES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/files.rs"));
 
 #[derive(Default)]
 struct Index {
@@ -54,13 +54,6 @@ pub fn defines(name: &str) -> bool {
         tokens(include_str!("../entries/unspecified.txt")).map(|(_, name)| name).collect()
     });
     contains(name) || UNSPECIFIED.contains(name)
-}
-
-/// The names of all functions and aliases, in alphabetical order.
-pub fn names() -> Vec<&'static str> {
-    let mut names: Vec<&str> = INDEX.functions.keys().copied().collect();
-    names.sort_unstable();
-    names
 }
 
 /// The entry of a function; `None` for an alias.
@@ -110,7 +103,7 @@ mod tests {
         for (file, text) in FILES {
             all.add(file, text).unwrap_or_else(|error| panic!("{error}"));
         }
-        for name in names() {
+        for name in INDEX.functions.keys() {
             assert!(all.describes(name), "{name}");
         }
     }

@@ -113,7 +113,7 @@ impl LayoutAttribute {
     }
 
     /// Combines two attributes.
-    pub fn and(self, other: LayoutAttribute) -> LayoutAttribute {
+    pub(crate) fn and(self, other: LayoutAttribute) -> LayoutAttribute {
         // Compilers take the last one.
         let contradict = (self.mode.is_some() && other.mode.is_some())
             || (self.operand.is_some() && other.operand.is_some())

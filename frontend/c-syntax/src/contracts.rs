@@ -31,7 +31,7 @@ impl ClauseKind {
     ];
 
     /// Its spelling.
-    pub fn keyword(self) -> &'static str {
+    pub(crate) fn keyword(self) -> &'static str {
         match self {
             Self::Requires => "__CPROVER_requires",
             Self::Ensures => "__CPROVER_ensures",
@@ -43,7 +43,7 @@ impl ClauseKind {
     }
 
     /// Whether the clause lists targets, as in `a, b; condition: c`.
-    pub fn has_targets(self) -> bool {
+    pub(crate) fn has_targets(self) -> bool {
         matches!(self, Self::Assigns | Self::Frees)
     }
 }

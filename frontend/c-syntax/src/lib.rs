@@ -67,7 +67,6 @@ use lazy_parsing::Skipped;
 
 pub use embed::expand_embedded_data;
 pub use recovery::{ParseTree, parse_with_recovery};
-pub use text::without_comments;
 
 /// Whether `text` contains directives or predefined macros that require preprocessing.
 pub fn needs_preprocessor(text: &str) -> bool {

@@ -138,7 +138,7 @@ pub(crate) fn identifier_at(text: &str, at: u32) -> &str {
 }
 
 /// A piece of source with blanks for comments, line splices and directives after its first line.
-pub fn without_comments(text: &[u8]) -> String {
+pub(crate) fn without_comments(text: &[u8]) -> String {
     let (mut bytes, mut at) = (text.to_vec(), 0);
     while at < text.len() {
         let find = |end: &[u8]| {

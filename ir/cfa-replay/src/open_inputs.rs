@@ -72,7 +72,7 @@ impl Values {
     }
 
     /// The value at that position.
-    pub fn simplest(self) -> i128 {
+    pub(crate) fn simplest(self) -> i128 {
         self.low + self.simplest_position() * self.step
     }
 

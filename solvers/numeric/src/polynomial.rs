@@ -93,7 +93,7 @@ impl<V: Copy + Ord, C: Copy + Eq + From<bool>> Polynomial<V, C> {
     }
 
     /// Adds `a * b * monomial` in place. Returns `None` on overflow.
-    pub fn add_term(
+    pub(crate) fn add_term(
         &mut self,
         ring: impl Ring<Element = C>,
         a: C,

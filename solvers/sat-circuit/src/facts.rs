@@ -32,7 +32,7 @@ impl Facts {
     }
 
     /// Whether no value is in both.
-    pub fn is_disjoint(self, other: Self) -> bool {
+    pub(crate) fn is_disjoint(self, other: Self) -> bool {
         self.high < other.low || other.high < self.low || self.residues & other.residues == 0
     }
 

@@ -54,18 +54,18 @@ impl Default for Sat {
 
 impl Sat {
     /// A fresh variable.
-    pub fn variable(&mut self) -> Literal {
+    pub(crate) fn variable(&mut self) -> Literal {
         self.variables += 1;
         self.variables
     }
 
     /// The number of variables.
-    pub fn variables(&self) -> usize {
+    pub(crate) fn variables(&self) -> usize {
         self.variables as usize
     }
 
     /// Adds the disjunction of literals.
-    pub fn clause(&mut self, literals: impl IntoIterator<Item = Literal>) {
+    pub(crate) fn clause(&mut self, literals: impl IntoIterator<Item = Literal>) {
         steps::charge(Cost::SAT_CLAUSE, 1);
         self.solver.add_clause(literals);
     }
@@ -85,7 +85,11 @@ impl Sat {
 
     /// Whether the clauses are satisfiable under assumptions; `None` if the solver is stopped or
     /// exceeds a number of conflicts.
-    pub fn solve(&mut self, assumptions: &[Literal], conflicts: Option<i32>) -> Option<bool> {
+    pub(crate) fn solve(
+        &mut self,
+        assumptions: &[Literal],
+        conflicts: Option<i32>,
+    ) -> Option<bool> {
         steps::charge(Cost::SAT_VARIABLE, self.variables());
         let scale = self.variables().isqrt();
         self.solver.get_callbacks().expect("they are set at the start").scale = scale;
@@ -94,7 +98,7 @@ impl Sat {
     }
 
     /// Whether an assumption is in the core of the last query, which must be unsatisfiable.
-    pub fn failed(&self, assumption: Literal) -> bool {
+    pub(crate) fn failed(&self, assumption: Literal) -> bool {
         self.solver.failed(assumption)
     }
 

@@ -62,7 +62,7 @@ impl Stmt {
 }
 
 /// The name of the Boolean symbol that selects between operands of a merge that are not exclusive.
-pub const CHOICE: &str = "choice!";
+pub(crate) const CHOICE: &str = "choice!";
 
 /// The formula of a set of paths through a block; see the [module documentation](self).
 #[derive(Clone, Debug)]

@@ -137,7 +137,7 @@ impl Finding {
     }
 
     /// Its line, as a user is told.
-    pub fn place(&self) -> String {
+    pub(crate) fn place(&self) -> String {
         let Line { file, function, text, .. } = &self.line;
         let proof = if self.proof.is_empty() { String::new() } else { format!("{}: ", self.proof) };
         let code = text.split(' ').map(Line::source_token).join(" ");

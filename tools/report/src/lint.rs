@@ -31,7 +31,7 @@ pub struct WitnessLocation {
 
 impl WitnessLocation {
     /// Whether this may denote a location of the program.
-    pub fn names(&self, location: &cfa::Location) -> bool {
+    pub(crate) fn names(&self, location: &cfa::Location) -> bool {
         location.line == self.line
             && (self.file.is_empty() || crate::instrument::same_file(&location.file, &self.file))
             && self.column.is_none_or(|column| column == location.column)

@@ -41,7 +41,7 @@ pub enum StepKind {
 
 impl StepKind {
     /// The name used in JSON output.
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             StepKind::Branch => "branch",
             StepKind::Write => "write",

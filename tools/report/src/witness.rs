@@ -173,7 +173,7 @@ pub fn violation(
 }
 
 /// Where a run violates the property.
-pub fn target(
+pub(crate) fn target(
     program: &Program,
     property: &Property,
     counterexample: &Counterexample,

@@ -50,7 +50,7 @@ impl InductionProof {
 
     /// Looks for further invariants; returns whether it found any in time. The step case assumes
     /// k safe iterations and a summary none, so a summary may need more invariants than the proof.
-    pub fn strengthen(&mut self, cx: &mut Cx) -> bool {
+    pub(crate) fn strengthen(&mut self, cx: &mut Cx) -> bool {
         self.kind.strengthen(cx).unwrap_or(false)
     }
 }

@@ -40,7 +40,7 @@ pub fn without_padding(exprs: &mut Exprs, value: Val) -> Val {
 }
 
 /// A conversion to the bit-precise type `exact`, as by a cast.
-pub fn convert_to_bit_precise(out: &mut impl Emitter, value: Val, exact: IntTy) -> Val {
+pub(crate) fn convert_to_bit_precise(out: &mut impl Emitter, value: Val, exact: IntTy) -> Val {
     let (from, to) = (value.ty(), Type::BitInt(exact));
     let storage = to.storage(out.machine()).expect("a scalar type");
     let bits = out.scalar(value, &Type::Int(storage));

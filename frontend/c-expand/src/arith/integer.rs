@@ -102,7 +102,7 @@ pub(crate) fn check_int128_conversion(
 
 /// The result modulo 2^128 of `+`, `-` or `*` on integers of any types, and whether the
 /// mathematical result is outside of `to`.
-pub fn exact_arithmetic(
+pub(crate) fn exact_arithmetic(
     out: &mut impl Emitter,
     op: BinOp,
     operands: [Val; 2],

@@ -46,7 +46,8 @@ mod scalar;
 mod softfloat;
 mod wrapping;
 
-pub use bit_precise::{bit_precise_arithmetic, convert_to_bit_precise, without_padding};
+pub(crate) use bit_precise::convert_to_bit_precise;
+pub use bit_precise::{bit_precise_arithmetic, without_padding};
 pub use bits::{BitFunction, Digit, End, bit_function};
 pub use dispatch::{
     conversion, numeric_literal, scalar_operator, typeless_operator, unary_arithmetic,
@@ -55,10 +56,17 @@ pub use elementwise::{shuffle, value_of_elements};
 pub use float_guards::check_float_result;
 pub use guards::{check_cast, check_truncation, overflows};
 pub use guards::{check_conversion, check_narrowing, check_negation, check_operator};
-pub use integer::{exact_arithmetic, saturated};
-pub use operators::{arithmetic, convert, extended_constant, unary};
+pub(crate) use integer::exact_arithmetic;
+pub use integer::saturated;
+pub(crate) use operators::unary;
+pub use operators::{arithmetic, convert, extended_constant};
 pub use pointers::{check_alignment, check_array_length, check_index, check_scaling, element};
 pub use real::{if_nearest, narrow_for_predicate, rint};
-pub use scalar::{common_format, float_arithmetic, float_as_integer, float_truth};
-pub use scalar::{in_format, integer_operator, negated};
+pub(crate) use scalar::common_format;
+pub(crate) use scalar::float_arithmetic;
+pub(crate) use scalar::float_as_integer;
+pub use scalar::float_truth;
+pub use scalar::in_format;
+pub(crate) use scalar::integer_operator;
+pub(crate) use scalar::negated;
 pub use wrapping::overflowing;

@@ -111,7 +111,7 @@ pub(crate) fn negation(out: &mut impl Emitter, value: Val) -> Val {
 }
 
 /// `+`, `-` or `~`, which conjugates a complex number.
-pub fn unary(out: &mut impl Emitter, op: Unary, value: Val) -> Val {
+pub(crate) fn unary(out: &mut impl Emitter, op: Unary, value: Val) -> Val {
     match (op, value.ty()) {
         (Unary::Neg, _) => negation(out, value),
         (Unary::BitNot, ty @ Type::Complex(_)) => {

@@ -14,7 +14,12 @@ const EXCESS_PRECISION: &str =
     "floating-point arithmetic with excess precision (x87); compile with -msse2 -mfpmath=sse";
 
 /// An arithmetic, bit, shift or comparison operator on promoted integers, without its guards.
-pub fn integer_operator(exprs: &mut Exprs, op: Binary, left: ExprId, right: ExprId) -> ExprId {
+pub(crate) fn integer_operator(
+    exprs: &mut Exprs,
+    op: Binary,
+    left: ExprId,
+    right: ExprId,
+) -> ExprId {
     let (left_ty, right_ty) = (exprs.ty(left), exprs.ty(right));
     if matches!(op, Binary::Shl | Binary::Shr) {
         let right = exprs.cast(right, left_ty);
@@ -52,7 +57,7 @@ pub fn integer_operator(exprs: &mut Exprs, op: Binary, left: ExprId, right: Expr
 
 /// The format of the usual arithmetic conversions (C11 6.3.1.8), if an operand is `float` or
 /// `double` and neither has extended precision.
-pub fn common_format(left: &Val, right: &Val) -> Option<FloatTy> {
+pub(crate) fn common_format(left: &Val, right: &Val) -> Option<FloatTy> {
     let format = |value: &Val| match value {
         Val::Int(_, ty) => ty.format(),
         _ => None,
@@ -81,7 +86,7 @@ pub fn in_format(out: &mut impl Emitter, value: Val, to: FloatTy) -> ExprId {
 }
 
 /// A floating-point operation or comparison; `None` for integer-only operators.
-pub fn float_arithmetic(
+pub(crate) fn float_arithmetic(
     out: &mut impl Emitter,
     op: Binary,
     format: FloatTy,
@@ -121,7 +126,7 @@ pub fn float_arithmetic(
 }
 
 /// Flips the sign bit, even of a NaN.
-pub fn negated(out: &mut impl Emitter, expr: ExprId, format: FloatTy) -> ExprId {
+pub(crate) fn negated(out: &mut impl Emitter, expr: ExprId, format: FloatTy) -> ExprId {
     let sign = out.exprs().constant(format.bits(), 1 << (format.bits().bits - 1));
     out.exprs().binary(BinOp::BitXor, expr, sign)
 }
@@ -134,7 +139,7 @@ pub fn float_truth(out: &mut impl Emitter, expr: ExprId, format: FloatTy) -> Exp
 }
 
 /// Converts a floating-point value to an integer type or `_Bool`.
-pub fn float_as_integer(
+pub(crate) fn float_as_integer(
     out: &mut impl Emitter,
     expr: ExprId,
     from: FloatTy,

@@ -166,7 +166,7 @@ impl Changes {
     /// # Errors
     ///
     /// A function to be exported has its `static` before the definition of a type.
-    pub fn print(&self, text: &str) -> Result<String, ParseError> {
+    pub(crate) fn print(&self, text: &str) -> Result<String, ParseError> {
         if self.is_empty() {
             return Ok(text.to_owned());
         }

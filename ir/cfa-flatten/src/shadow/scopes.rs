@@ -21,7 +21,7 @@ pub struct Local {
 
 impl Local {
     /// Whether its block contains a source offset.
-    pub fn encloses(&self, offset: Option<u32>) -> bool {
+    pub(crate) fn encloses(&self, offset: Option<u32>) -> bool {
         self.block
             .is_none_or(|block| offset.is_some_and(|at| (block.start..block.end).contains(&at)))
     }

@@ -203,7 +203,7 @@ impl<'m> Writes<'m> {
     }
 
     /// The functions that some edges may call, directly or not.
-    pub fn callees(&self, edges: &[usize]) -> impl Iterator<Item = FuncId> + use<> {
+    pub(crate) fn callees(&self, edges: &[usize]) -> impl Iterator<Item = FuncId> + use<> {
         let direct = edges.iter().filter_map(|&at| match self.graph.edges[at].op {
             Op::Call { callee, .. } => Some(callee),
             _ => None,

@@ -27,7 +27,7 @@ impl ArrayValue {
     }
 
     /// The width of the indices.
-    pub fn index_width(&self) -> u32 {
+    pub(crate) fn index_width(&self) -> u32 {
         self.index
     }
 
@@ -37,7 +37,7 @@ impl ArrayValue {
     }
 
     /// The element at indices that have no entry.
-    pub fn default_element(&self) -> u128 {
+    pub(crate) fn default_element(&self) -> u128 {
         self.default
     }
 
@@ -73,7 +73,7 @@ impl ArrayValue {
     }
 
     /// The entries that differ from the default, by index.
-    pub fn entries(&self) -> impl Iterator<Item = (u128, u128)> + '_ {
+    pub(crate) fn entries(&self) -> impl Iterator<Item = (u128, u128)> + '_ {
         self.entries.iter().map(|(&i, &v)| (i, v))
     }
 }

@@ -126,7 +126,7 @@ pub(crate) fn fp_un(op: FpUn, width: u32, a: u128) -> u128 {
 
 impl FpUn {
     /// The width of the result for an operand of the given width.
-    pub fn result_width(self, operand: u32) -> u32 {
+    pub(crate) fn result_width(self, operand: u32) -> u32 {
         match self {
             FpUn::Sqrt | FpUn::Round(_) => operand,
             FpUn::FromInt { bits, .. } | FpUn::ToInt { bits, .. } | FpUn::ToFloat { bits } => bits,

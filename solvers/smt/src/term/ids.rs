@@ -34,7 +34,7 @@ pub struct SymId(pub(super) u32);
 
 impl SymId {
     /// The position in the symbol table, for side tables.
-    pub fn index(self) -> usize {
+    pub(crate) fn index(self) -> usize {
         self.0 as usize
     }
 }

@@ -91,7 +91,7 @@ impl Terms {
     }
 
     /// Negated integer.
-    pub fn int_neg(&mut self, a: TermId) -> TermId {
+    pub(crate) fn int_neg(&mut self, a: TermId) -> TermId {
         self.int_mul_const(-1, a)
     }
 

@@ -41,7 +41,7 @@ pub use identity::StoreId;
 pub use ids::{Sort, SymId, TermId, Value};
 pub use node::{BvBin, BvCmp, BvUn, FpBin, FpCmp, FpUn, Rounding, Term};
 pub(crate) use smtlib::PREAMBLE;
-pub use smtlib::SmtLib;
+pub(crate) use smtlib::SmtLib;
 pub use store::Terms;
 pub use traverse::Substitution;
 pub use writes::Writes;

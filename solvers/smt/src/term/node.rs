@@ -46,7 +46,7 @@ pub enum BvBin {
 
 impl BvBin {
     /// Whether the operands may be swapped.
-    pub fn commutes(self) -> bool {
+    pub(crate) fn commutes(self) -> bool {
         matches!(self, BvBin::Add | BvBin::Mul | BvBin::And | BvBin::Or | BvBin::Xor)
     }
 }

@@ -16,17 +16,17 @@ pub fn to_signed(width: u32, bits: u128) -> i128 {
 }
 
 /// The two's complement bits of a number, truncated to the width.
-pub fn from_signed(width: u32, v: i128) -> u128 {
+pub(crate) fn from_signed(width: u32, v: i128) -> u128 {
     v as u128 & mask(width)
 }
 
 /// The bits of the smallest signed number.
-pub fn signed_min(width: u32) -> u128 {
+pub(crate) fn signed_min(width: u32) -> u128 {
     1 << (width - 1)
 }
 
 /// The bits of the largest signed number.
-pub fn signed_max(width: u32) -> u128 {
+pub(crate) fn signed_max(width: u32) -> u128 {
     mask(width) >> 1
 }
 

@@ -16,7 +16,7 @@ pub(crate) const PREAMBLE: &str = "(set-option :global-declarations true)\n(set-
 
 /// A printer that remembers what it has declared and defined.
 #[derive(Clone, Debug, Default)]
-pub struct SmtLib {
+pub(crate) struct SmtLib {
     /// The text of terms that were printed before: a constant, a variable or the name of a
     /// definition.
     names: FxHashMap<TermId, String>,
@@ -24,7 +24,7 @@ pub struct SmtLib {
 
 impl SmtLib {
     /// A printer without declarations.
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self::default()
     }
 
@@ -63,7 +63,7 @@ impl SmtLib {
 
     /// Appends the assertion of a formula with all that it needs. `specified` are the terms whose
     /// axioms are in force: the bounds of bounded symbols and the bits of floats.
-    pub fn assert(
+    pub(crate) fn assert(
         &mut self,
         terms: &Terms,
         formula: TermId,

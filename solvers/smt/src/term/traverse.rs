@@ -54,21 +54,6 @@ impl Terms {
         self.post_order(&[t], |_| false)
     }
 
-    /// Rewrites bottom-up: applies `f` to each node after rebuilding it over the rewritten
-    /// operands.
-    pub fn rewrite(
-        &mut self,
-        t: TermId,
-        mut f: impl FnMut(&mut Terms, TermId) -> TermId,
-    ) -> TermId {
-        let mut memo = FxHashMap::default();
-        for s in self.subterms(t) {
-            let rebuilt = self.rebuild(s, |c| memo[&c]);
-            memo.insert(s, f(self, rebuilt));
-        }
-        memo[&t]
-    }
-
     /// The array and the index of each read in a term.
     pub fn reads(&self, t: TermId) -> Vec<(TermId, TermId)> {
         let order = self.post_order(&[t], |s| !self.has_array(s));
@@ -190,7 +175,7 @@ impl Substitution {
     }
 
     /// Replaces instances of symbols in `t`, see [`Terms::substitute`].
-    pub fn apply(
+    pub(crate) fn apply(
         &mut self,
         terms: &mut Terms,
         t: TermId,

@@ -238,7 +238,7 @@ impl Writes {
     }
 
     /// The term written at an offset.
-    pub fn get(&self, offset: u128) -> Option<TermId> {
+    pub(crate) fn get(&self, offset: u128) -> Option<TermId> {
         self.0.get(offset)
     }
 
