@@ -51,11 +51,11 @@ impl Efforts {
         self.all.iter().map(|effort| effort.steps).sum()
     }
 
-    /// A line for each effort. A proof that was withdrawn no longer passes `is_decided`, and does not count.
-    pub(crate) fn statistics(&self, is_decided: impl Fn(CheckId) -> bool) -> Statistics {
+    /// A line for each effort. Only the checks that are still `decided` count, since a proof may be withdrawn.
+    pub(crate) fn statistics(&self, decided: impl Iterator<Item = CheckId>) -> Statistics {
         let mut counts = vec![0_usize; self.all.len()];
-        for (&check, &index) in &self.deciders {
-            if is_decided(check) {
+        for check in decided {
+            if let Some(&index) = self.deciders.get(&check) {
                 counts[index] += 1;
             }
         }

@@ -204,11 +204,18 @@ impl Ledger {
         Explanation { text, cause, is_from_checks: false }
     }
 
+    /// The checks that are listed as proved, unreachable or violated.
+    pub(crate) fn decided(&self) -> impl Iterator<Item = &Check> {
+        self.checks.iter().filter(|check| {
+            check.kind.limitation().is_none()
+                && !matches!(self.verdict(check.id), Verdict::Unknown(_))
+        })
+    }
+
     /// The counts for the status line.
     pub(crate) fn progress(&self) -> String {
         let checks = self.checks.iter().filter(|check| check.kind.limitation().is_none());
-        let is_decided = |check: &&Check| !matches!(self.verdict(check.id), Verdict::Unknown(_));
-        let decided = checks.clone().filter(is_decided).count();
+        let decided = self.decided().count();
         format!("{decided}/{} checks decided, {} violated", checks.count(), self.violations)
     }
 

@@ -362,7 +362,13 @@ impl Session {
         let mut verification = verifier.verify(loaded, &checks, &self.cancel)?;
         let Some(ledger) = self.close_ledger(Some(&mut verification)) else { return Ok(None) };
         let log = verification.searches.iter().flat_map(|search| search.log.clone()).collect();
-        self.conclude(&ledger, Some(SearchReport { log, ..verification.into_decisive() })).map(Some)
+        let reply =
+            self.conclude(&ledger, Some(SearchReport { log, ..verification.into_decisive() }))?;
+        if cfg!(debug_assertions) {
+            // Building the program asserts that the list of checks is complete.
+            loaded.program();
+        }
+        Ok(Some(reply))
     }
 
     /// Writes the requested files and returns the result. There is no `search` if the analysis was
@@ -558,8 +564,8 @@ impl Session {
             }
             all = all.and(stage.statistics.clone());
         }
-        let is_decided = |id| !matches!(ledger.verdict(id), Verdict::Unknown(_));
-        all.and(ledger.efforts.statistics(is_decided))
+        let decided = ledger.decided().map(|check| check.id);
+        all.and(ledger.efforts.statistics(decided))
             .with("Total CPU time for cpa-verify", self.limits.cpu_time())
             .with("Memory of the process", Metric::Bytes(memory_used().unwrap_or(0)))
     }

@@ -95,7 +95,10 @@ impl Config {
 
     /// Whether an option is read by the run as a whole, and so has no effect in a stage of a schedule.
     pub(crate) fn concerns_whole_run(key: &str) -> bool {
-        matches!(Self::scope(key), Some(Scope::Run | Scope::Schedule | Scope::Slicing))
+        matches!(
+            Self::scope(key),
+            Some(Scope::Run | Scope::Schedule | Scope::Slicing | Scope::QueryLog)
+        )
     }
 
     /// The [values](Self::values) of the options that have an effect.

@@ -107,7 +107,7 @@ impl Runner {
         self.coroutine.as_ref().is_some_and(Coroutine::is_busy)
     }
 
-    /// Whether a spare core may start its next quantum. The resident stage has no facts of its own.
+    /// Whether a spare core may start its next quantum. The resident stage uses such cores itself.
     fn may_run_ahead(&self) -> bool {
         self.stage.takes_turns()
             && !self.is_resident()
@@ -255,7 +255,7 @@ impl<'a, 'd> Portfolio<'a, 'd> {
             cores: if has_all_cores { self.cores } else { 1 },
             max_steps: runner.stage.max_steps().min(cx.allowance()),
             stage: runner.stage.clone(),
-            problem: runner.own_problem.clone().unwrap_or_else(|| self.problem.for_stage()),
+            problem: runner.own_problem.as_ref().unwrap_or(&self.problem).for_stage(),
             verifier: self.run.verifier.clone(),
             meter: Arc::clone(&self.run.meter),
         };
@@ -359,19 +359,24 @@ impl<'a, 'd> Portfolio<'a, 'd> {
             self.errors.push(self.problem.contradiction(target));
             self.ending = Some(Ending::Finished);
         }
-        if !runner.is_resident() {
+        if let Event::Violation { dropped, .. } = &event {
+            self.problem.facts.drop_targets(dropped.iter().copied());
+        }
+        if let Some(own) = &runner.own_problem {
+            own.facts.absorb(&runner.facts);
+        } else {
             self.problem.facts.absorb(&runner.facts);
             runner.facts.absorb(&self.problem.facts);
         }
         match event {
-            Event::Violation(outcome) if is_new && self.ending != Some(Ending::Finished) => {
+            Event::Violation { outcome, .. } if is_new && self.ending != Some(Ending::Finished) => {
                 self.record_violation(index, outcome);
                 self.restart_stages(index);
                 self.accounts[index].prolong_slice();
                 let steps = self.steps();
                 self.slice_at = self.may_slice.then(|| steps + steps.max(SLICING_DELAY));
             }
-            Event::Progress | Event::Violation(_) => {}
+            Event::Progress | Event::Violation { .. } => {}
             Event::Spurious => _ = self.ending.get_or_insert(Ending::Spurious),
             Event::PassResult { .. } => self.read_passes(),
             Event::Ended(result) => self.end_stage(index, result),

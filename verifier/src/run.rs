@@ -169,10 +169,15 @@ impl Verifier {
 
 impl Run<'_> {
     /// Follows the schedule of the configuration, whose stages know nothing of threads.
-    pub(crate) fn verify(mut self, cx: &Cx) -> Result<Verification, Error> {
-        let decided = self.follow_schedule(cx).and_then(|()| self.add_invariants(cx));
+    fn verify(mut self, cx: &Cx) -> Result<Verification, Error> {
+        let decided = self.follow_schedule(cx);
         self.stop_resident();
         decided?;
+        self.conclude(cx)
+    }
+
+    /// Collects the results.
+    pub(crate) fn conclude(mut self, cx: &Cx) -> Result<Verification, Error> {
         self.block_at_the_end(cx)?;
         self.name_limit(cx);
         let outcome = self.outcome();
@@ -197,14 +202,14 @@ impl Run<'_> {
         })
     }
 
-    fn follow_schedule(&mut self, cx: &Cx) -> Result<(), Error> {
-        if let Some(opening) = self.schedule.opening.clone() {
-            let features = run_features(self.decisions.checked, self.verifier.until);
-            if opening.applies(&features) {
-                return self.open_and_search(cx, &opening, &features);
-            }
+    /// Runs the stages. The resident one is left suspended.
+    pub(crate) fn follow_schedule(&mut self, cx: &Cx) -> Result<(), Error> {
+        let features = run_features(self.decisions.checked, self.verifier.until);
+        match self.schedule.opening.clone().filter(|opening| opening.applies(&features)) {
+            Some(opening) => self.open_and_search(cx, &opening, &features)?,
+            None => self.search_to_the_end(cx, None)?,
         }
-        self.search_to_the_end(cx, None)
+        self.add_invariants(cx)
     }
 
     /// If the run was cut off, gives that as the reason for the checks whose next search has not come.

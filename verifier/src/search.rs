@@ -31,7 +31,7 @@ use crate::schedule::{Opening, Schedule, Stage};
 use crate::{Activity, Error, Outlook, PossibleViolation, SearchReport, Until, Verifier};
 
 /// The steps of the first epoch, and the factor by which each is longer than the one before.
-const FIRST_EPOCH: Steps = Steps::giga(8);
+const FIRST_EPOCH: Steps = Steps::giga(2);
 const EPOCH_FACTOR: u32 = 4;
 /// The first epoch if all stages decide checks one by one anyway, and would only lose their work.
 const FIRST_INCREMENTAL_EPOCH: Steps = Steps::giga(40);

@@ -21,6 +21,7 @@ use cpa_threads::{SharedObject, ThreadDomain};
 use steps::{Steps, Stopwatch};
 
 use crate::decisions::{is_bound, limitation_reached, under_assumptions};
+use crate::portfolio::Runner;
 use crate::resources::Meter;
 use crate::run::targets;
 use crate::search::Run;
@@ -97,6 +98,8 @@ struct ThreadRun<'a> {
     is_searched: bool,
     /// The results of the turns of the portfolio.
     sequential: Option<Verification>,
+    /// The stage of abstract interpretation, between those turns.
+    resident: Option<Runner>,
     /// The outcomes that are final.
     settled: BTreeMap<CheckId, Outcome>,
     /// The proofs of checks that no execution gets to. They count once no other check may be the reason.
@@ -136,6 +139,7 @@ impl Verifier {
             is_interpreted: false,
             is_searched: false,
             sequential: None,
+            resident: None,
             settled: BTreeMap::new(),
             vacuous: BTreeMap::new(),
             alarms: BTreeMap::new(),
@@ -164,6 +168,9 @@ impl Verifier {
             run.explore(&turn(THIRD_SEARCH));
             let have_all_ended = run.is_explored && run.is_interpreted && run.is_searched;
             if have_all_ended || run.is_finished() || cx.check().is_err() {
+                if let Some(resident) = run.resident.take() {
+                    resident.stop(self);
+                }
                 return Ok(run.conclude(cx, known));
             }
             factor = factor.saturating_mul(EPOCH_FACTOR);
@@ -359,7 +366,7 @@ impl<'a> ThreadRun<'a> {
         self.verifier.observer.worked(&work);
     }
 
-    /// Gives the portfolio a turn. It repeats no pass of abstract interpretation that has ended.
+    /// Gives the portfolio a turn. Abstract interpretation goes on where the last turn has left it.
     fn search_sequentially(
         &mut self,
         cx: &Cx,
@@ -381,7 +388,10 @@ impl<'a> ThreadRun<'a> {
         for check in refuted {
             run.decisions.reached(check, &self.settled[&check.id]);
         }
-        let mut result = run.verify(cx)?;
+        run.resident = self.resident.take();
+        run.follow_schedule(cx)?;
+        self.resident = run.resident.take();
+        let mut result = run.conclude(cx)?;
         self.is_searched = cx.check().is_ok();
         if let Some(earlier) = self.sequential.take() {
             result.unreachable.extend(earlier.unreachable);

@@ -12,6 +12,7 @@ use std::rc::Rc;
 use cfa::firmware::External;
 use cfa::{CmpOp, HavocOrigin, IntTy};
 use numeric::Interval;
+use steps::Cost;
 
 /// An input of one execution. They are counted in the order in which they are read.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -159,6 +160,14 @@ impl OpenInputs {
         Self { given: given.into(), ..Self::default() }
     }
 
+    /// The inputs, which are copied if another world has them too.
+    fn all_mut(&mut self) -> &mut Vec<OpenInput> {
+        if Rc::strong_count(&self.all) > 1 {
+            steps::charge(Cost::COPIED_INPUT, self.all.len());
+        }
+        Rc::make_mut(&mut self.all)
+    }
+
     /// A new input.
     pub(crate) fn read(&mut self, ty: IntTy, source: Source, edge: usize) -> InputId {
         let id = self.all.len();
@@ -167,7 +176,7 @@ impl OpenInputs {
             Some(&value) if source != Source::Unmodelled => Interval::constant(value),
             _ => Interval::of_type(ty),
         };
-        Rc::make_mut(&mut self.all).push(OpenInput {
+        self.all_mut().push(OpenInput {
             values: Values::of(range),
             source,
             edge,
@@ -187,20 +196,22 @@ impl OpenInputs {
 
     /// Answers a question by some of the values of its input.
     pub(crate) fn narrow(&mut self, input: InputId, values: Values) {
-        let input = &mut Rc::make_mut(&mut self.all)[input.0 as usize];
+        let input = &mut self.all_mut()[input.0 as usize];
         (input.values, input.is_narrowed) = (values, true);
         if input.source == Source::Unmodelled
             || input.source == Source::Reference && values.simplest() != 0
         {
-            self.doubt.get_or_insert(input.edge);
+            let edge = input.edge;
+            self.doubt.get_or_insert(edge);
         }
     }
 
     /// Treats an input as one that is not modelled.
     pub(crate) fn generalise(&mut self, input: InputId) {
-        let input = &mut Rc::make_mut(&mut self.all)[input.0 as usize];
+        let input = &mut self.all_mut()[input.0 as usize];
         input.source = Source::Unmodelled;
-        self.doubt.get_or_insert(input.edge);
+        let edge = input.edge;
+        self.doubt.get_or_insert(edge);
     }
 
     fn question(&self, input: InputId, asked: Asked) -> Question {

@@ -37,15 +37,17 @@ impl Context {
     }
 
     /// Runs a check within the steps and the interrupt flag of `limits`, and charges its work
-    /// to this thread. The answer is undefined only if Z3 has given up by itself.
+    /// to this thread, at the cost `unit` for each resource.
+    /// The answer is undefined only if Z3 has given up by itself.
     pub(crate) fn metered(
         &self,
         counter: &ResourceCounter,
+        unit: Cost,
         limits: &Limits,
         check: impl FnOnce() -> Z3_lbool,
     ) -> Result<Z3_lbool, Error> {
         let steps = limits.steps.unwrap_or(Steps::MAX);
-        let limit = steps.count().div_ceil(Cost::Z3_RESOURCE.of(1).count()).max(1);
+        let limit = steps.count().div_ceil(unit.of(1).count()).max(1);
         self.limit_resources(u32::try_from(limit).unwrap_or(NO_LIMIT));
         let answer = match &limits.interrupt {
             Some(flag) => self.watchdog.guard(flag, check),
@@ -60,7 +62,7 @@ impl Context {
         let count = self.resource_count(&counter.idle_solver)?;
         let used = count.wrapping_sub(counter.charged.replace(count));
         steps::charge(Cost::Z3_CHECK, 1);
-        steps::charge(Cost::Z3_RESOURCE, used as usize);
+        steps::charge(unit, used as usize);
         if answer != Z3_L_UNDEF && failure.is_ok() {
             Ok(answer)
         } else if limits.interrupted() {

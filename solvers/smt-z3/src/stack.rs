@@ -6,6 +6,7 @@ use indexmap::IndexSet;
 use rustc_hash::{FxBuildHasher, FxHashMap};
 use smt::solver::{Core, Limits};
 use smt::{Error, Sort, Term, TermId, Terms};
+use steps::Cost;
 use z3::ast::{Ast, Bool};
 use z3_sys::*;
 
@@ -226,7 +227,9 @@ impl AssertionStack {
         // SAFETY: the solver and the assumptions are alive.
         let check =
             || unsafe { Z3_solver_check_assumptions(c, solver, asts.len() as u32, asts.as_ptr()) };
-        match context.metered(&self.resources, limits, check)? {
+        let unit =
+            if self.translator.has_floats() { Cost::Z3_FLOAT_RESOURCE } else { Cost::Z3_RESOURCE };
+        match context.metered(&self.resources, unit, limits, check)? {
             // SAFETY: the solver is alive.
             Z3_L_TRUE => unsafe { context.own(Z3_solver_get_model(c, solver)) }.map(Answer::Sat),
             Z3_L_FALSE => {

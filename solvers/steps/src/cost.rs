@@ -106,6 +106,9 @@ impl Cost {
     pub const Z3_CHECK: Self = Self(400_000);
     /// A unit of Z3's own count of resources.
     pub const Z3_RESOURCE: Self = Self(230);
+    /// The same in a query about floating-point numbers. Z3 5.3 counts little of the work of bit-blasting
+    /// their circuits.
+    pub const Z3_FLOAT_RESOURCE: Self = Self(1_500);
     /// Compiling an edge for the interpreter.
     pub const COMPILED_EDGE: Self = Self(500);
     /// An instruction of the interpreter.
@@ -126,6 +129,8 @@ impl Cost {
     pub const OBJECT_STEP: Self = Self(180);
     /// A decision in the exploration of schedules.
     pub const SCHEDULING_DECISION: Self = Self(6_000);
+    /// Copying an input of an execution with threads.
+    pub const COPIED_INPUT: Self = Self(60);
     /// Hashing a value of a state with threads.
     pub const FINGERPRINT: Self = Self(72);
 

@@ -166,7 +166,7 @@ options! {
     "execution.memory" in Interpreter,
     execution_memory: ByteSize = "1GB";
     /// The directory into which `cpa-verify` writes SMT queries, one file per solver.
-    "solver.queryFolder" in Run,
+    "solver.queryFolder" in QueryLog,
     query_folder: Option<String> = "none";
     /// The SMT encoding of machine integers. `integer` falls back to bit-vectors for programs that
     /// it cannot represent exactly.

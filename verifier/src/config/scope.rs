@@ -14,6 +14,7 @@ pub(super) enum Scope {
     Run,
     Schedule,
     Slicing,
+    QueryLog,
     Randomness,
     Analysis,
     LoopAbstraction,
@@ -48,6 +49,7 @@ impl Scope {
             Self::Schedule => config.restart.is_none(),
             Self::Slicing => !config.needs_loop_sites(),
             Self::Randomness => config.is_portfolio() || uses(Self::Fuzzer),
+            Self::QueryLog => config.is_portfolio() || config.loop_abstraction || uses(Self::Smt),
             Self::Analysis => !config.is_portfolio(),
             Self::LoopAbstraction => !config.is_portfolio() && config.loop_abstraction,
             Self::AbstractInterpretation => runs(Technique::AbstractInterpretation),
@@ -84,6 +86,7 @@ impl fmt::Display for Scope {
                 return write!(f, "the {name} analysis, such as --preset {name}");
             }
             Self::Randomness => ("a portfolio or the fuzzer", "execution"),
+            Self::QueryLog => ("a portfolio or an analysis with path formulas", "predicate"),
             Self::Analysis => ("a single analysis", "predicate"),
             Self::LoopAbstraction => ("loop abstraction", "bmc-la"),
             Self::AbstractInterpretation => ("abstract interpretation", "absint"),

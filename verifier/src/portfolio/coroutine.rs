@@ -5,6 +5,7 @@
 //! check of its budget after the end of the quantum, or earlier if it has an [`Event`] to report.
 
 use std::cell::Cell;
+use std::collections::BTreeSet;
 use std::io;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
@@ -12,6 +13,7 @@ use std::sync::{Arc, OnceLock};
 use std::thread::{Builder, JoinHandle};
 use std::time::Duration;
 
+use cfa::NodeId;
 use cpa_core::{CancelToken, Convergence, Counterexample, Invariants, Outcome, Verdict};
 use smt::solver::ThreadClock;
 use steps::{Steps, Stopwatch};
@@ -24,7 +26,11 @@ pub(super) enum Event {
     /// It has nothing to report but its steps and its facts.
     Progress,
     /// A confirmed violation, after which the stage goes on.
-    Violation(Outcome),
+    Violation {
+        outcome: Outcome,
+        /// The targets that are no longer of interest.
+        dropped: BTreeSet<NodeId>,
+    },
     /// A counterexample of the slice could not be reproduced on the original program.
     Spurious,
     /// It has published the result of a pass of abstract interpretation.
@@ -41,7 +47,7 @@ impl Event {
     /// The confirmed counterexample that it reports, if any.
     pub(super) fn violation(&self) -> Option<&Counterexample> {
         let outcome = match self {
-            Event::Violation(outcome) => outcome,
+            Event::Violation { outcome, .. } => outcome,
             Event::Ended(Ok((report, _))) => report.outcome.as_ref()?,
             Event::Progress | Event::Spurious | Event::PassResult { .. } | Event::Ended(Err(_)) => {
                 return None;

@@ -18,11 +18,14 @@ use crate::domains::memory;
 use crate::run::targets;
 use crate::schedule::Stage;
 use crate::search::Run;
-use crate::{Activity, Error};
+use crate::{Activity, Error, Verifier};
 
 impl Run<'_> {
-    /// Makes a stage the resident one. It starts with its first time slice.
+    /// Makes a stage the resident one, unless there is one. It starts with its first time slice.
     pub(crate) fn make_resident(&mut self, stage: Stage) {
+        if self.resident.is_some() {
+            return;
+        }
         let mut facts = self.facts.clone();
         if !memory::is_selected(&stage.config) {
             facts =
@@ -62,19 +65,24 @@ impl Run<'_> {
         cx: &Cx,
         passes: RangeInclusive<usize>,
     ) -> Result<(), Error> {
-        if self.resident.is_none() {
-            self.make_resident(Stage::of_passes(passes.start() - 1)?);
-        }
+        self.make_resident(Stage::of_passes(passes.start() - 1)?);
         self.run_resident(cx, *passes.end())
     }
 
     /// Ends the resident stage, if there is one.
     pub(crate) fn stop_resident(&mut self) {
-        let Some(coroutine) = self.resident.take().and_then(|runner| runner.coroutine) else {
-            return;
-        };
+        if let Some(runner) = self.resident.take() {
+            runner.stop(self.verifier);
+        }
+    }
+}
+
+impl Runner {
+    /// Ends a stage that no portfolio has.
+    pub(crate) fn stop(self, verifier: &Verifier) {
+        let Some(coroutine) = self.coroutine else { return };
         let thread = coroutine.retire();
-        if self.verifier.shutdown_grace.is_none() {
+        if verifier.shutdown_grace.is_none() {
             thread.join().expect("workers catch panics");
         }
     }

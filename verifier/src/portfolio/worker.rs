@@ -238,7 +238,7 @@ impl Worker {
         self.problem.test_proofs(cx, self.program(), run)
     }
 
-    /// Confirms and reports a violation, and drops its targets. Breaks with the outcome of the stage
+    /// Confirms and reports a violation. Breaks with the outcome of the stage
     /// if that is to end.
     fn publish(&self, cx: &Cx, yielder: &Yielder, outcome: Outcome) -> ControlFlow<Outcome> {
         let Verdict::False(run) = outcome.verdict() else { return ControlFlow::Break(outcome) };
@@ -262,8 +262,7 @@ impl Worker {
         if wanted.is_empty() {
             return ControlFlow::Break(outcome);
         }
-        problem.facts.drop_targets(dropped);
-        yielder.pause(Event::Violation(outcome));
+        yielder.pause(Event::Violation { outcome, dropped });
         ControlFlow::Continue(())
     }
 }

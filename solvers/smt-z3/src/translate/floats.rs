@@ -145,6 +145,11 @@ impl Translator {
         Ok(fits.ite(&value, &indefinite).into())
     }
 
+    /// Whether it has translated an operation on floating-point numbers.
+    pub(crate) fn has_floats(&self) -> bool {
+        !self.templates.is_empty() || !self.floats.is_empty()
+    }
+
     /// Instantiates the bit-vector circuit of an operation with result sort `sort`.
     fn circuit(
         &mut self,
