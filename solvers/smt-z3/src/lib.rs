@@ -61,8 +61,6 @@
 //! 0.8 ms, and a small scoped check 0.06 ms (integers) to 0.27 ms (32 bits).
 #![allow(unsafe_code)]
 
-#[cfg(test)]
-mod api_tests;
 mod config;
 mod context;
 mod model;

@@ -3,8 +3,7 @@
 
 use smt::solver::{CheckResult, Limits, Solver};
 use smt::{BvBin, BvCmp, Sort, TermId, Terms};
-
-use crate::{Z3Config, Z3Logic, Z3Solver};
+use smt_z3::{Z3Config, Z3Logic, Z3Solver};
 
 /// A conjunction that needs much memory as a circuit: products of 128 bits.
 fn large(terms: &mut Terms) -> TermId {
