@@ -26,8 +26,7 @@ pub struct Z3Solver {
     errors: Vec<Option<Error>>,
     /// The component to rebuild before the next check.
     stale: Stale,
-    /// How often the solver was rebuilt after it failed or was interrupted.
-    pub(crate) rebuilds: u64,
+    rebuilds: u64,
 }
 
 #[derive(Copy, Clone, Eq, PartialEq, Ord, PartialOrd)]
@@ -78,6 +77,11 @@ impl Z3Solver {
         let Err(error) = result else { return };
         self.stale = self.stale.max(Stale::after(&error));
         self.errors.last_mut().expect("the outermost scope is never closed").get_or_insert(error);
+    }
+
+    /// How often the solver was rebuilt after it failed or was interrupted.
+    pub fn rebuilds(&self) -> u64 {
+        self.rebuilds
     }
 
     /// Replaces the stale component and replays the assertions.

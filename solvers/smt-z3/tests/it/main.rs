@@ -44,7 +44,7 @@ fn running_out_of_memory_yields_unknown() {
                 // Earlier assertions still hold.
                 assert!(solver.check(&mut terms, &[], &limits).is_sat());
                 assert!(solver.check(&mut terms, &[not_b], &limits).is_unsat());
-                assert!(solver.rebuilds >= 1);
+                assert!(solver.rebuilds() >= 1);
             }
         }
     }
