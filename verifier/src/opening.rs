@@ -20,6 +20,7 @@ use steps::Steps;
 
 use crate::decisions::under_assumptions;
 use crate::features::{Feature, MANY_OPERATIONS};
+use crate::portfolio::Fallback;
 use crate::schedule::{Opening, Stage, Turn};
 use crate::search::Run;
 use crate::{Activity, Alarm, AlarmCause, Error, SearchReport};
@@ -65,22 +66,6 @@ pub(crate) struct Passes<'a> {
     /// Whether the slice for most of the open checks is [large](Feature::Large). Until there is one,
     /// whether the program is.
     pub(crate) is_large: bool,
-    fallback: Fallback,
-}
-
-/// The state of the stage that searches a program which is too large for the others.
-#[derive(Clone, Copy)]
-enum Fallback {
-    /// It has searched so many times, and more time may let it find something.
-    Ready(u32),
-    /// It has ended, or has ceased to make progress.
-    Stuck,
-}
-
-impl Default for Fallback {
-    fn default() -> Self {
-        Self::Ready(0)
-    }
 }
 
 impl Run<'_> {
@@ -121,7 +106,9 @@ impl Run<'_> {
         self.read_passes();
         self.passes.awaited = 0;
         self.search_to_the_end(cx, Some(opening))?;
-        self.search_set_aside(cx, opening)
+        self.search_set_aside(cx, opening)?;
+        self.stop_fallback();
+        Ok(())
     }
 
     /// In a run that resumes, gives the checks that it has set aside a short search. An edit anywhere may have
@@ -346,16 +333,11 @@ impl Run<'_> {
         self.wants_more_steps = true;
         let is_fallback = |stage: &&Stage| Some(&stage.name) == opening.fallback.as_ref();
         let stage = self.schedule.stages.iter().find(is_fallback).map(Stage::to_completion);
-        let stop = match (cx.check(), stage, self.passes.fallback) {
+        let stop = match (cx.check(), stage, &self.fallback) {
             (Err(stop), ..) => stop,
             (Ok(()), None, _) | (Ok(()), _, Fallback::Stuck) => Stop::ShareUsed,
-            (Ok(()), Some(mut stage), Fallback::Ready(earlier)) => {
-                // With the same seed it would only repeat its runs.
-                stage.config.execution_seed = stage.config.execution_seed.wrapping_add(earlier);
-                let may_go_on = self.search_with(cx, stage)?;
-                self.passes.fallback =
-                    if may_go_on { Fallback::Ready(earlier + 1) } else { Fallback::Stuck };
-                return Ok(());
+            (Ok(()), Some(stage), Fallback::NotStarted | Fallback::Paused(_)) => {
+                return self.search_with_fallback(cx, stage);
             }
         };
         let mut open = self.pending();

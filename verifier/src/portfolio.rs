@@ -10,9 +10,11 @@
 //! number of cores changes the wall time and nothing else.
 //!
 //! A violation drops the targets of its check: incremental engines go on, and each other stage starts
-//! again at its next turn. The stages end with the portfolio, except for the [resident] one.
+//! again at its next turn. The stages end with the portfolio, except for the [resident] one and the
+//! [fallback].
 
 mod coroutine;
+mod fallback;
 mod policy;
 mod possible;
 mod problem;
@@ -30,6 +32,7 @@ use cpa_core::{Assurance, Cx, Facts, Invariants, Outcome, Reason, Stop, Verdict}
 use steps::Steps;
 
 use self::coroutine::{Coroutine, Event, Quantum};
+pub(crate) use self::fallback::Fallback;
 use self::policy::Account;
 use self::possible::Collected;
 pub(crate) use self::problem::Problem;
@@ -99,6 +102,14 @@ impl Runner {
         Self { stage, report, ..Self::default() }
     }
 
+    /// Takes the stage out of its portfolio, which keeps the report with `stop` as the reason.
+    fn take(&mut self, stop: Stop) -> Self {
+        let mut taken = std::mem::replace(self, Self::new(self.stage.clone()));
+        std::mem::swap(&mut taken.report, &mut self.report);
+        self.report.outcome = Some(Outcome::unknown(Reason::Stopped(stop)));
+        taken
+    }
+
     fn is_resident(&self) -> bool {
         self.own_problem.is_some()
     }
@@ -130,8 +141,8 @@ pub(crate) struct Portfolio<'a, 'd> {
     /// The number of closed targets when proofs were last collected.
     closed: usize,
     collected: Collected,
-    /// Whether it may end in favour of a smaller slice.
-    may_slice: bool,
+    /// Whether its only stage is the [fallback]. It then does not end in favour of a smaller slice.
+    is_fallback: bool,
     /// When to slice for the open checks, as the sum of the stages' steps.
     slice_at: Option<Steps>,
     /// The number of passes after which it ends, if the resident stage runs alone.
@@ -155,7 +166,7 @@ impl<'a, 'd> Portfolio<'a, 'd> {
             memory: memory_used().unwrap_or(0),
             closed: 0,
             collected: Collected::default(),
-            may_slice: true,
+            is_fallback: false,
             slice_at: None,
             goal: None,
             ending: None,
@@ -164,15 +175,11 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         }
     }
 
-    /// The same for a program that takes too long to slice.
-    pub(crate) fn without_slicing(self) -> Self {
-        Self { may_slice: false, ..self }
-    }
-
     /// Runs the stages, and records each violation and each proof as it is found.
     pub(crate) fn run(mut self, cx: &Cx) -> Result<(SearchReport, Ending), Error> {
         let scheduled = self.schedule(cx);
         let stop = cx.check().err().unwrap_or(Stop::Cancelled);
+        self.suspend_fallback(&stop);
         self.shut_down(&stop);
         self.hand_over(stop);
         scheduled?;
@@ -249,11 +256,13 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         let (stack, is_alone) = (stack_size(self.runners.len()), self.runners.len() == 1);
         let runner = &mut self.runners[index];
         let has_all_cores = runner.is_resident() || is_alone && runner.stage.time_slice.is_none();
+        // The fallback outlasts the share of this search.
+        let allowance = if self.is_fallback { Steps::MAX } else { cx.allowance() };
         let worker = Worker {
             is_resident: runner.is_resident(),
             wanted: if runner.is_resident() { self.run.wanted.clone() } else { Wanted::default() },
             cores: if has_all_cores { self.cores } else { 1 },
-            max_steps: runner.stage.max_steps().min(cx.allowance()),
+            max_steps: runner.stage.max_steps().min(allowance),
             stage: runner.stage.clone(),
             problem: runner.own_problem.as_ref().unwrap_or(&self.problem).for_stage(),
             verifier: self.run.verifier.clone(),
@@ -374,7 +383,7 @@ impl<'a, 'd> Portfolio<'a, 'd> {
                 self.restart_stages(index);
                 self.accounts[index].prolong_slice();
                 let steps = self.steps();
-                self.slice_at = self.may_slice.then(|| steps + steps.max(SLICING_DELAY));
+                self.slice_at = (!self.is_fallback).then(|| steps + steps.max(SLICING_DELAY));
             }
             Event::Progress | Event::Violation { .. } => {}
             Event::Spurious => _ = self.ending.get_or_insert(Ending::Spurious),

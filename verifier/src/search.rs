@@ -24,7 +24,7 @@ use crate::decisions::{Decisions, under_assumptions};
 use crate::features::Feature;
 use crate::incremental::Expectations;
 use crate::opening::Passes;
-use crate::portfolio::{Ending, Portfolio, Problem, Runner};
+use crate::portfolio::{Ending, Fallback, Portfolio, Problem, Runner};
 use crate::resources::{Meter, trim_heap};
 use crate::run::targets;
 use crate::schedule::{Opening, Schedule, Stage};
@@ -81,6 +81,7 @@ pub(crate) struct Run<'a> {
     pub(crate) passes: Passes<'a>,
     /// The resident stage, while no portfolio has it.
     pub(crate) resident: Option<Runner>,
+    pub(crate) fallback: Fallback,
     /// Whether a search of the current epoch has lacked steps.
     pub(crate) wants_more_steps: bool,
     /// The dead checks that follow no check which may fail.
@@ -114,6 +115,7 @@ impl<'a> Run<'a> {
             wanted: Wanted { all_passes: true, invariants: verifier.invariants, line: None },
             passes: Passes::default(),
             resident: None,
+            fallback: Fallback::default(),
             wants_more_steps: false,
             unreachable: BTreeSet::new(),
             obstructed: None,
@@ -359,9 +361,8 @@ impl<'a> Run<'a> {
         Ok((outcome, ending))
     }
 
-    /// Searches the open checks with one stage, on the program as it is. Returns whether the stage was
-    /// cut short while it could still find something.
-    pub(crate) fn search_with(&mut self, cx: &Cx, stage: Stage) -> Result<bool, Error> {
+    /// Searches the open checks with the fallback stage, on the program as it is.
+    pub(crate) fn search_with_fallback(&mut self, cx: &Cx, stage: Stage) -> Result<(), Error> {
         let (program, mut open) = (self.program(), self.searchable());
         let problem = Problem::new(
             self.loaded,
@@ -372,8 +373,7 @@ impl<'a> Run<'a> {
             self.verifier.until,
         );
         self.verifier.observer.begins(Activity::Search);
-        let (mut report, _) =
-            Portfolio::new(self, problem, vec![stage]).without_slicing().run(cx)?;
+        let (mut report, _) = Portfolio::of_fallback(self, problem, stage).run(cx)?;
         report.outcome = under_assumptions(&program.checked, report.outcome);
         open.retain(|check| !self.decisions.is_settled(check));
         if let Verdict::Unknown(_) = report.outcome.verdict()
@@ -381,10 +381,8 @@ impl<'a> Run<'a> {
         {
             self.decisions.report(&open, &report.outcome);
         }
-        let may_go_on = cx.check().is_err()
-            && report.stages.iter().all(|stage| stage.convergence != Convergence::Diverging);
         self.add_search(report);
-        Ok(may_go_on)
+        Ok(())
     }
 
     /// Records a search that has ended.

@@ -11,7 +11,7 @@ use std::thread;
 
 use algo_absint::{PassResult, Reachable};
 use cfa::NodeId;
-use cpa_core::{Cx, Outcome, Reason, Stop};
+use cpa_core::{Cx, Stop};
 
 use super::{Ending, Portfolio, Problem, Runner};
 use crate::domains::memory;
@@ -136,9 +136,6 @@ impl Portfolio<'_, '_> {
             self.run.schedule.stages.retain(|stage| stage.name != runner.stage.name);
             return;
         }
-        let mut resident = std::mem::replace(runner, Runner::new(runner.stage.clone()));
-        std::mem::swap(&mut resident.report, &mut runner.report);
-        runner.report.outcome = Some(Outcome::unknown(Reason::Stopped(stop)));
-        self.run.resident = Some(resident);
+        self.run.resident = Some(runner.take(stop));
     }
 }
