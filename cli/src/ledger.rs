@@ -37,6 +37,7 @@ pub(crate) struct Explanation {
 const MAX_DRAFTS: usize = 24;
 
 /// Where a check is in the user's text.
+#[derive(Clone)]
 struct Site {
     source: Excerpt,
     function: Option<cfa::FunctionKey>,
@@ -74,10 +75,14 @@ impl Ledger {
             source: sources.excerpt(check.span),
             function: sources.function_at(check.span).map(|func| checked.function_key(func)),
         };
+        // An access has several checks.
+        let sites = checks
+            .chunk_by(|one, other| one.span == other.span)
+            .flat_map(|same| std::iter::repeat_n(site(&same[0]), same.len()));
         let cancelled = Arc::new(Outcome::unknown(Reason::Stopped(Stop::Cancelled)));
         Self {
             loaded: loaded.clone(),
-            sites: checks.iter().map(site).collect(),
+            sites: sites.collect(),
             outcomes: checks.iter().map(|check| (check.id, cancelled.clone())).collect(),
             checks: checks.into(),
             unreachable: BTreeSet::new(),

@@ -182,17 +182,40 @@ pub(crate) fn bound_reservations() {
     // `multi-threading`, and takes another size from the environment only.
     // SAFETY: both strings are NUL-terminated, and no other thread can be reading the environment.
     unsafe { libc::setenv(c"OXIDD_STACK_SIZE".as_ptr(), c"1048576".as_ptr(), 0) };
+    set_free_memory(FreeMemory::Returned);
+    #[cfg(all(target_os = "linux", target_env = "gnu"))]
+    if let Some(bytes) = address_space_limit() {
+        // Each arena reserves 64 MiB at a time.
+        set_allocator(libc::M_ARENA_MAX, (bytes / (1024 * MIB)).clamp(1, 16));
+    }
+}
+
+/// What the allocator does with large blocks that are freed.
+#[derive(Clone, Copy)]
+pub(crate) enum FreeMemory {
+    /// For loading: each pass needs tables like those of the one before, and new pages cost page faults.
+    Kept,
+    /// For analyses: tables that grow would leave holes in the arena of their stage, which no other
+    /// stage can use.
+    Returned,
+}
+
+/// Sets the policy of the allocator from now on.
+pub(crate) fn set_free_memory(policy: FreeMemory) {
     #[cfg(all(target_os = "linux", target_env = "gnu"))]
     {
-        // SAFETY: `mallopt` only sets a parameter, under the allocator's own lock.
-        let set = |parameter, value: u64| unsafe { libc::mallopt(parameter, value as libc::c_int) };
-        // Otherwise glibc raises these two whenever a large block is freed, up to 32 and 64 MiB. Tables
-        // that grow then leave holes in the arena of their stage, which no other stage can use.
-        set(libc::M_MMAP_THRESHOLD, MIB / 4);
-        set(libc::M_TRIM_THRESHOLD, MIB);
-        if let Some(bytes) = address_space_limit() {
-            // Each arena reserves 64 MiB at a time.
-            set(libc::M_ARENA_MAX, (bytes / (1024 * MIB)).clamp(1, 16));
-        }
+        let (mapped_from, trimmed_from) = match policy {
+            FreeMemory::Kept => (32 * MIB, 128 * MIB),
+            FreeMemory::Returned => (MIB / 4, MIB),
+        };
+        set_allocator(libc::M_MMAP_THRESHOLD, mapped_from);
+        set_allocator(libc::M_TRIM_THRESHOLD, trimmed_from);
     }
+}
+
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+#[allow(unsafe_code)]
+fn set_allocator(parameter: libc::c_int, value: u64) {
+    // SAFETY: `mallopt` only sets a parameter, under the allocator's own lock.
+    unsafe { libc::mallopt(parameter, value as libc::c_int) };
 }

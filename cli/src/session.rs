@@ -25,7 +25,7 @@ use crate::args::{Args, Dump, DumpFormat, SourceLine};
 use crate::entry::{Caller, Entry};
 use crate::input::{self, Input, Purpose};
 use crate::ledger::{Ledger, is_cancelled};
-use crate::limits::{Deadline, Limits};
+use crate::limits::{Deadline, FreeMemory, Limits, set_free_memory};
 use crate::monitor::{Monitor, Observed};
 use crate::results::Results;
 use crate::timeline::{Phase, Timeline};
@@ -126,7 +126,10 @@ impl Session {
             marks_restrictions: !needs_all && args.input.spec.is_none(),
             ..input.options.clone()
         };
-        let loaded = &match self.load(&options, kept)? {
+        set_free_memory(FreeMemory::Kept);
+        let loaded = self.load(&options, kept);
+        set_free_memory(FreeMemory::Returned);
+        let loaded = &match loaded? {
             ControlFlow::Continue(loaded) => loaded,
             ControlFlow::Break(text) => return Ok(Some(Reply::Text(text))),
         };

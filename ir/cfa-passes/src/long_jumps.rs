@@ -463,10 +463,13 @@ struct Exits {
 impl Exits {
     /// Continues a jump that has left the call on an edge.
     fn unwind_after(&self, module: &mut Module, call: usize) {
-        Builder::after(module, call, |code| {
-            let origin = code.module.read(self.unwinding.origin);
-            code.when(origin, |code| self.unwind(code));
-        });
+        let start = module.graph.node(module.func_of(call), false);
+        let edge = &mut module.graph.edges[call];
+        let (next, span) = (std::mem::replace(&mut edge.dst, start), edge.span);
+        let origin = module.read(self.unwinding.origin);
+        let code = &mut Builder::new(module, start, span);
+        code.branch(origin, next);
+        self.unwind(code);
     }
 
     /// Continues a jump: it lands in the current function or leaves it. What follows is unreachable.

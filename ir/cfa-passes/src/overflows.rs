@@ -4,10 +4,9 @@
 //! Demand-driven constant propagation finds those overflows. No proof depends on its result: a guard
 //! that it misses ends the executions, and the checks after it are blocked.
 
+use cfa::builder::Adjacency;
 use cfa::objects::Check;
-use cfa::{
-    Edge, ExprId, ExprKind, Exprs, Fault, FuncId, Module, NodeId, ObjectOp, Op, Scope, VarId,
-};
+use cfa::{ExprId, ExprKind, Exprs, Fault, FuncId, Module, NodeId, ObjectOp, Op, Scope, VarId};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 /// The most locations that are visited for one guard.
@@ -45,7 +44,7 @@ struct Constants<'m> {
     /// The module's expressions, and those that folding adds.
     exprs: Exprs,
     /// The reachable edges into each location.
-    entering: FxHashMap<NodeId, Vec<&'m Edge>>,
+    entering: Adjacency,
     /// The reachable calls of each function: their locations and arguments.
     calls: FxHashMap<FuncId, Vec<(NodeId, &'m [ExprId])>>,
     /// The queries in progress. One that depends on itself has no constant result.
@@ -55,17 +54,17 @@ struct Constants<'m> {
 
 impl<'m> Constants<'m> {
     fn new(module: &'m Module, reachable: &[usize]) -> Self {
+        let ends = reachable.iter().map(|&at| (module.graph.edges[at].dst.index(), at));
         let mut constants = Self {
             module,
             exprs: module.exprs.clone(),
-            entering: FxHashMap::default(),
+            entering: Adjacency::with_items(module.graph.len(), ends),
             calls: FxHashMap::default(),
             active: FxHashSet::default(),
             steps_left: 0,
         };
         for &at in reachable {
             let edge = &module.graph.edges[at];
-            constants.entering.entry(edge.dst).or_default().push(edge);
             if let Op::Call { callee, args, .. } = &edge.op {
                 constants.calls.entry(*callee).or_default().push((edge.src, args.as_slice()));
             }
@@ -145,7 +144,8 @@ impl<'m> Constants<'m> {
             if node == module.start {
                 return None;
             }
-            for edge in self.entering.get(&node).into_iter().flatten() {
+            for &at in self.entering.of(node.index()) {
+                let edge = &module.graph.edges[at as usize];
                 match edge.op {
                     Op::Assign { var: assigned, value } if assigned == var => {
                         found.push((value, edge.src));

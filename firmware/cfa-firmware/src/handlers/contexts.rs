@@ -64,6 +64,13 @@ impl Dispatcher {
         Self::new(module, self.func, self.is_unmasked, handlers)
     }
 
+    /// The same function, for a point at which, of the masks for all handlers, only `masks` are worth a
+    /// test. The function itself tests all of them.
+    pub(crate) fn testing(self, module: &mut Module, masks: &[VarId]) -> Self {
+        let is_unmasked = module.are_zero(masks);
+        Self::new(module, self.func, is_unmasked, self.handlers)
+    }
+
     fn new(
         module: &mut Module,
         func: FuncId,
@@ -82,6 +89,9 @@ impl Dispatcher {
     /// Calls it if it is active. With that test in the caller, no summary of the function has to
     /// tell masked states from others.
     pub(crate) fn emit(&self, code: &mut Builder<'_>) {
+        if code.module.exprs.as_truth(self.is_active) == Some(true) {
+            return code.emit(self.call());
+        }
         if self.handlers.len() <= MAX_TESTED_HANDLERS {
             return code.when(self.is_active, |code| code.emit(self.call()));
         }

@@ -55,6 +55,8 @@ pub(crate) struct Masks {
     /// Those that hold back even an NMI: the number of unfinished atomic operations, and whether a
     /// `longjmp` is in progress.
     pub(crate) operations: Vec<VarId>,
+    /// The mask that is set while a `longjmp` is in progress.
+    pub(crate) jump: Option<VarId>,
     /// Those for all maskable handlers, among them the ones above.
     pub(crate) global: Vec<VarId>,
     /// Whether some handler is not maskable.
@@ -130,6 +132,7 @@ impl Masks {
         let mut masks = Self {
             processor,
             operations,
+            jump,
             global,
             has_unmaskable: interrupts.handlers.iter().any(|(_, handler)| handler.is_unmaskable),
             sources: Vec::new(),

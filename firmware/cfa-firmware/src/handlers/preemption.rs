@@ -75,17 +75,24 @@ pub(crate) fn insert(
     let is_unmasked = |code: &mut Builder<'_>, _: &[ExprId]| {
         dispatcher_in(code.module.graph.func(code.current)).is_active
     };
+    // Then only the models of the library have atomic operations, and no code of the user runs within one.
+    let has_only_signals = annotations.interrupts.handlers.is_empty()
+        && annotations.interrupts.atomic.is_empty()
+        && masks.global == masks.operations;
     for (at, surveyed) in select(&survey, module, host, is_point, is_unmasked) {
         let func = module.func_of(at);
         let own = conflicts.step(surveyed);
         let is_for_all =
             annotations.interrupts.signals.is_some() || conflicts.concerns_all(surveyed, &own);
-        let dispatcher = &dispatcher_in(func)
+        let mut dispatcher = dispatcher_in(func)
             .for_handlers(module, |it| is_for_all || conflicts.concerns(it, surveyed, &own));
+        if has_only_signals && !module.is_model(func) {
+            dispatcher = dispatcher.testing(module, masks.jump.as_slice());
+        }
         Builder::after(module, at, |code| dispatcher.emit(code));
         if !module.is_model(func) {
             let width = access_bits(module, at, &annotations.interrupts);
-            split(module, at, dispatcher, width, conflicts.is_sole_writer(surveyed));
+            split(module, at, &dispatcher, width, conflicts.is_sole_writer(surveyed));
         }
     }
     if let Some(mask) = masks.set_in_handlers(module).filter(|_| nesting.is_none()) {

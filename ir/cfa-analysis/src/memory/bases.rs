@@ -10,6 +10,7 @@ use cfa::builder::Adjacency;
 use cfa::ids::{ExprId, FuncId, NodeId, ObjectId, VarId};
 use cfa::ir::{BinOp, Edge, ExprKind, Function, HavocOrigin, Op, Scope};
 use cfa::{PointerExpr, components};
+use fixedbitset::FixedBitSet;
 use petgraph::unionfind::UnionFind;
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -71,7 +72,7 @@ impl<'m> Bases<'m> {
             }
         }
         for (at, edge) in edges {
-            let of_edge = if repeated.contains(at) { Origin::Several } else { Origin::Edge(*at) };
+            let of_edge = if repeated.contains(*at) { Origin::Several } else { Origin::Edge(*at) };
             match &edge.op {
                 Op::Assign { var, value } => match base(input, found, *value) {
                     Base::Nothing => {}
@@ -226,7 +227,7 @@ fn base(input: &Input<'_>, found: &mut PointsTo<'_>, mut id: ExprId) -> Base {
 /// the callee. A function with one call site returns there; one with several loops back to its
 /// entry. A repetition within one activation closes a cycle directly, and one across activations
 /// does so by induction over the call chain.
-pub(super) fn repeated(edges: &[(usize, &Edge)], calls: Option<&[Function]>) -> FxHashSet<usize> {
+pub(super) fn repeated(edges: &[(usize, &Edge)], calls: Option<&[Function]>) -> FixedBitSet {
     let mut arcs: Vec<(NodeId, NodeId)> =
         edges.iter().map(|(_, edge)| (edge.src, edge.dst)).collect();
     let mut call_of: FxHashMap<FuncId, Vec<&Edge>> = FxHashMap::default();
@@ -245,5 +246,6 @@ pub(super) fn repeated(edges: &[(usize, &Edge)], calls: Option<&[Function]>) -> 
         Adjacency::with_items(count, arcs.iter().map(|(from, to)| (from.index(), to.index())));
     let component = components(count, |node, at| Some(*successors.of(node).get(at)? as usize));
     let on_cycle = |edge: &Edge| component[edge.src.index()] == component[edge.dst.index()];
-    edges.iter().filter(|(_, edge)| on_cycle(edge)).map(|(at, _)| *at).collect()
+    // From the last edge on, the set grows only once.
+    edges.iter().rev().filter(|(_, edge)| on_cycle(edge)).map(|(at, _)| *at).collect()
 }

@@ -4,6 +4,7 @@
 use std::cell::LazyCell;
 
 use cfa::ir::{AllocKind, Op, Scope};
+use fixedbitset::FixedBitSet;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::Input;
@@ -30,8 +31,10 @@ pub(super) fn members(input: &Input<'_>, found: &mut PointsTo<'_>) -> FxHashMap<
     let edges = &input.edges;
     let mut members: FxHashMap<usize, Members> = FxHashMap::default();
     let repeated = LazyCell::new(|| repeated(edges, Some(&input.module.funcs)));
-    let reentered: LazyCell<FxHashSet<_>, _> = LazyCell::new(|| {
-        edges.iter().filter(|(at, _)| repeated.contains(at)).map(|(_, edge)| edge.src).collect()
+    let reentered = LazyCell::new(|| {
+        let mut nodes = FixedBitSet::with_capacity(input.module.graph.len());
+        nodes.extend(repeated.ones().map(|at| input.module.graph.edges[at].src.index()));
+        nodes
     });
     for (at, object) in input.module.objects.iter().enumerate() {
         let class = members.entry(found.classes.find(at)).or_default();
@@ -41,7 +44,7 @@ pub(super) fn members(input: &Input<'_>, found: &mut PointsTo<'_>) -> FxHashMap<
             class.on_stack = true;
             class.moves |= input.module.funcs[func.index()]
                 .body
-                .is_some_and(|body| reentered.contains(&body.entry));
+                .is_some_and(|body| reentered.contains(body.entry.index()));
         }
     }
     for literal in &input.environment.literals {
@@ -50,7 +53,7 @@ pub(super) fn members(input: &Input<'_>, found: &mut PointsTo<'_>) -> FxHashMap<
     for (at, edge) in edges {
         if let (Op::Alloc { kind, size, .. }, Some(class)) = (&edge.op, found.allocated_by(*at)) {
             let class = members.entry(class).or_default();
-            class.several |= !class.sizes.is_empty() || repeated.contains(at);
+            class.several |= !class.sizes.is_empty() || repeated.contains(*at);
             class.sizes.insert(input.module.exprs.as_const(*size));
             // The C library frees objects of its own, such as streams.
             class.freed |= edge.span.file as usize >= input.module.library;

@@ -24,7 +24,7 @@ mod worklist;
 use std::sync::Arc;
 
 use cfa::pointees::{PointeeId, Pointees};
-use cfa::{ExprId, FuncId, Module, ObjectId};
+use cfa::{ExprId, FuncId, Module, ObjectId, Op};
 
 pub use callbacks::nodes_called_by;
 pub use object_set::ObjectSet;
@@ -73,6 +73,9 @@ struct Input<'m> {
     environment: &'m Environment,
     /// The reachable edges with their indices.
     edges: Vec<(usize, &'m cfa::Edge)>,
+    /// The edges that may change points-to sets: no skips, and of the assumptions with one condition only
+    /// the first. The analysis is flow-insensitive, so the others would add nothing.
+    constraints: Vec<(usize, &'m cfa::Edge)>,
     /// The indices of the edges that execute before the entry function.
     startup: rustc_hash::FxHashSet<usize>,
     pointer_bits: u32,
@@ -81,10 +84,19 @@ struct Input<'m> {
 impl<'m> Input<'m> {
     fn new(module: &'m Module, environment: &'m Environment) -> Self {
         let edges = module.reachable_edges().into_iter().map(|at| (at, &module.graph.edges[at]));
+        let edges = Vec::from_iter(edges);
+        let mut conditions = fixedbitset::FixedBitSet::with_capacity(module.exprs.len());
+        let constraints = edges.iter().copied().filter(|(_, edge)| match &edge.op {
+            Op::Skip => false,
+            Op::Assume { cond, .. } => !conditions.put(cond.index()),
+            Op::Call { args, result, .. } => !args.is_empty() || result.is_some(),
+            _ => true,
+        });
         Self {
             module,
             environment,
-            edges: edges.collect(),
+            constraints: constraints.collect(),
+            edges,
             startup: module.startup_edges().into_iter().collect(),
             pointer_bits: module.machine.pointer_bits,
         }

@@ -96,7 +96,7 @@ impl<'p> PointsTo<'p> {
     fn unsolved(input: &'p Input<'p>, copiers: Vec<FuncId>) -> Self {
         let module = input.module;
         let (mut classes, mut sites) = (declared_classes(input), FxHashMap::default());
-        for &(at, edge) in &input.edges {
+        for &(at, edge) in &input.constraints {
             if let Op::Alloc { kind, .. } = edge.op {
                 let usual = match kind {
                     AllocKind::Heap => {
@@ -122,7 +122,7 @@ impl<'p> PointsTo<'p> {
             guesses: FxHashMap::default(),
             input,
             copiers,
-            worklist: Worklist::new(input.edges.len(), module.vars.len(), classes.len()),
+            worklist: Worklist::new(input.constraints.len(), module.vars.len(), classes.len()),
             has_grown: false,
             classes: Classes::new(classes),
             values: vec![Value::default(); module.vars.len()],
@@ -148,7 +148,7 @@ impl<'p> PointsTo<'p> {
     fn solve(&mut self) -> bool {
         for _ in 0..MAX_ITERATIONS {
             while let Some(position) = self.worklist.next_in_round() {
-                let (at, edge) = self.input.edges[position];
+                let (at, edge) = self.input.constraints[position];
                 self.edge(at, &edge.op);
                 self.propagate_changes();
             }
@@ -279,7 +279,11 @@ impl<'p> PointsTo<'p> {
 
     /// The class of which an expression may be an address.
     pub(super) fn pointed(&mut self, addr: ExprId) -> Option<usize> {
-        self.value(addr).class.map(|class| self.classes.find(class))
+        match self.input.module.exprs.get(addr).kind {
+            // The conditions of guards are large, and no truth value is an address.
+            ExprKind::Cmp(..) | ExprKind::Not(_) | ExprKind::And(..) | ExprKind::Or(..) => None,
+            _ => self.value(addr).class.map(|class| self.classes.find(class)),
+        }
     }
 
     /// Whether an expression is a pointer, possibly converted to an integer.

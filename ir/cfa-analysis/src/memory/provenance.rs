@@ -182,6 +182,9 @@ impl Provenance {
         edges: &[usize],
         startup: &FxHashSet<usize>,
     ) {
+        let moves_data =
+            |&at: &usize| !matches!(module.graph.edges[at].op, Op::Skip | Op::Assume { .. });
+        let edges = &Vec::from_iter(edges.iter().copied().filter(moves_data));
         let earlier = std::mem::replace(self, Self::with_objects(module, edges, startup));
         if earlier.objects.len() == self.objects.len() && earlier.sites == self.sites {
             (self.vars, self.regions) = (earlier.vars, earlier.regions);

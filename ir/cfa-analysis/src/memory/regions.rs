@@ -60,7 +60,7 @@ pub fn partition(module: &Module, environment: &Environment) -> Option<Partition
     let bases = Bases::new(input, found);
     result.placement = placement::dependences(input, found, &bases);
     result.fresh = bases.fresh(input, found);
-    for &(at, edge) in &input.edges {
+    for &(at, edge) in &input.constraints {
         if let Some(&ObjectOp::Check(Check::SameObject([left, right]))) = edge.op.as_object()
             && bases.same_object(input, found, left, right)
         {
@@ -98,7 +98,7 @@ fn unknown_accesses(input: &Input<'_>, found: &mut PointsTo<'_>) -> Vec<UnknownA
         return unknown;
     }
     let mut of_class: FxHashMap<Option<usize>, Arc<[_]>> = FxHashMap::default();
-    for &(at, edge) in &input.edges {
+    for &(at, edge) in &input.constraints {
         if let Op::Load { addr, .. } | Op::Store { addr, .. } | Op::Zero { addr, .. } = edge.op {
             let class = found.target(addr).class;
             if found.is_unknown(addr) || input.environment.isolated && class.is_none() {
@@ -217,7 +217,7 @@ impl Partition {
 
     fn use_one_region(&mut self, input: &Input<'_>, found: &mut PointsTo<'_>) {
         self.regions[0].objects = (0..input.module.objects.len()).map(ObjectId::new).collect();
-        for &(at, edge) in &input.edges {
+        for &(at, edge) in &input.constraints {
             if accessed_pointer(&edge.op).is_some() {
                 self.of_edges.insert(at, vec![RegionId::SHARED]);
             }
@@ -245,7 +245,7 @@ impl Partition {
             fields.objects.entry(root).or_default().push(object);
             roots.push(root);
         }
-        roots.extend(input.edges.iter().filter_map(|&(at, _)| found.allocated_by(at)));
+        roots.extend(input.constraints.iter().filter_map(|&(at, _)| found.allocated_by(at)));
         let mut seen = FxHashSet::from_iter(fields.shared.iter().copied());
         for root in roots.into_iter().filter(|&root| seen.insert(root)) {
             let class = found.classes.get(root);
@@ -255,7 +255,7 @@ impl Partition {
                 }
             }
         }
-        for &(at, edge) in &input.edges {
+        for &(at, edge) in &input.constraints {
             if let Some(regions) = self.regions_of(&mut fields, found, at, &edge.op) {
                 self.of_edges.insert(at, regions);
             }
@@ -263,7 +263,7 @@ impl Partition {
         for (at, region) in self.of_objects.iter_mut().enumerate() {
             *region = fields.first_region(found.classes.find(at));
         }
-        for &(at, _) in &input.edges {
+        for &(at, _) in &input.constraints {
             if let Some(root) = found.allocated_by(at) {
                 self.of_edges.insert(at, vec![fields.first_region(root)]);
             }
@@ -318,7 +318,7 @@ fn is_valid_store(input: &Input<'_>, edge: usize, addr: ExprId, bits: u32) -> bo
 fn zeroed_classes(input: &Input<'_>, found: &PointsTo<'_>) -> FxHashSet<usize> {
     let Module { exprs, objects, .. } = input.module;
     let (mut cleared, mut zeroings) = (vec![false; objects.len()], FxHashSet::default());
-    for &(at, edge) in &input.edges {
+    for &(at, edge) in &input.constraints {
         let Op::Zero { addr, size, .. } = edge.op else { continue };
         if let ExprKind::Var(var) = exprs.get(addr).kind {
             zeroings.insert((edge.src, var));
@@ -331,7 +331,7 @@ fn zeroed_classes(input: &Input<'_>, found: &PointsTo<'_>) -> FxHashSet<usize> {
     for at in (0..objects.len()).filter(|&at| !cleared[at]) {
         zeroed.remove(&found.classes.find(at));
     }
-    for &(at, edge) in &input.edges {
+    for &(at, edge) in &input.constraints {
         if let (&Op::Alloc { var, .. }, Some(class)) = (&edge.op, found.allocated_by(at))
             && !zeroings.contains(&(edge.dst, var))
         {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Guards of accesses and deallocations.
 
+use cfa::ir::ShortList;
 use cfa::lvalues::lvalue_span;
 use cfa::objects::Check;
 use cfa::{BinOp, CmpOp, ExprId, Fault, ObjectOp, Op, Operands, Span};
@@ -109,18 +110,24 @@ impl Instrumenter {
         }
     }
 
-    /// Guards against an object of the `live` kind whose table entry has become `dead`.
-    fn fail_if_dead(&mut self, access: &Access, [live, dead]: [Tag; 2], fault: Fault) {
-        let tagged = self.provenance.tagged(live);
-        let is_mortal = |&object: &usize| self.may_die.contains(object);
-        let Some(object) = access.pointer.targets.among(tagged).find(is_mortal) else { return };
-        let table = self.table(object, Field::Tag);
-        let (load, state) = self.load(access.edge, table, access.base, TAG);
-        self.before(access.edge, load);
-        let is_dynamic = self.module.exprs.outside(access.tag, 0, Tag::Declared as i128);
-        let is_dead = self.module.exprs.equals(state, dead as i128);
-        let cond = self.module.exprs.and(is_dynamic, is_dead);
-        self.fail_if(access, cond, fault);
+    /// Guards against an object of one of the `live` kinds whose table entry has become `dead`.
+    fn fail_if_dead(&mut self, access: &Access, live: &[Tag], dead: Tag, fault: Fault) {
+        let mut tables = ShortList::new();
+        for &tag in live {
+            let tagged = self.provenance.tagged(tag);
+            let is_mortal = |&object: &usize| self.may_die.contains(object);
+            let mortal = access.pointer.targets.among(tagged).find(is_mortal);
+            tables.extend(mortal.map(|object| self.table(object, Field::Tag)));
+        }
+        tables.dedup();
+        for table in tables {
+            let (load, state) = self.load(access.edge, table, access.base, TAG);
+            self.before(access.edge, load);
+            let is_dynamic = self.module.exprs.outside(access.tag, 0, Tag::Declared as i128);
+            let is_dead = self.module.exprs.equals(state, dead as i128);
+            let cond = self.module.exprs.and(is_dynamic, is_dead);
+            self.fail_if(access, cond, fault);
+        }
     }
 
     fn guard_access(&mut self, at: usize, address: ExprId, bytes: ExprId, write: bool) {
@@ -135,10 +142,9 @@ impl Instrumenter {
         self.fail_if(access, null, Fault::NullDereference);
         self.fail_if(access, invalid, Fault::InvalidPointer);
         self.fail_if(access, unknown, Fault::UnknownPointer);
-        for live in [Tag::Heap, Tag::Stream, Tag::Library, Tag::ReadOnly] {
-            self.fail_if_dead(access, [live, Tag::Freed], Fault::UseAfterFree);
-        }
-        self.fail_if_dead(access, [Tag::Stack, Tag::OutOfScope], Fault::UseAfterScope);
+        let freeable = [Tag::Heap, Tag::Stream, Tag::Library, Tag::ReadOnly];
+        self.fail_if_dead(access, &freeable, Tag::Freed, Fault::UseAfterFree);
+        self.fail_if_dead(access, &[Tag::Stack], Tag::OutOfScope, Fault::UseAfterScope);
 
         let (offset, size) = (self.offset(address), self.metadata(address, Field::Size));
         let exprs = &mut self.module.exprs;
@@ -187,7 +193,7 @@ impl Instrumenter {
             [Tag::Unknown, Tag::Invalid, Tag::Heap].map(|tag| self.has_tag(access, tag));
         let cond = self.module.exprs.and(unknown, address);
         self.fail_if(access, cond, Fault::UnknownPointer);
-        self.fail_if_dead(access, [Tag::Heap, Tag::Freed], Fault::DoubleFree);
+        self.fail_if_dead(access, &[Tag::Heap], Tag::Freed, Fault::DoubleFree);
 
         let offset = self.offset(address);
         let exprs = &mut self.module.exprs;
