@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --preset bmc-sat --apply-loop-contracts
+// run: --preset bmc-sat --apply-loop-contracts --steplimit 1G
 // output: write outside a frame
 #include <assert.h>
 #include <signal.h>

@@ -1,5 +1,5 @@
 // expect: FALSE
-// run: --enforce-contract shift --function shift
+// run: --enforce-contract shift --function shift --steplimit 800M
 // output: the postcondition does not hold
 // Copying upwards overwrites each element before it is read.
 void shift(int *v)

@@ -15,12 +15,16 @@ use cpa_core::{Cx, Engine, Verdict};
 
 /// Whether summaries prove that `reach_error` is not called.
 fn proved(text: &str) -> bool {
+    proved_within(&mut Cx::unlimited(), text)
+}
+
+fn proved_within(cx: &mut Cx, text: &str) -> bool {
     let source = Source { name: "t.c".into(), text: text.into() };
     let program =
         load(&[source], &Options::default()).unwrap_or_else(|error| panic!("{error}\n{text}"));
     let targets = program.targets(&Property::default_errors());
     let mut summaries = Summaries::new(Arc::new(program), targets);
-    match summaries.run(&mut Cx::unlimited()).verdict() {
+    match summaries.run(cx).verdict() {
         Verdict::True => true,
         Verdict::Unknown(_) => false,
         Verdict::False(_) => panic!("summaries refute nothing"),

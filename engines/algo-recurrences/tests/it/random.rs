@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
 
-use crate::proved;
+use crate::proved_within;
 
 /// The number of elements of each array.
 const LENGTH: usize = 16;
@@ -427,6 +427,9 @@ fn reachable_errors_are_not_excluded_in_the_heap() {
 }
 
 fn reachable_errors_are_not_excluded(heap: bool) {
+    let proved = |text: &str| {
+        proved_within(&mut cpa_core::Cx::unlimited().share(steps::Steps::giga(1)), text)
+    };
     let programs = std::env::var("CPA_RANDOM_PROGRAMS")
         .ok()
         .and_then(|number| number.parse().ok())
