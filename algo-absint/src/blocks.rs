@@ -220,6 +220,7 @@ impl Functions {
         }
         let mut body = ordered(Body { func, blocks, exit });
         add_liveness(cfg, &mut body);
+        keep_returns_apart(cfg, &mut body);
         body
     }
 }
@@ -277,6 +278,23 @@ fn ordered(Body { func, mut blocks, exit }: Body) -> Body {
     Body { func, blocks, exit: exit.map(|exit| positions[exit]) }
 }
 
+fn ends_lifetime(op: &Op) -> bool {
+    matches!(op.as_object(), Some(ObjectOp::StorageDead(_)))
+}
+
+/// States are not joined at the exit, and so neither where the returns meet to end the objects of the frame.
+fn keep_returns_apart(cfg: &Cfg, body: &mut Body) {
+    let Some(exit) = body.exit else { return };
+    for block in body.blocks.iter_mut().filter(|block| block.successors[..] == [exit]) {
+        let mut ops = block.edges.iter().map(|&at| &cfg.edge(at).op);
+        if ops.next().is_some_and(ends_lifetime)
+            && ops.all(|op| ends_lifetime(op) || *op == Op::Skip)
+        {
+            block.is_join = false;
+        }
+    }
+}
+
 /// Propagates each use backwards to the definitions that reach it.
 fn add_liveness(cfg: &Cfg, body: &mut Body) {
     let mut predecessors = vec![Vec::new(); body.blocks.len()];
@@ -294,6 +312,10 @@ fn add_liveness(cfg: &Cfg, body: &mut Body) {
         for op in
             block.edges.iter().chain(block.branch.iter().flatten()).map(|&at| &cfg.edge(at).op)
         {
+            if ends_lifetime(op) {
+                // It names a slot without reading it. A domain that needs the value keeps it.
+                continue;
+            }
             operands(op).into_iter().for_each(|expr| read(&defined, expr));
             if !matches!(op.as_object(), Some(ObjectOp::When(..) | ObjectOp::UnlessSameObject(..)))
             {

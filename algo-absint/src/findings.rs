@@ -20,13 +20,15 @@ use crate::erased::{AnyDomain, Arguments, State};
 use crate::self_check::Induction;
 
 /// A check that is not proved.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, Debug)]
 pub struct Alarm {
     /// Why the proof failed.
     pub cause: Cause,
     /// What holds at the check, as a phrase such as "offset in [0, 67], 4 bytes, object `out` of 64
     /// bytes". Empty if nothing is known.
     pub known: String,
+    /// The same as numbers.
+    pub values: Known,
     /// The store, call or release at which the analysis has lost what the check needs.
     pub origin: Option<Span>,
     /// If its function is so small that each call was analysed apart, all calls that may be executed.
@@ -45,12 +47,21 @@ pub struct CallStatus {
 impl Alarm {
     /// An alarm about which nothing more is known.
     pub fn new(cause: Cause) -> Self {
-        Self { cause, known: String::new(), origin: None, calls: Vec::new() }
+        Self {
+            cause,
+            known: String::new(),
+            values: Known::Nothing,
+            origin: None,
+            calls: Vec::new(),
+        }
     }
 
     /// The alarm of a check that has two guards which are not proved.
     #[must_use]
     pub fn with(mut self, other: &Self) -> Self {
+        if !matches!(other.values, Known::Nothing) {
+            self.values = self.values.join(other.values);
+        }
         if !self.calls.iter().map(|call| call.span).eq(other.calls.iter().map(|call| call.span)) {
             self.calls.clear();
         }
@@ -86,7 +97,12 @@ impl Raised {
             _ => self.store,
         };
         let origin = origin.map(span).filter(|&span| checked.is_users(span));
-        Alarm { known: describe(self.known, checked), origin, ..Alarm::new(self.cause) }
+        Alarm {
+            known: describe(self.known, checked),
+            values: self.known,
+            origin,
+            ..Alarm::new(self.cause)
+        }
     }
 }
 

@@ -64,4 +64,4 @@ pub use cpa_core::domain::Cause;
 pub use engine::{AbstractInterpreter, INVARIANT_PASS, PassResult, Wanted};
 pub use findings::{Alarm, CallStatus, Visit};
 pub use reachable::{Feasible, Reachable};
-pub use self_check::{SelfCheck, Tested};
+pub use self_check::{SelfCheck, Tested, spot_check};

@@ -5,11 +5,13 @@
 //! |---|---|
 //! | `induction` | loop invariants are inductive; summaries cover their calls and respect their frames |
 //! | `runs` | concrete runs stay within the states and alarms of the pass |
+//! | `spot_check` | a few short runs fail no proved check; it is cheap enough to precede each TRUE |
 //!
 //! These tests can refute an analysis, but do not prove it right.
 
 mod induction;
 mod runs;
+mod spot_check;
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -22,6 +24,7 @@ use rustc_hash::FxHashSet;
 
 pub(crate) use self::induction::Induction;
 pub(crate) use self::runs::Claims;
+pub use self::spot_check::spot_check;
 
 /// The most steps of one run, and of all runs together.
 const STEPS_PER_RUN: u64 = 100_000;
@@ -70,7 +73,7 @@ impl SelfCheck {
             for _ in 0..STEPS_PER_RUN {
                 points.insert(execution.node());
                 steps += 1;
-                if matches!(execution.step(), Advance::Failed(_) | Advance::Ended) {
+                if matches!(execution.step(), Advance::Failed(..) | Advance::Ended) {
                     break;
                 }
             }

@@ -45,6 +45,8 @@ pub enum Category {
     PointerArithmetic,
     /// Accesses through misaligned pointers.
     Alignment,
+    /// Reads of a `_Bool` whose byte is neither 0 nor 1.
+    Bool,
     /// Calls of CBMC's primitives, such as `__CPROVER_r_ok`, for a pointer that is neither null nor valid.
     PointerPrimitive,
     /// Heap objects that are not freed when the program ends, even if they are still reachable.
@@ -59,7 +61,7 @@ pub enum Category {
 
 impl Category {
     /// All categories with their names on the command line.
-    pub const ALL: [(Self, &str); 19] = [
+    pub const ALL: [(Self, &str); 20] = [
         (Self::Assertions, "assertions"),
         (Self::Memory, "memory"),
         (Self::Overflow, "overflow"),
@@ -74,6 +76,7 @@ impl Category {
         (Self::Nan, "nan"),
         (Self::PointerArithmetic, "pointer-arithmetic"),
         (Self::Alignment, "alignment"),
+        (Self::Bool, "bool"),
         (Self::PointerPrimitive, "pointer-primitive"),
         (Self::Cleanup, "cleanup"),
         (Self::Termination, "termination"),
@@ -176,6 +179,7 @@ faults! {
     ArrayLength: Memory, "array-length", 131, "invalid length of a variable-length array";
     OverlappingCopy: Memory, "overlapping-copy", 475, "copy between overlapping objects";
     Precondition: Memory, "precondition", 628, "invalid argument of a library function";
+    ForbiddenNull: Memory, "forbidden-null", 476, "null pointer that the declaration of a function forbids";
     IncompatibleCall: Memory, "incompatible-call", 686, "call of a function through an incompatible type";
     IncompatibleObject: Memory, "incompatible-object", 843, "use of an object declared with an incompatible type";
     SignedOverflow: Overflow, "signed-overflow", 190, "signed integer overflow";
@@ -195,6 +199,7 @@ faults! {
     NotANumber: Nan, "not-a-number", 682, "floating-point operation whose result is not a number";
     PointerLeavesObject: PointerArithmetic, "pointer-leaves-object", 823, "pointer arithmetic that leaves its object";
     MisalignedAccess: Alignment, "misaligned-access", 758, "access through a misaligned pointer";
+    InvalidBool: Bool, "invalid-bool", 758, "_Bool that is neither 0 nor 1";
     InvalidPrimitive: PointerPrimitive, "invalid-primitive", 824, "pointer primitive whose operand is neither null nor valid";
     NonTermination: Termination, "non-termination", 835, "loop or recursion that does not end";
     NoProgress: Termination, "no-progress", 835, "iteration that a guessed ranking function does not allow";

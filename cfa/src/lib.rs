@@ -89,8 +89,8 @@ pub use libc::{
 pub use location::Location;
 pub use loops::{Loop, Loops};
 pub use machine_model::{
-    Architecture, BitFields, CLibrary, Compiler, Dialect, Extent, MARGIN, MachineModel, Packing,
-    ZeroedPadding,
+    Architecture, BitFields, CLibrary, Compiler, Dialect, Extent, FlexibleArrays, MARGIN,
+    MachineModel, Packing, ZeroedPadding,
 };
 pub use marks::{Mark, cut_edges};
 pub use numeric::{Congruence, floats};

@@ -364,6 +364,8 @@ pub struct Dialect {
     pub standard: u32,
     /// The padding that options ask to be zeroed; see [`Dialect::zeroed_padding`].
     pub requested_padding: ZeroedPadding,
+    /// The arrays that may be longer than declared.
+    pub flexible_arrays: FlexibleArrays,
     /// Whether this is a default, because no compiler was asked.
     pub is_assumed: bool,
 }
@@ -401,6 +403,33 @@ impl Dialect {
     }
 }
 
+/// Which arrays at the end of a structure count as flexible array members: the levels 0 to 3 of
+/// `-fstrict-flex-arrays` and of the attribute `strict_flex_array`.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
+pub enum FlexibleArrays {
+    /// Arrays of any length.
+    AnyLength,
+    /// `[]`, `[0]` and `[1]`.
+    #[default]
+    ZeroOrOne,
+    /// `[]` and `[0]`.
+    Zero,
+    /// Only `[]`.
+    Incomplete,
+}
+
+impl FlexibleArrays {
+    /// Whether an array of this declared length is flexible.
+    pub fn include(self, length: u64) -> bool {
+        match self {
+            Self::AnyLength => true,
+            Self::ZeroOrOne => length <= 1,
+            Self::Zero => length == 0,
+            Self::Incomplete => false,
+        }
+    }
+}
+
 /// That of gcc 12.
 impl Default for Dialect {
     fn default() -> Self {
@@ -409,6 +438,7 @@ impl Default for Dialect {
             version: 12,
             standard: 201_710,
             requested_padding: ZeroedPadding::Standard,
+            flexible_arrays: FlexibleArrays::default(),
             is_assumed: true,
         }
     }

@@ -81,8 +81,8 @@ pub enum ObjectOp {
     },
     /// Starts a lifetime of a local object.
     StorageLive(ObjectId),
-    /// Ends the lifetime of the local object at this address, if it has started. A return ends those
-    /// of all objects of its function.
+    /// Ends the lifetime of the local object at this address, if it has started. For the variable of an
+    /// allocation on the stack, it ends all objects that this activation has allocated into the variable.
     StorageDead(ExprId),
     /// Ends the lifetime of a stream, or of [storage of the library](crate::AllocKind::Library).
     Close(ExprId),

@@ -321,7 +321,7 @@ pub(crate) struct InputArgs {
     pub(crate) spec: Option<PathBuf>,
     /// What to check, separated by commas: assertions, memory, overflow, division, shift, data-race,
     /// deadlock (these seven by default), leaks, uninitialized, unsigned-overflow, conversion, cast,
-    /// float-overflow, nan, pointer-arithmetic, alignment, pointer-primitive, cleanup, termination; also
+    /// float-overflow, nan, pointer-arithmetic, alignment, bool, pointer-primitive, cleanup, termination; also
     /// `default`, and `all` for all but the last two.
     #[arg(long, value_name = "LIST", value_delimiter = ',', conflicts_with = "spec")]
     #[arg(value_parser = categories, help_heading = "What to check")]

@@ -56,12 +56,12 @@ causes! {
         "test the pointer, or initialise it in the harness. If allocations cannot fail, pass \
          --no-malloc-may-fail.";
     RANGE: "range", "an index, offset or operand is not bounded tightly enough",
-        "compare the range with what the code relies on. Test the bound in the code, or state it \
-         with cpa_assume (see --print-header) if the callers guarantee it. --unwind N searches \
+        "compare the range with what the code relies on. Test the bound in the code, or assert it \
+         where it is established, which leaves one line to review. --unwind N searches \
          the short executions for a counterexample.";
     REACHABLE: "reachable", "an assertion or error call is not excluded",
-        "verify its function alone with --function NAME, or state the precondition that it \
-         relies on with cpa_assume (see --print-header).";
+        "verify its function alone with --function NAME, or assert the precondition that it \
+         relies on in its callers.";
     NO_RANKING: "no-ranking", "a loop or recursion is not shown to end",
         "look for an iteration that makes no progress, or a counter that may wrap around. With \
          --checks default,termination, a proof may rely on the other checks. A clause \

@@ -101,7 +101,7 @@ struct NativeRun {
     status: Option<ExitStatus>,
     /// Its standard error.
     messages: String,
-    /// The compiler and the emulator.
+    /// The compiler, the emulator, and the functions that the harness simulates.
     how: String,
 }
 
@@ -135,6 +135,10 @@ fn execute(
         command = Command::new(&emulator);
         command.arg(&executable);
         how += &format!(", under {emulator}");
+    }
+    if !harness.simulated.is_empty() {
+        let names = Vec::from_iter(harness.simulated.iter().map(|name| format!("'{name}'")));
+        how += &format!("; the environment is simulated for {}", names.join(", "));
     }
     command.current_dir(&folder.0);
     command.args((0..harness.arguments).map(|_| "")).env("MALLOC_PERTURB_", "255");

@@ -219,14 +219,19 @@ fn supervise(session: &Arc<Session>) -> Result<i32, Failure> {
 fn exit_code_of(args: &Args, summary: &Summary) -> i32 {
     let severity = match &summary.change {
         Some(change) => change.severity,
-        None => summary.findings().iter().map(|(_, finding)| finding.severity).max(),
+        None => {
+            let findings = summary.findings().into_iter().map(|(_, finding)| finding);
+            findings.filter(|it| it.review.is_none()).map(|it| it.severity).max()
+        }
     };
     let is_open = summary.verdict != VerdictLine::True;
     let is_strict = args.exit_code_verdict && is_open || summary.change.is_some();
     match severity {
         // The rules of the competition count any other code as a failure of the tool.
         Some(Severity::Violated) if is_strict || args.input.spec.is_none() => EXIT_VIOLATED.into(),
-        Some(Severity::Open | Severity::Suspect) if is_strict => EXIT_OPEN.into(),
+        Some(Severity::Blocked | Severity::Open | Severity::Suspect) if is_strict => {
+            EXIT_OPEN.into()
+        }
         _ => 0,
     }
 }

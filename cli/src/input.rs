@@ -109,6 +109,12 @@ impl Input {
                 .assumptions
                 .insert("'inline' and integer constants mean the same in C90 as in C11".into());
         }
+        let mut levels = units.iter().map(|unit| unit.compiler.flexible_arrays);
+        let flexible_arrays = levels.clone().min().unwrap_or_default();
+        if levels.any(|level| level != flexible_arrays) {
+            let text = "the lowest level of -fstrict-flex-arrays among the files applies to all";
+            remarks.assumptions.insert(text.into());
+        }
         let firmware =
             args.firmware.resolve(target.machine, &units[0].compiler, table, &entry, &texts)?;
         let mut options = Options {
@@ -116,7 +122,7 @@ impl Input {
             initialised_statics: args.nondet_static_exclude.clone(),
             links_as_goto_cc: args.link_as_goto_cc,
             machine: target.machine,
-            dialect,
+            dialect: cfa::Dialect { flexible_arrays, ..dialect },
             entry,
             undefined_functions: match args.undefined_functions {
                 None if args.spec.is_some() => UndefinedFunctions::Competition,
@@ -386,7 +392,8 @@ impl Input {
 
     /// A module that has just been loaded, with the assumptions of the input.
     pub(crate) fn with_assumptions(&self, loaded: Loaded) -> Loaded {
-        loaded.assuming(self.remarks.assumptions.iter().cloned())
+        let stated = crate::stated_assumptions::list(loaded.checked());
+        loaded.assuming(self.remarks.assumptions.iter().cloned().chain(stated))
     }
 
     /// What the user is told about how the input was read.

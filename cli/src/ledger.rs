@@ -2,7 +2,7 @@
 //! The outcomes of the checks so far, from which a result can be printed at any time.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use cfa_c::Loaded;
@@ -11,12 +11,12 @@ use cpa_core::{
 };
 use itertools::Itertools;
 use report::checks::{Call, Cause, CheckResult, Doubt, Status};
-use report::identity::Identities;
+use report::identity::{Identities, count_shadowed};
 use report::reviewed::Comments;
 use report::source::{Excerpt, SourceMap};
 use report::summary::{CoveredLine, Draft, Summary};
 use report::violation::Violation;
-use verifier::{Alarm, CallStatus, Outlook, PossibleViolation, Reachable};
+use verifier::{Alarm, CallStatus, DeadCode, Outlook, PossibleViolation, Reachable};
 
 use crate::causes::{self, cause};
 use crate::efforts::Efforts;
@@ -51,7 +51,7 @@ pub(crate) struct Ledger {
     sites: Arc<[Site]>,
     /// One for each check; a cancellation until it gets another.
     pub(crate) outcomes: BTreeMap<CheckId, Arc<Outcome>>,
-    pub(crate) unreachable: BTreeSet<CheckId>,
+    pub(crate) dead: BTreeMap<CheckId, DeadCode>,
     pub(crate) reachable: Option<Reachable>,
     pub(crate) alarms: BTreeMap<CheckId, Alarm>,
     pub(crate) possible: BTreeMap<CheckId, Arc<PossibleViolation>>,
@@ -85,7 +85,7 @@ impl Ledger {
             sites: sites.collect(),
             outcomes: checks.iter().map(|check| (check.id, cancelled.clone())).collect(),
             checks: checks.into(),
-            unreachable: BTreeSet::new(),
+            dead: BTreeMap::new(),
             reachable: None,
             alarms: BTreeMap::new(),
             possible: BTreeMap::new(),
@@ -241,8 +241,11 @@ impl Ledger {
             findings: Vec::new(),
             accepted_because: None,
             status: match self.verdict(check.id) {
-                Verdict::True if self.unreachable.contains(&check.id) => Status::Unreachable,
-                Verdict::True => Status::Proved,
+                Verdict::True => match self.dead.get(&check.id) {
+                    Some(DeadCode::Unreachable) => Status::Unreachable,
+                    Some(DeadCode::IfChecksHold) => Status::Dead,
+                    None => Status::Proved,
+                },
                 Verdict::False(_) if self.is_confirmed_natively(check.id) => {
                     Status::Violated(self.describe_possible(&sources, check))
                 }
@@ -273,13 +276,15 @@ impl Ledger {
         });
         let mut results = Vec::from_iter(results);
         self.identify(&sources, &mut results);
-        summary.warnings.extend(self.reviews.apply(&mut results));
+        self.reviews.apply(&mut results, &mut summary);
+        count_shadowed(&mut results);
         summary.set_checks(results);
         summary.drafts = self.drafts(&summary.checks);
         let distinct = self.outcomes.values().unique_by(|outcome| Arc::as_ptr(outcome));
         let assumptions = distinct.flat_map(|outcome| outcome.assumptions());
         let assumptions = assumptions.chain(&checked.assumptions).unique();
         summary.assumptions = assumptions.sorted().cloned().collect();
+        summary.stated_assumptions = crate::stated_assumptions::list(checked);
         if let Some(run) = self.checks.iter().find_map(|check| self.counterexample(check.id)) {
             let program = self.loaded.program();
             summary.verdict = input.violated(program, run.end(program));
@@ -295,7 +300,8 @@ impl Ledger {
         for (check, result) in self.checks.iter().zip(results) {
             let calls = self.alarms.get(&check.id).into_iter().flat_map(|alarm| &alarm.calls);
             let calls = Vec::from_iter(calls.filter(|it| !it.is_proved).map(|call| call.span));
-            result.findings = identities.findings(check.span, result, &calls);
+            let values = self.alarms.get(&check.id).map(|alarm| alarm.values);
+            result.findings = identities.findings(check.span, result, &calls, values);
             if let (Status::Violated(violation), [_, _, ..]) = (&mut result.status, &calls[..]) {
                 let mut others = Vec::from_iter(calls.iter().map(|&span| sources.excerpt(span)));
                 others.retain(|call| violation.related.iter().all(|(known, _)| known != call));

@@ -17,6 +17,7 @@
 //! | `session` | one invocation, from the input to the summary |
 //! | `monitor`, `progress`, `queries` | the observer: status line, graphs, SMT logs |
 //! | `ledger` | the outcomes of the checks so far |
+//! | `stated_assumptions` | the assumptions outside the harness |
 //! | `causes`, `timeline` | why checks are open and what to do next; where the time went |
 //! | `results`, `output`, `dump`, `explain` | printed results and output files |
 //! | `confirm`, `validate` | native execution of counterexamples; witness validation |
@@ -45,6 +46,7 @@ mod queries;
 mod results;
 mod session;
 mod since;
+mod stated_assumptions;
 mod timeline;
 mod vacuity;
 mod validate;

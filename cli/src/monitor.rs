@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The observer of a run: keeps the ledger, the timeline, the status line and the views of stages.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -88,12 +88,12 @@ impl Observer for Monitor {
 
     fn interpreted(
         &self,
-        unreachable: &BTreeSet<CheckId>,
+        dead: &BTreeMap<CheckId, verifier::DeadCode>,
         alarms: &BTreeMap<CheckId, Alarm>,
         facts: &Facts,
     ) {
         self.record(|ledger| {
-            ledger.unreachable = unreachable.clone();
+            ledger.dead = dead.clone();
             ledger.alarms = alarms.clone();
             ledger.facts = facts.clone();
         });

@@ -200,6 +200,7 @@ impl Session {
             config: self.limits.remaining(&self.config, self.output_time()),
             until: Until::FirstViolation,
             invariants: false,
+            finds_dead_code: false,
             shutdown_grace: Some(Duration::ZERO),
             observer: self.monitor.clone(),
             self_check: self.self_check.get().cloned(),
@@ -269,11 +270,9 @@ impl Session {
     pub(crate) fn close_ledger(&self, verification: Option<&mut Verification>) -> Option<Ledger> {
         let mut ledger = self.monitor.ledger();
         let ledger = ledger.as_mut().filter(|ledger| !ledger.is_closed)?;
-        if let Some(Verification { checks, unreachable, reachable, alarms, facts, .. }) =
-            verification
-        {
+        if let Some(Verification { checks, dead, reachable, alarms, facts, .. }) = verification {
             ledger.record(checks.iter().map(|(&id, outcome)| (id, outcome)));
-            ledger.unreachable = std::mem::take(unreachable);
+            ledger.dead = std::mem::take(dead);
             ledger.reachable = reachable.take();
             ledger.alarms = std::mem::take(alarms);
             ledger.facts = facts.clone();
@@ -362,6 +361,8 @@ impl Session {
             verifier.shutdown_grace = Some(STATISTICS_GRACE);
         }
         verifier.until = self.until();
+        let shows_proofs = args.json || args.report.is_some() || args.verbose;
+        verifier.finds_dead_code = shows_proofs && verifier.until == Until::AllDecided;
         let mut verification = verifier.verify(loaded, &checks, &self.cancel)?;
         let Some(ledger) = self.close_ledger(Some(&mut verification)) else { return Ok(None) };
         let log = verification.searches.iter().flat_map(|search| search.log.clone()).collect();

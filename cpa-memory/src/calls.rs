@@ -53,7 +53,7 @@ impl MemoryDomain {
 
     /// The state after a call, from that at the exit of the function.
     pub(crate) fn leave(&self, mut state: State, func: FuncId, result: Option<VarId>) -> State {
-        self.end_locals(func, &mut state);
+        self.forget_locals(func, &mut state);
         let frame = state.scopes.pop().unwrap_or_default();
         if let Some(result) = result {
             let value = self.cfg().func(func).ret.and_then(|ret| frame.get(ret).copied());
@@ -63,12 +63,9 @@ impl MemoryDomain {
         state
     }
 
-    /// Ends the lifetimes of the objects and variables of a function, unless that has been done.
-    fn end_locals(&self, func: FuncId, state: &mut State) {
+    /// Forgets the declared objects and the variables of a function, except for its result.
+    fn forget_locals(&self, func: FuncId, state: &mut State) {
         let (tables, result) = (&self.context.tables, self.cfg().func(func).ret);
-        for &var in &tables.stack_pointers[func.index()] {
-            state.leave_scope(&self.context, var, tables.calls.is_recursive(func));
-        }
         state.frame_mut().retain(|var, _| Some(var) == result);
         for &object in &tables.locals[func.index()] {
             state.memory.remove(object);
@@ -155,7 +152,7 @@ impl Summaries for MemoryDomain {
     }
 
     fn end_body(&mut self, func: FuncId, exits: &mut Vec<State>) {
-        exits.iter_mut().for_each(|exit| self.end_locals(func, exit));
+        exits.iter_mut().for_each(|exit| self.forget_locals(func, exit));
         // No caller can see these objects: a function that declares any is not recursive.
         for object in &self.context.tables.locals[func.index()] {
             self.context.footprint.get_mut().objects.swap_remove(object);

@@ -141,11 +141,10 @@ impl Domain for MemoryDomain {
         });
     }
 
-    fn forget_dead(&self, state: &mut State, func: FuncId, live: &[VarId]) {
-        // Those are needed to end the lifetimes of their objects.
-        let stack_pointers = &self.context.tables.stack_pointers[func.index()];
-        let is_needed = |var| live.binary_search(&var).is_ok() || stack_pointers.contains(&var);
-        state.frame_mut().retain(|var, _| is_needed(var));
+    fn forget_dead(&self, state: &mut State, _: FuncId, live: &[VarId]) {
+        // A slot tells the object of this activation from those of its callers.
+        let is_slot = |var| !self.context.tables.slots.allocations(var).is_empty();
+        state.frame_mut().retain(|var, _| live.binary_search(&var).is_ok() || is_slot(var));
     }
 }
 

@@ -31,7 +31,8 @@ impl State {
     pub(crate) fn pass_construct(&mut self, context: &Context, construct: &Construct) {
         self.clobber(context, Damage::of(construct));
         if !construct.is_call() {
-            *self.frame_mut() = Default::default();
+            // No code of the program can write a slot.
+            self.frame_mut().retain(|var, _| !context.tables.slots.allocations(var).is_empty());
         }
         self.end_lifetimes(context, &Targets::ALL, Flags::FREED);
         if Interference::is_start(construct) {

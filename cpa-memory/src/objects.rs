@@ -7,7 +7,7 @@ use cfa::{IntTy, VarId};
 use numeric::Interval;
 
 use crate::contents::{Cell, Contents, END, Grid, Places, Segment, Zeros, clamped};
-use crate::context::{Context, Kind};
+use crate::context::{Context, Kind, Site};
 use crate::form::Form;
 use crate::memory::{Access, is_on_grid};
 use crate::state::{State, View};
@@ -212,18 +212,29 @@ impl State {
         }
     }
 
-    /// Ends the lifetimes of the objects on the stack whose addresses a variable has held.
-    pub(crate) fn leave_scope(&mut self, context: &Context, var: VarId, is_recursive: bool) {
-        let Some(&pointer) = self.frame().get(var) else { return };
-        let targets = self.referent(context, &pointer).pointee.targets;
-        if !targets.is_empty() {
-            self.release(context, pointer, Flags::OUT_OF_SCOPE);
-            // In a recursion the older ones may belong to other calls, and `alloca` is not repeated
-            // where its address escapes.
-            if !is_recursive {
-                self.end_lifetimes(context, &context.whole_sites(&targets), Flags::OUT_OF_SCOPE);
+    /// Ends the lifetimes of the objects that this activation has allocated into a slot.
+    pub(crate) fn end_slot(&mut self, context: &Context, slot: VarId) {
+        let recent =
+            |&edge| context.recent(Site { edge, calls: Vec::new(), owner: None }, Kind::Stack);
+        let sites = context
+            .whole_sites(&context.tables.slots.allocations(slot).iter().map(recent).collect());
+        let is_reentrant = context.tables.reentrant_slots.contains(&slot);
+        let mut ended = sites.clone();
+        match self.frame().get(slot).copied() {
+            Some(latest) => {
+                let Pointee { targets, flags } = self.referent(context, &latest).pointee;
+                // Otherwise the allocation may have been skipped, and its latest object be a caller's.
+                if flags.is_empty() && !targets.is_empty() {
+                    self.release(context, latest, Flags::OUT_OF_SCOPE);
+                }
+                if is_reentrant {
+                    ended = sites.intersection(&targets);
+                }
             }
+            None if is_reentrant && !self.is_open => return,
+            None => {}
         }
+        self.end_lifetimes(context, &ended, Flags::OUT_OF_SCOPE);
     }
 
     /// Forgets `bytes` bytes at a valid pointer, which may now hold the addresses of some objects.

@@ -4,9 +4,10 @@
 use std::sync::Arc;
 
 use cfa::{
-    AllocKind, BinOp, CmpOp, EdgeId, ExprId, ExprKind, FuncId, Module, ObjectId, ObjectOp, Op,
-    PointerExpr, Scope, VarId,
+    BinOp, CmpOp, EdgeId, ExprId, ExprKind, FuncId, Module, ObjectId, ObjectOp, Op, PointerExpr,
+    Scope, VarId,
 };
+use cfa_analysis::stack_slots::{StackSlots, may_accumulate};
 use cfa_analysis::{CallGraph, Interference};
 use cpa_core::domain::operands;
 use fixedbitset::FixedBitSet;
@@ -59,14 +60,15 @@ pub(crate) struct Tables {
     startup: FixedBitSet,
     /// For the edges that multiply by a stride, its variable.
     pub(crate) strides: FxHashMap<EdgeId, VarId>,
-    pub(crate) calls: CallGraph,
     pub(crate) writes: Vec<Writes>,
     /// The contents of the objects that have a [`cfa::Table`].
     pub(crate) constant_tables: FxHashMap<Object, Arc<Contents>>,
     /// The declared local objects of each function.
     pub(crate) locals: Vec<Vec<Object>>,
-    /// For each function, the variables that hold the addresses of its other objects on the stack.
-    pub(crate) stack_pointers: Vec<Vec<VarId>>,
+    pub(crate) slots: StackSlots,
+    /// The slots of recursive functions that have at most one live object for each activation. The
+    /// other objects of their sites belong to the callers.
+    pub(crate) reentrant_slots: FxHashSet<VarId>,
     /// Whether interrupt or signal handlers run. An index then lives across their calls, in loops
     /// that have no condition on it, so widening needs other thresholds.
     pub(crate) has_handlers: bool,
@@ -111,12 +113,8 @@ impl Tables {
                 locals[func.index()].push(Object::declared(ObjectId::new(index)));
             }
         }
-        let mut stack_pointers = vec![Vec::new(); module.funcs.len()];
-        for (func, op) in operations() {
-            if let Op::Alloc { var, kind: AllocKind::Stack | AllocKind::VariableLength, .. } = *op {
-                stack_pointers[func.index()].push(var);
-            }
-        }
+        let slots = StackSlots::new(module);
+        let reentrant_slots = reentrant_slots(module, &slots, &calls);
         let (strides, mut roles) = (strides(module, &edges), roles(module, &edges));
         strides.values().for_each(|var| roles[var.index()] = Role::Selector);
         Self {
@@ -129,11 +127,11 @@ impl Tables {
             startup: module.startup_edges().into_iter().collect(),
             strides,
             writes: writes(module, &edges, &calls),
-            calls,
             constant_tables,
             interference: Interference::new(checked),
             locals,
-            stack_pointers,
+            slots,
+            reentrant_slots,
             has_handlers: module
                 .funcs
                 .iter()
@@ -284,4 +282,13 @@ fn is_choice_of_constants(module: &Module, mut id: ExprId) -> bool {
             _ => return is_constant(id),
         }
     }
+}
+
+/// See [`Tables::reentrant_slots`].
+fn reentrant_slots(module: &Module, slots: &StackSlots, calls: &CallGraph) -> FxHashSet<VarId> {
+    let leaving = std::cell::LazyCell::new(|| module.graph.leaving());
+    let is_reentrant = |&edge: &EdgeId| {
+        calls.is_recursive(module.func_of(edge.index())) && !may_accumulate(module, &leaving, edge)
+    };
+    slots.iter().filter(|(_, edges)| edges.iter().all(is_reentrant)).map(|(slot, _)| slot).collect()
 }

@@ -3,6 +3,7 @@
 
 use cfa::objects::Query;
 use cfa::{AllocKind, EdgeId, ExprId, HavocOrigin, IntTy, ObjectOp, Op, VarId};
+use cfa_analysis::stack_slots::slot_of;
 use cpa_core::domain::{Detail, Env};
 use steps::Cost;
 
@@ -317,13 +318,9 @@ impl Transfer<'_, '_> {
                 state.assign(self.context, var, answer);
             }
             ObjectOp::StorageLive(object) => state.declare(self.context, Object::declared(object)),
-            ObjectOp::StorageDead(pointer) => {
-                let pointer = state.evaluate(self.context, pointer);
-                // It is uninitialised if the lifetime has not started.
-                if matches!(pointer.base, Base::Symbol(_))
-                    && !state.referent(self.context, &pointer).pointee.targets.is_empty()
-                {
-                    state.release(self.context, pointer, Flags::OUT_OF_SCOPE);
+            ObjectOp::StorageDead(address) => {
+                if let Some(slot) = slot_of(self.context.module(), address) {
+                    state.end_slot(self.context, slot);
                 }
             }
             ObjectOp::Close(pointer) => {

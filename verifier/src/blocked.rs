@@ -5,10 +5,12 @@
 //! counts as dead code until an execution is found that gets there. An open check also blocks those
 //! that it may hide in another operand of its expression.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 
 use algo_absint::{PassResult, Reachable};
-use cfa::{CheckedModule, Fault, FlowGraph, FuncId, Link, Op, PointId, Span, Subject};
+use cfa::{
+    CheckedModule, Fault, FlowGraph, FuncId, Link, LinkKind, NodeId, Op, PointId, Span, Subject,
+};
 use cpa_core::{Check, CheckId, CheckKind, Cx, Outcome, Reason, Verdict};
 use itertools::Itertools;
 use steps::Steps;
@@ -17,10 +19,13 @@ use crate::paths::{Labels, Paths};
 use crate::search::Run;
 use crate::unsequenced::hiding_checks;
 use crate::vacuity::goal_kind;
-use crate::{AlarmCause, Error, Until, Verifier};
+use crate::{AlarmCause, DeadCode, Error, Until, Verifier};
 
 /// The most work for the search whether executions get to the proved checks after a violation.
 const DEAD_CODE_STEPS: Steps = Steps::giga(2);
+/// The search for dead code among other proofs gets this part of the steps so far, or else the least steps.
+const DEAD_CODE_PART: u32 = 2;
+const LEAST_DEAD_CODE_STEPS: Steps = Steps::mega(200);
 
 /// Why the real program may go on from a point to code that is dead in the analysis. Of several
 /// causes, the least is reported.
@@ -68,7 +73,7 @@ impl<'a> Run<'a> {
         let interpreted =
             BTreeSet::<CheckId>::from_iter(self.passes.proved.iter().map(|check| check.id));
         let (mut doubtful, mut places) = (Vec::new(), BTreeMap::new());
-        self.unreachable.clear();
+        self.dead.clear();
         for check in proved {
             let earlier = check.tests.iter().filter_map(|&test| after_blocker.of(test));
             let earlier = earlier.min_by_key(|blocker| blocker.cause);
@@ -78,11 +83,15 @@ impl<'a> Run<'a> {
                 match (direct, earlier) {
                     (Some(failing), _) => Some(failing.span),
                     (None, Some(blocker)) if blocker.cause == Cause::Undecided => {
-                        hiding.get(&check.id).map(|other| other.span)
+                        let hider = hiding.get(&check.id);
+                        if hider.is_none() {
+                            self.dead.insert(check.id, DeadCode::IfChecksHold);
+                        }
+                        hider.map(|other| other.span)
                     }
                     (None, Some(blocker)) => Some(blocker.span),
                     (None, None) => {
-                        self.unreachable.insert(check.id);
+                        self.dead.insert(check.id, DeadCode::Unreachable);
                         None
                     }
                 }
@@ -120,7 +129,7 @@ impl<'a> Run<'a> {
                 self.decisions.report(&[check], &proof);
             }
         }
-        self.verifier.observer.interpreted(&self.unreachable, &self.passes.alarms, &self.facts);
+        self.verifier.observer.interpreted(&self.dead, &self.passes.alarms, &self.facts);
         doubtful
     }
 
@@ -138,28 +147,66 @@ impl<'a> Run<'a> {
             doubtful.iter().flat_map(|check| &check.tests).copied().collect();
         tests.retain(|test| !self.decisions.proved_targets.contains(test));
 
-        let verifier = Verifier {
-            self_check: None,
-            incremental: None,
-            skipped_functions: Vec::new(),
-            ..self.verifier.clone()
-        };
         let program = self.program();
         let locations = BTreeSet::from_iter(tests.iter().filter_map(|&test| program.locate(test)));
         let goals = locations.iter().map(|&location| vec![location]).collect();
-        let outcomes = verifier.reach(
-            &cx.share(DEAD_CODE_STEPS),
-            &self.meter,
-            self.loaded,
-            goals,
-            &self.facts,
-        )?;
+        let outcomes = self.search_goals(&cx.share(DEAD_CODE_STEPS), goals)?;
         let live = std::iter::zip(locations, outcomes)
             .filter(|(_, outcome)| matches!(outcome.verdict(), Verdict::False(_)));
         let live = BTreeSet::from_iter(live.map(|(location, _)| location));
         tests.retain(|&test| program.locate(test).is_some_and(|location| live.contains(&location)));
         self.block(&tests);
         Ok(())
+    }
+
+    /// Finds the checks that a search has proved only because no execution gets to them. A search does
+    /// not tell why a check holds, so this takes another, short one.
+    pub(crate) fn search_dead_code(&mut self, cx: &Cx) -> Result<(), Error> {
+        let Some(program) = self.loaded.built_program() else { return Ok(()) };
+        if !self.verifier.finds_dead_code || cx.check().is_err() {
+            return Ok(());
+        }
+        let interpreted = BTreeSet::from_iter(self.passes.proved.iter().map(|check| check.id));
+        let searched = self.decisions.checks.iter().filter(|check| {
+            self.decisions.outcomes[&check.id].is_proof()
+                && !interpreted.contains(&check.id)
+                && check.kind.limitation().is_none()
+                && check.kind != goal_kind()
+                && !self.decisions.is_concurrent(check)
+        });
+        let searched = Vec::from_iter(searched);
+        // An operation may be executed on a path that bypasses its guard.
+        let checked = self.decisions.checked;
+        let mut operations: HashMap<Span, Vec<PointId>> =
+            searched.iter().map(|check| (check.span, Vec::new())).collect();
+        for link in checked.flow.links().iter().filter(|link| link.kind != LinkKind::Skip) {
+            if let Some(points) = operations.get_mut(&checked.edge(link.edge).span) {
+                points.push(link.src);
+            }
+        }
+        let goal = |check: &&Check| {
+            let points = check.tests.iter().chain(&operations[&check.span]);
+            points.filter_map(|&point| program.locate(point)).unique().collect()
+        };
+        let steps = (cx.steps() / DEAD_CODE_PART).clamp(LEAST_DEAD_CODE_STEPS, DEAD_CODE_STEPS);
+        let outcomes = self.search_goals(&cx.share(steps), searched.iter().map(goal).collect())?;
+        for (check, outcome) in searched.iter().zip(outcomes) {
+            if outcome.is_proof() {
+                self.dead.insert(check.id, DeadCode::IfChecksHold);
+            }
+        }
+        Ok(())
+    }
+
+    /// For each set of locations, a proof that no execution gets there, or an execution that does.
+    fn search_goals(&self, cx: &Cx, goals: Vec<Vec<NodeId>>) -> Result<Vec<Outcome>, Error> {
+        let verifier = Verifier {
+            self_check: None,
+            incremental: None,
+            skipped_functions: Vec::new(),
+            ..self.verifier.clone()
+        };
+        verifier.reach(cx, &self.meter, self.loaded, goals, &self.facts)
     }
 
     /// The checks that have a proof, even a withdrawn one, and the others except coverage goals.

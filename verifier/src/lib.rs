@@ -76,7 +76,9 @@ pub use config::Config;
 pub use error::Error;
 pub use incremental::{IncrementalRun, Record};
 pub use observer::{Activity, Observer, QueryLog, Work};
-pub use results::{Outlook, SearchReport, StageReport, Verification, object_invariants, rankings};
+pub use results::{
+    DeadCode, Outlook, SearchReport, StageReport, Verification, object_invariants, rankings,
+};
 pub use run::{Until, Verifier};
 pub use task::Task;
 pub use threads::shared_objects;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Callbacks for watching a run.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -45,15 +45,15 @@ pub trait Observer: Send + Sync {
     /// Checks have an outcome, which is final unless it is unknown. Called on the caller's thread.
     fn decided(&self, _checks: &[&Check], _outcome: &Outcome) {}
 
-    /// Abstract interpretation has these values for [`Verification::unreachable`], [`Verification::alarms`] and
+    /// Abstract interpretation has these values for [`Verification::dead`], [`Verification::alarms`] and
     /// [`Verification::facts`] so far. Called on the caller's thread.
     ///
-    /// [`Verification::unreachable`]: crate::Verification::unreachable
+    /// [`Verification::dead`]: crate::Verification::dead
     /// [`Verification::alarms`]: crate::Verification::alarms
     /// [`Verification::facts`]: crate::Verification::facts
     fn interpreted(
         &self,
-        _unreachable: &BTreeSet<CheckId>,
+        _dead: &BTreeMap<CheckId, crate::DeadCode>,
         _alarms: &BTreeMap<CheckId, Alarm>,
         _facts: &Facts,
     ) {

@@ -10,6 +10,15 @@ use cfa::NodeId;
 use cfa_interp::PossibleViolation;
 use cpa_core::{CheckId, Convergence, Facts, Invariants, Outcome, Statistics};
 
+/// In which sense no execution gets to a proved check.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum DeadCode {
+    /// It follows no check that may fail.
+    Unreachable,
+    /// No execution gets there that passes all checks, as for `if (i >= 10)` after `a[i]`.
+    IfChecksHold,
+}
+
 /// The result of [`Verifier::verify`](crate::Verifier::verify).
 #[derive(Debug)]
 pub struct Verification {
@@ -17,7 +26,7 @@ pub struct Verification {
     /// check that holds only up to an unwinding bound is unknown for [`cpa_core::Reason::Bounded`].
     pub checks: BTreeMap<CheckId, Outcome>,
     /// The proved checks that were found to be in dead code.
-    pub unreachable: BTreeSet<CheckId>,
+    pub dead: BTreeMap<CheckId, DeadCode>,
     /// Where executions can get, by abstract interpretation. `None` unless all checks are
     /// proved, since an unsupported construct or an unwinding bound may hide executions.
     pub reachable: Option<Reachable>,
@@ -58,7 +67,7 @@ impl Verification {
     pub(crate) fn empty(outcome: Outcome, facts: Facts) -> Self {
         Self {
             checks: BTreeMap::new(),
-            unreachable: BTreeSet::new(),
+            dead: BTreeMap::new(),
             reachable: None,
             alarms: BTreeMap::new(),
             possible: BTreeMap::new(),

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use algo_absint::{INVARIANT_PASS, PassResult, SelfCheck};
+use algo_absint::{INVARIANT_PASS, PassResult, SelfCheck, spot_check};
 use cfa::{NodeId, Program, Slice};
 use cfa_passes::Loaded;
 use cpa_core::{CancelToken, Check, Counterexample, Cx, Facts, Outcome, Reason, Stop, Verdict};
@@ -42,6 +42,8 @@ pub struct Verifier {
     pub until: Until,
     /// Whether proofs export their invariants, as they do by default.
     pub invariants: bool,
+    /// Whether to find out which of the checks that a search has proved lie in dead code.
+    pub finds_dead_code: bool,
     /// How long to wait for cancelled stages after a verdict before detaching their threads. By
     /// default (`None`) all threads are joined; set it only in a process that is about to exit.
     pub shutdown_grace: Option<Duration>,
@@ -63,6 +65,7 @@ impl Verifier {
             config,
             until: Until::AllDecided,
             invariants: true,
+            finds_dead_code: false,
             shutdown_grace: None,
             observer: Arc::new(()),
             self_check: None,
@@ -180,9 +183,12 @@ impl Run<'_> {
     pub(crate) fn conclude(mut self, cx: &Cx) -> Result<Verification, Error> {
         self.block_at_the_end(cx)?;
         self.name_limit(cx);
+        self.search_dead_code(cx)?;
         let outcome = self.outcome();
-        let Run { decisions, mut searches, unreachable, facts, passes, possible, outlook, .. } =
-            self;
+        if *outcome.verdict() == Verdict::True {
+            self.test_interpreted_proofs()?;
+        }
+        let Run { decisions, mut searches, dead, facts, passes, possible, outlook, .. } = self;
         let is_proved = *outcome.verdict() == Verdict::True && decisions.blocked.is_empty();
         let reachable = passes.latest.filter(|_| is_proved).map(|result| result.reachable.clone());
         if searches.is_empty() {
@@ -190,7 +196,7 @@ impl Run<'_> {
         }
         Ok(Verification {
             checks: decisions.outcomes,
-            unreachable,
+            dead,
             reachable,
             alarms: passes.alarms,
             possible,
@@ -200,6 +206,19 @@ impl Run<'_> {
             facts,
             cpu_time: cx.elapsed(),
         })
+    }
+
+    /// Tests by a few concrete runs the checks that abstract interpretation has proved.
+    fn test_interpreted_proofs(&self) -> Result<(), Error> {
+        let (checked, checks) = (self.decisions.checked, self.decisions.checks);
+        let passes = Vec::from_iter(self.facts.results::<PassResult>());
+        let targets = checks.iter().flat_map(|check| &check.targets).copied();
+        let proved =
+            targets.filter(|&target| passes.iter().any(|pass| !pass.reachable.reaches(target)));
+        let Some(reached) = spot_check(checked, &proved.collect()) else { return Ok(()) };
+        let check = checks.iter().find(|check| check.targets.contains(&reached));
+        let span = check.expect("the target is that of a check").span;
+        Err(Error::Contradiction(checked.location(span).to_string()))
     }
 
     /// Runs the stages. The resident one is left suspended.

@@ -28,7 +28,7 @@ use crate::portfolio::{Ending, Fallback, Portfolio, Problem, Runner};
 use crate::resources::{Meter, trim_heap};
 use crate::run::targets;
 use crate::schedule::{Opening, Schedule, Stage};
-use crate::{Activity, Error, Outlook, PossibleViolation, SearchReport, Until, Verifier};
+use crate::{Activity, DeadCode, Error, Outlook, PossibleViolation, SearchReport, Until, Verifier};
 
 /// The steps of the first epoch, and the factor by which each is longer than the one before.
 const FIRST_EPOCH: Steps = Steps::giga(2);
@@ -84,8 +84,8 @@ pub(crate) struct Run<'a> {
     pub(crate) fallback: Fallback,
     /// Whether a search of the current epoch has lacked steps.
     pub(crate) wants_more_steps: bool,
-    /// The dead checks that follow no check which may fail.
-    pub(crate) unreachable: BTreeSet<CheckId>,
+    /// The proved checks that no execution gets to.
+    pub(crate) dead: BTreeMap<CheckId, DeadCode>,
     /// The checks that cannot fail before an unsupported construct, once one is known to be reachable.
     pub(crate) obstructed: Option<BTreeSet<CheckId>>,
     /// The first possible violation of each check that has one.
@@ -117,7 +117,7 @@ impl<'a> Run<'a> {
             resident: None,
             fallback: Fallback::default(),
             wants_more_steps: false,
-            unreachable: BTreeSet::new(),
+            dead: BTreeMap::new(),
             obstructed: None,
             possible: BTreeMap::new(),
             outlook: Outlook::default(),

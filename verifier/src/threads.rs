@@ -394,7 +394,7 @@ impl<'a> ThreadRun<'a> {
         let mut result = run.conclude(cx)?;
         self.is_searched = cx.check().is_ok();
         if let Some(earlier) = self.sequential.take() {
-            result.unreachable.extend(earlier.unreachable);
+            result.dead.extend(earlier.dead);
             result.possible.extend(earlier.possible);
             result.searches.splice(0..0, earlier.searches);
         }
@@ -502,7 +502,7 @@ impl<'a> ThreadRun<'a> {
 
         let mut result =
             self.sequential.unwrap_or_else(|| Verification::empty(outcome.clone(), known.clone()));
-        result.unreachable.extend(unreachable);
+        result.dead.extend(unreachable.into_iter().map(|id| (id, crate::DeadCode::Unreachable)));
         // An alarm of the portfolio holds for any interference, and so says little.
         result.alarms = self.alarms;
         result.alarms.retain(|id, _| matches!(self.settled[id].verdict(), Verdict::Unknown(_)));
@@ -514,7 +514,7 @@ impl<'a> ThreadRun<'a> {
         );
         result.facts.publish(Arc::new(self.shared_objects));
         result.searches.push(report);
-        self.verifier.observer.interpreted(&result.unreachable, &result.alarms, &result.facts);
+        self.verifier.observer.interpreted(&result.dead, &result.alarms, &result.facts);
         Verification { checks: self.settled, outcome, cpu_time: cx.elapsed(), ..result }
     }
 }

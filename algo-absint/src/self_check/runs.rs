@@ -123,7 +123,7 @@ impl<D: Interpretable + Concretisation> Comparison<'_, D> {
             }
             match execution.step() {
                 Advance::Completed(_) | Advance::Entered => {}
-                Advance::Failed(edge) => return self.require_alarm(edge),
+                Advance::Failed(edge, _) => return self.require_alarm(edge),
                 Advance::Ended => break,
             }
         }
@@ -190,19 +190,22 @@ impl<D: Interpretable + Concretisation> Comparison<'_, D> {
     /// Tests that not all guards of an edge are proved, at which a run fails.
     fn require_alarm(&self, edge: usize) -> Result<(), Mismatch> {
         let op = &self.check.program.checked.module.graph.edges[edge].op;
-        let is_decisive = match op.as_object() {
-            Some(ObjectOp::Check(Check::Guard { fault, .. })) if fault.is_reservation() => false,
-            Some(ObjectOp::Check(check)) => {
-                matches!(check, Check::Guard { .. } | Check::Access { .. } | Check::Freeable(_))
-            }
-            _ => matches!(op, Op::Load { .. } | Op::Store { .. } | Op::Free { .. }),
-        };
         let obligations = self.claims.findings.obligations.iter();
         let alarms =
             Vec::from_iter(obligations.filter(|(obligation, _)| obligation.edge.index() == edge));
-        if is_decisive && !alarms.is_empty() && alarms.iter().all(|(_, alarm)| alarm.is_none()) {
+        if is_decisive(op) && !alarms.is_empty() && alarms.iter().all(|(_, alarm)| alarm.is_none())
+        {
             return Err("a run fails a check that is proved".into());
         }
         Ok(())
+    }
+}
+
+/// Whether a run that fails at an operation shows that one of its guards can fail.
+pub(super) fn is_decisive(op: &Op) -> bool {
+    match op.as_object() {
+        Some(ObjectOp::Check(Check::Guard { fault, .. })) => !fault.is_reservation(),
+        Some(ObjectOp::Check(check)) => matches!(check, Check::Access { .. } | Check::Freeable(_)),
+        _ => matches!(op, Op::Load { .. } | Op::Store { .. } | Op::Free { .. }),
     }
 }

@@ -3,6 +3,7 @@
 
 mod domains;
 mod proofs;
+mod spot_check;
 
 use cfa::{Category, MachineModel, Options, Program, Property, Source};
 

@@ -21,6 +21,9 @@ pub(crate) fn respell(arguments: impl Iterator<Item = String>) -> Vec<String> {
 
 /// Respells gcc's long options, which have a single dash.
 fn with_two_dashes(argument: String) -> String {
+    if argument == "-ansi" {
+        return "--std=c90".into();
+    }
     for name in ["-include", "-isystem", "-std", "-specs"] {
         match argument.strip_prefix(name) {
             Some("") => return format!("-{name}"),

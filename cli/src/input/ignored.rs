@@ -5,35 +5,34 @@ use std::collections::BTreeSet;
 
 use c_syntax::attribute_lists::{self, Attribute};
 use c_syntax::error::ParseError;
+use c_syntax::promises::is_promise;
 use c_syntax::tokens::{Token, tokenize};
 use itertools::Itertools;
 
 /// The attributes that are followed or refused where they are read.
 const INTERPRETED: &str = "address address_space alias aligned altivec always_inline
-    arm_sve_vector_bits assume cleanup common constructor copy destructor ext_vector_type
+    arm_sve_vector_bits cleanup common constructor copy destructor ext_vector_type
     gnu_inline hardbool ifunc interrupt interrupt_handler io io_low isr loader_uninitialized
     matrix_type mode ms_struct naked neon_polyvector_type neon_vector_type noinit noreturn Noreturn
     optimize overloadable packed progmem riscv_rvv_vector_bits scalar_storage_order section signal
     symver transparent_union vector_size warn_if_not_aligned weak weak_import weakref";
 
 /// The attributes that affect only warnings, debugging and instrumentation.
-const DIAGNOSTIC: &str = "access analyzer_noreturn annotate artificial availability btf_decl_tag
-    btf_type_tag counted_by deprecated designated_init diagnose_if enum_extensibility error
-    fallthrough fd_arg fd_arg_read fd_arg_write flag_enum format format_arg maybe_unused
+const DIAGNOSTIC: &str = "analyzer_noreturn annotate artificial availability btf_decl_tag
+    btf_type_tag deprecated designated_init diagnose_if enum_extensibility error
+    fallthrough fd_arg fd_arg_read fd_arg_write flag_enum format_arg maybe_unused
     no_address_safety_analysis no_instrument_function no_profile_instrument_function no_sanitize
     no_sanitize_address no_sanitize_coverage no_sanitize_memory no_sanitize_thread
-    no_sanitize_undefined nodebug nodiscard nonstring null_terminated_string_arg sentinel
-    strict_flex_array tainted_args unavailable unused warn_unused_result warning";
+    no_sanitize_undefined nodebug nodiscard nonstring
+    tainted_args unavailable unused warn_unused_result warning";
 
-/// The attributes that promise something to the optimiser. No proof relies on them.
-const PROMISES: &str = "align_value alloc_align alloc_size assume_aligned const leaf malloc
-    noescape nonnull nonnull_if_nonzero nothrow pure reproducible returns_nonnull returns_twice
-    unsequenced";
+/// The attributes that promise something to the optimiser, and on which no check depends.
+const HINTS: &str = "leaf nothrow";
 
 /// The attributes that affect only the instructions, the calling convention and the linker's work.
 const CODE_GENERATION: &str = "cdecl cf_check cold externally_visible fastcall flatten
     force_align_arg_pointer function_return gcc_struct hot indirect_branch likely long_call
-    longcall may_alias min_vector_width minsize ms_abi musttail no_caller_saved_registers
+    longcall may_alias min_vector_width minsize ms_abi no_caller_saved_registers
     no_icf no_reorder no_split_stack no_stack_limit no_stack_protector nocf_check noclone nocommon
     noinline noipa noplt optnone OS_main OS_task patchable_function_entry pcs regparm retain
     short_call shortcall simd stack_protect stdcall sysv_abi thiscall tls_model uninitialized
@@ -52,7 +51,7 @@ const GCC_PRAGMAS: &str = "aarch64 arm dependency diagnostic ivdep novector opti
     pop_options push_options reset_options system_header target unroll visibility warning";
 
 /// Likewise after `#pragma clang`.
-const CLANG_PRAGMAS: &str = "assume_nonnull deprecated diagnostic final fp loop max_tokens_here
+const CLANG_PRAGMAS: &str = "deprecated diagnostic final fp loop max_tokens_here
     max_tokens_total optimize restrict_expansion system_header unsafe_buffer_usage";
 
 /// The notes on what is ignored in a preprocessed text, although it may matter.
@@ -63,6 +62,11 @@ const CLANG_PRAGMAS: &str = "assume_nonnull deprecated diagnostic final fp loop 
 pub(super) fn notes(tokens: &[Token<'_>]) -> Result<BTreeSet<String>, ParseError> {
     let mut notes = BTreeSet::new();
     for token in tokens {
+        if token.text == "_Nonnull" {
+            notes.insert(
+                "'_Nonnull' is checked only where it is written at a parameter or a result".into(),
+            );
+        }
         let Some(words) = token.directive() else { continue };
         let ["pragma", words @ ..] = &words[..] else { continue };
         match *words {
@@ -73,7 +77,9 @@ pub(super) fn notes(tokens: &[Token<'_>]) -> Result<BTreeSet<String>, ParseError
             ["clang", "attribute", ..] => {
                 let inner = tokenize(&token.text[1..]);
                 for attribute in attribute_lists::find(&inner) {
-                    if INTERPRETED.split_whitespace().contains(attribute.name) {
+                    if INTERPRETED.split_whitespace().contains(attribute.name)
+                        || is_promise(attribute.name)
+                    {
                         let construct =
                             format!("'{}' in '#pragma clang attribute'", attribute.name);
                         let advice = "write the attribute at each declaration";
@@ -104,11 +110,12 @@ pub(super) fn notes(tokens: &[Token<'_>]) -> Result<BTreeSet<String>, ParseError
 }
 
 fn note_on(&Attribute { vendor, name, .. }: &Attribute<'_, '_>) -> Option<String> {
-    let harmless = [DIAGNOSTIC, PROMISES, CODE_GENERATION, TARGETS];
+    let harmless = [DIAGNOSTIC, HINTS, CODE_GENERATION, TARGETS];
     if harmless.into_iter().flat_map(str::split_whitespace).contains(name) {
         return None;
     }
     match vendor {
+        None | Some("gnu" | "clang") if is_promise(name) => None,
         None | Some("gnu") if INTERPRETED.split_whitespace().contains(name) => None,
         None | Some("gnu") => Some(format!("the attribute '{name}' is unknown and is ignored")),
         Some(vendor) => Some(format!("the attribute '{vendor}::{name}' is unknown and is ignored")),

@@ -184,3 +184,19 @@ fn an_open_check_blocks_those_of_functions_that_later_operands_call() {
     assert_eq!(column(&lifetimes, "line"), json!([3, 5, 8]));
     assert_eq!(column(&lifetimes, "status"), json!(["blocked", "proved", "violated"]));
 }
+
+#[test]
+fn only_checks_that_no_execution_gets_to_are_marked_as_dead() {
+    let text = "int getpgrp(void), table[10];\nint main(void) {\nint group = getpgrp(), one = 1;\n\
+                if (!one) return 1 / group;\ntable[group] = 1;\n\
+                if (group >= 10) return 1 / (one ^ 1);\nreturn 1 / one;\n}";
+    let (output, _) =
+        verify_text(text, &["--json", "--checks", "memory,division", "--steplimit", "200M"]);
+    let result: Value = serde_json::from_str(&output).unwrap();
+    let checks = result["checks"].as_array().unwrap().iter();
+    let marks = Value::from_iter(checks.map(|check| json!([check["status"], check["dead"]])));
+    assert_eq!(
+        marks,
+        json!([["unreachable", true], ["unknown", null], ["proved", true], ["proved", null]])
+    );
+}

@@ -30,7 +30,7 @@ fn an_inserted_defect_does_not_take_the_place_of_an_accepted_one() {
     assert!(code == Some(10) && printed.contains("p.c:4:") && !printed.contains("--> p.c:5:"));
     let (code, printed) =
         change(&program(&[old, "sum ^= b[0];"]), &program(&["sum ^= a[0];", new]));
-    assert!(code == Some(10) && printed.contains("mended, reviewed or gone"), "{printed}");
+    assert!(code == Some(10) && printed.contains("mended or gone"), "{printed}");
 }
 
 #[test]
@@ -149,4 +149,54 @@ fn a_path_through_a_link_leads_into_the_revision() {
     let (directory, mut shell) = (tempfile::tempdir().unwrap(), Command::new("sh"));
     shell.args(["-c", script, env!("CARGO_BIN_EXE_cpa-verify")]).current_dir(&directory);
     assert_eq!(shell.output().unwrap().status.code(), Some(10));
+}
+
+#[test]
+fn a_review_expires_when_its_object_shrinks_until_it_is_edited() {
+    let old = "int getpgrp(void), seen[8];\nint main(void) {\n\
+               seen[getpgrp() & 15] = 1; // cpa-reviewed: below 8\n}";
+    let smaller = old.replace("[8]", "[4]");
+    let (code, printed) = change(old, &smaller);
+    assert!(code == Some(20) && printed.contains("length was 8, and is now 4"), "{printed}");
+    assert_eq!(change(old, &smaller.replace("below 8", "below 4")).0, Some(0));
+    assert_eq!(change(old, &old.replace("[8]", "[12]")).0, Some(0));
+}
+
+#[test]
+fn a_new_fault_does_not_hide_behind_a_review() {
+    let old = "int getpgrp(void), getppid(void), seen[8];\n#define MARK 1\nint main(void) {\n\
+               seen[getpgrp() & 15] = MARK; // cpa-reviewed: below 8\n}";
+    let (code, printed) = change(old, &old.replace("MARK 1", "MARK 8 / (getppid() & 1)"));
+    assert!(code == Some(20) && printed.contains("newer than its review"), "{printed}");
+}
+
+#[test]
+fn a_new_fault_does_not_hide_behind_an_accepted_violation() {
+    let old = program(&["i &= 7;", "sum ^= a[i];"]);
+    let (code, printed) = change(&old, &old.replace("&= 7", "&= 255"));
+    assert!(code == Some(10) && printed.contains("is now 0..255"), "{printed}");
+    let (code, printed) = change(&old, &program(&["i &= 7;", "sum ^= a[i];", "b[i] = 1;"]));
+    assert!(code == Some(10) && printed.contains("a new operation after it"), "{printed}");
+}
+
+#[test]
+fn a_program_with_assumptions_links_in_a_normal_build() {
+    let folder = Folder::with_program(
+        "#include <assert.h>\n#include <cpa.h>\n\
+         int main(int argc, char **argv) { cpa_assume(argc > 1); cpa_assert(argv[0]); }",
+    );
+    folder.file("cpa.h", c_build::HEADER);
+    let script = "cc -I. -Wall -Wextra -Werror p.c && ./a.out";
+    let status = Command::new("sh").args(["-c", script]).current_dir(&*folder).status();
+    assert!(status.unwrap().success());
+}
+
+#[test]
+fn an_old_review_accepts_no_check_that_was_proved_or_in_another_function() {
+    let old = "int getpgrp(void), seen[8];\n#define MASK 7\nvoid mark(void) {\n\
+               seen[getpgrp() & MASK] = 1; // cpa-reviewed: below 8\n}\nint main(void) { mark(); }";
+    let open = old.replace("MASK 7", "MASK 15");
+    assert_eq!(change(old, old).0, Some(0));
+    assert_eq!(change(old, &open).0, Some(20));
+    assert_eq!(change(&open, &open.replace("mark", "note").replace("[8]", "[4]")).0, Some(20));
 }

@@ -134,6 +134,8 @@ fn the_standard_is_the_compilers() {
     let text = "#if __STDC_VERSION__ < 201710\n#error\n#endif\nint main(void) {}";
     assert_has(&verify(text, &[]), "result: TRUE");
     assert_has(&verify(text, &["-std=c11"]), "#error");
+    let c90 = "#ifdef __STDC_VERSION__\n#error\n#endif\nint main(void) { return 0; }";
+    assert_has(&verify(c90, &["-ansi"]), "result: TRUE");
 }
 
 #[test]

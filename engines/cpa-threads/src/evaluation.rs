@@ -136,6 +136,17 @@ impl Transfer<'_, '_> {
         let by_index = by_index.zip(starts).and_then(|(index, starts)| {
             Some(Linear { meaning: Meaning::Offset, ..index.times(scale.into())?.plus(starts) })
         });
+        // Offsets accumulate modulo 2^w, so a long move from far outside may lead back into the object.
+        let words = Interval::of_type(IntTy { signed: true, ..ty });
+        let is_long = |distances: Interval| distances.abs().high > 1 << (ty.bits / 2);
+        if starts
+            .is_some_and(|starts| is_long(starts) && is_long(bytes) && !(starts + bytes).leq(words))
+        {
+            value.targets.values_mut().for_each(|offsets| *offsets = Offsets::within(words));
+            value.anchors.clear();
+            value.numbers = value.numbers.map(|_| Interval::of_type(ty));
+            return Value { thread: None, linear: None, ..value };
+        }
         let linear = value.linear_as(Meaning::Offset).map(|base| base.plus(bytes)).or(by_index);
         for offsets in value.targets.values_mut() {
             *offsets = offsets.moved(Offsets { range: bytes, class, window: None });

@@ -177,7 +177,7 @@ impl Transfer<'_, '_> {
             self.state.relations.assign(Term::Size(object), size);
         }
         if matches!(kind, AllocKind::Stack | AllocKind::VariableLength) {
-            self.state.stack_objects.insert((self.module.func_of(self.edge.index()), object));
+            self.state.stack_objects.insert((var, object));
         }
         self.assign(var, Value::pointer(object, 0))?;
         if self.get(Flag::IsTakenWithoutOrder(object)) {

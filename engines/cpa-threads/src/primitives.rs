@@ -97,7 +97,7 @@ impl Transfer<'_, '_> {
                 }
             }
             Primitive::Sleep => self.set(Flag::MayBlock),
-            Primitive::AwaitLock => self.await_lock(&values[0]),
+            Primitive::AwaitLock => self.await_lock(&values[0], &values[1]),
             Primitive::Lock => {
                 self.log_update_of_word(&values[0])?;
                 self.lock(&values[0], !values[1].is_zero())?;
@@ -280,13 +280,15 @@ impl Transfer<'_, '_> {
         pointer.targets.keys().for_each(|&object| self.distrust_locks(object));
     }
 
-    fn await_lock(&mut self, pointer: &Value) {
+    fn await_lock(&mut self, pointer: &Value, mask: &Value) {
         // Apart from its own operations, nothing may make it look taken.
         let starts_free = pointer.targets.iter().all(|(&object, &offsets)| {
             let mut reading = Reading::new(offsets, WORD);
             self.add_own_view(&mut reading, object);
             self.add_plain_writes(&mut reading, object);
-            reading.finish().is_zero()
+            let word = reading.finish();
+            let constants = word.range(WORD).as_constant().zip(mask.range(WORD).as_constant());
+            word.is_zero() || constants.is_some_and(|(word, mask)| word & mask == 0)
         });
         if !starts_free || !self.is_in_order(pointer) {
             self.set(Flag::MayBlock);

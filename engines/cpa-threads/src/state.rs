@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cfa::threads::MemoryOrder;
-use cfa::{ExprId, Exprs, FuncId, IntTy, VarId};
+use cfa::{ExprId, Exprs, IntTy, VarId};
 
 use crate::block::{Block, Cell, Quiet};
 use crate::families::Family;
@@ -81,8 +81,8 @@ pub struct State {
     pub(crate) anchored: BTreeMap<(Anchor, i128), (Cell, BTreeSet<ObjectName>)>,
     /// By object, offset and width.
     pub(crate) unpublished: BTreeMap<(ObjectName, i128, i128), Unpublished>,
-    /// The objects that end with a function.
-    pub(crate) stack_objects: BTreeSet<(FuncId, ObjectName)>,
+    /// The live objects that the thread has allocated on its stack, each with its slot.
+    pub(crate) stack_objects: BTreeSet<(VarId, ObjectName)>,
 }
 
 impl State {
@@ -219,7 +219,7 @@ impl State {
             array.object = renamed(array.object);
         }
         self.stack_objects =
-            self.stack_objects.iter().map(|&(func, it)| (func, renamed(it))).collect();
+            self.stack_objects.iter().map(|&(slot, it)| (slot, renamed(it))).collect();
         for hold in self.locks.held.values_mut() {
             hold.places = hold.places.iter().map(|(&it, &at)| (renamed(it), at)).collect();
         }

@@ -9,7 +9,8 @@ use cfa::{
     AllocKind, Construct, EdgeId, ExprId, Fault, Filling, FuncId, FunctionRole, HavocOrigin, IntTy,
     MARGIN, Module, ObjectOp, Op, Operands, Scope, Step, VarId,
 };
-use cpa_core::domain::{Cause, Env, Unknown};
+use cfa_analysis::stack_slots::slot_of;
+use cpa_core::domain::{Cause, Env, Known, Unknown};
 use numeric::Interval;
 
 use crate::ThreadDomain;
@@ -139,10 +140,6 @@ impl Transfer<'_, '_> {
         }
         let vars = &self.module.vars;
         self.state.retain_variables(|var| vars[var.index()].scope != Scope::Local(callee));
-        let ending = self.state.stack_objects.extract_if(.., |(func, _)| *func == callee);
-        for (_, object) in Vec::from_iter(ending) {
-            self.deallocate(object);
-        }
         Some(())
     }
 
@@ -234,16 +231,21 @@ impl Transfer<'_, '_> {
                 let object = self.domain.declared(id);
                 self.create(object, Initial::Uninitialised);
             }
-            ObjectOp::StorageDead(pointer) | ObjectOp::Close(pointer) => {
+            ObjectOp::StorageDead(address) => {
+                if let Some((id, _)) = self.module.exprs.as_address(address) {
+                    let object = self.domain.declared(id);
+                    self.deallocate(object);
+                }
+                let slot = slot_of(self.module, address);
+                let ending = self.state.stack_objects.extract_if(.., |&(own, _)| Some(own) == slot);
+                for (_, object) in Vec::from_iter(ending) {
+                    self.deallocate(object);
+                }
+            }
+            ObjectOp::Close(pointer) => {
                 let pointer = self.eval(pointer);
-                // A local whose declaration has been jumped over has no address yet.
-                if matches!(op, ObjectOp::Close(_)) {
-                    self.require_known(&pointer)?;
-                }
+                self.require_known(&pointer)?;
                 pointer.targets.keys().for_each(|&object| self.deallocate(object));
-                if pointer.is_opaque {
-                    self.state.stack_objects.clone().iter().for_each(|it| self.deallocate(it.1));
-                }
             }
             ObjectOp::When(_, ref op) | ObjectOp::UnlessSameObject(_, ref op) => {
                 let skipped = self.state.clone();
@@ -325,9 +327,18 @@ impl Transfer<'_, '_> {
                 }
                 return None;
             }
-            Check::Guard { fault, cond, is_fatal, .. } => {
+            Check::Guard { fault, cond, is_fatal, operands, .. } => {
                 if !self.eval(cond).is_zero() {
-                    self.raise(fault, Cause::Range);
+                    let known = match operands {
+                        Operands::Index { index, length } => {
+                            Known::Index { index: self.range(index), length: self.range(length) }
+                        }
+                        Operands::Binary(op, left, right) => {
+                            Known::Operands(op, [self.range(left), self.range(right)])
+                        }
+                        _ => Known::Nothing,
+                    };
+                    self.env.alarms.raise(fault, Cause::Range, known);
                 }
                 return if is_fatal { self.assume(cond, false) } else { Some(()) };
             }

@@ -6,7 +6,9 @@ use std::ops::Range;
 
 use cfa::cursor::Builder;
 use cfa::objects::Sites;
-use cfa::{EdgeId, ExprId, FuncId, Module, ObjectId, ObjectOp, VarId};
+use cfa::{
+    AllocKind, EdgeId, ExprId, ExprKind, FuncId, Module, ObjectId, ObjectOp, Op, PointerExpr, VarId,
+};
 use cfa_analysis::memory::{NeedsExternalsInMemory, Survey};
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -82,13 +84,13 @@ pub(crate) fn select(
     is_selected: impl Fn(usize) -> bool,
     needs_steps: impl Fn(&mut Builder<'_>, &[ExprId]) -> ExprId,
 ) -> Vec<(usize, usize)> {
-    let mut selected = Vec::new();
+    let (mut selected, initialising) = (Vec::new(), initialising_fills(original));
     for at in survey.edges() {
         let Some(steps) = survey.expansions.get(&at) else {
             selected.extend(is_selected(at).then_some((at, at)));
             continue;
         };
-        if steps.clone().any(&is_selected) {
+        if !initialising.contains(&at) && steps.clone().any(&is_selected) {
             keep_whole(original, at, &needs_steps);
             let own = host.expand_copy(original, at);
             let pairs = own.zip(steps.clone());
@@ -96,6 +98,28 @@ pub(crate) fn select(
         }
     }
     selected
+}
+
+/// The fills with which the library initialises its new objects. No other code can see such an object yet, and it may
+/// be read-only, so that the stores of an expansion would fail.
+fn initialising_fills(module: &Module) -> FxHashSet<usize> {
+    let mut fresh = module.fresh_library_pointers();
+    for edge in &module.graph.edges {
+        if let Op::Alloc { var, kind: AllocKind::ReadOnly, .. } = edge.op {
+            fresh.insert(var);
+        }
+    }
+    let mut fills = FxHashSet::default();
+    for (at, edge) in module.graph.edges.iter().enumerate() {
+        let Some(&ObjectOp::Fill { mut to, .. }) = edge.op.as_object() else { continue };
+        while let ExprKind::Pointer(PointerExpr::Offset { base, .. }) = module.exprs.get(to).kind {
+            to = base;
+        }
+        if module.exprs.converted_var(to).is_some_and(|var| fresh.contains(&var)) {
+            fills.insert(at);
+        }
+    }
+    fills
 }
 
 /// Lets executions pass a copy or a fill by another edge with the same operation, unless they need its steps.

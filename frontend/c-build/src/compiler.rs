@@ -55,6 +55,8 @@ pub struct Compiler {
     pub wrapv: bool,
     /// Whether floating-point operations need not follow IEEE 754, as with `-ffast-math`.
     pub has_fast_math: bool,
+    /// The level of `-fstrict-flex-arrays`.
+    pub flexible_arrays: cfa::FlexibleArrays,
     /// Whether the target has no operating system, once that is known.
     pub is_bare_metal: bool,
 }

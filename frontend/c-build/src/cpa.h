@@ -5,15 +5,26 @@
 
 #include <stdlib.h>
 
+/* Discards the executions in which the condition is false. Outside a harness, prefer cpa_assert.
+   A normal build only evaluates the condition, unless it is linked with a counterexample. */
+#if defined __CPA_VERIFY__
 void __VERIFIER_assume(int);
-void __assert_fail(const char *, const char *, unsigned, const char *) __attribute__((__noreturn__));
-
-/* Discards the executions in which the condition is false. */
 #define cpa_assume(condition) __VERIFIER_assume(!!(condition))
+#elif defined __GNUC__ && defined __ELF__
+void __VERIFIER_assume(int) __attribute__((__weak__));
+#define cpa_assume(condition) ((condition) || !__VERIFIER_assume ? (void)0 : __VERIFIER_assume(0))
+#else
+#define cpa_assume(condition) ((void)(condition))
+#endif
 
 /* A check that NDEBUG does not disable. */
+#if defined __CPA_VERIFY__ || defined __GLIBC__
+void __assert_fail(const char *, const char *, unsigned, const char *) __attribute__((__noreturn__));
 #define cpa_assert(condition) \
   ((condition) ? (void)0 : __assert_fail(#condition, __FILE__, __LINE__, __func__))
+#else
+#define cpa_assert(condition) ((condition) ? (void)0 : abort())
+#endif
 
 /* Coverage goals and contracts. Any other compiler sees nothing of them. */
 #ifdef __CPA_VERIFY__

@@ -3,6 +3,8 @@
 
 use std::path::Path;
 
+use cfa::FlexibleArrays;
+
 use crate::Compiler;
 use crate::paths::resolve;
 
@@ -12,11 +14,13 @@ const WITH_VALUE: &str =
 /// Options without effect on the program whose value follows.
 const SKIPPED_WITH_VALUE: &str = "-o -MF -MT -MQ -MJ -L -l -T -Xassembler --param -z \
     -dumpbase -dumpbase-ext -dumpdir --serialize-diagnostics";
-/// Options that affect the program only through predefined macros and the search for headers.
+/// Options that affect the program only through predefined macros, the search for headers, and
+/// syntax that the parser always accepts.
 /// Here and below, `*` matches any suffix, and `-fx` and `-mx` stand for their negations too.
 const PREDEFINING: &str = "-pthread -nostdinc -undef -trigraphs -fpic -fPIC -fpie -fPIE \
     -ffreestanding -fhosted -fexceptions -fstack-protector* -fcf-protection* -ffile-prefix-map=* \
-    -fmacro-prefix-map=* -fsanitize=* -fhardened -fno-canonical-system-headers -no-canonical-prefixes";
+    -fmacro-prefix-map=* -fsanitize=* -fhardened -fno-canonical-system-headers -no-canonical-prefixes \
+    -fdefer-ts -fnamed-loops -fexperimental-late-parse-attributes -fdollars-in-identifiers";
 /// Options that select the target and its ABI. The probe measures what they do.
 const MEASURED: &str = "-m* --target=* -fsigned-char -funsigned-char -fsigned-bitfields \
     -funsigned-bitfields -fshort-enums -fshort-wchar -fpack-struct* -fzero-init-padding-bits=* \
@@ -49,7 +53,7 @@ const NEUTRAL: &str = "-- -c -S -o* -g* -M* -W* -w -L* -l* -O* -pedantic* -pipe 
     -feliminate-unused-debug-* -fstandalone-debug -flimit-debug-info -faddrsig -fintegrated-as \
     -ferror-limit=* -fansi-escape-codes -fcaret-diagnostics -fshow-* -ftrack-macro-expansion* \
     -fmacro-backtrace-limit=* -fpermissive -fvisibility-inlines-hidden -ftls-model=* -fstack-check* \
-    -fzero-call-used-regs=* -ftrivial-auto-var-init=* -fstrict-flex-arrays* -fconserve-stack \
+    -fzero-call-used-regs=* -ftrivial-auto-var-init=* -fconserve-stack \
     -fzero-initialized-in-bss -fkeep-inline-functions -fkeep-static-* -fpatchable-function-entry=* \
     -faggressive-loop-optimizations -fisolate-erroneous-paths-* -fvectorize -fslp-vectorize -floop-* \
     -fgraphite* -fweb -fforce-addr -fstrength-reduce -fcaller-saves -fpartial-inlining \
@@ -130,6 +134,14 @@ pub fn interpret(
         match flag {
             "-fwrapv" | "-fno-strict-overflow" => compiler.wrapv = true,
             "-fno-wrapv" | "-fstrict-overflow" => compiler.wrapv = false,
+            // Level 0 is the compilers' default, at which longer arrays are checked all the same.
+            "-fno-strict-flex-arrays" | "-fstrict-flex-arrays=0" | "-fstrict-flex-arrays=1" => {
+                compiler.flexible_arrays = FlexibleArrays::ZeroOrOne;
+            }
+            "-fstrict-flex-arrays=2" => compiler.flexible_arrays = FlexibleArrays::Zero,
+            "-fstrict-flex-arrays=3" | "-fstrict-flex-arrays" => {
+                compiler.flexible_arrays = FlexibleArrays::Incomplete;
+            }
             "-target" => compiler.target.push(format!("--target={}", words.next().ok_or(flag)?)),
             "-fgnu89-inline" => {
                 // The attribute gives a single function that meaning of `inline`.

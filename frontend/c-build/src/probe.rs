@@ -189,7 +189,14 @@ impl Answers {
             Some("all") => cfa::ZeroedPadding::All,
             _ => cfa::ZeroedPadding::Standard,
         };
-        Dialect { compiler, version, standard, requested_padding, is_assumed: false }
+        Dialect {
+            compiler,
+            version,
+            standard,
+            requested_padding,
+            is_assumed: false,
+            ..Dialect::default()
+        }
     }
 
     fn packing(&self) -> Packing {

@@ -19,8 +19,15 @@ pub struct Target {
 
 /// The dialect of gcc 12 for the value of `-std`, if there is one.
 pub fn default_dialect(standard: Option<&str>) -> Dialect {
-    let years =
-        [("89", 0), ("90", 0), ("99", 199_901), ("11", 201_112), ("2x", 202_000), ("23", 202_311)];
+    let years = [
+        ("89", 0),
+        ("90", 0),
+        ("99", 199_901),
+        ("11", 201_112),
+        ("2x", 202_000),
+        ("23", 202_311),
+        ("2y", 202_500),
+    ];
     let found = years.into_iter().find(|(year, _)| standard.is_some_and(|it| it.ends_with(year)));
     found.map_or(Dialect::default(), |(_, standard)| Dialect { standard, ..Dialect::default() })
 }

@@ -129,7 +129,7 @@ fn obstacle(unit: &Unit<'_>, found: &Loop<'_>) -> Option<&'static str> {
         _ => whole,
     };
     let leaves = |clause: &Clause| {
-        unit.region(clause.range).has_stmt(|stmt| matches!(stmt, Stmt::Break | Stmt::Continue))
+        unit.region(clause.range).has_stmt(|stmt| matches!(stmt, Stmt::Jump { .. }))
     };
     let mut invariants = clauses::of(found.clauses, ClauseKind::Invariant);
     if repeated.declares_state() {

@@ -111,8 +111,15 @@ pub(crate) fn refusal_of_departure<'c>(
 ) -> String {
     let reach = Reach::of(units, &callees(unit, clauses.clone()), None);
     let own = Vec::from_iter(clauses.map(|clause| unit.region(clause.range)));
-    let is_jump =
-        |stmt: &Stmt<'_>| matches!(stmt, Stmt::Goto(_) | Stmt::GotoValue(_) | Stmt::Return(_));
+    let is_jump = |stmt: &Stmt<'_>| {
+        matches!(
+            stmt,
+            Stmt::Goto(_)
+                | Stmt::GotoValue(_)
+                | Stmt::Return(_)
+                | Stmt::Jump { is_named: true, .. }
+        )
+    };
     let what = if own.iter().any(|clause| clause.has_assembly())
         || reach.bodies.iter().any(|body| body.region.has_assembly())
     {

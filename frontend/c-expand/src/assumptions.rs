@@ -47,6 +47,12 @@ pub enum Assumption {
     Library(&'static str),
     /// The named function behaves as the user's entry at a position says.
     Specified(String, String),
+    /// Functions without a body do what their attributes say.
+    Declarations,
+    /// The named function without a body returns new objects.
+    Allocator(String),
+    /// The named attribute, which is not checked, is true.
+    UncheckedAttribute(&'static str),
     /// Functions without a body use their arguments correctly.
     ValidArguments,
     /// Inline assembly does only what it declares.
@@ -99,6 +105,9 @@ impl fmt::Display for Assumption {
             Self::Specified(name, position) => {
                 write!(f, "'{name}' behaves as its specification at {position} says")
             }
+            Self::Declarations => f.write_str("a function without a body behaves as its declaration says"),
+            Self::Allocator(name) => write!(f, "'{name}' returns new objects, which are released only by a function that may do so"),
+            Self::UncheckedAttribute(name) => write!(f, "the attribute '{name}' is true where it is not checked"),
             Self::ValidArguments => f.write_str(
                 "a function without a body makes no invalid access through its arguments and \
                  frees none",

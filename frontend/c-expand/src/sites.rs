@@ -55,7 +55,7 @@ impl Header {
         for (stmt, range) in &within {
             let encloses = |(other, _): &&(Stmt<'_>, Range)| matches!(other, Stmt::Switch(_, cases) if inside(ast.stmt_range(*cases), *range));
             match stmt {
-                Stmt::Labeled(..) => syntax.labels = true,
+                Stmt::Labeled(..) | Stmt::Jump { is_named: true, .. } => syntax.labels = true,
                 Stmt::Case(..) => syntax.labels |= !within.iter().any(encloses),
                 _ => {}
             }

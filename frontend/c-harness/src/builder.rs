@@ -18,7 +18,7 @@ use crate::place::Place;
 use crate::roles::{self, Role, Slot, Usage};
 use crate::types::{Kind, Record, Type};
 use crate::unit::{Member, Unit, is_member};
-use crate::{Bounds, Unsupported};
+use crate::{Bounds, Unsupported, declared};
 
 /// The variable that holds a length, and how assumptions refer to it.
 #[derive(Clone)]
@@ -117,6 +117,9 @@ impl<'u, 'a> Builder<'u, 'a> {
                 self.code.paragraph();
             }
             self.fill_as(place, role, at, &mut siblings)?;
+            if place.may_be_null {
+                self.or_null(place)?;
+            }
         }
         Ok(())
     }
@@ -295,8 +298,9 @@ impl<'u, 'a> Builder<'u, 'a> {
             return Err(Unsupported(format!("the type of {} contains itself", place.subject)));
         }
         self.records.push(record.at);
-        let (mut places, mut slots) = (Vec::new(), Vec::new());
-        for (at, Member { name, ty, width }) in self.unit.members(record).into_iter().enumerate() {
+        let (mut places, mut slots, mut members) = (Vec::new(), Vec::new(), Vec::new());
+        for (at, member) in self.unit.members(record).into_iter().enumerate() {
+            let Member { name, ty, width, count, .. } = member.clone();
             match (name, &ty.kind) {
                 _ if skipped.contains(&at) => {}
                 (None, Kind::Record(inner)) => self.structure(place, *inner, &[])?,
@@ -308,12 +312,14 @@ impl<'u, 'a> Builder<'u, 'a> {
                 (Some(name), _) => {
                     let usage =
                         if self.indexed.contains(name) { Usage::Indexed } else { Usage::Unknown };
-                    places.push(place.member(name, &ty, width));
+                    let may_be_null = count.is_some_and(|count| count.may_be_null);
+                    places.push(Place { may_be_null, ..place.member(name, &ty, width) });
+                    members.push(member);
                     slots.push(Slot { name: Name::new(name), ty, usage });
                 }
             }
         }
-        self.fill_all(&places, &roles::of_members(&slots))?;
+        self.fill_all(&places, &roles::of_members(&slots, &declared::of_members(&members)?))?;
         self.records.pop();
         Ok(())
     }

@@ -4,6 +4,7 @@
 use std::iter::successors;
 
 use c_sema::model::DeclarationKind;
+use c_sema::promises::Promises;
 use c_syntax::ast::{Item, Param, StmtRef};
 use c_syntax::tokens::tokenize;
 use itertools::Itertools;
@@ -16,7 +17,7 @@ use crate::preconditions::{self, Precondition};
 use crate::roles::{self, Array, Extent, Role, Slot, Usage};
 use crate::types::{Kind, Type};
 use crate::unit::{Renaming, Unit};
-use crate::{Bounds, FUZZ_INITIALISER, Harness, Unsupported};
+use crate::{Bounds, FUZZ_INITIALISER, Harness, Unsupported, declared};
 
 /// The default of [`Bounds::max_depth`].
 const DEFAULT_DEPTH: u32 = 3;
@@ -44,6 +45,7 @@ pub(crate) struct Callee<'u, 'a> {
     result: Type<'a>,
     is_variadic: bool,
     body: StmtRef,
+    promises: Promises,
 }
 
 impl<'u, 'a> Callee<'u, 'a> {
@@ -71,7 +73,18 @@ impl<'u, 'a> Callee<'u, 'a> {
         });
         let params = params.collect();
         let (result, is_variadic) = (function.result.clone(), function.is_variadic);
-        Some(Self { unit, name, offset, params, variables, result, is_variadic, body: *body })
+        let promises = unit.promises(name).cloned().unwrap_or_default();
+        Some(Self {
+            unit,
+            name,
+            offset,
+            params,
+            variables,
+            result,
+            is_variadic,
+            body: *body,
+            promises,
+        })
     }
 
     pub(crate) fn has_parameters(&self) -> bool {
@@ -87,7 +100,11 @@ impl<'u, 'a> Callee<'u, 'a> {
                 Some(variable) => (variable.clone(), param.name.to_owned()),
                 None => (code.fresh("unnamed"), format!("parameter {}", at + 1)),
             };
-            Place::variable(&variable, &param.declared.adjusted(), format!("'{name}'"))
+            let may_be_null = self.promises.nullable.contains(&c_spec::Parameter(at));
+            Place {
+                may_be_null,
+                ..Place::variable(&variable, &param.declared.adjusted(), format!("'{name}'"))
+            }
         };
         let places = self.params.iter().enumerate().map(place).collect();
         (Builder::new(self.unit, code, bounds, depth), places)
@@ -162,7 +179,7 @@ impl<'u, 'a> Callee<'u, 'a> {
                 preconditions::find(self.unit, self.body, &names)
             }
         };
-        let roles = self.roles();
+        let roles = self.roles(&self.begin(bounds, 1).1)?;
         let build = |depth| self.build(bounds, depth, &roles, &preconditions);
         let mut builder = build(bounds.max_depth.unwrap_or(1))?;
         for depth in (2..=DEFAULT_DEPTH).filter(|_| bounds.max_depth.is_none()) {
@@ -174,7 +191,7 @@ impl<'u, 'a> Callee<'u, 'a> {
         Ok(self.finish(builder, unit, has_pointers || !preconditions.is_empty()))
     }
 
-    fn roles(&self) -> Vec<Role> {
+    fn roles(&self, places: &[Place<'a>]) -> Result<Vec<Role>, Unsupported> {
         let body = self.unit.within(self.unit.ast.stmt_range(self.body));
         let slots = Vec::from_iter(self.params.iter().map(|param| {
             let ty = param.declared.adjusted();
@@ -184,7 +201,11 @@ impl<'u, 'a> Callee<'u, 'a> {
             };
             Slot { name: Name::new(param.name), ty, usage }
         }));
-        roles::of_parameters(&slots, self.params.iter().map(|it| self.declared_role(it)).collect())
+        let mut stated = Vec::from_iter(self.params.iter().map(|it| self.declared_role(it)));
+        declared::of_parameters(&self.promises, places, &mut stated)?;
+        let mut roles = roles::of_parameters(&slots, stated);
+        declared::terminate_strings(&self.promises, &mut roles);
+        Ok(roles)
     }
 
     /// The role that follows from array declarators, as in `(int n, int m, int table[n][m])`.

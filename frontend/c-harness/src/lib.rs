@@ -21,7 +21,7 @@
 //! | Modules | Role |
 //! |---|---|
 //! | `unit`, `types` | the file scope; types as the program spells them |
-//! | `roles`, `names` | which pointers are arrays, strings or single objects, and their lengths |
+//! | `declared`, `roles`, `names` | which pointers are arrays, strings or single objects, and their lengths |
 //! | `preconditions`, `purity` | the leading assertions; the functions that they may call |
 //! | `builder`, `place`, `code` | the statements that build the inputs, and their assumptions |
 //! | `call` | the harness function |
@@ -29,6 +29,7 @@
 mod builder;
 mod call;
 mod code;
+mod declared;
 mod names;
 mod place;
 mod preconditions;

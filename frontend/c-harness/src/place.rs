@@ -18,6 +18,8 @@ pub(crate) struct Place<'a> {
     pub(crate) is_constant: bool,
     /// The width of a bit-field.
     pub(crate) width: Option<String>,
+    /// Whether its declaration says that it may be a null pointer.
+    pub(crate) may_be_null: bool,
 }
 
 impl<'a> Place<'a> {
@@ -31,13 +33,23 @@ impl<'a> Place<'a> {
             is_new: true,
             is_constant: false,
             width: None,
+            may_be_null: false,
         }
     }
 
     fn part(&self, text: String, ty: &Type<'a>, subject: String) -> Self {
         let is_constant = self.is_constant || ty.qualifiers.constant;
         let stem = self.stem.clone();
-        Self { text, ty: ty.clone(), subject, stem, is_new: false, is_constant, width: None }
+        Self {
+            text,
+            ty: ty.clone(),
+            subject,
+            stem,
+            is_new: false,
+            is_constant,
+            width: None,
+            may_be_null: false,
+        }
     }
 
     /// The text as an operand of a postfix operator.

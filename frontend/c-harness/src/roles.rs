@@ -50,6 +50,8 @@ pub(crate) struct Array {
 pub(crate) enum Extent {
     Any,
     Length(usize),
+    /// As many as fit into a length that counts bytes.
+    Bytes(usize),
     /// The expression in the declarator.
     Declared(String),
     /// Nothing tells it. It exceeds the length of another array, if there is one.
@@ -194,9 +196,9 @@ pub(crate) fn of_parameters(slots: &[Slot<'_>], declared: Vec<Option<Role>>) -> 
     roles
 }
 
-/// The roles of the members of a structure.
-pub(crate) fn of_members(slots: &[Slot<'_>]) -> Vec<Role> {
-    let mut pairing = Pairing { slots, roles: vec![None; slots.len()] };
+/// The roles of the members of a structure, given those that attributes determine.
+pub(crate) fn of_members(slots: &[Slot<'_>], declared: &[Option<Role>]) -> Vec<Role> {
+    let mut pairing = Pairing { slots, roles: declared.to_vec() };
     pairing.windows();
     pairing.ranges_and_cursors();
     for array in pairing.open(|slot| slot.element().is_some()) {
@@ -223,8 +225,10 @@ pub(crate) fn of_members(slots: &[Slot<'_>]) -> Vec<Role> {
     pairing.by_order(Slot::is_length_value);
     let mut roles = pairing.finish();
     // Whether the length of a stored text includes a terminator varies.
-    for (slot, role) in slots.iter().zip(&mut roles) {
-        if let Role::Array(Array { extent: Extent::Length(_), is_terminated }) = role {
+    for ((slot, role), declared) in slots.iter().zip(&mut roles).zip(declared) {
+        if let Role::Array(Array { extent: Extent::Length(_), is_terminated }) = role
+            && declared.is_none()
+        {
             *is_terminated = slot.ty.target().is_some_and(Type::is_character);
         }
     }
@@ -273,10 +277,10 @@ impl<'a> Pairing<'_, 'a> {
             };
             // In `in, in_end, out_ptr, out_end` a new array follows the first end.
             let has_one_array = inner[..count].iter().map(|slot| slot.name.is_end()).is_sorted();
-            if self.roles[first].is_some() || !has_one_array {
+            let last = first + 1 + count;
+            if self.roles[first..=last].iter().any(Option::is_some) || !has_one_array {
                 continue;
             }
-            let last = first + 1 + count;
             self.roles[first] =
                 Some(Role::Array(Array { extent: Extent::Any, is_terminated: false }));
             self.roles[first + 1..last].fill(Some(Role::Within(first)));

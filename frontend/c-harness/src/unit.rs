@@ -4,10 +4,11 @@
 use std::collections::BTreeMap;
 
 use c_sema::model::DeclarationKind;
+use c_sema::promises::Promises;
 use c_sema::spelling::Spelling;
 use c_sema::{UnitModel, types as sema};
-use c_syntax::annotations::Annotation;
 use c_syntax::ast::{Ast, Declarator, Expr, ExprRef, Param, Range, TypeSpec};
+use c_syntax::promises::Count;
 use c_syntax::tokens::{Token, tokenize};
 use cfa::{FloatTy, IntTy};
 
@@ -21,12 +22,17 @@ const END: u32 = u32::MAX;
 pub(crate) type Renaming<'a> = BTreeMap<&'a str, String>;
 
 /// A member of a structure or union.
+#[derive(Clone)]
 pub(crate) struct Member<'a> {
     /// `None` for an anonymous structure or union.
     pub(crate) name: Option<&'a str>,
     pub(crate) ty: Type<'a>,
     /// The text of the width of a bit-field.
     pub(crate) width: Option<String>,
+    /// The member that an attribute names as its length.
+    pub(crate) count: Option<&'a Count>,
+    /// The offset of the name.
+    pub(crate) declared_at: Option<u32>,
 }
 
 pub(crate) struct Unit<'a> {
@@ -89,11 +95,12 @@ impl<'a> Unit<'a> {
 
     /// Whether some declaration says that a function does not return.
     pub(crate) fn is_noreturn(&self, name: &str) -> bool {
-        let earlier = |&id: &_| self.model.declaration(id).previous;
-        std::iter::successors(self.model.at_file_scope(name), earlier).any(|id| {
-            let annotations = self.ast.annotations.get(&self.model.declaration(id).at);
-            annotations.is_some_and(|all| all.contains(&Annotation::Noreturn))
-        })
+        self.promises(name).is_some_and(|promises| promises.never_returns)
+    }
+
+    /// What the declarations of a function promise, if anything.
+    pub(crate) fn promises(&self, name: &str) -> Option<&'a Promises> {
+        self.model.promises(self.model.at_file_scope(name)?)
     }
 
     /// The type that a declaration gives to its identifier.
@@ -201,14 +208,18 @@ impl<'a> Unit<'a> {
                     name: None,
                     ty: self.specified(&field.spec, END),
                     width: None,
+                    count: None,
+                    declared_at: None,
                 });
             }
             for (declarator, width) in &field.declarators {
-                let name = declarator.name().map(|(name, _)| name).filter(|name| !name.is_empty());
-                members.extend(name.map(|name| Member {
+                let name = declarator.name().filter(|(name, _)| !name.is_empty());
+                members.extend(name.map(|(name, (at, _))| Member {
                     name: Some(name),
                     ty: self.resolve(&field.spec, declarator, &unchanged),
                     width: width.map(|width| self.text(width, &unchanged)),
+                    count: self.ast.count_of(at),
+                    declared_at: Some(at),
                 }));
             }
         }

@@ -98,10 +98,17 @@ pub trait Caller: Emitter + Sized {
     fn static_object(&mut self, name: &str, size_and_alignment: (u64, u64)) -> ExprId;
     /// The scope of the declared object at a constant address.
     fn scope_of(&self, address: ExprId) -> Option<Scope>;
+    /// The value of a variable of the library, if the program uses it.
+    fn read_global(&mut self, name: &str) -> Option<Val>;
+    /// The path of the system header that declares the function, if one does.
+    fn system_header(&self) -> Option<&str>;
     /// Gives `errno` or a variable of the library a value, or else any, if the program uses it.
     fn write_global(&mut self, name: &str, value: Option<Val>);
     /// Whether a file of the program gives a function this assembler label.
     fn has_label(&self, function: &str, label: &str) -> bool;
+    /// Whether each symbol that the program uses has the prefix `variant`, if its plain name starts
+    /// with one of `families`.
+    fn uses_only_variants(&self, families: &[&str], variant: &str) -> bool;
 
     /// The functions of the program whose addresses are taken.
     fn taken_functions(&self) -> Vec<FuncId>;
@@ -162,7 +169,7 @@ pub(crate) fn or_unsupported(out: &mut impl Caller, name: &str, result: Option<V
 }
 
 /// Lets proofs cover what follows, but no counterexample pass.
-pub(crate) fn over_approximate(out: &mut impl Caller, what: &str) {
+pub fn over_approximate(out: &mut impl Caller, what: &str) {
     let passes = out.havoc(HavocOrigin::Unmodelled { what: what.into() }, &Type::Bool);
     let passes = out.condition(passes);
     only_if(out, passes);

@@ -15,6 +15,7 @@
 //! `W_OPTION` if an option string of `getopt_long` may contain `W;`. `OWN_BUFFER` holds if the program may
 //! give a stream a buffer, `ANY_EXIT_HANDLER` if code may run when the process ends, and
 //! `UNMODELLED_SYNCHRONISATION` if threads may wait for each other in ways that no model shows.
+//! `ANY_SLEEP` stands for the functions whose entries say `sleeps`.
 
 use c_sema::symbols::Symbols;
 use c_syntax::ast::{Ast, Expr, ExprRef, Unary};
@@ -25,7 +26,7 @@ use rustc_hash::FxHashSet;
 use crate::aliases::target_of;
 use crate::format::literal_format;
 use crate::locale::is_null;
-use crate::threads::UNMODELLED_SYNCHRONISATION;
+use crate::threads::hides_synchronisation;
 use crate::{modelled_functions, names};
 
 const CONDITION: &str = "IF_USED(";
@@ -80,7 +81,7 @@ fn passes_only(
 }
 
 /// Whether a file assigns one of some variables, or takes its address.
-fn assigns(ast: &Ast<'_>, variables: &[&str]) -> bool {
+pub(crate) fn assigns(ast: &Ast<'_>, variables: &[&str]) -> bool {
     ast.exprs.iter().any(|(expr, _)| match expr {
         Expr::Assign(_, target, _)
         | Expr::Update { target, .. }
@@ -89,6 +90,12 @@ fn assigns(ast: &Ast<'_>, variables: &[&str]) -> bool {
         }
         _ => false,
     })
+}
+
+/// Whether the entry of a function says that time passes.
+fn sleeps(function: &str) -> bool {
+    let mut clauses = c_spec::library::entry(function).into_iter().flat_map(|it| &it.clauses);
+    clauses.any(|clause| matches!(clause, c_spec::Clause::Sleeps(_)))
 }
 
 /// The external names that a program uses.
@@ -148,10 +155,11 @@ impl<'a> Uses<'a> {
     fn contains(&self, name: &str) -> bool {
         match name {
             "ANY_WITHOUT_MODEL" => self.lacks_model(),
+            "ANY_SLEEP" => self.functions.iter().any(|name| sleeps(name)),
             "ANY_FORK" => self.forks,
             "ANY_EXIT_HANDLER" if self.names.contains("atexit") => true,
             "UNMODELLED_SYNCHRONISATION" => {
-                UNMODELLED_SYNCHRONISATION.split_whitespace().any(|name| self.names.contains(name))
+                self.functions.iter().any(|name| hides_synchronisation(name))
             }
             _ => self.names.contains(name),
         }

@@ -18,7 +18,7 @@ const READING: [&str; 2] = ["getenv", "secure_getenv"];
 const CHANGING: [&str; 3] = ["setenv", "unsetenv", "putenv"];
 
 /// What precedes the name of a variable in that of its function.
-const PREFIX: &str = "__getenv_";
+pub(crate) const PREFIX: &str = "__getenv_";
 
 /// Whether a function reads or changes a variable.
 pub(crate) fn uses_environment(function: &str) -> bool {

@@ -75,7 +75,7 @@ enum Demands {
 /// Whether the libraries for small systems may lack a conversion, and leave its argument to the next.
 fn is_optional(specification: Specification<'_>) -> bool {
     !is_universal_length(specification.length)
-        || b"aAFCS".contains(&specification.conversion)
+        || b"aAbBFCS".contains(&specification.conversion)
         || specification.flags.contains(&b'\'')
 }
 
@@ -106,7 +106,7 @@ pub(crate) fn arguments(mut format: &[u8], machine: MachineModel) -> Option<Vec<
             b'c' | b'C' => Argument::Integer(machine.int_bits),
             b'n' => Argument::Count(Size::of(length)?.bits(machine)),
             b'p' => Argument::Pointer,
-            b'd' | b'i' | b'o' | b'u' | b'x' | b'X' => {
+            b'd' | b'i' | b'o' | b'u' | b'x' | b'X' | b'b' | b'B' => {
                 let size = if length == b"L" { Size::LongLong } else { Size::of(length)? };
                 Argument::Integer(size.bits(machine).max(machine.int_bits))
             }

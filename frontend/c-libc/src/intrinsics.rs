@@ -10,11 +10,13 @@
 //! | `__set_global("x", v)`, `__clobber_global("x")` | the same for a variable of the library |
 //! | `__rounding_mode()`, `__set_rounding_mode(v)` | the floating-point rounding mode |
 //! | `__has_label("f", "g")` | whether a header selects the variant `g` of a function, as for a strict standard |
+//! | `__has_c23_numbers()` | whether the headers of all files select the variants of `strtol` and its relatives for C23 |
 //! | `__is_glibc()` | whether the C library of the target is glibc |
 //! | `__locale_effect(cond)` | 0; an unmodelled `int` if `cond` holds in a program that may leave the locale "C" |
 //! | `__over_approximate("what")` | nothing; proofs cover what follows, but no counterexample may pass |
 //! | `__has_checks()` | whether any run-time error is checked |
 //! | `__copy(to, from, n)`, `__fill(to, byte, n)` | the operations of the IR; the ranges must be checked |
+//! | `__fill_read_only(to, byte, n)` | the same as `__fill`, to initialise read-only storage; a test harness lifts its protection |
 //! | `__new_stream()` | a pointer to a new `FILE` |
 //! | `__new_object(size, align)` | a pointer to a new object that lives until the process ends; its contents are inputs |
 //! | `__arriving_signal()` | the number of a signal from outside, which is an input |
@@ -43,6 +45,10 @@ use crate::caller::{clobber_errno, fail, over_approximate};
 use crate::names::nondet_type;
 use crate::{Call, Caller, called_name, literal_format};
 
+/// How the names of the functions start whose models read the prefix of an integer.
+const INTEGER_PARSERS: [&str; 9] =
+    ["strtol", "strtou", "strtoi", "strtoq", "wcstol", "wcstou", "wcstoi", "wcstoq", "sscanf"];
+
 /// Expands a call of an intrinsic in a model; `None` for other functions, and for the intrinsics that
 /// need the state of the lowering.
 pub fn intrinsic(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
@@ -57,6 +63,7 @@ pub fn intrinsic(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
                 format!("choice of '{model}' between equal elements")
             }
             "__accepts_binary_prefix" => "result of 'strtol'".to_owned(),
+            "__accepts_incomplete_item" => crate::sscanf::ACCEPTS_INCOMPLETE_ITEM.to_owned(),
             _ => format!("result of '{model}'"),
         };
         return Some(out.unmodelled(&what, &ty));
@@ -80,6 +87,10 @@ pub fn intrinsic(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
             let is_selected = out.has_label(&text()?, &label);
             return Some(out.int_constant(is_selected.into()));
         }
+        "__has_c23_numbers" => {
+            let is_c23 = out.uses_only_variants(&INTEGER_PARSERS, "__isoc23_");
+            return Some(out.int_constant(is_c23.into()));
+        }
         "__locale_effect" => return Some(locale_effect(out, call)),
         "__is_big_endian" => return Some(out.int_constant(machine.big_endian.into())),
         "__is_glibc" => return Some(out.int_constant(machine.has_glibc().into())),
@@ -88,7 +99,7 @@ pub fn intrinsic(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
             let origin = HavocOrigin::External(External::SignalNumber);
             return Some(out.havoc(origin, &Type::Int(IntTy { bits: 8, signed: false })));
         }
-        "__copy" | "__fill" => {
+        "__copy" | "__fill" | "__fill_read_only" => {
             let values = <[Val; 3]>::try_from(out.values(&[])).ok()?;
             let [to, source, size] = values.map(|value| out.integer(value).0);
             let op = if call.name == "__copy" {

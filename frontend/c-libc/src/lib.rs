@@ -91,10 +91,10 @@ pub use aliases::{aliased_type, has_same_representation};
 pub use atomic::atomic;
 pub use c_syntax::usage::{Usage, usages};
 pub use callbacks::call_back;
-pub use caller::{Call, Caller};
+pub use caller::{Call, Caller, over_approximate};
 pub use conditions::model_covers;
 pub use drafts::draft_specification;
-pub use entries::{alias_for, entry_for, expand_entry, specifications};
+pub use entries::{PromisedCall, alias_for, entry_for, expand_entry, specifications};
 pub use exits::{may_end_process, run_exit_handlers};
 pub use format::literal_format;
 pub(crate) use format::may_be_written;
@@ -116,7 +116,7 @@ pub use selection::{called_name, forget_inline_copies, imports, needed_declarati
 pub use startup::{EntryFunction, Step};
 pub(crate) use streams::expect_open_stream;
 pub use streams::{USE_BUFFERS, use_buffers};
-pub use stubs::reading_functions;
+pub use stubs::{Stubs, reading_functions};
 pub use threads::{hides_races, starts_threads};
 pub use undefined::{Treatment, describe_undefined_functions, may_name_program, may_write};
 

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Calls of the models in C, with the checks and the bookkeeping around them.
 
+use std::rc::Rc;
+
 use c_expand::Val;
 use c_sema::types::Type;
 use c_syntax::ast::Ast;
 use cfa::{FuncId, MachineModel};
 
-use crate::entries::invalidate_results;
+use crate::entries::{Observations, invalidate_results};
 use crate::environment::{exposes_environment, uses_environment, variable};
 use crate::locale::changes_locale;
 use crate::members::check_extent;
@@ -15,7 +17,7 @@ use crate::streams::{expect_open_stream, note_stream};
 use crate::{Call, Caller, check_preconditions, names, printing, threads};
 
 /// What a program may do anywhere that matters for single calls of the library.
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 pub struct ProgramFacts {
     /// Whether it may change the environment without the functions for that.
     pub exposes_environment: bool,
@@ -27,6 +29,8 @@ pub struct ProgramFacts {
     pub has_jump_target: bool,
     /// Whether it may change how a stream is buffered.
     pub sets_buffers: bool,
+    /// The implicit effects that it can observe.
+    pub(crate) observations: Rc<Observations>,
 }
 
 impl ProgramFacts {
@@ -37,13 +41,14 @@ impl ProgramFacts {
             changes_locale: asts.iter().any(changes_locale),
             keeps_static_results: crate::entries::keeps_static_results(asts, specifications),
             sets_buffers: crate::selection::mentions(asts, &["setvbuf", "setbuf", "setbuffer"]),
+            observations: Observations::new(asts, specifications).into(),
             has_jump_target: (asts.iter().flat_map(|ast| ast.calls_by_name()))
                 .any(|(name, _)| names::SETJMP.contains(&cfa::plain_name(name))),
         }
     }
 
     /// Whether the model of a function, if it has one, holds for a target and this program.
-    pub fn model_holds(self, name: &str, machine: MachineModel) -> bool {
+    pub fn model_holds(&self, name: &str, machine: MachineModel) -> bool {
         let needs_other_library = !machine.has_glibc() && names::needs_glibc(name);
         let is_bypassed = self.exposes_environment && uses_environment(name);
         !(needs_other_library || is_bypassed)

@@ -180,6 +180,18 @@ pub(crate) const NEW_STREAM: &str = "__allocate_stream";
 /// The model for a call that may return in a new child process.
 pub(crate) const MAY_BECOME_CHILD: &str = "__may_become_child";
 
+/// The model that reads the strings which the program has given to `putenv`.
+pub(crate) const READ_ENVIRONMENT: &str = "__read_environment";
+
+/// The model that waits until no other thread holds the lock of a stream.
+pub(crate) const WAIT_FOR_STREAM: &str = "__wait_for_stream";
+
+/// The model of a wait that no thread ends.
+pub(crate) const SLEEP_FOREVER: &str = "__sleep_forever";
+
+/// The model that records how much time has passed at least.
+pub(crate) const NOTE_SLEEP: &str = "__note_sleep";
+
 /// The model that closes the descriptor of a stream.
 pub(crate) const CLOSE_DESCRIPTOR: &str = "__close_descriptor_of";
 

@@ -14,7 +14,7 @@ use cfa::{BinOp, CmpOp, ExprId, ExprKind, Fault, Op, Operands, plain_name};
 
 use crate::aliases::target_of;
 use crate::caller::fail;
-use crate::entries::check_entry;
+use crate::entries::{check_entry, implicit_effects};
 use crate::format_checks::check_format;
 use crate::members::check_room;
 use crate::names::CHARACTERS;
@@ -107,6 +107,7 @@ pub fn reads_argument(name: &str, position: usize) -> bool {
 /// literal. What cannot be checked becomes a [`Fault::UncheckedCall`].
 pub fn check_preconditions(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) {
     prepare_streams(out, call, values);
+    implicit_effects(out, call, values);
     let name = plain_name(called_name(call.name));
     let Some(requirements) = requirements(name) else {
         if let Some(entry) = c_spec::library::entry(target_of(name)) {
@@ -161,7 +162,10 @@ fn require(
         Copies | CopiesPadded | Appends if !out.is_selected(Fault::OverlappingCopy) => {}
         NonNull(_) | Capacity | WideCapacity if !out.is_selected(Fault::Precondition) => {}
         NonNull(at) => {
-            let null = out.exprs().not(arg(at)?);
+            let mut null = out.exprs().not(arg(at)?);
+            if let Some(length) = length_that_permits_null(out, call) {
+                null = out.exprs().and(null, arg(length)?);
+            }
             out.guard(Fault::NullDereference, null, Operands::None);
         }
         Capacity => return require(out, call, Writes(0, &[1]), values),
@@ -214,6 +218,23 @@ fn require(
         }
     }
     Some(())
+}
+
+/// The position of the length with whose value 0 a call may have null pointers (C2y, N3322). That
+/// holds only for builtins: the headers of glibc still declare the parameters `nonnull`.
+fn length_that_permits_null(out: &impl Caller, call: &Call<'_>) -> Option<usize> {
+    const C23: u32 = 202_311;
+    let position = match plain_name(call.name) {
+        "memcpy" | "memmove" | "memset" | "memcmp" | "memchr" | "strncpy" | "strncat"
+        | "strncmp" => 2,
+        "strndup" => 1,
+        _ => return None,
+    };
+    let is_builtin =
+        |(name, args): (&str, &[ExprRef])| args == call.args && name.starts_with("__builtin_");
+    let is_permitted =
+        out.options().dialect.standard > C23 && call.ast.calls_by_name().any(is_builtin);
+    is_permitted.then_some(position)
 }
 
 pub(crate) fn saturating_product(out: &mut impl Caller, a: ExprId, b: ExprId) -> ExprId {

@@ -57,7 +57,7 @@ enum Conversion {
     Number {
         size: Size,
         signed: bool,
-        hexadecimal: bool,
+        radix: Radix,
     },
     Character,
     /// A string, limited by its precision.
@@ -74,6 +74,13 @@ enum Conversion {
     Any {
         longest: Option<u64>,
     },
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Radix {
+    Binary,
+    Decimal,
+    Hexadecimal,
 }
 
 /// The padding of a field.
@@ -107,18 +114,27 @@ fn pieces(format: &[u8], is_wide: bool) -> Option<Vec<Directive>> {
         let plain = flags.iter().all(|flag| b"-0".contains(flag));
         let kind = match (conversion, Size::of(length)) {
             (b'd' | b'i', Some(size)) if plain && precision.is_none() => {
-                Conversion::Number { size, signed: true, hexadecimal: false }
+                Conversion::Number { size, signed: true, radix: Radix::Decimal }
             }
-            (b'u' | b'x', Some(size)) if plain && precision.is_none() => {
-                Conversion::Number { size, signed: false, hexadecimal: conversion == b'x' }
+            (b'u' | b'x' | b'b' | b'B', Some(size)) if plain && precision.is_none() => {
+                let radix = match conversion {
+                    b'u' => Radix::Decimal,
+                    b'x' => Radix::Hexadecimal,
+                    _ => Radix::Binary,
+                };
+                Conversion::Number { size, signed: false, radix }
             }
             (b'c', _) if length.is_empty() => Conversion::Character,
             (b's', _) if length.is_empty() => Conversion::Text { most: precision },
             (b'c', _) if is_wide && length == b"l" => Conversion::WideCharacter,
             (b's', _) if is_wide && length == b"l" => Conversion::WideText { most: precision },
-            (b'd' | b'i' | b'u' | b'x' | b'X' | b'o' | b'p', _) => {
+            (b'd' | b'i' | b'u' | b'x' | b'X' | b'o' | b'p' | b'b' | b'B', _) => {
                 // 64 bits have 22 octal digits. A sign and `0x` may precede them, and a locale adds more.
-                let digits = if matches!(conversion, b'x' | b'X' | b'p') { 16 } else { 22 };
+                let digits = match conversion {
+                    b'x' | b'X' | b'p' => 16,
+                    b'b' | b'B' => 64,
+                    _ => 22,
+                };
                 let longest = digits.max(precision.unwrap_or(0)) + if plain { 2 } else { 3 };
                 let has_locale = flags.iter().any(|flag| b"'I".contains(flag));
                 Conversion::Any { longest: (!has_locale).then_some(longest.max(width)) }
@@ -143,6 +159,7 @@ fn pieces(format: &[u8], is_wide: bool) -> Option<Vec<Directive>> {
 fn is_universal(directive: &Directive) -> bool {
     let Directive::Argument(Argument { kind, width, .. }) = *directive else { return true };
     let has_kind = match kind {
+        Conversion::Number { radix: Radix::Binary, .. } => false,
         Conversion::Number { size, .. } => matches!(size, Size::Short | Size::Int | Size::Long),
         Conversion::Text { most } => most.is_none_or(|most| most < 256),
         Conversion::Character | Conversion::WideCharacter | Conversion::WideText { .. } => true,
@@ -462,7 +479,7 @@ fn printable(out: &mut impl Caller, kind: Conversion, value: &Val) -> Option<Pri
         Conversion::Character if promoted.bits == out.machine().int_bits => {
             Some(Printable::Character(out.convert(value.clone(), &int(8, true))))
         }
-        Conversion::Number { size, signed, hexadecimal } => {
+        Conversion::Number { size, signed, radix } => {
             let bits = size.bits(out.machine());
             if promoted.bits != bits.max(out.machine().int_bits) || matches!(ty, Type::Pointer(_)) {
                 return None;
@@ -477,11 +494,12 @@ fn printable(out: &mut impl Caller, kind: Conversion, value: &Val) -> Option<Pri
                 (number, out.exprs().truth_const(false))
             };
             let amount = out.exprs().cast(amount, wide);
-            let name = match (hexadecimal, wide.bits) {
-                (false, 32) => "__print_decimal_4",
-                (false, _) => "__print_decimal_8",
-                (true, 32) => "__print_hexadecimal_4",
-                (true, _) => "__print_hexadecimal_8",
+            let name = match (radix, wide.bits) {
+                (Radix::Binary, _) => "__print_binary",
+                (Radix::Decimal, 32) => "__print_decimal_4",
+                (Radix::Decimal, _) => "__print_decimal_8",
+                (Radix::Hexadecimal, 32) => "__print_hexadecimal_4",
+                (Radix::Hexadecimal, _) => "__print_hexadecimal_8",
             };
             let negative = out.exprs().cast(negative, IntTy { bits: 8, signed: false });
             let amount = Val::Int(amount, Type::Int(wide));
@@ -535,9 +553,9 @@ mod tests {
     fn formats_are_pieces() {
         let of = |format: &str| pieces(format.as_bytes(), false);
         let argument = |kind, width, fill| Directive::Argument(Argument { kind, width, fill });
-        let int = Conversion::Number { size: Size::Int, signed: true, hexadecimal: false };
+        let int = Conversion::Number { size: Size::Int, signed: true, radix: Radix::Decimal };
         let unsigned_long =
-            Conversion::Number { size: Size::Long, signed: false, hexadecimal: true };
+            Conversion::Number { size: Size::Long, signed: false, radix: Radix::Hexadecimal };
         assert_eq!(of("a%%").unwrap(), [Directive::Character(b'a'), Directive::Character(b'%')]);
         assert_eq!(
             of("%d%05d%-7d").unwrap(),

@@ -146,6 +146,9 @@ const NEEDS: &[(&str, &[&str])] = &[
     ("fesetmode", &["fesetround"]),
     ("feupdateenv", &["fesetround"]),
     ("__builtin_ia32_ldmxcsr", &["fesetround"]),
+    ("putenv", &[names::READ_ENVIRONMENT]),
+    ("flockfile", &[names::WAIT_FOR_STREAM]),
+    ("ftrylockfile", &[names::WAIT_FOR_STREAM]),
     ("atexit", &["__run_exit_handlers"]),
     ("signal", &[names::DELIVER_SIGNAL, names::HANDLE_ABORT]),
     ("sigaction", &[names::DELIVER_SIGNAL, names::HANDLE_ABORT]),
@@ -156,7 +159,8 @@ const NEEDS: &[(&str, &[&str])] = &[
 ];
 
 /// The helpers that implement `printf` conversions.
-const PRINTING: [&str; 10] = [
+const PRINTING: [&str; 11] = [
+    "__print_binary_char",
     "__print_character_char",
     "__print_characters_char",
     "__print_blanks_char",
@@ -170,7 +174,8 @@ const PRINTING: [&str; 10] = [
 ];
 
 /// The same for `swprintf`.
-const WIDE_PRINTING: [&str; 11] = [
+const WIDE_PRINTING: [&str; 12] = [
+    "__print_binary_wchar_t",
     "__print_byte_wchar_t",
     "__print_character_wchar_t",
     "__print_blanks_wchar_t",
@@ -415,6 +420,7 @@ pub fn called_name(name: &str) -> &str {
         "__scan_text" => "scanf",
         "__translate" => "gettext",
         "__any_order_bsearch" => "bsearch",
+        _ if name.starts_with(environment::PREFIX) => "getenv",
         _ if name.starts_with("__match_integer_") => "sscanf",
         _ if name.starts_with("__qsort_") || name.starts_with("__any_order_qsort") => "qsort",
         _ => name.strip_prefix(HIDDEN).or(name.strip_prefix(EXTENT)).unwrap_or(name),
@@ -546,6 +552,9 @@ pub fn source(
     chosen.extend(closure(&known, streams::helpers(asts, &todo, has_descriptors)));
     if chosen.contains_key(streams::RETURN_BUFFER) {
         chosen.extend(closure(&known, vec![streams::USE_BUFFERS]));
+    }
+    if chosen.contains_key("__earliest_time") {
+        chosen.extend(closure(&known, vec![names::NOTE_SLEEP]));
     }
     if chosen.is_empty() {
         return None;

@@ -12,6 +12,8 @@ use crate::members::check_room;
 use crate::{Call, Caller, check_preconditions};
 
 const SKIP_BLANKS: &str = "__skip_blanks_char";
+/// A choice that depends on the version of glibc.
+pub(crate) const ACCEPTS_INCOMPLETE_ITEM: &str = "whether 'sscanf' converts an incomplete item";
 /// avr-libc counts the characters of a conversion in a byte.
 const MAX_PORTABLE_WIDTH: i128 = 254;
 
@@ -357,6 +359,7 @@ impl Parser {
         let start = self.at;
         self.apply(out, &helper, values);
         self.require(out, self.at, self.stored);
+        let stored_before = self.stored;
         self.stored += i128::from(is_stored);
         self.has_converted = true;
         if !machine.has_glibc() {
@@ -375,6 +378,17 @@ impl Parser {
             let terminator = out.size((kind != Kind::Characters).into());
             let bytes = out.exprs().binary(BinOp::Add, length, terminator);
             check_room(out, room, bytes, Fault::OutOfBoundsWrite);
+        }
+        if kind == Kind::Characters && width > 1 {
+            // glibc 2.41 accepts too few characters. For 2.43, the input has ended before the item.
+            let length = self.distance(out, start);
+            let is_short = out.exprs().outside(length, width, width);
+            out.when(is_short, |out| {
+                clobber_errno(out);
+                let accepts = out.unmodelled(ACCEPTS_INCOMPLETE_ITEM, &Type::Bool);
+                let accepts = out.condition(accepts);
+                self.require(out, accepts, if stored_before == 0 { -1 } else { stored_before });
+            });
         }
     }
 }

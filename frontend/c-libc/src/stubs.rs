@@ -10,12 +10,21 @@ use cfa::Program;
 use crate::names;
 use crate::selection::{FILE, callees, declaration, defined_name};
 
-/// The C text of the linked models that deliver inputs, directly or not, and of their helpers.
+/// The models that replace functions of the system.
+#[derive(Default)]
+pub struct Stubs {
+    /// Their definitions in C, with their helpers.
+    pub text: String,
+    /// The names of all these functions.
+    pub functions: Vec<String>,
+}
+
+/// The linked models that deliver inputs, directly or not, and their helpers.
 ///
 /// They are hidden from shared libraries, whose calls the counterexample does not have.
-pub fn reading_functions(program: &Program) -> String {
+pub fn reading_functions(program: &Program) -> Stubs {
     let Some(library) = program.checked.sources.iter().find(|source| source.name == FILE) else {
-        return String::new();
+        return Stubs::default();
     };
     let (declarations, definitions) = library.text.split_once("\n\n").unwrap_or_default();
     let own =
@@ -30,7 +39,7 @@ pub fn reading_functions(program: &Program) -> String {
         .collect();
     let found = reading(&used);
     if found.is_empty() {
-        return String::new();
+        return Stubs::default();
     }
     let mut text = String::new();
     for structure in declarations.lines().filter(|line| line.ends_with("};")) {
@@ -56,7 +65,7 @@ pub fn reading_functions(program: &Program) -> String {
             );
         }
     }
-    text
+    Stubs { text, functions: found.into_iter().map(String::from).collect() }
 }
 
 /// The definitions that read an input or use `__touch`, their callers, and the helpers that those call.

@@ -5,25 +5,27 @@
 use c_expand::{Assumption, Val};
 use c_sema::symbols::Symbols;
 use c_sema::types::Type;
+use c_spec::Implicit;
 use c_syntax::ast::Ast;
 use cfa::threads::Primitive;
 use cfa::{Allocation, Choice, Construct, FuncId, Options};
 
 use crate::intrinsics::choose;
-use crate::selection::mentions;
-use crate::{Call, Caller, Usage};
+use crate::selection::{defined_name, mentions};
+use crate::{Call, Caller, Usage, names};
 
 /// The functions that start a thread, each with its result if that fails: `EAGAIN` and `thrd_error`.
 const CREATING: [(&str, i128); 2] = [("pthread_create", 11), ("thrd_create", 2)];
 /// The one by which the model of a kernel starts a task.
 const START_TASK: &str = "__thread_start";
 
-/// The functions by which threads may wait for each other, and whose models do not say so.
-pub(crate) const UNMODELLED_SYNCHRONISATION: &str = "accept accept4 eventfd flock flockfile \
-    ftrylockfile lockf mkfifo mq_open msgget pipe pipe2 pthread_clockjoin_np pthread_cond_clockwait \
-    pthread_kill pthread_mutex_clocklock pthread_rwlock_clockrdlock pthread_rwlock_clockwrlock \
-    pthread_rwlock_timedrdlock pthread_rwlock_timedwrlock pthread_timedjoin_np pthread_tryjoin_np \
-    sem_clockwait sem_open semget sigtimedwait sigwait sigwaitinfo socketpair syscall";
+/// Whether threads may wait for each other by a function, and no model says so.
+pub(crate) fn hides_synchronisation(function: &str) -> bool {
+    let Some(entry) = c_spec::library::entry(function) else { return false };
+    let mut exact = models().chain(include_str!("models/locks.c").split("\n\n"));
+    (entry.has_effect(Implicit::Synchronises) || entry.has_effect(Implicit::OpensChannel))
+        && !exact.any(|model| defined_name(model) == Some(function))
+}
 
 /// Whether a program names a function of glibc that starts a thread, or has tasks.
 pub fn starts_threads(asts: &[Ast<'_>], symbols: &Symbols<'_>, options: &Options) -> bool {
@@ -33,13 +35,12 @@ pub fn starts_threads(asts: &[Ast<'_>], symbols: &Symbols<'_>, options: &Options
 }
 
 /// Whether the model of a call would hide its races. The models of streams are indivisible, also where a function
-/// does without their locks; `signgam` exists only if the program names it, and the environment only if it is read.
-pub fn hides_races(function: &str, usage: Usage) -> bool {
+/// does without their locks; `signgam` exists only if the program names it.
+pub fn hides_races(function: &str) -> bool {
     let stem = function.trim_end_matches(['f', 'l']);
     function.trim_end_matches("_chk").ends_with("_unlocked")
         || function == "__fsetlocking"
         || matches!(stem, "gamma" | "lgamma")
-        || function == "getenv" && usage == Usage::Discarded
 }
 
 /// The definitions of the models.
@@ -49,7 +50,7 @@ pub(crate) fn models() -> impl Iterator<Item = &'static str> {
 
 /// The names of the models that the lowering and the passes call.
 pub(crate) fn primitives() -> impl Iterator<Item = &'static str> {
-    Primitive::ALL.into_iter().map(|(_, name)| name)
+    Primitive::ALL.into_iter().map(|(_, name)| name).chain([names::SLEEP_FOREVER])
 }
 
 /// Calls the model `func` if it starts a thread. That may fail like an allocation, unless the program

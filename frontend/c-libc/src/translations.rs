@@ -9,6 +9,7 @@ use c_expand::{Assumption, Val};
 use c_sema::types::Type;
 use cfa::{ExprId, Fault, Op, VarId};
 
+use crate::entries::implicit_effects;
 use crate::preconditions::{check_string, word_argument};
 use crate::{Call, Caller};
 
@@ -74,6 +75,7 @@ pub(crate) fn translation(out: &mut impl Caller, call: &Call<'_>) -> Option<Val>
     let result = out.exprs().var(var, word);
     out.emit(Op::Assign { var, value: message });
     if LastTranslation::is_needed(out) {
+        implicit_effects(out, call, &values);
         out.rely_on(Assumption::Library(ASSUMPTION));
         let has_catalogue = out.implementation_choice("message catalogues", &Type::Bool);
         out.when(has_catalogue, |out| {

@@ -10,7 +10,7 @@ use c_syntax::ast::Expr;
 use cfa::{Construct, Fault, HavocOrigin, Operands, Options, UndefinedFunctions};
 
 use crate::callbacks::refuse_call;
-use crate::caller::clobber_errno;
+use crate::caller::{clobber_errno, fail};
 use crate::entries::is_namesake;
 use crate::{Call, Caller, may_be_written, names};
 
@@ -38,7 +38,7 @@ impl Treatment {
         values: &[Val],
         has_memory_checks: bool,
     ) -> Self {
-        let treatment = Self::of(out.options(), call, values);
+        let treatment = Self::of(out, call, values);
         if !matches!(treatment, Self::Refused | Self::Harmless) {
             check_skipped_call(out, call, values, has_memory_checks);
         }
@@ -48,7 +48,7 @@ impl Treatment {
         match treatment {
             Self::Refused => {
                 let name = call.name.into();
-                let construct = if is_in_library(call) {
+                let construct = if is_in_library(out, call) {
                     Construct::UnmodelledCall(name)
                 } else if may_name_program(call.name, out.options()) {
                     // It may even start a thread with one of those functions.
@@ -64,7 +64,8 @@ impl Treatment {
         treatment
     }
 
-    fn of(options: &Options, call: &Call<'_>, values: &[Val]) -> Self {
+    fn of(out: &impl Caller, call: &Call<'_>, values: &[Val]) -> Self {
+        let options = out.options();
         let (name, meaning) = (call.name, options.undefined_functions);
         if call.declared.is_none() && names::may_be_operator(name) || names::belongs_to_cbmc(name) {
             return Self::Refused;
@@ -72,7 +73,7 @@ impl Treatment {
         if names::is_side_effect_free(name) && !is_namesake(call) {
             return Self::Harmless;
         }
-        let (in_library, firmware) = (is_in_library(call), &options.firmware);
+        let (in_library, firmware) = (is_in_library(out, call), &options.firmware);
         let mut masks = firmware.critical_sections.iter().chain(&firmware.mask_functions);
         let is_special = (in_library || is_reserved(name, values, meaning))
             && !masks.any(|pair| pair.mask == name || pair.unmask == name);
@@ -123,8 +124,15 @@ pub fn may_name_program(name: &str, options: &Options) -> bool {
     cfa::is_dynamic_linking(name) || is_refused && !is_known
 }
 
-fn is_in_library(call: &Call<'_>) -> bool {
+/// Whether a function is one of glibc, of any version.
+fn is_in_library(out: &impl Caller, call: &Call<'_>) -> bool {
     names::is_function(call.name) && !is_namesake(call)
+        || out.machine().has_glibc() && is_in_standard_header(out)
+}
+
+/// Whether a header of the C library declares the called function.
+fn is_in_standard_header(out: &impl Caller) -> bool {
+    out.system_header().is_some_and(c_spec::library::has_header)
 }
 
 /// Whether a function may have a meaning that the implementation defines. The competition's tasks
@@ -161,7 +169,11 @@ fn check_skipped_call(
     values: &[Val],
     has_memory_checks: bool,
 ) {
-    let in_library = is_in_library(call);
+    let in_library = is_in_library(out, call);
+    // The extensions of other C libraries, such as `itoa`, have no entries.
+    if !in_library && is_in_standard_header(out) {
+        return fail(out, Fault::UncheckedCall);
+    }
     let mut params = call.declared.iter().flat_map(|declared| &declared.params);
     let has_pointer = in_library && params.any(|ty| matches!(ty, Type::Pointer(_)))
         || values.iter().any(|value| {

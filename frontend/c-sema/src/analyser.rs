@@ -369,6 +369,7 @@ impl<'t, 'a> Analyser<'t, 'a> {
         } else if kind == DeclarationKind::Object {
             self.require_complete(&declaration.ty, declarator);
         }
+        self.note_promises(spec, declarator, &declaration.ty, declaration.previous);
         let id = self.declare(declaration);
         self.assign_operands(first, TypeSite::Declarator(id));
         self.request_alignment(id);
@@ -487,6 +488,7 @@ impl<'t, 'a> Analyser<'t, 'a> {
         let first = self.operands.len();
         let base = self.spec_type(&param.spec);
         let ty = self.declarator_type(base, &param.declarator).decayed();
+        self.note_promises(&param.spec, &param.declarator, &ty, None);
         if let Some((name, (at, _))) = param.declarator.name() {
             let qualification = self.spec_qualification(&param.spec).derive(&param.declarator);
             let declaration =
@@ -553,10 +555,11 @@ impl<'t, 'a> Analyser<'t, 'a> {
                 self.statements(list);
             }
             Stmt::Labeled(_, inner) => self.statement(inner),
+            Stmt::Defer(inner) => self.substatement(inner),
+            Stmt::Unparsed(ref body) => self.expressions(body.words.iter().copied()),
             Stmt::Empty
             | Stmt::Goto(_)
-            | Stmt::Break
-            | Stmt::Continue
+            | Stmt::Jump { .. }
             | Stmt::Return(None)
             | Stmt::Unsupported(_) => {}
         }

@@ -91,6 +91,8 @@ impl UnitModel<'_> {
         match name {
             // The parser wraps the type in `sizeof`.
             "va_arg" => Some(self.written_type(*args.get(1)?)?.ty.clone()),
+            "assume" => Some(Type::Void),
+            "counted_by_ref" => Some(self.count_reference_type(*args.first()?)),
             "complex" => Some(Type::Complex(first().filter(Type::is_float)?.into())),
             "shuffle" | "bswapg" | "bitreverseg" | "stdc_bit_floor" | "stdc_bit_ceil"
             | "stdc_rotate_left" | "stdc_rotate_right" => first(),

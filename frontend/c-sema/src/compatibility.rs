@@ -134,6 +134,8 @@ pub enum Agreement {
     Compatible,
     /// The behaviour is undefined (C17 6.5.2.2), but the values arrive by the System V ABI.
     Passable,
+    /// The same, but the prototype of the call has more parameters than that of the callee.
+    SurplusParameters,
     /// The callee or the caller would read something other than what is passed.
     Incompatible,
 }
@@ -174,10 +176,14 @@ impl CallSite<'_> {
         }
         let unprototyped = self.ty.unspecified;
         let declared = if unprototyped { callee.params.len() } else { self.ty.params.len() };
+        let has_fixed_prototype = !callee.variadic && !old_style;
         if self.arguments.len() < callee.params.len()
-            || (declared != callee.params.len() && !callee.variadic && !old_style)
+            || (has_fixed_prototype && declared < callee.params.len())
         {
             return Agreement::Incompatible;
+        }
+        if has_fixed_prototype && declared > callee.params.len() {
+            worst = worst.max(Agreement::SurplusParameters);
         }
         if (self.arguments.len() > callee.params.len() && !callee.variadic)
             || (!unprototyped

@@ -28,6 +28,9 @@ impl<'a> Analyser<'_, 'a> {
             {
                 Type::int(self.machine())
             }
+            (TypeSpec::Name("auto"), items) if items.iter().all(|(_, init, _)| init.is_none()) => {
+                Type::int(self.machine())
+            }
             (TypeSpec::Name("auto"), _) => Type::Unknown("value of a type that 'auto' leaves open"),
             // `struct s;` hides a tag of an outer scope (C17 6.7.2.3p7).
             (TypeSpec::Record { union, tag: Some(tag), fields: None, .. }, [])

@@ -42,6 +42,8 @@ pub fn leads_to_function(ty: &Type, records: &[Record]) -> bool {
 pub struct Member {
     /// The identifier.
     pub name: Option<String>,
+    /// The offset of the identifier in its unit.
+    pub(crate) declared_at: Option<u32>,
     /// The declared type.
     pub ty: Type,
     /// The qualifiers of the type.
@@ -140,6 +142,7 @@ pub(crate) fn clang_atomic(ty: &Type, records: &mut Vec<Record>, machine: Machin
     let layout = Layout { preferred: layout.align, user_aligned: true, is_atomic: true, ..layout };
     let value = Member {
         name: None,
+        declared_at: None,
         ty: ty.clone(),
         qualification: Qualification::default(),
         width: None,

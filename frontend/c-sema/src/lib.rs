@@ -27,6 +27,7 @@
 //! | `declarations`, `records`, `enumerations` | the types that specifiers and declarators denote |
 //! | [`expressions`], `qualification`, `builtins` | the types and qualifiers of expressions |
 //! | `selection`, [`overloads`] | what `_Generic` and `<tgmath.h>` select |
+//! | [`object_sizes`] | the results of `__builtin_object_size` |
 //! | `constants` | the values of constant expressions |
 //! | [`types`], [`qualifiers`] | C types and conversions |
 //! | [`initialisers`], [`padding`] | designators and brace elision; the bytes that initialisers leave |
@@ -35,6 +36,7 @@
 //! | [`compatibility`], [`declared`] | agreement of the types of declarations, calls and definitions |
 //! | [`parts`] | the scalar parts of an object, as C lvalues |
 //! | [`pointees`] | what a function without a body can reach from an argument |
+//! | [`promises`] | attributes such as `nonnull`, as specifications |
 //! | [`quantifiers`] | the bounds of CBMC's quantifiers |
 //! | [`literals`] | values and types of constants |
 //! | [`symbols`], [`extents`] | linkage and ELF symbol resolution; the storage of external objects |
@@ -54,16 +56,19 @@ pub mod declared;
 mod enumerations;
 pub mod expressions;
 pub mod extents;
+pub mod function_casts;
 pub mod initialisers;
 pub mod layout;
 pub mod linker;
 pub mod literals;
 pub mod model;
+pub mod object_sizes;
 pub mod overloads;
 pub mod padding;
 pub mod parts;
 pub mod pointees;
 pub mod preanalysis;
+pub mod promises;
 mod qualification;
 pub mod qualifiers;
 pub mod quantifiers;

@@ -12,6 +12,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::constants::NamedConstant;
 use crate::layout::Record;
+use crate::promises::Promises;
 use crate::qualifiers::Qualification;
 use crate::types::Type;
 
@@ -177,6 +178,8 @@ pub(crate) struct Tables<'a> {
     /// The requested alignments in bytes; `None` if one is not a constant.
     pub(crate) alignments: FxHashMap<DeclarationId, Option<u64>>,
     pub(crate) read_only_parameters: FxHashMap<DeclarationId, Vec<bool>>,
+    /// The promises about calls, by the offset of the declared name.
+    pub(crate) promises: FxHashMap<u32, Promises>,
     /// The values of the objects that are declared with `constexpr`.
     pub(crate) constants: FxHashMap<DeclarationId, NamedConstant>,
     /// The uses of enumerators whose type depends on the version of the compiler.
@@ -246,6 +249,16 @@ impl<'a> SemanticModel<'a> {
     /// What a tag denotes at file scope, in each unit that declares it.
     pub fn tags<'m>(&'m self, name: &'m str) -> impl Iterator<Item = &'m Tag> {
         self.units.iter().filter_map(move |unit| unit.file_tags.get(name))
+    }
+
+    /// Whether a type is a structure or union that no unit defines.
+    pub fn is_opaque(&self, ty: &Type) -> bool {
+        let mut all = self.units.iter().flat_map(|unit| &unit.file_tags);
+        let own =
+            all.find(|(_, tag)| matches!(tag, Tag::Record(index) if *ty == Type::Record(*index)));
+        own.is_some_and(|(name, _)| {
+            self.units.iter().all(|unit| !unit.tag_definitions.contains_key(name))
+        })
     }
 
     /// Whether a name is the tag or a typedef name of a structure or union, in some unit.

@@ -296,8 +296,7 @@ impl<'a> PointeeBuilder<'a> {
         for (func, callee) in &self.functions {
             // By convention, `void (*)(void)` holds a function of any type.
             let may_be_called = ty.params.is_empty()
-                || call.agreement(callee, false, self.records, self.machine)
-                    != Agreement::Incompatible;
+                || call.agreement(callee, false, self.records, self.machine) <= Agreement::Passable;
             if may_be_called {
                 found.push(*func);
             }

@@ -424,7 +424,9 @@ pub fn implicit_code<'a>(
         Annotation::Cleanup(_) if has_loop_sites => Some((at, "the attribute 'cleanup'")),
         _ => None,
     });
-    unsupported.collect()
+    let deferred =
+        ast.stmts.iter().filter(|(stmt, _)| has_loop_sites && matches!(stmt, Stmt::Defer(_)));
+    unsupported.chain(deferred.map(|(_, range)| (range.0, "'_Defer'"))).collect()
 }
 
 /// The identifiers in the values of the objects that an attribute puts into a section.

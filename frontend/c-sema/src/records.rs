@@ -125,6 +125,7 @@ fn add_members<'a>(
     {
         members.push(Member {
             name: None,
+            declared_at: None,
             ty: base,
             qualification,
             width: None,
@@ -149,6 +150,7 @@ fn add_members<'a>(
         if !cx.require_complete(&ty, declarator) {
             continue;
         }
+        cx.note_promises(&field.spec, declarator, &ty, None);
         let width = width.map(|width| bit_width(cx, width, &ty));
         known &= width != Some(None);
         let attribute = field.attributes.get(at).copied().unwrap_or_default();
@@ -157,6 +159,7 @@ fn add_members<'a>(
         known &= is_gcc || width.is_none() || attribute.aligned.is_none();
         members.push(Member {
             name: declarator.name().map(|(name, _)| name.to_owned()),
+            declared_at: declarator.name().map(|(_, (start, _))| start),
             ty,
             qualification: qualification.clone().derive(declarator),
             width: width.map(|bits| bits.unwrap_or(1)),

@@ -2,6 +2,7 @@
 //! Generic selection (C17 6.5.1.1) and `__builtin_choose_expr`.
 
 use c_syntax::ast::{Binary, Expr, ExprRef, Qualifiers, Query, TypeName, Unary};
+use c_syntax::tokens::tokenize;
 
 use crate::analyser::Analyser;
 use crate::compatibility::are_compatible;
@@ -41,19 +42,13 @@ fn selected(
     control: ExprRef,
     associations: &[(Option<WrittenType>, ExprRef)],
 ) -> Option<ExprRef> {
-    let control = cx.chosen(control);
-    let ty = non_atomic(&cx.type_of(control), cx.records()).decayed();
-    if cx.has_bit_field_type(control) {
-        return None;
-    }
-    let own = match ty {
-        Type::Pointer(_) => cx.qualification(control).rvalue(),
-        _ => Qualification::Basic(Qualifiers::default(), rank_of(cx, control, 0)),
-    };
+    let WrittenType { ty, qualification: own } = controlling_type(cx, control)?;
+    let is_type = cx.ast().controlling_types.contains(&control);
+    let qualifiers = if is_type { own.top() } else { Qualifiers::default() };
     let mut candidates = Vec::new();
     for (written, value) in associations {
         let matches = written.as_ref().and_then(|other| {
-            if other.qualification.top() != Qualifiers::default() {
+            if other.qualification.top() != qualifiers {
                 return Some(false);
             }
             are_compatible((&ty, &own), (&other.ty, &other.qualification), cx.machine())
@@ -67,6 +62,30 @@ fn selected(
     // In a valid program, exactly one association applies.
     let [value] = candidates[..] else { return None };
     Some(value)
+}
+
+/// The type that is compared with the associations, if it is known. A type as the operand (C2y)
+/// keeps its qualifiers and does not decay.
+fn controlling_type(cx: UnitModel<'_>, control: ExprRef) -> Option<WrittenType> {
+    if cx.ast().controlling_types.contains(&control) {
+        let WrittenType { ty, qualification } = cx.written_type(control)?;
+        // The parser drops `restrict`, which a pointer type would keep here.
+        let may_be_restricted = matches!(ty, Type::Pointer(_))
+            && (tokenize(cx.text()).iter().any(|token| token.text == "restrict")
+                || ["__restrict", "__restrict__"].iter().any(|word| cx.mentions(control, word)));
+        let written = WrittenType { ty: ty.clone(), qualification: qualification.clone() };
+        return (!may_be_restricted).then_some(written);
+    }
+    let control = cx.chosen(control);
+    if cx.has_bit_field_type(control) {
+        return None;
+    }
+    let ty = non_atomic(&cx.type_of(control), cx.records()).decayed();
+    let qualification = match ty {
+        Type::Pointer(_) => cx.qualification(control).rvalue(),
+        _ => Qualification::Basic(Qualifiers::default(), rank_of(cx, control, 0)),
+    };
+    Some(WrittenType { ty, qualification })
 }
 
 /// The rank of an arithmetic expression.

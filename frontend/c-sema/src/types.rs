@@ -198,6 +198,15 @@ impl Type {
         }
     }
 
+    /// Whether this is an array with a variable length in any dimension.
+    pub fn has_variable_size(&self) -> bool {
+        match self {
+            Type::Vla(..) => true,
+            Type::Array(element, _) => element.has_variable_size(),
+            _ => false,
+        }
+    }
+
     /// Whether this is a pointer or decays to one.
     pub fn is_pointer_like(&self) -> bool {
         matches!(self, Type::Pointer(_) | Type::Array(..) | Type::Vla(..) | Type::Function(_))

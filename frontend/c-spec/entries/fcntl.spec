@@ -3,6 +3,8 @@
 
 open(path, flags, ... mode): reads string path; returns -1..; changes descriptors
 openat(directory, path, flags, ... mode): reads string path; returns -1..; changes descriptors
+openat2(directory, path, how, size): reads string path; reads how[size bytes]; returns -1..;
+    changes descriptors
 creat(path, mode): reads string path; returns -1..; changes descriptors
 # LOCK_NB is 4, and LOCK_UN is 8.
 flock(file, operation): returns -1..0; when (operation & 12) == 0 { may block }
@@ -37,7 +39,7 @@ fcntl(file, command, ... argument):
         may read argument[32 bytes]; returns -1..0 };
     # F_SETLKW and the same variants
     when command == 7 || command == 14 || command == 38 {
-        may read argument[32 bytes]; returns -1..0; may block };
+        may read argument[32 bytes]; returns -1..0; may block; synchronises };
     otherwise { unsupported "a command of 'fcntl' that has no specification" };
     glibc
 

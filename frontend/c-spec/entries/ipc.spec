@@ -10,6 +10,7 @@ mprotect(address, size, protection): unsupported "a change of the protection of 
 msync(address, size, flags): returns -1..0
 mlock, munlock(address, size): returns -1..0
 mlock2(address, size, flags): returns -1..0
+mseal(address, size, flags): unsupported "a mapping that can no longer be removed"
 mlockall(flags): returns -1..0
 munlockall(): returns -1..0
 posix_madvise(address, size, advice): returns 0..;

@@ -5,7 +5,8 @@
 epoll_create, epoll_create1, inotify_init1(argument): returns -1..; changes descriptors
 inotify_init(): returns -1..; changes descriptors
 pidfd_open, fanotify_init(argument, flags): returns -1..; changes descriptors
-eventfd, timerfd_create(argument, flags): returns -1..; changes descriptors; may block
+pidfd_getpid(file): returns -1..
+eventfd, timerfd_create(argument, flags): returns -1..; changes descriptors
 epoll_ctl(poller, operation, file, event): returns -1..0;
     # EPOLL_CTL_DEL ignores the event.
     when operation != 2 { reads *event; keeps event->ptr }

@@ -8,7 +8,8 @@ struct lconv: decimal_point static string; thousands_sep static string; grouping
 
 # Locales. LC_GLOBAL_LOCALE is -1.
 setlocale(category, name): reads string name?; returns null or static string; lends setlocale;
-    invalidates setlocale; when name != 0 { changes locale; invalidates locale }
+    invalidates setlocale; when name != 0 { changes locale; invalidates locale;
+        updates state locale }
 localeconv(): returns static object; lends locale
 newlocale(categories, name, base): reads string name; frees handle locale_t base? if result != 0;
     returns null or new handle locale_t; invalidates locale
@@ -16,7 +17,8 @@ duplocale(locale): returns null or new handle locale_t;
     when locale != -1 { uses handle locale_t locale }
 freelocale(locale): frees handle locale_t locale; invalidates locale
 uselocale(locale): returns any; when locale == -1 { changes locale };
-    when locale != 0 { uses handle locale_t locale; keeps locale; changes locale }
+    when locale != 0 { uses handle locale_t locale; keeps locale; changes locale;
+        unchecked "the lifetime of the locale that later calls use" }
 getlocalename_l(category, locale): returns null or static string;
     when locale != -1 { uses handle locale_t locale }; lends locale
 # Outside the items of POSIX, some of glibc's are numbers or tables.

@@ -29,6 +29,10 @@ sched_setscheduler(process, policy, parameters): reads *parameters; returns -1..
 sched_rr_get_interval(process, interval): writes *interval; returns -1..0
 sched_getaffinity(process, size, set): writes set[size bytes]; returns -1..0
 sched_setaffinity(process, size, set): reads set[size bytes]; returns -1..0
+sched_getattr(thread, attributes, size, flags): writes attributes[size bytes]; returns -1..0
+# The kernel takes the size from the structure, where 0 stands for 48 bytes, and may correct it.
+sched_setattr(thread, attributes, flags): reads attributes[48 bytes];
+    may read attributes[attributes->size bytes]; may write attributes[4 bytes]; returns -1..0
 sched_getcpu(): returns -1..
 getcpu(processor, node): writes *processor?; writes *node?; returns -1..0
 __sched_cpucount(size, set): reads set[size bytes]; returns 0..size * 8; keeps errno
@@ -40,24 +44,36 @@ setns(file, type): returns -1..0
 clone(function, stack, flags, argument, ...): calls concurrently function(argument); keeps stack;
     unsupported "a process that may share memory"
 
-# Spawning
-posix_spawn, posix_spawnp(process, path, actions, attributes, arguments, environment):
-    writes *process?; reads string path; reads *actions?; reads *attributes?;
+# Spawning. The actions own a list, which the entries allocate at once and the library on demand.
+# Two counters precede the pointer to the list.
+posix_spawn, posix_spawnp, pidfd_spawn,
+    pidfd_spawnp(process, path, actions, attributes, arguments, environment): writes *process?;
+    reads string path; reads *actions?; uses handle actions actions->__actions?; reads *attributes?;
     reads strings arguments; reads strings environment?; returns 0..
-posix_spawn_file_actions_init, posix_spawnattr_init(object): writes *object; returns 0..
-posix_spawn_file_actions_destroy, posix_spawnattr_destroy(object): updates *object; returns 0..
+posix_spawn_file_actions_init(actions): writes *actions;
+    stores null or new handle actions in actions->__actions; returns 0
+posix_spawn_file_actions_destroy(actions): reads *actions; may write actions[8 bytes];
+    frees handle actions actions->__actions?; returns 0..
 posix_spawn_file_actions_addclose, posix_spawn_file_actions_addfchdir,
     posix_spawn_file_actions_addfchdir_np, posix_spawn_file_actions_addclosefrom_np,
-    posix_spawn_file_actions_addtcsetpgrp_np(actions, file): updates *actions; returns 0..
-posix_spawn_file_actions_adddup2(actions, file, copy): updates *actions; returns 0..
-posix_spawn_file_actions_addopen(actions, file, path, flags, mode): updates *actions;
-    reads string path; returns 0..
+    posix_spawn_file_actions_addtcsetpgrp_np(actions, file):
+    reads *actions; may write actions[8 bytes]; uses handle actions actions->__actions?;
+    returns 0..
+posix_spawn_file_actions_adddup2(actions, file, copy):
+    reads *actions; may write actions[8 bytes]; uses handle actions actions->__actions?;
+    returns 0..
+posix_spawn_file_actions_addopen(actions, file, path, flags, mode): reads string path;
+    reads *actions; may write actions[8 bytes]; uses handle actions actions->__actions?;
+    returns 0..
 posix_spawn_file_actions_addchdir, posix_spawn_file_actions_addchdir_np(actions, path):
-    updates *actions; reads string path; returns 0..
+    reads *actions; may write actions[8 bytes]; uses handle actions actions->__actions?;
+    reads string path; returns 0..
+posix_spawnattr_init(object): writes *object; returns 0..
+posix_spawnattr_destroy(object): updates *object; returns 0..
 posix_spawnattr_getflags, posix_spawnattr_getpgroup, posix_spawnattr_getschedparam,
-    posix_spawnattr_getschedpolicy, posix_spawnattr_getsigdefault,
+    posix_spawnattr_getschedpolicy, posix_spawnattr_getsigdefault, posix_spawnattr_getcgroup_np,
     posix_spawnattr_getsigmask(attributes, value): reads *attributes; writes *value; returns 0..
-posix_spawnattr_setflags, posix_spawnattr_setpgroup,
+posix_spawnattr_setflags, posix_spawnattr_setpgroup, posix_spawnattr_setcgroup_np,
     posix_spawnattr_setschedpolicy(attributes, value): updates *attributes; returns 0..
 posix_spawnattr_setschedparam, posix_spawnattr_setsigdefault,
     posix_spawnattr_setsigmask(attributes, value): updates *attributes; reads *value; returns 0..

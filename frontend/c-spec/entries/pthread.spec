@@ -12,6 +12,7 @@ pthread_timedjoin_np(thread, value, deadline): stores any in *value? if result =
 pthread_detach(thread): returns 0..
 pthread_exit(value): keeps value; exits
 pthread_self(): keeps errno
+pthread_gettid_np(thread): returns -1 or 1..
 pthread_equal(left, right): keeps errno
 pthread_once(control, initialise): updates *control; calls initialise(); returns 0..; may block
 pthread_atfork(prepare, parent, child): calls later prepare?(); calls later parent?();
@@ -31,7 +32,8 @@ pthread_getname_np(thread, name, size): writes string name[size] if result == 0;
 pthread_setname_np(thread, name): reads string name; returns 0..
 pthread_getaffinity_np(thread, size, set): writes set[size bytes]; returns 0..
 pthread_setaffinity_np(thread, size, set): reads set[size bytes]; returns 0..
-pthread_getattr_np(thread, attributes): writes *attributes; returns 0..
+pthread_getattr_np(thread, attributes): writes *attributes; returns 0..;
+    unchecked "the set of processors that the attributes own"
 
 # Data of a thread
 pthread_key_create(key, destroy): writes *key; calls later destroy?(any); returns 0..
@@ -69,7 +71,7 @@ pthread_attr_setstackaddr(attributes, stack): unsupported "a stack of unknown si
 pthread_attr_getaffinity_np(attributes, size, set): reads *attributes; writes set[size bytes];
     returns 0..
 pthread_attr_setaffinity_np(attributes, size, set): updates *attributes; reads set[size bytes]?;
-    returns 0..
+    returns 0..; unchecked "the set of processors that the attributes own"
 
 # Locks
 pthread_mutex_init, pthread_rwlock_init, pthread_cond_init(object, attributes): writes *object;
@@ -119,7 +121,8 @@ thrd_detach(thread):
 thrd_exit(value): exits
 thrd_current, thrd_yield():
 thrd_equal(left, right): keeps errno
-thrd_sleep(duration, remaining): reads *duration; writes *remaining? if 0; returns ..0
+thrd_sleep(duration, remaining): reads *duration; writes *remaining? if 0; returns ..0;
+    sleeps duration->tv_sec * 1000000000 + duration->tv_nsec
 call_once(flag, initialise): updates *flag; calls initialise(); may block
 mtx_init(lock, type): writes *lock
 cnd_init(condition): writes *condition

@@ -23,7 +23,7 @@ hcreate(count):
 hdestroy():
 hsearch(item, action): keeps item; unchecked "the keys of a table"; returns any
 hcreate_r(count, table): updates *table
-hdestroy_r(table): updates *table
+hdestroy_r(table): updates *table; unchecked "the memory that a table owns"
 hsearch_r(item, action, found, table): keeps item; updates *table; stores any in *found;
     unchecked "the keys of a table"
 

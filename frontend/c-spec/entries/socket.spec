@@ -8,8 +8,7 @@ struct servent: s_name static string; s_aliases static strings; s_proto static s
 
 # Sockets
 socket(domain, type, protocol): returns -1..; changes descriptors
-socketpair(domain, type, protocol, ends): writes ends[2]; returns -1..0; changes descriptors;
-    may block
+socketpair(domain, type, protocol, ends): writes ends[2]; returns -1..0; changes descriptors
 bind, connect(socket, address, length): reads address[length bytes]?; returns -1..0;
     changes descriptors
 listen, shutdown(socket, argument): returns -1..0; changes descriptors

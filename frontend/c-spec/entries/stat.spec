@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # <sys/stat.h>, <sys/statvfs.h>, <sys/statfs.h>, <utime.h>, <sys/xattr.h> and <sys/sysmacros.h>.
 
-struct stat: st_size 0..
-struct stat64: st_size 0..
+struct stat: st_size 0..; st_mode 0..0xffff
+struct stat64: st_size 0..; st_mode 0..0xffff
 
 stat, lstat(path, status): reads string path; writes *status; returns -1..0
 fstat(file, status): writes *status; returns -1..0

@@ -99,14 +99,14 @@ renameat(old_directory, old, new_directory, new): reads string old; reads string
 renameat2(old_directory, old, new_directory, new, flags): reads string old; reads string new;
     returns -1..0
 tmpnam(name): when name != 0 { writes string name[20]; returns null or name };
-    otherwise { returns null or static string }; glibc
+    otherwise { returns null or static string; updates state tmpnam }; glibc
 tmpnam_r(name): writes string name?[20]; returns null or name; glibc
 tempnam(directory, prefix): reads string directory?; reads string prefix?;
     returns null or new string
 ctermid(name): when name != 0 { writes string name[9]; returns name };
     otherwise { returns static string }; glibc
 cuserid(name): when name != 0 { writes name[9]; returns null or name };
-    otherwise { returns null or static string }; glibc
+    otherwise { returns null or static string; updates state cuserid }; glibc
 
 alias fopen64 = fopen
 alias freopen64 = freopen

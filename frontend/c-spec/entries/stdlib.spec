@@ -9,6 +9,11 @@ realloc(old, size): frees old? if result != 0 || size == 0; returns null or new 
 reallocarray(old, count, size): frees old? if result != 0 || count == 0 || size == 0;
     returns null or new [count * size]
 free(object): frees object?
+free_sized(object, size): frees object?; when object != 0 { requires size == sizeof_block(object) }
+free_aligned_sized(object, alignment, size): frees object?;
+    when object != 0 { requires size == sizeof_block(object); requires alignment != 0;
+        requires (alignment & (alignment - 1)) == 0 }
+memalignment(object): keeps errno; when object == 0 { returns 0 }; otherwise { returns 1.. }
 aligned_alloc(alignment, size): requires alignment != 0;
     requires (alignment & (alignment - 1)) == 0; requires (size & (alignment - 1)) == 0;
     returns null or new [size]
@@ -75,6 +80,8 @@ a64l(text): may read string text[6]
 l64a(value): returns static string[6]
 rpmatch(answer): reads string answer; returns -1..1
 abs, labs, llabs, imaxabs(value): keeps errno
+uabs, ulabs, ullabs, umaxabs, uimaxabs(value): keeps errno; when value >= 0 { returns value };
+    when value >= -0x7fffffffffffffff { returns -value }; otherwise { returns 0x8000000000000000 }
 div, ldiv, lldiv, imaxdiv(dividend, divisor): unsupported "a call of 'div' through a pointer"
 
 # Random numbers

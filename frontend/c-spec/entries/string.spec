@@ -117,6 +117,7 @@ isascii(character): keeps errno
 toascii(character): returns 0..127; keeps errno
 __ctype_b_loc, __ctype_tolower_loc, __ctype_toupper_loc(): returns static object; keeps errno
 
+alias memset_explicit = memset
 alias __mempcpy = mempcpy
 alias __stpcpy = stpcpy
 alias __stpncpy = stpncpy

@@ -25,9 +25,11 @@ adjtimex, ntp_adjtime(state): updates *state if 0; returns -1..
 clock_adjtime(clock, state): updates *state if 0; returns -1..
 
 # The remaining time is written only after an interruption.
-nanosleep(duration, remaining): reads *duration; writes *remaining? if 0; returns -1..0
+nanosleep(duration, remaining): reads *duration; writes *remaining? if 0; returns -1..0;
+    sleeps duration->tv_sec * 1000000000 + duration->tv_nsec
+# A deadline is taken for a duration, which only excludes more counterexamples.
 clock_nanosleep(clock, flags, duration, remaining): reads *duration; writes *remaining? if 0;
-    returns 0..
+    returns 0..; sleeps duration->tv_sec * 1000000000 + duration->tv_nsec
 
 # Calendars. In glibc, even the conversions to UTC initialise the time zone.
 tzset(): sets tzname; sets timezone; sets daylight; invalidates tm

@@ -34,10 +34,8 @@ closefrom(first): changes descriptors
 dup(file): returns -1..; changes descriptors
 dup2(file, copy): returns -1 or copy; changes descriptors
 dup3(file, copy, flags): returns -1 or copy; changes descriptors
-# A transfer on the program's own descriptors may wait for the program itself. It cannot tell them
-# from others, so `may block` is in the entries that create them.
-pipe(ends): writes ends[2]; returns -1..0; changes descriptors; may block
-pipe2(ends, flags): writes ends[2]; returns -1..0; changes descriptors; may block
+pipe(ends): writes ends[2]; returns -1..0; changes descriptors
+pipe2(ends, flags): writes ends[2]; returns -1..0; changes descriptors
 fsync, fdatasync, syncfs, fchdir(file): returns -1..0
 sync():
 ftruncate(file, length): returns -1..0
@@ -92,8 +90,8 @@ nice(increment): returns -20..19
 alarm(seconds): keeps errno
 ualarm(delay, interval):
 pause(): returns -1; changes signals; may block
-sleep(seconds): returns 0..seconds
-usleep(microseconds): returns -1..0
+sleep(seconds): returns 0..seconds; sleeps seconds * 1000000000
+usleep(microseconds): returns -1..0; sleeps microseconds * 1000
 brk(end): unsupported "a change of the program break"
 sbrk(increment): unsupported "a change of the program break"
 syscall(number, ...): unsupported "a system call by its number"

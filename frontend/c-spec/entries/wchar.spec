@@ -74,14 +74,20 @@ wcsftime(text, count, format, parts): writes string text[count]? if result > 0; 
 btowc(byte):
 wctob(character): returns -128..255
 mbsinit(state): reads *state?; keeps errno
-mbrlen, __mbrlen(text, size, state): may read string text?[size]; updates *state?
-mbrtowc, mbrtoc8, mbrtoc16, mbrtoc32(wide, text, size, state): may write *wide?;
+# Without a state, each function has one of its own.
+mbrlen, __mbrlen(text, size, state): when state == 0 { updates state own };
     may read string text?[size]; updates *state?
-wcrtomb, c8rtomb, c16rtomb, c32rtomb(text, wide, state): may write text?[16]; updates *state?
-mbsrtowcs, wcsrtombs(to, from, count, state): reads *from; may read string (*from); updates *state?;
+mbrtowc, mbrtoc8, mbrtoc16, mbrtoc32(wide, text, size, state):
+    when state == 0 { updates state own }; may write *wide?; may read string text?[size];
+    updates *state?
+wcrtomb, c8rtomb, c16rtomb, c32rtomb(text, wide, state): when state == 0 { updates state own };
+    may write text?[16]; updates *state?
+mbsrtowcs, wcsrtombs(to, from, count, state): when state == 0 { updates state own }; reads *from;
+    may read string (*from); updates *state?;
     when to != 0 { may write to[count]; stores null or into (*from) in *from }
-mbsnrtowcs, wcsnrtombs(to, from, limit, count, state): reads *from; may read string (*from)[limit];
-    updates *state?; when to != 0 { may write to[count]; stores null or into (*from) in *from }
+mbsnrtowcs, wcsnrtombs(to, from, limit, count, state): when state == 0 { updates state own };
+    reads *from; may read string (*from)[limit]; updates *state?;
+    when to != 0 { may write to[count]; stores null or into (*from) in *from }
 
 # Streams
 fwide(stream, mode): uses stream stream; changes streams

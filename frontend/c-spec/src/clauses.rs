@@ -6,7 +6,7 @@ use crate::{Case, Clause, Error, Expr, Keeping, Operand, Resource, State, Timing
 
 const CLAUSES: &str = "a clause (reads, writes, updates, may read, may write, returns, stores, \
     uses, frees, keeps, lends, invalidates, calls, prints, scans, requires, sets, changes, \
-    may block, never returns, exits, when, unchecked, unsupported)";
+    may block, sleeps, never returns, exits, when, unchecked, unsupported, or an implicit effect)";
 
 const STATES: [(&str, State); 7] = [
     ("descriptors", State::Descriptors),
@@ -65,6 +65,9 @@ impl Parser<'_> {
     }
 
     fn clause(&mut self) -> Result<Clause, Error> {
+        if let Some(effect) = self.implicit() {
+            return Ok(Clause::Implicit(effect));
+        }
         Ok(match self.word(CLAUSES)? {
             "reads" if (self.peek(), self.ahead(1)) == ("strings", "...") => {
                 self.next += 2;
@@ -108,6 +111,7 @@ impl Parser<'_> {
                 self.expect("returns")?;
                 Clause::NeverReturns
             }
+            "sleeps" => Clause::Sleeps(self.expression_without_result()?),
             "exits" => Clause::Exits,
             "unchecked" => Clause::Unchecked(self.quotation()?),
             "unsupported" => Clause::Unsupported(self.quotation()?),

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Entries as typed data. Each variant is documented with the text that it stands for.
 
-use crate::Position;
+use crate::{Implicit, Position};
 
 /// The specification of a function, or of several that behave alike.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -36,9 +36,14 @@ impl Entry {
         all
     }
 
-    /// The name of a parameter of this entry.
+    /// Whether every call has an implicit effect, whatever its arguments.
+    pub fn has_effect(&self, effect: Implicit) -> bool {
+        self.clauses.contains(&Clause::Implicit(effect))
+    }
+
+    /// The name of a parameter of this entry, or a placeholder if it has none.
     pub fn name_of(&self, parameter: Parameter) -> &str {
-        &self.parameters[parameter.0]
+        self.parameters.get(parameter.0).map_or("_", String::as_str)
     }
 }
 
@@ -123,6 +128,8 @@ pub enum Expr {
     Length(Operand, Option<Box<Expr>>),
     /// `sizeof *p`
     SizeOfPointee(Operand),
+    /// `sizeof_block(p)`: the number of bytes that were allocated at `p`.
+    SizeOfBlock(Operand),
     /// An operator with its operands.
     Binary(Operator, Box<Expr>, Box<Expr>),
 }
@@ -134,7 +141,9 @@ impl Expr {
             Expr::Result => true,
             Expr::Binary(_, left, right) => left.mentions_result() || right.mentions_result(),
             Expr::Length(_, limit) => limit.as_deref().is_some_and(Expr::mentions_result),
-            Expr::Integer(_) | Expr::Operand(_) | Expr::SizeOfPointee(_) => false,
+            Expr::Integer(_) | Expr::Operand(_) | Expr::SizeOfPointee(_) | Expr::SizeOfBlock(_) => {
+                false
+            }
         }
     }
 }
@@ -325,6 +334,10 @@ pub enum Clause {
     KeepsErrno,
     /// `may block`: the call may wait forever for something that only the program can do.
     MayBlock,
+    /// `sleeps NANOSECONDS`: so much time passes, unless a signal interrupts the call.
+    Sleeps(Expr),
+    /// An effect that no parameter shows.
+    Implicit(Implicit),
     /// `never returns`: ends the process without running exit handlers.
     NeverReturns,
     /// `exits`: ends the process after running exit handlers.

@@ -98,6 +98,11 @@ impl Parser<'_> {
         } else if self.eat("sizeof") {
             self.expect("*")?;
             Ok(Expr::SizeOfPointee(self.operand()?))
+        } else if self.eat("sizeof_block") {
+            self.expect("(")?;
+            let block = self.operand()?;
+            self.expect(")")?;
+            Ok(Expr::SizeOfBlock(block))
         } else if let name @ ("strlen" | "strnlen") = self.peek() {
             self.next += 1;
             self.expect("(")?;

@@ -40,13 +40,25 @@ pub(crate) fn parse_item(source: Source<'_>) -> Result<Item, Error> {
 }
 
 /// Words that have a meaning wherever a parameter could stand.
-const RESERVED: [&str; 13] = [
-    "result", "null", "any", "static", "sizeof", "strlen", "strnlen", "disjoint", "errno", "if",
-    "in", "or", "glibc",
+const RESERVED: [&str; 14] = [
+    "result",
+    "null",
+    "any",
+    "static",
+    "sizeof",
+    "strlen",
+    "strnlen",
+    "disjoint",
+    "errno",
+    "if",
+    "in",
+    "or",
+    "glibc",
+    "sizeof_block",
 ];
 
 impl Parser<'_> {
-    fn names(&mut self) -> Result<Vec<String>, Error> {
+    pub(crate) fn names(&mut self) -> Result<Vec<String>, Error> {
         let mut names = vec![self.word("the name of a function")?.to_owned()];
         while self.eat(",") {
             names.push(self.word("the name of a function")?.to_owned());

@@ -22,6 +22,7 @@
 mod clauses;
 mod entry;
 mod expressions;
+mod implicit;
 mod items;
 mod lexer;
 pub mod library;
@@ -30,6 +31,7 @@ mod specifications;
 pub use entry::Operand;
 pub use entry::{Alias, Arguments, Case, Clause, Entry, Expr, Extent, Keeping, Member, Operator};
 pub use entry::{Parameter, Place, Pointer, Resource, State, Storage, Structure, Timing, Value};
+pub use implicit::{Implicit, StandardStream};
 pub use items::{Item, parse};
 pub use lexer::{Error, Position};
 pub use specifications::Specifications;

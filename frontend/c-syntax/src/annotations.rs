@@ -2,6 +2,7 @@
 //! Attributes, assembler labels and pragmas that affect symbols or run code without a call.
 
 use crate::ast::Range;
+use crate::promises::Promise;
 use crate::strings::end_of_string;
 use crate::text::{identifier_at, without_comments};
 use crate::tokens::tokenize;
@@ -26,6 +27,11 @@ pub enum Annotation {
     Weak,
     Common,
     Noreturn,
+    Promise(Promise),
+    /// clang's qualifier `_Nonnull`, which becomes a [`Promise`] of the enclosing function.
+    Nonnull,
+    /// Likewise for `_Nullable`.
+    Nullable,
     /// The function specifier `inline`.
     Inline,
     GnuInline,
@@ -82,18 +88,8 @@ impl Hook {
 }
 
 /// Unsupported attributes that implicitly change the program's behaviour.
-const UNSUPPORTED: [&str; 10] = [
-    "address",
-    "address_space",
-    "io",
-    "io_low",
-    "assume",
-    "copy",
-    "ifunc",
-    "weakref",
-    "ms_struct",
-    "symver",
-];
+const UNSUPPORTED: [&str; 9] =
+    ["address", "address_space", "io", "io_low", "copy", "ifunc", "weakref", "ms_struct", "symver"];
 
 /// Sections whose content is called at the start or end of a program.
 const SECTIONS: [&str; 7] =
@@ -135,6 +131,8 @@ pub(crate) fn read(source: &str, found: &[(usize, usize)]) -> Vec<(u32, Annotati
                 }
             }
             ["pragma", ..] => {}
+            ["_Nonnull"] => add(Annotation::Nonnull),
+            ["_Nullable"] => add(Annotation::Nullable),
             ["_Noreturn"] => add(Annotation::Noreturn),
             ["asm" | "__asm" | "__asm__", ..] if pieces.len() == 1 => add(Annotation::Label(last)),
             ["asm" | "__asm" | "__asm__", ..] => {
@@ -144,7 +142,9 @@ pub(crate) fn read(source: &str, found: &[(usize, usize)]) -> Vec<(u32, Annotati
                 for word in &words {
                     let after = word.as_ptr().addr() - text.as_ptr().addr() + word.len();
                     let (name, rest) = (word.trim_matches('_'), &text[after..]);
+                    let at = (end - rest.len() - word.len()) as u32;
                     let found = implicit_call(name, rest, end)
+                        .or_else(|| Promise::read(name, at, rest).map(Annotation::Promise))
                         .or_else(|| attribute(name, source, &operands(rest, end)));
                     if let Some(annotation) = found {
                         add(annotation);
@@ -294,7 +294,7 @@ mod tests {
             [Annotation::Weak, Annotation::Alias((40, 41))]
         );
         assert_eq!(
-            links("int f(void) __asm__(\"\" \"g\") __attribute__((pure));"),
+            links("int f(void) __asm__(\"\" \"g\") __attribute__((cold));"),
             [Annotation::Label((24, 25))]
         );
         assert_eq!(links("#pragma weak _f // optional\n"), [Annotation::PragmaWeak("_f".into())]);

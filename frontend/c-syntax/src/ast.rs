@@ -11,6 +11,7 @@ use crate::annotations::{Annotation, Hook};
 use crate::attributes::LayoutAttribute;
 use crate::contracts::{Clause, Contract};
 use crate::error::ParseError;
+use crate::promises::{Count, Promise};
 
 /// Index of an expression in [`Ast::exprs`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -328,6 +329,20 @@ pub type CaseLabel = (ExprRef, Option<ExprRef>);
 /// A label and the offset of the block that it is local to; 0 for function scope.
 pub type LabelName<'a> = (&'a str, u32);
 
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Jump {
+    Break,
+    Continue,
+}
+
+/// What is known about a function body that cannot be parsed.
+#[derive(Clone, Debug)]
+pub struct Unparsed {
+    pub error: ParseError,
+    /// Each of its words as an identifier, so that whatever it may refer to is linked.
+    pub words: Vec<ExprRef>,
+}
+
 #[derive(Clone, Debug)]
 pub enum Stmt<'a> {
     Empty,
@@ -351,9 +366,19 @@ pub enum Stmt<'a> {
     Goto(LabelName<'a>),
     /// `goto *p;`
     GotoValue(ExprRef),
-    Break,
-    Continue,
+    /// `break` or `continue`.
+    Jump {
+        jump: Jump,
+        /// The number of possible targets that lie within the actual one.
+        skipped: usize,
+        /// Whether a label names the target.
+        is_named: bool,
+    },
     Return(Option<ExprRef>),
+    /// `_Defer`: the statement runs when the enclosing block is left.
+    Defer(StmtRef),
+    /// The contents of a function body that cannot be parsed, at the place of the error.
+    Unparsed(Box<Unparsed>),
     Unsupported(&'static str),
 }
 
@@ -390,6 +415,10 @@ pub struct Ast<'a> {
     pub annotations: FxHashMap<u32, Vec<Annotation>>,
     /// The requested alignments of objects, by the offset of the declared name.
     pub alignments: FxHashMap<u32, Vec<Alignment>>,
+    /// The lengths of the array parameters that are written `[static N]`.
+    pub static_lengths: FxHashSet<ExprRef>,
+    /// The calls in the `return` statements with the attribute `musttail`.
+    pub tail_calls: FxHashSet<ExprRef>,
     /// The constructors and destructors.
     pub hooks: Vec<(&'a str, Hook)>,
     /// The interrupt handlers, each with whether it has the attribute `interrupt`.
@@ -406,6 +435,10 @@ pub struct Ast<'a> {
     pub overloads: FxHashMap<u32, Vec<ExprRef>>,
     /// The operands of each `a ==> b`, which is an [`Expr::Cond`] like `a ?: b`.
     pub implications: FxHashSet<(ExprRef, ExprRef)>,
+    /// The initialisers of the compound literals with the specifier `static`.
+    pub static_literals: FxHashSet<ExprRef>,
+    /// The [`Expr::SizeofType`]s that stand for a type as the first operand of `_Generic`.
+    pub controlling_types: FxHashSet<ExprRef>,
     /// All clauses of contracts in source order, also those that belong to nothing.
     pub clauses: Vec<Clause>,
     /// The contracts of functions and loops.
@@ -416,13 +449,31 @@ pub struct Ast<'a> {
     pub taken_in_removed_code: Vec<&'a str>,
     /// The pragmas that switch checks; the parser leaves them to its caller.
     pub check_pragmas: crate::check_pragmas::CheckPragmas,
-    /// The syntax errors in function bodies, which have been left empty.
+    /// An error for each pair of braces that has been left empty and has no [`Stmt::Unparsed`].
     pub errors: Vec<ParseError>,
 }
 
 impl<'a> Ast<'a> {
     pub fn expr(&self, at: ExprRef) -> &Expr<'a> {
         &self.exprs[at.0 as usize].0
+    }
+
+    /// The promises about the name that is declared at an offset.
+    pub fn promises(&self, name: u32) -> impl Iterator<Item = &Promise> {
+        self.annotations.get(&name).into_iter().flatten().filter_map(
+            |annotation| match annotation {
+                Annotation::Promise(promise) => Some(promise),
+                _ => None,
+            },
+        )
+    }
+
+    /// The count of the member that is declared at an offset.
+    pub fn count_of(&self, member: u32) -> Option<&Count> {
+        self.promises(member).find_map(|promise| match promise {
+            Promise::Count(count) => Some(count),
+            _ => None,
+        })
     }
 
     /// The callee names and arguments of all direct calls.

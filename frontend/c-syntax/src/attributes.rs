@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Parsing of the GNU layout attributes `packed`, `aligned(n)`, `mode(m)` and `vector_size(n)`.
 
+use crate::promises::is_promise;
 use crate::text::identifier_at;
 
 /// The layout attributes of a type, member or object.
@@ -129,13 +130,16 @@ impl LayoutAttribute {
 }
 
 /// Rewrites `[[gnu::a, b]]` to `((a))`, preserving offsets; other text is unchanged. Of the standard
-/// attributes only `noreturn` matters, and gcc ignores those of other vendors.
+/// attributes only `noreturn` and the promises matter, and of clang's only the promises.
 pub(crate) fn gnu_spelling(text: String) -> String {
     let list = text.strip_prefix("[[").and_then(|rest| rest.strip_suffix("]]"));
     let Some(list) = list else { return text };
+    let promises = |text: &str| is_promise(identifier_at(text.trim_start(), 0).trim_matches('_'));
     let rewrite = |part: &str| {
         let kept = match part.split_once("::") {
             Some((vendor, rest)) if vendor.trim().trim_matches('_') == "gnu" => rest,
+            Some((vendor, rest)) if vendor.trim() == "clang" && promises(rest) => rest,
+            None if promises(part) => part,
             _ if part.trim().trim_matches('_').eq_ignore_ascii_case("noreturn") => "noreturn",
             _ => "",
         };
@@ -145,7 +149,7 @@ pub(crate) fn gnu_spelling(text: String) -> String {
 }
 
 /// Splits a comma-separated attribute list.
-fn parts(text: &str) -> Vec<&str> {
+pub(crate) fn parts(text: &str) -> Vec<&str> {
     let (mut found, mut start, mut open, mut quoted) = (Vec::new(), 0, 0u32, false);
     let mut escaped = false;
     for (at, byte) in text.bytes().enumerate() {

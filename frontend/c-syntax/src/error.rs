@@ -58,12 +58,19 @@ pub struct ParseError {
     /// The offending construct.
     pub construct: String,
     advice: String,
+    /// Whether the construct may well be valid C.
+    pub is_unsupported: bool,
 }
 
 impl ParseError {
     /// An error at a byte offset, with the offending construct and a suggested fix.
     pub fn new(at: u32, construct: impl Into<String>, advice: impl Into<String>) -> Self {
-        Self { at, construct: construct.into(), advice: advice.into() }
+        Self { at, construct: construct.into(), advice: advice.into(), is_unsupported: false }
+    }
+
+    /// The same for a construct that compilers accept.
+    pub(crate) fn unsupported(at: u32, construct: impl Into<String>, advice: &str) -> Self {
+        Self { is_unsupported: true, ..Self::new(at, construct, advice) }
     }
 
     /// Resolves the offset in `source`, optionally honouring line markers.

@@ -27,6 +27,7 @@
 //! | [`tokens`], [`edit`], [`mangling`] | tokens; edits of text; external names for static functions |
 //! | [`parallel`] | work on several translation units at once |
 //! | [`sites`] | statements, branches and calls, for instrumentation |
+//! | [`promises`] | attributes such as `nonnull` and `counted_by` |
 //! | [`usage`] | how much of the result of each call a program observes |
 //! | [`error`] | diagnostics of the whole front end |
 
@@ -49,6 +50,7 @@ pub mod parallel;
 mod parse;
 mod prefix_notation;
 mod prepass;
+pub mod promises;
 mod recovery;
 mod repair;
 pub mod sites;

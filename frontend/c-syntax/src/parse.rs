@@ -47,6 +47,10 @@ pub(crate) fn parse<'s>(
         edits.replace(start, end, &format!("{{{}}}", " ".repeat((end - start) as usize - 2)));
         prepass.typeofs.retain(|(at, ..)| !(start as usize..end as usize).contains(at));
     }
+    let contents = skipped.bodies.iter().map(|&(start, end)| (start + 1, end - 1));
+    let mut ignored = Vec::from_iter(contents.chain(skipped.declarations.iter().copied()));
+    ignored.sort_unstable();
+    prepass::specifiers::rewrite(&prepass.base, &ignored, known, &mut edits);
     let mut parser = Parser::new();
     parser.set_language(&GRAMMAR.language).expect("the grammar fits this tree-sitter");
     let mut previous: Option<(tree_sitter::Tree, Text)> = None;

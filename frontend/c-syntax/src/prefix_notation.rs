@@ -179,8 +179,10 @@ impl Writer<'_> {
             }
             Stmt::Goto(name) => format!("goto {};", name.0),
             Stmt::GotoValue(value) => format!("goto *{};", self.expr(*value)),
-            Stmt::Break => "break;".to_owned(),
-            Stmt::Continue => "continue;".to_owned(),
+            Stmt::Jump { jump, skipped: 0, .. } => format!("{jump:?};").to_lowercase(),
+            Stmt::Jump { jump, skipped, .. } => format!("{jump:?} {skipped};").to_lowercase(),
+            Stmt::Defer(inner) => format!("defer {}", self.stmt(*inner).join(" ")),
+            Stmt::Unparsed(unparsed) => format!("{};", unparsed.error.construct),
             Stmt::Return(value) => format!("return {};", self.optional(*value)),
             Stmt::Unsupported(what) => format!("{what};"),
         }]

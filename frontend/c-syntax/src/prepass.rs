@@ -7,9 +7,9 @@
 //! Rewritten: static assertions to array declarations, `typeof(..)` and `_BitInt(..)` to `int`,
 //! `_Countof` to `sizeof`, `_Bool` to `bool`, `(T)` to `(int)`,
 //! `case 1 ... 5` to `case 1 || 5`; the syntax tree reads the original text from the source.
-//! Inserted: an empty statement between a label and `}`, names of unnamed bit-fields, `int` in
-//! declarations without a type, `sizeof` around types that are arguments, braces around bodies of
-//! `switch` and around case labels that are branches.
+//! Inserted: an empty statement between a label and `}`, names of unnamed bit-fields,
+//! `sizeof` around types that are arguments, braces around bodies of
+//! `switch` and around case labels that are branches. `specifiers` then works on the tokens of the result.
 
 mod c23;
 mod contracts;
@@ -17,6 +17,7 @@ mod declarations;
 mod keywords;
 mod labels;
 mod quantifiers;
+pub(crate) mod specifiers;
 mod switches;
 
 use rustc_hash::FxHashSet;
@@ -26,7 +27,8 @@ use crate::attributes::LayoutAttribute;
 use crate::contracts::Clause;
 use crate::error::ParseError;
 use crate::literal_lists;
-use crate::text::Edits;
+use crate::promises::Promise;
+use crate::text::{Edits, continues_identifier};
 use crate::tokens::tokenize;
 
 pub(crate) use c23::UnderlyingType;
@@ -92,20 +94,24 @@ pub(crate) fn scan(source: &str, unused: &[(u32, u32)]) -> Result<Prepass, Parse
     scanner.run(unused)?;
     quantifiers::rewrite(source, &mut scanner.base, &mut scanner.edits);
     switches::put_braces(&scanner.base, &scanner.with_body, &mut scanner.edits);
+    let links = annotations::read(source, &scanner.attributes);
+    for (_, link) in &links {
+        if let Annotation::Promise(Promise::Assume(name)) = *link {
+            scanner.parse_operand(name as usize)?;
+        }
+    }
     let Scanner {
         base,
         edits,
         layout_attributes,
         packs,
         typeofs,
-        attributes,
         labels,
         clauses,
         bodies,
         underlying_types,
         ..
     } = scanner;
-    let links = annotations::read(source, &attributes);
     Ok(Prepass {
         base,
         edits,
@@ -284,7 +290,7 @@ impl Scanner<'_> {
                 _ if byte.is_ascii_digit() || (byte == b'.' && self.peek(1).is_ascii_digit()) => {
                     self.number()
                 }
-                _ if is_word(byte) => self.word()?,
+                _ if continues_identifier(&self.src[self.at..]) => self.word()?,
                 b'[' if self.peek(1) == b'[' => self.standard_attribute()?,
                 _ => self.digraph_or_punctuation(byte)?,
             }
@@ -392,6 +398,12 @@ impl Scanner<'_> {
     fn literal(&mut self, quote: u8) -> Result<(), ParseError> {
         let start = self.at;
         self.at = self.end_of_literal(start, quote)?;
+        // The grammar lacks `\x{..}` and `\u{..}`, but takes any other letter after a backslash.
+        for at in start..self.at {
+            if let [b'\\', b'x' | b'u', b'{', ..] = self.src[at..self.at] {
+                self.base[at + 1] = b'o';
+            }
+        }
         self.push(Token::Other(quote, start));
         Ok(())
     }
@@ -572,11 +584,13 @@ impl Scanner<'_> {
             Token::Other(b',' | b'}', _) => true,
             word @ Token::Word(..) if self.is_word(word, &words) => true,
             // The only word is the type.
-            Token::Word(..) => match self.before[0] {
+            Token::Word(start, end) => match self.before[0] {
                 Token::Other(b';' | b'{', _) => true,
-                before => {
-                    self.is_word(before, &[b"struct", b"union", b"enum", b"const", b"volatile"])
+                before if self.is_word(before, &[b"const", b"volatile"]) => {
+                    let word = &self.src[start..end];
+                    word == b"bool" || self.typedefs.contains(word)
                 }
+                before => self.is_word(before, &[b"struct", b"union", b"enum"]),
             },
             _ => false,
         }

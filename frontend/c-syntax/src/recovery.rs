@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Parsing that defers the syntax errors in function bodies, and whose result can be kept.
+//! Parsing that confines a syntax error to its function body, and whose result can be kept.
 
 use std::sync::Arc;
 
-use crate::ast::{Ast, Range};
+use rustc_hash::FxHashSet;
+
+use crate::ast::{Ast, Expr, ExprRef, Item, Range, Stmt, StmtRef, Unparsed};
 use crate::error::ParseError;
 use crate::lazy_parsing::Skipped;
 use crate::parse::{Parsed, parse};
+use crate::text::identifier_at;
 use crate::{builder, prepass};
 
 /// The most bodies with syntax errors in a file. Each costs another parse.
@@ -16,11 +19,12 @@ const MAX_ERRORS: usize = 64;
 /// kept beside the text, and [spare a second parse](Skipped::reusing).
 pub struct ParseTree {
     parsed: Parsed,
-    /// One for each function body that was read as empty.
-    errors: Vec<ParseError>,
+    /// The function bodies that were read as empty because of an error.
+    errors: Vec<(Range, ParseError)>,
     /// The declarations that were not parsed, in ascending order.
     skipped_declarations: Vec<Range>,
-    has_skipped_bodies: bool,
+    /// The function bodies that were read as empty because they seem to be unused.
+    skipped_bodies: Vec<Range>,
 }
 
 impl ParseTree {
@@ -30,11 +34,52 @@ impl ParseTree {
             let enclosing = unused.get(unused.partition_point(|range| range.1 < end));
             enclosing.is_some_and(|range| range.0 <= start)
         };
-        !self.has_skipped_bodies && self.skipped_declarations.iter().all(is_unused)
+        self.skipped_bodies.is_empty() && self.skipped_declarations.iter().all(is_unused)
+    }
+
+    /// Accounts for the bodies that are empty in a syntax tree which was built from this one.
+    fn mark_empty_bodies<'a>(&self, ast: &mut Ast<'a>, text: &'a str) {
+        for body in &self.skipped_bodies {
+            ast.errors.push(ParseError::new(body.0, "a skipped body", "parse it"));
+        }
+        for &((start, end), ref error) in &self.errors {
+            let body = ast.items.iter().find_map(|item| match *item {
+                Item::Function { body, .. } if ast.stmt_range(body).0 == start => Some(body),
+                _ => None,
+            });
+            // No compiler reports a mistake in a contract.
+            let has_clause =
+                ast.clauses.iter().any(|clause| (start..end).contains(&clause.range.0));
+            match body {
+                Some(body) if !has_clause => mark_unparsed(ast, text, body, error.clone()),
+                _ => ast.errors.push(error.clone()),
+            }
+        }
     }
 }
 
-/// Parses a file, deferring the syntax errors in function bodies. A skipped body counts as one.
+/// Puts a [`Stmt::Unparsed`] into an empty body. Words in strings count too, as assembly has them.
+fn mark_unparsed<'a>(ast: &mut Ast<'a>, text: &'a str, body: StmtRef, error: ParseError) {
+    let word_at =
+        |at: u32| if text.is_char_boundary(at as usize) { identifier_at(text, at) } else { "" };
+    let (mut at, end) = ast.stmt_range(body);
+    let (mut words, mut seen) = (Vec::new(), FxHashSet::default());
+    while at < end {
+        let word = word_at(at);
+        let next = at + word.len().max(1) as u32;
+        if !word.is_empty() && seen.insert(word) {
+            words.push(ExprRef(ast.exprs.len() as u32));
+            ast.exprs.push((Expr::Ident(word), (at, next)));
+        }
+        at = next;
+    }
+    let place = (error.at, error.at + word_at(error.at).len() as u32);
+    ast.stmts[body.0 as usize].0 = Stmt::Block(vec![StmtRef(ast.stmts.len() as u32)]);
+    ast.stmts.push((Stmt::Unparsed(Box::new(Unparsed { error, words })), place));
+}
+
+/// Parses a file. A function body with a syntax error gets a [`Stmt::Unparsed`], and a skipped one
+/// an entry in [`Ast::errors`].
 /// Returns the abstract syntax tree, and the tree from which it was built.
 ///
 /// # Errors
@@ -45,35 +90,50 @@ pub fn parse_with_recovery(
     mut skipped: Skipped,
 ) -> Result<(Ast<'_>, Arc<ParseTree>), ParseError> {
     if let Some(tree) = skipped.tree {
-        let ast = builder::build(Ast::default(), &tree.parsed, text)?;
-        return Ok((Ast { errors: tree.errors.clone(), ..ast }, tree));
+        let mut ast = builder::build(Ast::default(), &tree.parsed, text)?;
+        tree.mark_empty_bodies(&mut ast, text);
+        return Ok((ast, tree));
     }
-    let mut errors = Vec::from_iter(
-        skipped.bodies.iter().map(|body| ParseError::new(body.0, "a skipped body", "parse it")),
-    );
-    let has_skipped_bodies = !errors.is_empty();
-    let most = errors.len() + MAX_ERRORS;
+    let (skipped_bodies, mut errors) = (skipped.bodies.clone(), Vec::new());
     loop {
-        let attempt = parse(text, &skipped, &[], 0)
-            .and_then(|parsed| Ok((builder::build(Ast::default(), &parsed, text)?, parsed)));
-        let error = match attempt {
-            Ok((ast, parsed)) => {
-                let ast = Ast { errors: errors.clone(), ..ast };
+        let mut error = match parse_strictly(text, &skipped) {
+            Ok((mut ast, parsed)) => {
                 let skipped_declarations = skipped.declarations;
-                let tree = ParseTree { parsed, errors, skipped_declarations, has_skipped_bodies };
+                let tree = ParseTree { parsed, errors, skipped_declarations, skipped_bodies };
+                tree.mark_empty_bodies(&mut ast, text);
                 return Ok((ast, Arc::new(tree)));
             }
+            Err(error) if errors.len() == MAX_ERRORS => return Err(error),
             Err(error) => error,
         };
-        let bodies = prepass::scan(text, &skipped.declarations)?.bodies;
-        match bodies.into_iter().find(|body| (body.0..body.1).contains(&error.at)) {
-            Some(body) if errors.len() < most && !skipped.bodies.contains(&body) => {
-                skipped.bodies.push(body)
-            }
-            _ => return Err(error),
+        let Some(body) = responsible_body(text, &skipped, error.at) else { return Err(error) };
+        if !(body.0..body.1).contains(&error.at) {
+            error = ParseError::new(body.0, "syntax error in this body", "does it compile?");
         }
-        errors.push(error);
+        skipped.bodies.push(body);
+        errors.push((body, error));
     }
+}
+
+fn parse_strictly<'a>(text: &'a str, skipped: &Skipped) -> Result<(Ast<'a>, Parsed), ParseError> {
+    let parsed = parse(text, skipped, &[], 0)?;
+    Ok((builder::build(Ast::default(), &parsed, text)?, parsed))
+}
+
+/// The function body that causes the error at an offset. tree-sitter's own recovery may move an
+/// error to the head of the function, or behind its end.
+fn responsible_body(text: &str, skipped: &Skipped, at: u32) -> Option<Range> {
+    let mut bodies = prepass::scan(text, &skipped.declarations).ok()?.bodies;
+    bodies.retain(|body| !skipped.bodies.contains(body));
+    let (before, after) = bodies.split_at(bodies.partition_point(|body| body.1 <= at));
+    if let Some(&enclosing) = after.first().filter(|body| body.0 <= at) {
+        return Some(enclosing);
+    }
+    after.first().into_iter().chain(before.last()).copied().find(|&body| {
+        let mut without_body = skipped.clone();
+        without_body.bodies.push(body);
+        parse_strictly(text, &without_body).err().is_none_or(|error| error.at > at.max(body.1))
+    })
 }
 
 #[cfg(test)]
@@ -90,7 +150,8 @@ mod tests {
         let skipped = Skipped::new(vec![(FIRST.0, SECOND.1)]).reusing(Some(kept.clone()));
         let (ast, used) = parse_with_recovery(TEXT, skipped).unwrap();
         assert!(Arc::ptr_eq(&kept, &used));
-        assert_eq!((ast.items.len(), ast.errors.len()), (2, 1));
+        let unparsed = ast.stmts.iter().filter(|(stmt, _)| matches!(stmt, Stmt::Unparsed(_)));
+        assert_eq!((ast.items.len(), unparsed.count()), (2, 1));
     }
 
     #[test]

@@ -358,7 +358,8 @@ impl<'s, 't> Checker<'_, 's, 't> {
                 }
             }
             Role::Function if self.ancestors.len() > 1 => {
-                return self.reject(node, "a nested function".into(), "move it to the file scope");
+                let advice = "move it to the file scope";
+                return Err(ParseError::unsupported(self.start(node), "a nested function", advice));
             }
             Role::ExpressionStatement if self.ancestors.len() == 1 => {
                 let ignorable = node.first_named_child().is_none_or(|child| match child.kind() {
@@ -486,7 +487,8 @@ impl<'s, 't> Checker<'_, 's, 't> {
 
     /// Retracts the pre-pass's rewrite of `(T)` to `(int)` if `T` is shadowed here.
     fn type_in_parentheses(&mut self, node: Node<'t>) {
-        if !self.is_typedef(node) {
+        let is_inserted = self.start(node) == self.end(node);
+        if !is_inserted && !self.is_typedef(node) {
             self.edits.retract(self.start(node));
         }
     }
@@ -556,7 +558,7 @@ impl<'s, 't> Checker<'_, 's, 't> {
     }
 
     /// Handles a non-type name in parameter position: `int (x)` misparsed as a function, or an
-    /// untyped parameter of a definition. Returns whether either case applies.
+    /// untyped parameter. Returns whether either case applies.
     fn repairs_parameter(&mut self, parameter: Node<'t>) -> Result<bool, ParseError> {
         let [.., owner, list, _] = self.ancestors.as_slice() else { return Ok(false) };
         let (owner, list) = (owner.node, list.node);
@@ -583,11 +585,22 @@ impl<'s, 't> Checker<'_, 's, 't> {
             self.edit(list, end - 1, end, " ")?;
             return Ok(true);
         }
-        let above = self.ancestors.len().checked_sub(4).map(|at| self.ancestors[at].role);
         let is_plain = owner.child_by_field("declarator").is_some_and(|d| d.kind() == "identifier");
-        if owner.kind() == "function_declarator" && is_plain && above == Some(Role::Function) {
+        if owner.kind() != "function_declarator" || !is_plain {
+            return Ok(false);
+        }
+        if outer.is_some_and(|above| above.role == Role::Function) {
             let start = self.start(parameter);
             self.edit(parameter, start, start, "int ")?;
+            return Ok(true);
+        }
+        // Outside a definition, gcc ignores a list of names: `int f(a, b);` is `int f();`.
+        let is_name = |parameter: Node<'_>| {
+            parameter.named_children().map(Node::kind).eq(["type_identifier"])
+                && !self.is_typedef(parameter)
+        };
+        if list.named_children().all(is_name) {
+            self.edits.replace(self.start(list) + 1, self.end(list) - 1, "");
             return Ok(true);
         }
         Ok(false)

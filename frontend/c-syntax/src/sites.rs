@@ -6,6 +6,7 @@ use std::ops::Range;
 use rustc_hash::FxHashSet;
 
 use crate::ast::{self, Ast, Expr, ExprRef, Stmt, StmtRef};
+use crate::text::identifier_at;
 use crate::tokens::tokenize;
 
 /// A construct with the byte offset by which SV-COMP witnesses name it.
@@ -155,7 +156,10 @@ impl Finder<'_> {
             inner = next;
         }
         let mut before = self.ast.stmt_range(inner).0 as usize;
-        if let Stmt::Block(_) = self.ast.stmt(inner) {
+        // The block around an `if` or a `switch` with a declaration has no braces.
+        if let Stmt::Block(_) = self.ast.stmt(inner)
+            && !matches!(identifier_at(self.text, before as u32), "if" | "switch")
+        {
             (before, is_alone) = (before + 1, false);
         }
         self.add(start, range, SiteKind::Statement { before, is_alone });

@@ -15,7 +15,12 @@ fn escape(text: &[u8]) -> Option<(i128, usize)> {
         b'f' => simple(12),
         b'v' => simple(11),
         b'e' | b'E' => simple(27),
-        c @ (b'\\' | b'\'' | b'"' | b'?') => simple(i128::from(*c)),
+        // Compilers only warn about the punctuation that needs no backslash.
+        c if c.is_ascii_punctuation() => simple(i128::from(*c)),
+        b'x' | b'o' if text.get(1) == Some(&b'{') => {
+            let (value, length) = delimited(text)?;
+            Some((value.into(), length))
+        }
         b'x' => {
             let digits = text[1..].iter().take_while(|c| c.is_ascii_hexdigit()).count();
             let value =
@@ -29,6 +34,14 @@ fn escape(text: &[u8]) -> Option<(i128, usize)> {
         }
         _ => None,
     }
+}
+
+/// Value and length of `x{..}`, `o{..}` or `u{..}` after a backslash (C2y).
+fn delimited(text: &[u8]) -> Option<(u32, usize)> {
+    let close = text.iter().position(|&byte| byte == b'}')?;
+    let radix = if text[0] == b'o' { 8 } else { 16 };
+    let value = u32::from_str_radix(str::from_utf8(&text[2..close]).ok()?, radix).ok()?;
+    Some((value, close + 1))
 }
 
 /// The code units and element type of a possibly concatenated string literal, without the
@@ -117,6 +130,12 @@ pub fn characters(text: &str, bits: u32) -> Option<Vec<i128>> {
         }
         let rest = text.as_bytes().get(at + 1..)?;
         let (value, length) = match rest.first()? {
+            b'u' if rest.get(1) == Some(&b'{') => {
+                let (value, length) = delimited(rest)?;
+                add(&mut units, char::from_u32(value)?);
+                at += 1 + length;
+                continue;
+            }
             first @ (b'u' | b'U') => {
                 let digits = if *first == b'u' { 4 } else { 8 };
                 let digits = text.get(at + 2..at + 2 + digits)?;

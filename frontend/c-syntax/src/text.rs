@@ -129,11 +129,20 @@ fn offset(at: usize) -> u32 {
     u32::try_from(at).expect("sources are shorter than 4 GiB")
 }
 
+/// Whether the first byte of a text may be part of an identifier. gcc's preprocessor spells all
+/// letters outside ASCII as universal character names.
+pub(crate) fn continues_identifier(text: &[u8]) -> bool {
+    match text {
+        [b'_' | b'$', ..] | [b'\\', b'U', ..] => true,
+        [first, ..] => first.is_ascii_alphanumeric(),
+        [] => false,
+    }
+}
+
 /// The identifier at offset `at`.
 pub(crate) fn identifier_at(text: &str, at: u32) -> &str {
     let rest = &text.as_bytes()[at as usize..];
-    let length =
-        rest.iter().take_while(|b| b.is_ascii_alphanumeric() || **b == b'_' || **b == b'$').count();
+    let length = (0..rest.len()).take_while(|&at| continues_identifier(&rest[at..])).count();
     &text[at as usize..at as usize + length]
 }
 

@@ -33,7 +33,8 @@ pub use error::LoadError;
 /// # Errors
 ///
 /// Fails on syntax errors, false static assertions, invalid types, conflicting symbols, a missing entry function,
-/// and files of 2 GiB or more. A construct that parses but is not modelled is not an error: it
+/// and files of 2 GiB or more. A construct that is not modelled is not an error, nor is a body
+/// that cannot be parsed, other than that of the entry function: it
 /// becomes an [`Unsupported`](cfa::ir::Op::Unsupported) edge.
 pub fn load(sources: &[Source], options: &Options) -> Result<Program, LoadError> {
     load_module(sources, options).map(Loaded::into_program)
@@ -68,7 +69,7 @@ pub fn load_library(sources: &[Source], options: &Options) -> Result<Loaded, Loa
 ///
 /// # Errors
 ///
-/// Those of [`load`], except for syntax errors in the bodies of unreachable functions.
+/// Those of [`load`], except in the bodies of unreachable functions.
 pub fn load_reachable(sources: &[Source], options: &Options) -> Result<Program, LoadError> {
     let load = |skipped| {
         lower(link(sources, options, parse(sources, options, skipped)?, Kept::Reachable)?)

@@ -20,7 +20,7 @@ use c_sema::preanalysis::has_vector_table;
 use c_sema::{reachability, symbols};
 use c_syntax::annotations::{Annotation, Hook};
 use c_syntax::ast;
-use c_syntax::error::LoadError;
+use c_syntax::error::{LoadError, ParseError};
 use c_syntax::lazy_parsing::{self, Skipped};
 use cfa::firmware::{Firmware, SYSTEM_INIT};
 use cfa::{Options, Source};
@@ -65,7 +65,7 @@ fn check_lengths(sources: &[Source]) -> Result<(), LoadError> {
 ///
 /// # Errors
 ///
-/// A syntax error outside function bodies; [`link`] reports the others.
+/// A syntax error outside function bodies.
 pub fn parse<'a>(
     sources: &'a [Source],
     options: &'a Options,
@@ -182,7 +182,8 @@ pub struct Linked<'a> {
 ///
 /// # Errors
 ///
-/// Syntax errors in the bodies that are kept, conflicting symbols, and a missing entry function.
+/// Skipped bodies that are kept, syntax errors in the entry function and beside contracts,
+/// conflicting symbols, and a missing entry function.
 pub fn link<'a>(
     sources: &'a [Source],
     options: &'a Options,
@@ -206,11 +207,21 @@ pub fn link<'a>(
         _ => vec![Vec::new(); asts.len()],
     };
     for (source, ast) in sources.iter().zip(&asts) {
-        if let Some(error) = ast.errors.first() {
+        if let Some(error) = ast.errors.first().or_else(|| mistake_in_body(ast, &options.entry)) {
             return Err(error.clone().locate(source, options.line_markers));
         }
     }
     Ok(Linked { sources, options, asts, symbols: symbols?, removed })
+}
+
+/// The syntax error in the body of a function, unless compilers are known to accept the construct.
+fn mistake_in_body<'t>(ast: &'t ast::Ast<'_>, name: &str) -> Option<&'t ParseError> {
+    ast.items.iter().find_map(|item| {
+        let ast::Item::Function { declarator, body, .. } = item else { return None };
+        let ast::Stmt::Block(contents) = ast.stmt(*body) else { return None };
+        let ast::Stmt::Unparsed(unparsed) = ast.stmt(*contents.first()?) else { return None };
+        (declarator.name()?.0 == name && !unparsed.error.is_unsupported).then_some(&unparsed.error)
+    })
 }
 
 impl Linked<'_> {

@@ -26,6 +26,7 @@ use cfa::{
     FunctionRole, HavocOrigin, Module, NodeId, ObjectId, ObjectOp, Op, PointerExpr, Scope, VarId,
     maps_memory, sends_bytes,
 };
+use cfa_analysis::stack_slots::StackSlots;
 use cfa_analysis::{CallGraph, Interference};
 use cpa_heap_values::initialisers::{InitialContents, initial_contents};
 use fixedbitset::FixedBitSet;
@@ -86,8 +87,8 @@ pub struct Tables {
     pub manages_objects: FixedBitSet,
     /// The declared local objects of each function.
     pub locals: Vec<Vec<ObjectId>>,
-    /// The edges of each function that allocate on the stack.
-    pub stack_sites: Vec<Vec<EdgeId>>,
+    /// The allocations on the stack.
+    pub slots: StackSlots,
     /// The functions that may return an object that they have allocated, or a block of an arena.
     pub allocators: FxHashSet<FuncId>,
     /// The allocators of arenas.
@@ -146,7 +147,6 @@ impl Tables {
         };
         let mut redundant = FixedBitSet::with_capacity(module.graph.edges.len());
         let initial = initial_contents(module, &mut redundant);
-        let mut stack_sites = vec![Vec::new(); module.funcs.len()];
         let (mut statuses, mut callees) = (Vec::new(), FxHashMap::default());
         let (mut placements, mut list_heads) = (FxHashSet::default(), FxHashSet::default());
         let mut is_stored = FixedBitSet::with_capacity(module.vars.len());
@@ -156,9 +156,6 @@ impl Tables {
                 .map(|at| &module.graph.edges[at].op)
                 .filter(|op| **op != Op::Skip);
             match module.graph.edges[at].op {
-                Op::Alloc { kind: AllocKind::Stack | AllocKind::VariableLength, .. } => {
-                    stack_sites[module.func_of(at).index()].push(EdgeId::new(at));
-                }
                 Op::Store { value, .. } => {
                     // The null pointer at the end of `argv` is implied.
                     if matches!(earlier.next(), Some(Op::Alloc { kind: AllocKind::Arguments, .. }))
@@ -260,7 +257,7 @@ impl Tables {
             ),
             calls,
             locals,
-            stack_sites,
+            slots: StackSlots::new(module),
             allocators: allocators(module, &edges, &bump_allocators),
             bump_allocators,
             is_released: released_variables(module, &edges),

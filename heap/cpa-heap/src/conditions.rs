@@ -139,8 +139,8 @@ impl State {
         let (left, right) = (self.resolved(left), self.resolved(right));
         let difference = match (left.object, right.object) {
             (None, None) => self.difference(left, right),
-            (Some(one), Some(other)) if self.is_comparable(heap, op, [left, right]) => {
-                self.distance(heap, [left, right], [one, other])
+            (Some(one), Some(other)) => {
+                self.comparable_distance(heap, op, [left, right], [one, other])
             }
             _ => None,
         };
@@ -149,13 +149,6 @@ impl State {
         }
         let is_equality = matches!(op, CmpOp::Eq | CmpOp::Ne);
         (is_equality && self.are_distinct(heap, left, right)).then_some(op == CmpOp::Ne)
-    }
-
-    /// Whether pointers into one object would compare as their offsets do.
-    fn is_comparable(&self, heap: &Heap, op: CmpOp, pointers: [Value; 2]) -> bool {
-        matches!(op, CmpOp::Eq | CmpOp::Ne)
-            || (!pointers[0].ty.signed || heap.word.bits == 64)
-                && pointers.iter().all(|pointer| self.is_near(heap, pointer))
     }
 
     /// Whether both anchors certainly have an object, and the same.
@@ -254,9 +247,7 @@ impl State {
         if one == other && is_strict && !left.is_displaced && !right.is_displaced {
             self.assume_not_null(left)?;
         }
-        if self.is_comparable(heap, op, [left, right])
-            && let Some(distance) = self.distance(heap, [left, right], [one, other])
-        {
+        if let Some(distance) = self.comparable_distance(heap, op, [left, right], [one, other]) {
             return self.assume_sign(heap, op, &distance);
         }
         if self.compare(heap, op, left, right) == Some(false) {

@@ -295,7 +295,7 @@ impl Domain for HeapDomain {
 
 impl Simple for HeapDomain {
     fn leave_body(&mut self, func: FuncId, state: &mut State) {
-        state.end_locals(&mut self.heap, func);
+        state.forget_locals(&mut self.heap, func);
     }
 
     fn may_subsume(&mut self, general: &State, specific: &State) -> bool {

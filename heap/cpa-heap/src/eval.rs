@@ -242,7 +242,7 @@ impl State {
                 let (base, index) = (self.evaluate(heap, base)?, self.number(heap, index)?);
                 let index = self.exact(index, heap.signed_word());
                 let bytes = index.times(scale.into()).unwrap_or_else(|| self.any_distance(1));
-                self.displaced(base, bytes)
+                self.wrapping_add(heap, base, bytes)
             }
             PointerExpr::Distance(left, right) => {
                 let (left, right) = (self.evaluate(heap, left)?, self.evaluate(heap, right)?);
@@ -267,7 +267,8 @@ impl State {
         })
     }
 
-    fn any_distance(&mut self, stride: i128) -> Form {
+    /// Any multiple of a stride.
+    pub(crate) fn any_distance(&mut self, stride: i128) -> Form {
         let steps = self.numbers.any_in(Interval::new(-FAR, FAR));
         steps.times(stride).unwrap_or(steps)
     }

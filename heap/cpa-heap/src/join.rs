@@ -24,6 +24,11 @@ const MAX_DISTANCES: usize = 6;
 /// The result of a join has memory for so many further cells.
 const SPARE_CELLS: usize = 6;
 
+/// A cell may be committed at once, after its object is settled, and after it has lost an object that it owns.
+const CHANGES_PER_ITEM: usize = 3;
+/// The cost of a join includes so many rounds of commits.
+const PREPAID_ROUNDS: usize = 2;
+
 /// What an object of the result is on one side.
 #[derive(Clone, Copy, PartialEq, Debug)]
 enum Side {
@@ -218,6 +223,9 @@ fn keep_unowned(
 }
 
 /// Commits on each side what the result cannot represent.
+///
+/// One commit may call for others, so this takes several rounds. If they outnumber the changes that
+/// the cells and objects can need, the pass gives up. So a join always returns to a test of the budget.
 fn reconcile(heap: &mut Heap, sides: &mut [&mut State; 2], pairs: &[[Side; 2]], matches: &[Match]) {
     let kept = [0, 1].map(|side| {
         let mut kept = vec![false; sides[side].cells.len()];
@@ -226,8 +234,13 @@ fn reconcile(heap: &mut Heap, sides: &mut [&mut State; 2], pairs: &[[Side; 2]], 
     });
     let occurrences =
         |side: usize, index| pairs.iter().filter(|it| it[side].index() == Some(index)).count();
-    let mut is_first = true;
-    loop {
+    let size: usize = sides.iter().map(|side| side.cells.len() + side.objects.len()).sum();
+    // A tag may have two partners, one of which makes it dirty again after each commit.
+    let mut committed_tags = Vec::new();
+    for round in 0..=CHANGES_PER_ITEM * size {
+        if round >= PREPAID_ROUNDS {
+            steps::charge(Cost::HEAP_STATE, size);
+        }
         let mut has_changed = false;
         for pair in pairs {
             for (side, other) in [(0, 1), (1, 0)] {
@@ -266,7 +279,7 @@ fn reconcile(heap: &mut Heap, sides: &mut [&mut State; 2], pairs: &[[Side; 2]], 
                     }
                     sides[side].commit(heap, at);
                     has_changed = true;
-                } else if is_first && !cell.is_dirty {
+                } else if round == 0 && !cell.is_dirty {
                     sides[side].write_back(heap, at);
                 }
             }
@@ -276,9 +289,10 @@ fn reconcile(heap: &mut Heap, sides: &mut [&mut State; 2], pairs: &[[Side; 2]], 
                 && sides[0].cells[one].is_dirty != sides[1].cells[other].is_dirty
             {
                 let (side, at) = if sides[0].cells[one].is_dirty { (0, one) } else { (1, other) };
-                if sides[side].is_tag(heap, at) {
+                if sides[side].is_tag(heap, at) && !committed_tags.contains(&(side, at)) {
                     // The commit of a joined tag would mix the variants of both sides.
                     sides[side].commit(heap, at);
+                    committed_tags.push((side, at));
                     has_changed = true;
                 } else {
                     sides[0].make_dirty(heap, one);
@@ -286,11 +300,11 @@ fn reconcile(heap: &mut Heap, sides: &mut [&mut State; 2], pairs: &[[Side; 2]], 
                 }
             }
         }
-        is_first = false;
         if !has_changed {
             return;
         }
     }
+    heap.has_given_up = true;
 }
 
 impl Join<'_> {

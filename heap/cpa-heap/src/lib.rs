@@ -40,7 +40,7 @@
 //! |---|---|
 //! | `domain` | the domain value |
 //! | `state` | states |
-//! | `eval`, `conditions` | machine arithmetic and comparisons |
+//! | `eval`, `conditions`, `wrapping` | machine arithmetic; comparisons; offsets that wrap around |
 //! | `cells`, `commits`, `blocks`, `strings`, `sentinels`, `lifetimes` | loads and stores; how stores reach the invariants; copies and fills; the ends of strings and of tables; allocation and release |
 //! | `variants` | tagged unions |
 //! | `parts` | pools and arenas |
@@ -76,6 +76,7 @@ mod transfer;
 mod units;
 mod unpacking;
 mod variants;
+mod wrapping;
 
 pub use domain::HeapDomain;
 pub use saved::{FixpointStore, SavedFixpoint};

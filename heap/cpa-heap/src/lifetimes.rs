@@ -6,10 +6,10 @@
 
 use std::sync::Arc;
 
-use cfa::{AllocKind, FuncId, ObjectId, Op};
+use cfa::{FuncId, ObjectId, Op, VarId};
 use cfa_analysis::Damage;
 use cpa_heap_unknowns::{Heap, Kind, Site};
-use cpa_heap_values::flags::{FieldId, Flags};
+use cpa_heap_values::flags::{Changes, FieldId, Flags};
 use cpa_heap_values::hull::Values;
 use cpa_heap_values::targets::{Class, TargetSet};
 use linear_forms::form::Form;
@@ -17,6 +17,12 @@ use numeric::Interval;
 
 use crate::commits::Write;
 use crate::state::{Object, ObjectIndex, Pending, Sharing, State, Value};
+
+/// A foreign pointer may have even a private object, since a module does not show which addresses code
+/// without a body has kept. These flags of the status of [`Class::GLOBALS`] tell the callers of a function
+/// that it has written through such a pointer, or released its object.
+const FOREIGN_WRITE: Flags = Flags::VALUE;
+const FOREIGN_RELEASE: Flags = Flags::ZERO;
 
 impl State {
     /// A pointer to a new object of a class, whose bytes have some flags.
@@ -223,6 +229,17 @@ impl State {
         if !classes.is_empty() {
             self.object_mut(index).taint(Flags::DANGLING, Some(heap.users_edge));
         }
+        if object.flags.contains(Flags::FOREIGN) {
+            let status = heap.status(Class::GLOBALS);
+            self.changes.add(status, FOREIGN_RELEASE);
+            for other in self.indices() {
+                if self.has_class(heap, other, |class| is_released(class.kind))
+                    && self.object(other).is_private()
+                {
+                    self.object_mut(other).taint(Flags::DANGLING, Some(heap.users_edge));
+                }
+            }
+        }
         for part in Vec::from_iter(classes.iter().flat_map(|&class| heap.parts_of(class))) {
             self.mark_dangling(heap, part, Sharing::Shared, None);
         }
@@ -236,17 +253,19 @@ impl State {
         }
     }
 
-    /// Ends the lifetimes of the objects of a function on the stack.
-    pub(crate) fn end_locals(&mut self, heap: &mut Heap, func: FuncId) {
-        let tables = Arc::clone(&heap.tables);
-        for &object in &tables.locals[func.index()] {
+    /// Forgets the contents of the declared objects of a function.
+    pub(crate) fn forget_locals(&mut self, heap: &mut Heap, func: FuncId) {
+        for &object in &Arc::clone(&heap.tables).locals[func.index()] {
             self.declare(heap, object);
         }
-        for &edge in &tables.stack_sites[func.index()] {
+    }
+
+    /// Ends the lifetimes of the objects that this activation has allocated into a slot.
+    pub(crate) fn end_slot(&mut self, heap: &mut Heap, slot: VarId) {
+        for &edge in Arc::clone(&heap.tables).slots.allocations(slot) {
             let Op::Alloc { kind, .. } = heap.module().graph.edges[edge.index()].op else {
                 unreachable!("it allocates")
             };
-            debug_assert!(matches!(kind, AllocKind::Stack | AllocKind::VariableLength));
             let class = heap.class_of_site(Site::of(edge, kind));
             let status = heap.status(class);
             if !self.changes.set.get(status).contains(Flags::ALLOCATED) {
@@ -277,6 +296,44 @@ impl State {
             heap.expose_all();
         }
         self.clobber(heap, &classes, flags, |_, _| true);
+        if wild.contains(Flags::FOREIGN) {
+            let status = heap.status(Class::GLOBALS);
+            self.changes.add(status, FOREIGN_WRITE);
+            self.indices().for_each(|index| self.clobber_pending(index));
+        }
+    }
+
+    /// Lets the pending contents of an object be anything, if it has such contents.
+    fn clobber_pending(&mut self, index: ObjectIndex) {
+        if let Some(pending) = &mut self.object_mut(index).pending {
+            pending.flags |= Flags::WILD;
+        }
+    }
+
+    /// Applies what a callee has done through foreign pointers to the objects that are otherwise hidden from it.
+    pub(crate) fn suffer_foreign_accesses(
+        &mut self,
+        heap: &Heap,
+        changes: &Changes,
+        hidden: &[ObjectIndex],
+    ) {
+        let status_of = |class| {
+            heap.known_status(class).map_or(Flags::empty(), |status| changes.set.get(status))
+        };
+        let accesses = status_of(Class::GLOBALS);
+        for &index in hidden {
+            if accesses.contains(FOREIGN_WRITE) {
+                self.cells.retain(|cell| cell.object != index);
+                self.object_mut(index).terminator = None;
+                self.clobber_pending(index);
+            }
+            let mut targets = heap.sets.get(self.object(index).targets).iter();
+            if accesses.contains(FOREIGN_RELEASE)
+                && targets.any(|target| status_of(target.class).contains(Flags::RELEASED))
+            {
+                self.object_mut(index).taint(Flags::DANGLING, Some(heap.users_edge));
+            }
+        }
     }
 
     /// The effect of a call of code that is not analysed.

@@ -7,6 +7,7 @@ use cfa::{
     VarId,
 };
 use cfa_analysis::Damage;
+use cfa_analysis::stack_slots::slot_of;
 use cpa_core::domain::{Alarms, Env};
 use cpa_heap_unknowns::{Heap, Kind, Site};
 use cpa_heap_values::flags::Flags;
@@ -312,10 +313,9 @@ impl Transfer<'_, '_> {
                 state.assign(heap, var, answer)?;
             }
             ObjectOp::StorageLive(object) => state.declare(heap, object),
-            ObjectOp::StorageDead(pointer) => {
-                // It is uninitialised if the lifetime has not started.
-                if let Some(object) = state.evaluate(heap, pointer)?.object {
-                    state.release(heap, object, |kind| kind == Kind::Stack);
+            ObjectOp::StorageDead(address) => {
+                if let Some(slot) = slot_of(heap.module(), address) {
+                    state.end_slot(heap, slot);
                 }
             }
             ObjectOp::Close(pointer) => {

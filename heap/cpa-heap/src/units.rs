@@ -200,6 +200,7 @@ impl State {
         if changes.set.is_empty() {
             return;
         }
+        self.suffer_foreign_accesses(heap, changes, hidden);
         let mut at = 0;
         while let Some(cell) = self.cells.get(at) {
             if !hidden.contains(&cell.object)

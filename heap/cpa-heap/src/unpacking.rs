@@ -45,8 +45,8 @@ struct Link {
     other: Location,
     template: Template,
     bounds: Bounds,
-    /// The flags of the lesser and the greater field.
-    flags: [Flags; 2],
+    /// The lesser and the greater field, for each place of the location.
+    fields: SmallVec<[[FieldId; 2]; 2]>,
 }
 
 impl State {
@@ -180,7 +180,7 @@ impl State {
                     other: partner,
                     template: relation.template,
                     bounds: relation.bounds,
-                    flags: relation.fields.map(|field| self.flags_of(heap, field)),
+                    fields: SmallVec::from_slice(&[relation.fields]),
                 });
             }
             if let Some(common) = &common {
@@ -190,7 +190,7 @@ impl State {
                     };
                     let Some(known) = common.iter().find(is_same) else { return false };
                     link.bounds = link.bounds.join(known.bounds);
-                    link.flags = [0, 1].map(|side| link.flags[side] | known.flags[side]);
+                    link.fields.extend_from_slice(&known.fields);
                     true
                 });
             }
@@ -220,30 +220,46 @@ impl State {
         Ok(())
     }
 
+    /// The flags that one side of a link, which is at `location`, has now.
+    fn flags_of_side(
+        &self,
+        heap: &mut Heap,
+        link: &Link,
+        side: usize,
+        location: Location,
+    ) -> Flags {
+        let of_fields: Flags =
+            link.fields.iter().map(|pair| self.flags_of(heap, pair[side])).collect();
+        match self.object(location.object).pending {
+            Some(pending) if pending.has_spilled => pending.flags | of_fields,
+            Some(pending) => pending.flags,
+            None => of_fields,
+        }
+    }
+
     fn assume_link(
         &mut self,
         heap: &mut Heap,
-        &Link { template, bounds, flags, .. }: &Link,
+        link: &Link,
         locations: [Location; 2],
     ) -> Result<(), Infeasible> {
+        let Link { template, bounds, .. } = *link;
+        let unchecked = |side| if template.is_pointer(side) { Flags::WILD } else { ARBITRARY };
         let (mut is_checked, mut is_new) = (true, [false; 2]);
         for (side, location) in locations.into_iter().enumerate() {
-            let is_pointer = template.is_pointer(side);
-            let pending = self.object(location.object).pending;
-            let flags = match pending {
-                Some(pending) if pending.has_spilled => pending.flags | flags[side],
-                Some(pending) => pending.flags,
-                None => flags[side],
-            };
-            if flags.intersects(if is_pointer { Flags::WILD } else { ARBITRARY }) {
-                is_checked = false;
-            } else if self.cell_at(location).is_none() {
-                let cell = self.fetch(heap, location, template.types[side], is_pointer)?;
+            is_checked &= self.object(location.object).pending.is_none();
+            if self.cell_at(location).is_none()
+                && !self.flags_of_side(heap, link, side, location).intersects(unchecked(side))
+            {
+                let cell =
+                    self.fetch(heap, location, template.types[side], template.is_pointer(side))?;
                 self.add_cell(heap, cell);
                 is_new[side] = true;
             }
-            is_checked &= pending.is_none();
         }
+        // A fetch commits the stores that overlap a field, so only now do the flags show a partial write.
+        let flags = [0, 1].map(|side| self.flags_of_side(heap, link, side, locations[side]));
+        is_checked &= (0..2).all(|side| !flags[side].intersects(unchecked(side)));
         if template.kind == Compared::Cursors {
             let is_checked = is_checked && !(flags[0] | flags[1]).contains(Flags::UNDEFINED);
             return if is_checked {

@@ -17,6 +17,7 @@
 //! - [`ModRef`], [`Effects`]: the variables and regions that code may read and write.
 //! - [`memory`]: points-to sets, regions, and dependence on the placement of objects.
 //! - [`Interference`]: the storage that code outside the graph cannot change.
+//! - [`stack_slots`]: the allocations on the stack that each end of a lifetime concerns.
 //! - [`outline`]: names for the parts of a program that survive an edit.
 //! - [`Blocks`]: the functions and loops that block-abstraction memoization summarises.
 
@@ -26,6 +27,7 @@ mod interference;
 pub mod memory;
 mod mod_ref;
 pub mod outline;
+pub mod stack_slots;
 
 pub use blocks::{Block, BlockKind, Blocks, Partitioning};
 pub use call_graph::CallGraph;

@@ -40,8 +40,9 @@ pub struct Callbacks {
     pub functions: FxHashMap<ObjectId, FuncId>,
     /// The calls of such code.
     pub calls: Vec<OpaqueCall>,
-    /// The edge that stands for the client, if the program is a library.
-    pub client: Option<EdgeId>,
+    /// The edges that stand for unknown code which may call the program: the client of a library, or a
+    /// body that cannot be parsed.
+    pub clients: Vec<EdgeId>,
 }
 
 /// A call of a function that is not analysed.
@@ -96,7 +97,7 @@ pub(crate) fn add(
     annotations: &mut Annotations,
     options: &Options,
 ) -> Option<String> {
-    if let Some(at) = annotations.callbacks.client {
+    for at in &annotations.callbacks.clients {
         call_library(module, &annotations.callbacks, at.index());
     }
     // Contracts and loop summaries have accounted for the writes of each loop already.

@@ -23,6 +23,7 @@ mod copies;
 mod firmware;
 mod floats;
 mod frames;
+mod fuzz_input;
 mod havoc;
 pub mod iteration;
 mod lifetimes;

@@ -2,7 +2,10 @@
 //! The lifetimes of local objects (C17 6.2.4).
 //!
 //! A local whose address cannot outlive its block keeps one address for all its lifetimes and needs no
-//! guard. Any other is allocated anew for each lifetime.
+//! guard. Any other is allocated anew for each lifetime. Each end of an allocated object is an operation
+//! on its [slot](cfa_analysis::stack_slots), so no analysis has to know about blocks or returns.
+
+use std::collections::BTreeMap;
 
 use cfa::cursor::Builder;
 use cfa::ir::ShortList;
@@ -11,6 +14,7 @@ use cfa::{
     VarId,
 };
 use cfa_analysis::memory::Survey;
+use cfa_analysis::stack_slots::StackSlots;
 use cfa_flatten::shadow::{Local, Scopes};
 use rustc_hash::FxHashMap;
 
@@ -66,6 +70,39 @@ pub(crate) fn mark_ends(
         Builder::after(module, at, |code| {
             dying.into_iter().for_each(|address| code.emit(ObjectOp::StorageDead(address).into()));
         });
+    }
+}
+
+/// Inserts an [`ObjectOp::StorageDead`] for each slot of a function where its body ends, by a return or
+/// by a long jump.
+pub(crate) fn end_frames(module: &mut Module, scopes: &Scopes) {
+    let mut ends: BTreeMap<FuncId, Vec<Op>> = BTreeMap::new();
+    for (slot, allocations) in StackSlots::new(module).iter() {
+        let end = ObjectOp::StorageDead(module.read(slot));
+        ends.entry(module.func_of(allocations[0].index())).or_default().push(end.into());
+    }
+    let mut returns: FxHashMap<FuncId, Vec<usize>> = FxHashMap::default();
+    let mut is_main_called = false;
+    for (at, edge) in module.graph.edges.iter().enumerate() {
+        is_main_called |= matches!(edge.op, Op::Call { callee, .. } if callee == module.main);
+        if scopes.returns.contains(&edge.dst) {
+            returns.entry(module.func_of(at)).or_default().push(at);
+        }
+    }
+    for (func, ops) in ends {
+        let Some(returns @ [.., last]) = returns.get(&func).map(Vec::as_slice) else { continue };
+        let cfa::Edge { dst: end_of_body, span, .. } = module.graph.edges[*last];
+        let is_exit = module.funcs[func.index()].body.is_some_and(|body| body.exit == end_of_body);
+        if func == module.main && is_exit && !is_main_called {
+            // The process ends here.
+            continue;
+        }
+        let start = module.graph.node(func, false);
+        for &at in returns {
+            module.graph.edges[at].dst = start;
+        }
+        let end = module.graph.chain(start, ops, span);
+        module.graph.edge(end, end_of_body, Op::Skip, span);
     }
 }
 

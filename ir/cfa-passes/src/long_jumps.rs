@@ -41,6 +41,8 @@ pub struct LongJumps {
     pub jumps: Vec<JumpCall<ExprId>>,
     /// The volatile local variables, which keep their values.
     pub volatile: FxHashSet<VarId>,
+    /// The targets at which all local variables keep their values: the calls of GCC's `__builtin_setjmp`.
+    pub keeping_locals: FxHashSet<EdgeId>,
 }
 
 /// A call of `setjmp` or `longjmp`.
@@ -151,7 +153,7 @@ pub(crate) fn expand(
     annotations: &Annotations,
     options: &Options,
 ) -> Option<Expansion> {
-    let LongJumps { targets, jumps, volatile } = &annotations.long_jumps;
+    let LongJumps { targets, jumps, volatile, keeping_locals } = &annotations.long_jumps;
     if jumps.is_empty() && targets.is_empty() {
         return None;
     }
@@ -195,7 +197,7 @@ pub(crate) fn expand(
         });
         let mut flags = Vec::new();
         for (var, writes) in changed {
-            if volatile.contains(&var) {
+            if volatile.contains(&var) || keeping_locals.contains(&target.edge) {
                 local_writes.extend(writes);
                 continue;
             }
@@ -240,7 +242,8 @@ pub(crate) fn expand(
 
 /// The edges after which code without a body may have jumped, each with the origin of that choice.
 fn unknown_jumps(module: &Module, annotations: &Annotations) -> Vec<(usize, HavocOrigin)> {
-    let refused = refused_calls(module, Construct::may_jump);
+    let mut refused = refused_calls(module, Construct::may_jump);
+    refused.extend(annotations.callbacks.clients.iter().map(|edge| edge.index()));
     let mut found = Vec::from_iter(refused.into_iter().map(|at| (at, unknown_jump())));
     let given = annotations.callbacks.calls.iter().flat_map(|call| &call.arguments);
     let copied = copied_addresses(module, given.map(|argument| argument.pointer));

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use cfa::builder::Adjacency;
-use cfa::{EdgeId, IntTy, NodeId, ObjectId, ObjectOp, Op, Program, VarId};
+use cfa::{EdgeId, Fault, IntTy, Module, NodeId, ObjectId, ObjectOp, Op, Program, VarId};
 
 use crate::machine::{Machine, Stop};
 use crate::objects::{Provenance, Range, Value};
@@ -58,8 +58,8 @@ pub enum Advance {
     Completed(usize),
     /// It has entered a function.
     Entered,
-    /// The edge fails a check or is undefined, which ends the execution.
-    Failed(usize),
+    /// The edge has a fault, or else is undefined in another way. That ends the execution.
+    Failed(usize, Option<Fault>),
     /// The execution has ended, or cannot be followed further.
     Ended,
 }
@@ -76,13 +76,31 @@ pub struct Execution<'p> {
 impl<'p> Execution<'p> {
     /// An execution at the start of the module of a program, whose graph has the edges `leaving`.
     pub fn new(program: &'p Program, leaving: &'p Adjacency, inputs: &'p RunInputs) -> Self {
-        let module = &program.checked.module;
-        let mut machine = Machine::new(program, &module.graph, &inputs.values, &inputs.memory);
+        let graph = &program.checked.module.graph;
+        Self::start(Machine::new(program, graph, &inputs.values, &inputs.memory), leaving)
+    }
+
+    /// An execution of a module whose inputs are 0 unless they are [chosen](Self::choose_input). It ends
+    /// before its copies and fills would write more than `max_bytes`.
+    pub fn of_module(module: &'p Module, leaving: &'p Adjacency, max_bytes: u64) -> Self {
+        static NO_CONTENTS: BTreeMap<u64, u8> = BTreeMap::new();
+        let mut machine = Machine::without_inputs(module, &module.graph, &NO_CONTENTS);
+        machine.bytes_left = max_bytes;
+        Self::start(machine, leaving)
+    }
+
+    fn start(mut machine: Machine<'p>, leaving: &'p Adjacency) -> Self {
+        let module = machine.module;
         machine.objects.input_provenance = Provenance::None;
         machine.chooses_addresses = true;
         let declared = (0..module.objects.len()).map(ObjectId::new);
         let creators = declared.map(Creator::Declaration).collect();
         Self { machine, leaving, node: module.start, creators }
+    }
+
+    /// Sets the variable of the havoc that was just completed to a number of its type.
+    pub fn choose_input(&mut self, var: VarId, number: i128) {
+        self.machine.set(var, Value::number(number));
     }
 
     /// The current location.
@@ -105,7 +123,8 @@ impl<'p> Execution<'p> {
         self.node = match self.execute(at) {
             Ok(next) => next,
             Err(Stop::TooLong) => return Advance::Ended,
-            Err(_) => return Advance::Failed(at),
+            Err(Stop::Fault(fault)) => return Advance::Failed(at, Some(fault)),
+            Err(_) => return Advance::Failed(at, None),
         };
         if matches!(op, Op::Call { .. }) { Advance::Entered } else { Advance::Completed(at) }
     }

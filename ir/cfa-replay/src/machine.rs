@@ -62,6 +62,8 @@ pub(crate) struct Machine<'p> {
     /// The value of each expression, with the step in which it was computed.
     pub(crate) memo: Vec<(u64, Value)>,
     pub(crate) steps: u64,
+    /// How many more bytes all copies and fills together may write one by one.
+    pub(crate) bytes_left: u64,
     startup: FxHashSet<usize>,
     /// Where the objects end whose addresses the machine has chosen.
     pub(crate) placed_end: u64,
@@ -85,16 +87,24 @@ impl<'p> Machine<'p> {
         given: &[(EdgeId, i128)],
         memory: &'p BTreeMap<u64, u8>,
     ) -> Self {
-        let (module, input_edges) = (&program.checked.module, &program.derivation.input_edges);
-        let (mut inputs, mut unused) = (FxHashMap::<_, VecDeque<_>>::default(), 0);
+        let mut machine = Self::without_inputs(&program.checked.module, graph, memory);
         for (edge, value) in given {
-            if let Some(&at) = input_edges.get(edge)
+            if let Some(&at) = program.derivation.input_edges.get(edge)
                 && at < graph.edges.len()
             {
-                inputs.entry(at).or_default().push_back(*value);
-                unused += 1;
+                machine.inputs.entry(at).or_default().push_back(*value);
+                machine.unused += 1;
             }
         }
+        machine
+    }
+
+    /// A machine whose havocs all give 0. It needs no program.
+    pub(crate) fn without_inputs(
+        module: &'p Module,
+        graph: &'p RawGraph,
+        memory: &'p BTreeMap<u64, u8>,
+    ) -> Self {
         let mut objects = Objects::new(memory);
         for object in &module.objects {
             let index = objects.create(object.addr, object.size, Kind::Declared);
@@ -114,8 +124,9 @@ impl<'p> Machine<'p> {
             stack: Stack::new(&slots, module.main),
             slots,
             objects,
-            inputs,
-            unused,
+            inputs: FxHashMap::default(),
+            unused: 0,
+            bytes_left: u64::MAX,
             open_inputs: None,
             chooses_addresses: false,
             relocates_locals: false,
@@ -361,8 +372,12 @@ impl<'p> Machine<'p> {
     }
 
     /// The indices of so many bytes, if there are not too many.
-    fn indices(bytes: i128) -> Result<std::ops::Range<u64>, Stop> {
-        if bytes > MAX_STEPS.into() { Err(Stop::TooLong) } else { Ok(0..bytes as u64) }
+    fn indices(&mut self, bytes: i128) -> Result<std::ops::Range<u64>, Stop> {
+        if bytes > MAX_STEPS.min(self.bytes_left).into() {
+            return Err(Stop::TooLong);
+        }
+        self.bytes_left -= bytes as u64;
+        Ok(0..bytes as u64)
     }
 
     fn fill(&mut self, range: Range, bytes: i128, value: Value) -> Result<(), Stop> {
@@ -374,7 +389,7 @@ impl<'p> Machine<'p> {
             self.objects.clear(range.object);
             return Ok(());
         }
-        for index in Self::indices(bytes)? {
+        for index in self.indices(bytes)? {
             self.objects.write(range, index, value.byte(0));
         }
         Ok(())
@@ -387,7 +402,7 @@ impl<'p> Machine<'p> {
             ObjectOp::Copy { to, from, size, .. } => {
                 let size = self.number(size)?;
                 let (to, from) = (self.range(to, size, true)?, self.range(from, size, false)?);
-                for index in Self::indices(size)? {
+                for index in self.indices(size)? {
                     let byte = self.byte_to_copy(from, index);
                     self.objects.write(to, index, byte);
                 }
@@ -401,7 +416,11 @@ impl<'p> Machine<'p> {
                     }
                     Filling::Unmodelled { .. } => Value::default(),
                 };
-                let to = self.range(to, size, true)?;
+                // The library initialises its read-only objects by fills. Other fills follow a check.
+                let object = self.range(to, size, false).map(|range| range.object);
+                let is_supplied =
+                    object.is_ok_and(|at| self.objects.all[at].kind == Kind::Supplied);
+                let to = self.range(to, size, !is_supplied)?;
                 self.fill(to, size, value)?;
             }
             ObjectOp::Query { var, pointer, query } => {

@@ -4,6 +4,8 @@
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
+use crate::Ranges;
+
 /// What separates the name of a local variable from its number. No token of C contains it.
 const LOCAL_MARK: char = '@';
 
@@ -11,6 +13,10 @@ const LOCAL_MARK: char = '@';
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Severity {
+    /// It is proved, but has a review. The finding only records how old the review is.
+    Proved,
+    /// Only another check keeps it from being proved.
+    Blocked,
     /// It is not proved.
     Open,
     /// It is not proved, and there is evidence of a bug.
@@ -56,7 +62,7 @@ impl Line {
         ours.clone().count() == theirs.clone().count() && ours.zip(theirs).all(is_same)
     }
 
-    fn is_same(&self, other: &Self) -> bool {
+    pub(crate) fn is_same(&self, other: &Self) -> bool {
         (&self.file, &self.function) == (&other.file, &other.function)
             && self.is_same_text(other, &self.text, &other.text)
     }
@@ -98,13 +104,40 @@ pub struct Finding {
     pub call: Option<Line>,
     /// Its status.
     pub severity: Severity,
+    /// What is known about its values.
+    #[serde(default, skip_serializing_if = "Ranges::is_empty")]
+    pub known: Ranges,
+    /// If there is evidence of a bug, the number of later operations in its function that are proved and
+    /// share a variable with it. An execution ends at its first fault, so they may have the same bug.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub shadowed: Option<usize>,
+    /// The text of the review that accepts it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub review: Option<String>,
 }
 
 impl Finding {
     /// That a run is not proved, although no check says why.
     pub fn of_run(severity: Severity) -> Self {
-        let (proof, line, repetition, tokens, rule) = Default::default();
-        Self { proof, line, repetition, tokens, rule, call: None, severity }
+        let (proof, line, repetition, tokens, rule, known) = Default::default();
+        Self {
+            proof,
+            line,
+            repetition,
+            tokens,
+            rule,
+            call: None,
+            severity,
+            known,
+            shadowed: None,
+            review: None,
+        }
+    }
+
+    /// That a file has a review which accepts nothing.
+    pub fn of_idle_review(file: &str, review: String) -> Self {
+        let line = Line { file: file.into(), text: review.clone(), ..Line::default() };
+        Self { line, review: Some(review), ..Self::of_run(Severity::Proved) }
     }
 
     /// What two findings for the same check have in common at least.
@@ -124,6 +157,34 @@ impl Finding {
             && self.line.is_same(&later.line)
             && self.is_same_repetition(later)
             && is_same_call
+    }
+
+    /// How a finding of a later run for the same check is worse; `None` if it is not.
+    pub(crate) fn regression(&self, later: &Self) -> Option<String> {
+        if later.severity > self.severity {
+            let what = match later.severity {
+                Severity::Violated => "it is now violated",
+                Severity::Suspect => "there is now evidence of a bug",
+                Severity::Open | Severity::Blocked | Severity::Proved => {
+                    "it was only blocked by another check"
+                }
+            };
+            return Some(what.into());
+        }
+        if self.review.is_some() && later.review.is_none() {
+            return Some("no review accepts it any more".into());
+        }
+        if self.shadowed.is_some() && later.shadowed > self.shadowed {
+            return Some(
+                "a new operation after it uses the same variable, and is proved only for the \
+                 executions that pass this check"
+                    .into(),
+            );
+        }
+        if later.severity == Severity::Blocked {
+            return None;
+        }
+        self.known.regression(&later.known)
     }
 
     fn is_same_repetition(&self, later: &Self) -> bool {

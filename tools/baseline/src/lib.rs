@@ -5,7 +5,7 @@
 //! so edits around it do not matter, and no other check can take its place.
 //!
 //! ```
-//! use baseline::{Baseline, Finding, Severity};
+//! use baseline::{Baseline, Finding, Severity, Standing};
 //!
 //! let at = |text: &str| {
 //!     let mut finding = Finding::of_run(Severity::Open);
@@ -14,16 +14,18 @@
 //! };
 //! let baseline = Baseline::new([at("table [ 8 ] = 1 ;"), at("x = y / z ;")]);
 //! let comparison = baseline.compare(&[at("other [ 8 ] = 1 ;"), at("x = y / z ;")]);
-//! assert_eq!(comparison.is_worse, [true, false]);
+//! assert_eq!(comparison.standings, [Standing::New, Standing::Accepted]);
 //! assert_eq!(comparison.obsolete, [at("table [ 8 ] = 1 ;")]);
 //! ```
 //!
 //! | Module | Contents |
 //! |---|---|
 //! | `finding` | findings, and when two are the same |
+//! | `ranges` | the values at a check, and when they are worse |
 //! | [`revision`] | the files of an earlier revision, from which a baseline can be made |
 
 mod finding;
+mod ranges;
 pub mod revision;
 
 use std::fmt;
@@ -32,16 +34,28 @@ use std::path::Path;
 use itertools::Itertools;
 
 pub use crate::finding::{Finding, Line, Repetition, Severity};
+pub use crate::ranges::{Quantity, Ranges};
 
 /// Accepted findings. It displays as its file: sorted lines, each with one finding in JSON.
 #[derive(Clone, Default, Debug)]
 pub struct Baseline(Vec<Finding>);
 
+/// How one finding compares with a baseline.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Standing {
+    /// It is no worse than in the baseline, or its review was written since.
+    Accepted,
+    /// The baseline does not have it.
+    New,
+    /// It is worse than what was accepted, as the clause says.
+    Worse(String),
+}
+
 /// How the findings of a run differ from a baseline.
 #[derive(Clone, Default, Debug)]
 pub struct Comparison {
-    /// For each finding, whether it is new or more severe than it was.
-    pub is_worse: Vec<bool>,
+    /// One for each finding.
+    pub standings: Vec<Standing>,
     /// The findings of the baseline that are mended, or whose code is gone.
     pub obsolete: Vec<Finding>,
 }
@@ -81,8 +95,7 @@ impl Baseline {
     /// Compares the findings of a run with the accepted ones, each of which stands for at most one.
     pub fn compare(&self, findings: &[Finding]) -> Comparison {
         let mut unmatched = self.0.iter().into_group_map_by(|&finding| finding.scope());
-        let mut is_worse = vec![true; findings.len()];
-        let mut is_matched = vec![false; findings.len()];
+        let mut standings = vec![Standing::New; findings.len()];
         // What has not changed at all goes first, so that no similar finding takes its entry.
         for is_exact in [true, false] {
             for (at, finding) in findings.iter().enumerate() {
@@ -90,16 +103,33 @@ impl Baseline {
                 let fits = |old: &&Finding| {
                     if is_exact { *old == finding } else { old.is_same_check(finding) }
                 };
-                if !is_matched[at]
+                if standings[at] == Standing::New
                     && let Some(position) = candidates.iter().position(fits)
                 {
-                    is_matched[at] = true;
-                    is_worse[at] = finding.severity > candidates.remove(position).severity;
+                    let regression = candidates.remove(position).regression(finding);
+                    standings[at] = regression.map_or(Standing::Accepted, Standing::Worse);
                 }
             }
         }
-        let obsolete = unmatched.into_values().flatten().cloned().sorted().collect();
-        Comparison { is_worse, obsolete }
+        let mut obsolete = Vec::from_iter(unmatched.into_values().flatten().cloned().sorted());
+        // A review speaks of the code as it was when the review was written. It is old if the same line
+        // has had it, or a line that is now gone or edited.
+        for (finding, standing) in findings.iter().zip(&mut standings) {
+            if finding.review.is_none() {
+                continue;
+            }
+            let has_review =
+                |old: &Finding| old.review == finding.review && old.proof == finding.proof;
+            let is_old = obsolete.iter().any(has_review)
+                || self.0.iter().any(|old| has_review(old) && old.line.is_same(&finding.line));
+            if !is_old || finding.severity == Severity::Proved {
+                *standing = Standing::Accepted;
+            } else if *standing == Standing::New {
+                *standing = Standing::Worse("the open check is newer than its review".into());
+            }
+        }
+        obsolete.retain(|finding| finding.severity != Severity::Proved);
+        Comparison { standings, obsolete }
     }
 }
 
@@ -118,9 +148,9 @@ pub fn describe_obsolete(obsolete: &[Finding], limit: usize) -> Vec<String> {
     let places = Vec::from_iter(obsolete.iter().map(Finding::place).unique());
     let heading = match places.len() {
         0 => return Vec::new(),
-        1 => "1 line of the baseline has checks that are mended, reviewed or gone:".to_owned(),
+        1 => "1 line of the baseline has checks that are mended or gone:".to_owned(),
         count => {
-            format!("{count} lines of the baseline have checks that are mended, reviewed or gone:")
+            format!("{count} lines of the baseline have checks that are mended or gone:")
         }
     };
     let mut rows = vec![heading];

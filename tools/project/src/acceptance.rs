@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use baseline::{Baseline, Finding};
+use baseline::{Baseline, Finding, Standing};
 
 use crate::file::Proof;
 use crate::outcome::{Outcome, Problem, Verdict};
@@ -34,10 +34,16 @@ impl Acceptance {
         let problems = Vec::from_iter(outcomes.iter().map(Outcome::problems));
         let findings = problems.iter().flatten().filter_map(|problem| problem.finding.clone());
         let comparison = baseline.compare(&Vec::from_iter(findings));
-        let mut is_worse = comparison.is_worse.into_iter();
+        let mut standings = comparison.standings.into_iter();
         let mut new = BTreeMap::new();
         for (outcome, mut problems) in outcomes.iter().zip(problems) {
-            problems.retain(|problem| problem.finding.is_none() || is_worse.next() == Some(true));
+            problems.retain_mut(|problem| {
+                let standing = problem.finding.as_ref().and_then(|_| standings.next());
+                if let Some(Standing::Worse(how)) = &standing {
+                    problem.message += &format!(" (worse than when it was accepted: {how})");
+                }
+                standing != Some(Standing::Accepted)
+            });
             // A check may have a finding for each call.
             problems.dedup_by(|one, other| one.message == other.message);
             new.insert(outcome.proof.name.clone(), problems);

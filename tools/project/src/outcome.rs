@@ -148,7 +148,7 @@ impl Outcome<'_> {
         self.output.iter().flat_map(|output| &output.properties.contracts)
     }
 
-    /// Those that no review accepts, the most urgent first.
+    /// Its problems, also the reviewed ones, the most urgent first.
     pub(crate) fn problems(&self) -> Vec<Problem> {
         let output = match &self.output {
             Ok(output) => output,
@@ -157,15 +157,17 @@ impl Outcome<'_> {
                 return vec![Problem { verdict: Verdict::Error, finding: None, message }];
             }
         };
+        let idle = Vec::deserialize(&output.run["properties"]["idle_reviews"]).unwrap_or_default();
+        let mut problems =
+            Vec::from_iter(idle.into_iter().map(|it| self.problem(it, String::new())));
         // A callback that is assumed not to run has open checks, on which TRUE does not depend.
         if self.verdict() == Verdict::Proved {
-            return Vec::new();
+            return problems;
         }
         let reason = output.notifications().last().unwrap_or("it is not proved");
         let of_run = Finding::deserialize(&output.run["properties"]["finding"]);
-        let mut problems = Vec::from_iter(of_run.map(|it| self.problem(it, reason.into())));
-        let results = sarif::items(&output.run["results"]);
-        for result in results.filter(|result| result["suppressions"].is_null()) {
+        problems.extend(of_run.map(|it| self.problem(it, reason.into())));
+        for result in sarif::items(&output.run["results"]) {
             let findings = Vec::deserialize(&result["properties"]["findings"]);
             let findings = findings.expect("the verifier gives each result its findings");
             problems.extend(findings.into_iter().map(|it| self.problem(it, message(result))));

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The result of a run as a change against a baseline.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use baseline::{Baseline, Finding, Severity};
+use baseline::{Baseline, Finding, Severity, Standing};
 use cpa_core::CheckId;
 
 use crate::checks::{CheckResult, Status};
@@ -24,13 +24,13 @@ pub struct Change {
 }
 
 impl Summary {
-    /// The findings that no review accepts, each with its check unless it concerns the whole run.
+    /// The findings, also the reviewed ones, each with its check unless it concerns the whole run.
     pub fn findings(&self) -> Vec<(Option<CheckId>, Finding)> {
-        let unaccepted = self.checks.iter().filter(|check| check.accepted_because.is_none());
         let with_id = |check: &CheckResult| {
             Vec::from_iter(check.findings.iter().map(|finding| (Some(check.id), finding.clone())))
         };
-        let mut findings = Vec::from_iter(unaccepted.flat_map(with_id));
+        let mut findings = Vec::from_iter(self.checks.iter().flat_map(with_id));
+        findings.extend(self.idle_reviews.iter().map(|finding| (None, finding.clone())));
         findings.extend(self.finding_of_run().map(|finding| (None, finding)));
         findings
     }
@@ -50,7 +50,8 @@ impl Summary {
     pub fn compare_with(&mut self, baseline: &Baseline) {
         let (checks, findings): (Vec<_>, Vec<_>) = self.findings().into_iter().unzip();
         let comparison = baseline.compare(&findings);
-        let worse = (0..findings.len()).filter(|&at| comparison.is_worse[at]);
+        let worse =
+            (0..findings.len()).filter(|&at| comparison.standings[at] != Standing::Accepted);
         let all = BTreeSet::from_iter(worse.clone().filter_map(|at| checks[at]));
         let is_blocked = |check: &CheckResult| matches!(check.status, Status::Blocked(_));
         let causes =
@@ -58,6 +59,22 @@ impl Summary {
         let causes = BTreeSet::from_iter(causes.map(|check| check.id));
         // One certain fault blocks all that follows it, and would be lost among that.
         let (shown, total) = (if causes.is_empty() { all.clone() } else { causes }, all.len());
+        let mut regressions = BTreeMap::new();
+        for (check, standing) in checks.iter().zip(&comparison.standings) {
+            if let (Some(check), Standing::Worse(how)) = (check, standing) {
+                regressions.insert(*check, how);
+            }
+        }
+        for check in self.checks.iter_mut().filter(|check| shown.contains(&check.id)) {
+            let Some(how) = regressions.get(&check.id) else { continue };
+            let mut warning =
+                format!("{}: worse than when it was accepted: {how}", check.source.location);
+            if check.accepted_because.take().is_some() {
+                warning += "; if the line is still safe, edit its review";
+            }
+            self.warnings.push(warning);
+        }
+        self.warnings.dedup();
         self.change = Some(Change {
             blocked: total - shown.len(),
             worse: shown,

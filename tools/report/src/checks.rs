@@ -84,6 +84,8 @@ impl Call {
 pub enum Status {
     /// No execution violates it.
     Proved,
+    /// It is proved, but only because no execution that passes the other checks gets to it.
+    Dead,
     /// This execution violates it.
     Violated(Box<Violation>),
     /// No execution gets to it.
@@ -101,9 +103,19 @@ impl Status {
     pub(crate) const NAMES: [&str; 6] =
         ["proved", "violated", "unreachable", "bounded", "blocked", "unknown"];
 
+    /// Its name for a reader, who is also told of dead code.
+    pub(crate) fn label(&self) -> &'static str {
+        if let Status::Dead = self { "dead" } else { self.name() }
+    }
+
+    /// Whether the check holds only because no execution gets to it.
+    pub(crate) fn is_dead(&self) -> bool {
+        matches!(self, Status::Dead | Status::Unreachable)
+    }
+
     pub(crate) fn name(&self) -> &'static str {
         Self::NAMES[match self {
-            Status::Proved => 0,
+            Status::Proved | Status::Dead => 0,
             Status::Violated(_) => 1,
             Status::Unreachable => 2,
             Status::Bounded(_) => 3,
@@ -212,6 +224,9 @@ impl CheckResult {
         };
         match &self.status {
             Status::Proved => format!("no {what}"),
+            Status::Dead => {
+                format!("no {what}: the operation is dead code if the other checks hold")
+            }
             Status::Violated(violation) => format!("{what}: {}", violation.detail),
             Status::Unreachable => format!("no {what}: the operation is unreachable"),
             Status::Bounded(doubt) => format!("no {what} within the bounds: {}", doubt.reason),

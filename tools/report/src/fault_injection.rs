@@ -92,6 +92,13 @@ pub(crate) fn wrappers(
     (text, wrapped)
 }
 
+/// The wrapped functions whose results are not the real ones.
+pub(crate) fn simulated(inputs: &[Input], wrapped: &[&str]) -> Vec<String> {
+    let allocation_fails = !failures(inputs, Choice::AllocationFailure).is_empty();
+    let simulated = wrapped.iter().filter(|&&name| allocation_fails || name == "fopen");
+    simulated.map(|&name| name.to_owned()).collect()
+}
+
 /// The choices of the counterexample that no wrapper reproduces.
 pub(crate) fn caveats(inputs: &[Input]) -> BTreeSet<String> {
     let caveat = |input: &Input| match input.origin {

@@ -42,6 +42,8 @@ pub struct Harness {
     pub fault: Option<Fault>,
     /// Why an execution may differ from the counterexample.
     pub caveats: Vec<String>,
+    /// The functions of the C library that the program calls, and whose results the harness makes up.
+    pub simulated: BTreeSet<String>,
 }
 
 /// What a run of a harness is to show.
@@ -85,6 +87,7 @@ pub fn harness(
     caveats.extend(crate::external::obstacle(program, counterexample));
     let fault = failed_guard(program, counterexample).map(|guard| guard.fault);
     let (mut wrappers, mut wrapped) = fault_injection::wrappers(program, &inputs, fault);
+    let mut simulated = BTreeSet::from_iter(fault_injection::simulated(&inputs, &wrapped));
     if let Some(interleaving) = &counterexample.interleaving {
         wrappers += &baton::wrappers(interleaving);
         wrapped.extend(GATED_FUNCTIONS);
@@ -131,14 +134,22 @@ pub fn harness(
     error_functions(program, property, counterexample, &mut text);
     input_functions(program, &inputs, &mut text);
     let mut stubs = String::new();
-    stdio_stubs::functions(program, purpose, &mut stubs);
+    simulated.extend(stdio_stubs::functions(program, purpose, &mut stubs));
+    simulated.retain(|function| is_called_by_user(program, function));
     if has_strings || environment::INTRINSICS.iter().any(|call| stubs.contains(call)) {
         environment::define(&objects, EXHAUSTED, &mut text);
     }
     text += &(stubs + &passing);
     other_functions(program, property, &mut text);
     entry(program, &inputs, &mut text);
-    Harness { text, arguments, flags, fault, caveats }
+    Harness { text, arguments, flags, fault, caveats, simulated }
+}
+
+/// Whether the user's code calls a function of the C library.
+fn is_called_by_user(program: &Program, function: &str) -> bool {
+    let mut calls = program.calls.iter().filter(|(.., span)| program.is_users(*span));
+    c_libc::names::is_function(function)
+        && calls.any(|(name, ..)| cfa::plain_name(c_libc::called_name(name)) == function)
 }
 
 fn head(

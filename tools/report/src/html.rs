@@ -278,7 +278,7 @@ fn data(program: &Program, summary: &Summary) -> String {
             check.source.location.line as usize,
             check.source.range.start,
             check.source.range.end,
-            index(check.status.name()),
+            index(check.status.label()),
             index(check.rule()),
             index(check.function_name().unwrap_or("(file scope)")),
             index(check.doubt().map_or("", |doubt| doubt.cause.name)),

@@ -5,11 +5,12 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::ops::Range;
 use std::sync::Arc;
 
-use baseline::{Finding, Line, Repetition, Severity};
+use baseline::{Finding, Line, Quantity, Ranges, Repetition, Severity};
 use cfa::{FuncId, Span};
+use cpa_core::domain::Known;
 use itertools::Itertools;
 
-use crate::checks::CheckResult;
+use crate::checks::{CheckResult, Status};
 use crate::source::{Excerpt, SourceMap, is_word, tokens};
 
 const OPERATORS: &str = "-> ++ -- << >> <= >= == != && || += -= *= /= %= &= |= ^= <<= >>=";
@@ -44,11 +45,21 @@ impl<'s, 'p> Identities<'s, 'p> {
     }
 
     /// The findings for a check at one of those places: none if it is proved, and otherwise one, or one
-    /// for each of the `calls` of its function for which it is not proved.
-    pub fn findings(&mut self, span: Span, check: &CheckResult, calls: &[Span]) -> Vec<Finding> {
+    /// for each of the `calls` of its function for which it is not proved. `alarm` has the values at the check,
+    /// unless abstract interpretation has proved it.
+    pub fn findings(
+        &mut self,
+        span: Span,
+        check: &CheckResult,
+        calls: &[Span],
+        alarm: Option<Known>,
+    ) -> Vec<Finding> {
         let severity = match check.doubt() {
             _ if check.violation().is_some() => Severity::Violated,
             Some(doubt) if doubt.cause.is_evidence => Severity::Suspect,
+            Some(_) if alarm.is_none() && matches!(check.status, Status::Blocked(_)) => {
+                Severity::Blocked
+            }
             Some(_) => Severity::Open,
             None => return Vec::new(),
         };
@@ -58,7 +69,9 @@ impl<'s, 'p> Identities<'s, 'p> {
         }
         let (line, repetition) = self.identified[&place].clone();
         let (tokens, rule) = (operation(&check.source), check.rule().to_owned());
-        let finding = Finding { line, repetition, tokens, rule, ..Finding::of_run(severity) };
+        let known = alarm.map(ranges).unwrap_or_default();
+        let finding =
+            Finding { line, repetition, tokens, rule, known, ..Finding::of_run(severity) };
         if calls.is_empty() {
             return vec![finding];
         }
@@ -104,6 +117,53 @@ impl<'s, 'p> Identities<'s, 'p> {
             locals: locals.map_or(0, HashMap::len),
         }
     }
+}
+
+/// Sets [`Finding::shadowed`] for the checks with evidence of a bug that no review accepts.
+pub fn count_shadowed(checks: &mut [CheckResult]) {
+    for at in 0..checks.len() {
+        let failing = &checks[at];
+        let is_bug = |it: &Finding| it.severity >= Severity::Suspect && it.review.is_none();
+        if !failing.findings.iter().any(is_bug) {
+            continue;
+        }
+        let variables = names(&failing.source);
+        let shadowed = checks.iter().filter(|check| {
+            matches!(check.status, Status::Proved | Status::Dead)
+                && check.function == failing.function
+                && check.source.location > failing.source.location
+                && check.category() == failing.category()
+                && !names(&check.source).is_disjoint(&variables)
+        });
+        let count = shadowed.map(|check| &check.source.location).sorted().dedup().count();
+        checks[at].findings.iter_mut().for_each(|finding| finding.shadowed = Some(count));
+    }
+}
+
+/// The names in an operation, except for those of members and called functions.
+fn names(operation: &Excerpt) -> HashSet<&str> {
+    let line = &*operation.line;
+    let words = tokens(line, operation.range.clone()).into_iter().filter(|word| {
+        line[word.clone()].starts_with(|c: char| is_word(c) && !c.is_ascii_digit())
+            && !is_member(line, word)
+            && !line[word.end..].trim_start().starts_with('(')
+    });
+    words.map(|word| &line[word]).collect()
+}
+
+fn ranges(known: Known) -> Ranges {
+    let intervals = match known {
+        Known::Nothing | Known::Lost(..) | Known::Race { .. } => Vec::new(),
+        Known::Value(value) => vec![(Quantity::Operand, value)],
+        Known::Operands(_, [left, right]) => vec![(Quantity::Left, left), (Quantity::Right, right)],
+        Known::Index { index, length } => {
+            vec![(Quantity::Index, index), (Quantity::Length, length)]
+        }
+        Known::Access { offset, bytes, size, .. } => {
+            vec![(Quantity::Offset, offset), (Quantity::Bytes, bytes), (Quantity::Size, size)]
+        }
+    };
+    Ranges::new(intervals.into_iter().map(|(quantity, it)| (quantity, it.low, it.high)))
 }
 
 fn place(sources: &SourceMap<'_>, span: Span, at: &Excerpt) -> Place {

@@ -69,6 +69,8 @@ struct CheckEntry<'a> {
     category: &'a str,
     cwe: Option<u32>,
     status: &'a str,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    dead: bool,
     file: &'a str,
     line: u32,
     column: u32,
@@ -204,6 +206,7 @@ fn check(check: &CheckResult, new_or_worse: Option<bool>) -> CheckEntry<'_> {
         category: check.category(),
         cwe: check.cwe(),
         status: check.status.name(),
+        dead: check.status.is_dead(),
         file: &at.file,
         line: at.line,
         column: at.column,

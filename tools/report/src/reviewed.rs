@@ -5,15 +5,18 @@
 //! last = table[count - 1]; // cpa-reviewed: no caller passes an empty table
 //! // cpa-reviewed(signed-overflow): there are fewer than 2^31 lines
 //! line_number++;
+//! seen[kind] = 1; // cpa-reviewed(out-of-bounds-write index 0..255 length 8): there are 5 kinds
 //! ```
 
 use std::collections::{BTreeSet, HashMap};
 
+use baseline::{Finding, Ranges};
 use cfa::{Fault, Location};
 use itertools::Itertools;
 
 use crate::checks::CheckResult;
 use crate::source::{SourceMap, tokens};
+use crate::summary::Summary;
 
 /// The word with which such a comment starts.
 pub const KEYWORD: &str = "cpa-reviewed";
@@ -24,9 +27,86 @@ struct Comment {
     location: Location,
     /// The number of the line that it concerns.
     line: u32,
-    /// The kinds of checks that it accepts; all if it names none.
-    rules: Vec<String>,
+    /// What it accepts; all checks if there is none.
+    items: Vec<Item>,
     reason: String,
+}
+
+/// An element of the list after the keyword, such as `signed-overflow left 0..`.
+#[derive(Clone, PartialEq, Eq, Debug)]
+struct Item {
+    /// A kind of check.
+    rule: String,
+    /// If there are ranges, it accepts only one check, whose ranges are no worse.
+    known: Ranges,
+}
+
+impl Item {
+    /// The item that accepts an open check as it is.
+    fn of(check: &CheckResult) -> Self {
+        let known = check.findings.first().map(|finding| finding.known.clone());
+        Self { rule: check.rule().into(), known: known.unwrap_or_default() }
+    }
+
+    fn parse(text: &str) -> Result<Self, String> {
+        let (rule, known) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
+        let is_rule = ["assertion", "unsupported"].contains(&rule)
+            || Fault::ALL.iter().any(|fault| fault.name() == rule);
+        if !is_rule {
+            return Err(format!(
+                "'{rule}' is no kind of check; --list-open shows those of the line"
+            ));
+        }
+        Ok(Self { rule: rule.into(), known: known.parse()? })
+    }
+}
+
+/// The keyword with a list.
+fn head(items: &[Item]) -> String {
+    let text = |item: &Item| format!("{} {}", item.rule, item.known).trim_end().to_owned();
+    format!("{KEYWORD}({})", items.iter().map(text).join(", "))
+}
+
+impl Comment {
+    /// Whether it is about a kind of check.
+    fn concerns(&self, rule: &str) -> bool {
+        self.items.is_empty() || self.items.iter().any(|item| item.rule == rule)
+    }
+
+    /// How the open checks that it concerns are worse than its items say; `None` if they are not.
+    fn regression(&self, open: &[Item]) -> Option<String> {
+        if self.items.is_empty() {
+            return None;
+        }
+        let (general, mut unused): (Vec<&Item>, Vec<&Item>) =
+            self.items.iter().partition(|item| item.known.is_empty());
+        for check in open {
+            let is_same_kind = |item: &&Item| item.rule == check.rule;
+            let accepts =
+                |item: &&Item| is_same_kind(item) && item.known.regression(&check.known).is_none();
+            if let Some(position) = unused.iter().position(accepts) {
+                unused.remove(position);
+            } else if !general.iter().any(is_same_kind) {
+                return match unused.into_iter().find(is_same_kind) {
+                    Some(item) => item.known.regression(&check.known),
+                    None => Some(format!("the line has a further open check '{}'", check.rule)),
+                };
+            }
+        }
+        None
+    }
+
+    /// The comment without its spacing.
+    fn text(&self) -> String {
+        format!("{}: {}", head(&self.items), self.reason)
+    }
+
+    fn accept(&self, check: &mut CheckResult) {
+        check.accepted_because = Some(self.reason.clone());
+        for finding in &mut check.findings {
+            finding.review = Some(self.text());
+        }
+    }
 }
 
 /// Those of a program.
@@ -46,33 +126,62 @@ impl Comments {
         Ok(Self(comments))
     }
 
-    /// Gives the open checks the reasons for which they are accepted. Returns a warning for each comment
-    /// that is no longer needed.
-    pub fn apply(&self, checks: &mut [CheckResult]) -> Vec<String> {
-        let by_line = self.0.iter().into_group_map_by(|it| (&*it.location.file, it.line));
-        let mut used = BTreeSet::new();
+    /// Gives the open checks the reasons for which they are accepted. Adds a warning to `summary` for each
+    /// comment that has expired or is no longer needed, and a note for the first that could state ranges.
+    pub fn apply(&self, checks: &mut [CheckResult], summary: &mut Summary) {
+        if self.0.is_empty() {
+            return;
+        }
+        let mut open: HashMap<_, Vec<&mut CheckResult>> = HashMap::new();
         // The first and the last line with a check of each function.
         let mut extents = HashMap::new();
         for check in checks {
             let Location { file, line, .. } = check.source.location.clone();
-            let own = by_line.get(&(&*file, line)).into_iter().flatten();
-            let mut own =
-                own.filter(|it| it.rules.is_empty() || it.rules.contains(&check.rule().into()));
-            if let Some(comment) = own.next().filter(|_| check.doubt().is_some()) {
-                used.insert(&comment.location);
-                check.accepted_because = Some(comment.reason.clone());
-            }
-            let extent = extents.entry((file, check.function.clone())).or_insert((line, line));
+            let extent =
+                extents.entry((file.clone(), check.function.clone())).or_insert((line, line));
             *extent = (extent.0.min(line), extent.1.max(line));
+            if check.doubt().is_some() {
+                open.entry((file, line)).or_default().push(check);
+            }
         }
         // Another run may need a comment in code that this one has not reached.
-        let is_analysed = |comment: &&Comment| {
+        let is_analysed = |comment: &Comment| {
             extents.iter().any(|((file, _), &(first, last))| {
                 *file == comment.location.file && (first..=last).contains(&comment.line)
             })
         };
-        let unused = self.0.iter().filter(|it| !used.contains(&it.location)).filter(is_analysed);
-        unused.map(|it| format!("{}: this review accepts no open check", it.location)).collect()
+        let mut advice = None;
+        for comment in &self.0 {
+            let place = &comment.location;
+            let of_line = open.get_mut(&(place.file.clone(), comment.line)).into_iter().flatten();
+            let own = Vec::from_iter(
+                of_line.filter(|it| it.needs_review() && comment.concerns(it.rule())),
+            );
+            let items = Vec::from_iter(own.iter().map(|check| Item::of(check)));
+            if own.is_empty() {
+                summary.idle_reviews.push(Finding::of_idle_review(&place.file, comment.text()));
+            }
+            if own.is_empty() && is_analysed(comment) {
+                summary.warnings.push(format!("{place}: this review accepts no open check"));
+            }
+            if let Some(how) = comment.regression(&items) {
+                summary.warnings.push(format!(
+                    "{place}: this review has expired: {how}; if the line is still safe, write `{}`",
+                    head(&items)
+                ));
+                continue;
+            }
+            own.into_iter().for_each(|check| comment.accept(check));
+            let has_ranges = |items: &[Item]| items.iter().any(|item| !item.known.is_empty());
+            if advice.is_none() && has_ranges(&items) && !has_ranges(&comment.items) {
+                advice = Some(format!(
+                    "{place}: only --since or --baseline notices if this reviewed line gets worse; \
+                     with `{}`, every run does",
+                    head(&items)
+                ));
+            }
+        }
+        summary.notes.extend(advice);
     }
 }
 
@@ -93,14 +202,14 @@ fn in_file(file: &str, text: &str) -> Result<Vec<Comment>, String> {
         let rest = &text[start + KEYWORD.len()..];
         let closer = if opener.ends_with("//") { "\n" } else { "*/" };
         let (body, after) = rest.split_once(closer).unwrap_or((rest, ""));
-        let (rules, reason) = parse(body).map_err(|problem| format!("{location}: {problem}"))?;
+        let (items, reason) = parse(body).map_err(|problem| format!("{location}: {problem}"))?;
         let is_beside_code = !tokens(code, 0..code.len()).is_empty();
         let line = if is_beside_code {
             location.line
         } else {
             line_of(text.len() - skip_comments(after).len())
         };
-        comments.push(Comment { location, line, rules, reason });
+        comments.push(Comment { location, line, items, reason });
     }
     Ok(comments)
 }
@@ -118,23 +227,16 @@ fn skip_comments(mut text: &str) -> &str {
     }
 }
 
-/// The kinds of checks and the reason in what follows the keyword.
-fn parse(body: &str) -> Result<(Vec<String>, String), String> {
+/// The items and the reason in what follows the keyword.
+fn parse(body: &str) -> Result<(Vec<Item>, String), String> {
     let (head, reason) = body.split_once(':').unwrap_or((body, ""));
     let reason = reason.split_whitespace().join(" ");
     let list = head.trim().strip_prefix('(').and_then(|list| list.strip_suffix(')'));
     if reason.is_empty() || list.is_none() && !head.trim().is_empty() {
         return Err(format!("a review needs a reason; write `{KEYWORD}: why the line is safe`"));
     }
-    let rules = list.into_iter().flat_map(|list| list.split(',')).map(str::trim);
-    let is_rule = |rule: &&str| {
-        ["assertion", "unsupported"].contains(rule)
-            || Fault::ALL.iter().any(|it| it.name() == *rule)
-    };
-    if let Some(wrong) = rules.clone().find(|rule| !is_rule(rule)) {
-        return Err(format!("'{wrong}' is no kind of check; --list-open shows those of the line"));
-    }
-    Ok((rules.map(String::from).collect(), reason))
+    let items = list.into_iter().flat_map(|list| list.split(',')).map(str::trim);
+    Ok((items.map(Item::parse).try_collect()?, reason))
 }
 
 #[cfg(test)]

@@ -84,6 +84,8 @@ fn phrases(fault: Fault) -> &'static [&'static str] {
         Fault::ArrayLength => &["variable length array bound"],
         Fault::OverlappingCopy => &["param-overlap"],
         Fault::Precondition => &["null pointer passed", "passing zero to", "invalid alignment"],
+        Fault::ForbiddenNull => &["null pointer passed", "null pointer returned"],
+        Fault::InvalidBool => &["not a valid value for type"],
         Fault::SignedOverflow => &[": signed integer overflow", "negation of"],
         Fault::FloatToInteger => &["outside the range of representable values"],
         Fault::DivisionByZero => &["division by zero"],

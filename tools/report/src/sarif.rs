@@ -62,6 +62,7 @@ impl Summary {
                 "assumptions": self.assumptions,
                 "contracts": self.contracts,
                 "notes": self.notes,
+                "idle_reviews": self.idle_reviews,
                 "finding": self.finding_of_run(),
                 "lines": review.total(),
                 "files": review.files,

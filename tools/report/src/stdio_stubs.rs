@@ -44,6 +44,22 @@ static void __touch(const volatile void *buffer, size_t size) {
 #define __set_errno(value) (*__errno_location() = (value))
 ";
 
+/// The intrinsic with which a model initialises an object that may be `const`. The protections are
+/// PROT_READ (1), PROT_WRITE (2) and PROT_EXEC (4).
+const FILL_READ_ONLY: &str = "
+int getpagesize(void), mprotect(void *, size_t, int);
+extern char __data_start[];
+static void __fill_read_only(char *to, char byte, size_t size) {
+  for (; size > 0; size--, to++) {
+    void *page = to - (size_t)to % getpagesize();
+    _Bool is_constant = (size_t)to < (size_t)__data_start;
+    if (is_constant) mprotect(page, 1, 7);
+    *(volatile char *)to = byte;
+    if (is_constant) mprotect(page, 1, 5);
+  }
+}
+";
+
 /// A `scanf` format interpreter, split where the stores are inserted.
 const SCAN: (&str, &str) = (
     "
@@ -104,9 +120,9 @@ const STORED: [(&str, &str, i32); 13] = [
     ("char", "c", 0),
 ];
 
-/// Appends the stubs that the program needs.
-pub(crate) fn functions(program: &Program, purpose: Purpose, text: &mut String) {
-    let own = c_libc::reading_functions(program);
+/// Appends the stubs that the program needs, and returns their names.
+pub(crate) fn functions(program: &Program, purpose: Purpose, text: &mut String) -> Vec<String> {
+    let c_libc::Stubs { text: own, functions: mut replaced } = c_libc::reading_functions(program);
     if !own.is_empty() {
         // A stub does not do what the real function would at these points. Replay has shown that a
         // counterexample does not depend on them; any other run must not go on.
@@ -116,9 +132,10 @@ pub(crate) fn functions(program: &Program, purpose: Purpose, text: &mut String) 
         };
         let reads_errno = has_body(program, "__errno_any");
         let errno = if reads_errno { &*unmodelled } else { "" };
+        let fill = if own.contains("__fill_read_only") { FILL_READ_ONLY } else { "" };
         let _ = write!(
             text,
-            "{HEAD}#define __clobber_errno(){errno}\n#define __over_approximate(what){unmodelled}\n\n{own}"
+            "{HEAD}{fill}#define __clobber_errno(){errno}\n#define __over_approximate(what){unmodelled}\n\n{own}"
         );
     }
     let called = called(program);
@@ -130,8 +147,9 @@ pub(crate) fn functions(program: &Program, purpose: Purpose, text: &mut String) 
     let inputs = nondet_functions(program);
     // Without this input function, no format string was modelled.
     if scanning.is_empty() || !inputs.contains_key("__VERIFIER_nondet_bool") {
-        return;
+        return replaced;
     }
+    replaced.extend(scanning.iter().map(|&name| name.to_owned()));
     text.push_str(SCAN.0);
     for (suffix, kinds, size) in STORED {
         let function = format!("__VERIFIER_nondet_{suffix}");
@@ -164,4 +182,5 @@ int {prefix}{plain}({stream}const char *format, ...) {{
 }}"
         );
     }
+    replaced
 }

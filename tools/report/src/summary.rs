@@ -41,6 +41,10 @@ pub struct Summary {
     pub resumption: Option<String>,
     /// The assumptions under which the verdict holds.
     pub assumptions: Vec<String>,
+    /// The assumptions among them that the program itself states. A comparison with a baseline shows only these.
+    pub stated_assumptions: Vec<String>,
+    /// What a baseline keeps of the reviews that accept no check.
+    pub idle_reviews: Vec<baseline::Finding>,
     /// The contracts that are enforced, or that replace calls.
     pub contracts: Vec<UsedContract>,
     /// The lines that have code in the analysed functions, if requested.
@@ -148,7 +152,10 @@ impl Summary {
         let is_unknown = |check: &CheckResult| matches!(check.status, Status::Unknown(_));
         checks.retain(|check| check.kind.limitation().is_none() || is_unknown(check));
         let has_proofs = checks.iter().any(|check| {
-            matches!(check.status, Status::Proved | Status::Unreachable | Status::Bounded(_))
+            matches!(
+                check.status,
+                Status::Proved | Status::Dead | Status::Unreachable | Status::Bounded(_)
+            )
         });
         let ends = |check: &CheckResult| {
             check.violation().is_some() && check.fault().is_some_and(Fault::is_fatal)

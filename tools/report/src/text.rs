@@ -57,6 +57,7 @@ impl Summary {
         lines.extend(self.statistics.iter().map(|(label, value)| format!("{label}: {value}")));
         if let Some(change) = &self.change {
             lines.extend(self.review_of(change, style));
+            lines.extend(self.stated_assumptions.iter().map(|text| format!("Assumed: {text}")));
             lines.extend(self.warnings.iter().map(|warning| format!("Warning: {warning}")));
             lines.push(self.verdict.to_string());
             return lines;

@@ -294,7 +294,9 @@ impl Explainer<'_> {
             Origin::Allocated(AllocKind::Arguments, _) => "the argument vector",
             Origin::Allocated(AllocKind::Static, _) => "a string from the environment",
             Origin::Allocated(AllocKind::Library, _) => "a library object",
-            Origin::Allocated(AllocKind::ReadOnly, _) => "a read-only mapping",
+            Origin::Allocated(AllocKind::ReadOnly, _) => {
+                "a read-only mapping or string of the library"
+            }
             Origin::Allocated(kind, span) => {
                 self.related.push((span, "allocated here".into()));
                 if kind == AllocKind::Heap { "a heap object" } else { "a stack object" }

@@ -54,7 +54,7 @@ fn verify(limit: u32) -> (Verification, Arc<EarlyProofs>) {
 fn a_run_whose_checks_the_passes_prove_builds_no_program() {
     let (result, early) = verify(7);
     assert_eq!(result.outcome.verdict(), &Verdict::True);
-    assert_eq!((result.checks.len(), result.unreachable.len()), (4, 1));
+    assert_eq!((result.checks.len(), result.dead.len()), (4, 1));
     assert!(early.loaded.built_program().is_none());
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Runs `--self-check` on random programs with the shapes of real code: nested loops with several
-//! exits, dead variables, recursion, callbacks, library calls that write, and heap structures.
+//! exits, dead variables, recursion, callbacks, library calls that write, heap structures, unions and `alloca`.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;

@@ -15,7 +15,10 @@ _Bool __VERIFIER_nondet_bool(void);
 struct node { struct node *next; unsigned value; };
 struct vector { unsigned *items; int length, capacity; };
 struct handler { void (*call)(int *); int *data; };
+struct packet { char *data; union { unsigned size; unsigned short size_halves[2]; unsigned char size_bytes[4]; }; };
+struct term { int kind; union { char *word; long count; struct term *head; char bytes[8]; }; };
 
+static struct packet shared_packet;
 static unsigned total, mode, table[8];
 static int first_cell, second_cell, *pointers[2] = {&first_cell, &second_cell};
 static struct node *last;
@@ -37,6 +40,12 @@ static int depth(int n, int *sum) {
   if (n == 0) return 0;
   increment(sum);
   return depth(n - 1, sum) + 1;
+}
+
+static int with_scratch(int *scratch, int value) {
+  if (!scratch) scratch = __builtin_alloca(sizeof *scratch);
+  pointers[1] = scratch;
+  return *scratch = value;
 }
 
 static struct node *push(struct node *next, unsigned value) {

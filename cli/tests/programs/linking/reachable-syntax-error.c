@@ -1,4 +1,5 @@
-// expect: ERROR
+// expect: UNKNOWN
+// run: --preset bmc-sat
 // output: not the name of a type
 int broken(void) { undeclared_t x; return 1; }
 int (*table[])(void) = {broken};

@@ -1,6 +1,6 @@
 // expect: UNKNOWN
 // run: --verbose
-// output: blocked [out-of-bounds-read] `*block`
+// output: blocked [use-after-free] `*block`
 // output: blocked [out-of-bounds-read] `*pointer`
 #include <stdlib.h>
 void spawn(void (*)(void *), void *);

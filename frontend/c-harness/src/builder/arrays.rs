@@ -8,12 +8,12 @@
 use itertools::Itertools;
 
 use super::{Builder, Built, Length, Siblings, spell, storage};
-use crate::Unsupported;
 use crate::names::Name;
 use crate::place::Place;
 use crate::roles::{Array, Extent};
 use crate::types::{Kind, Record, Type};
-use crate::unit::Member;
+use crate::unit::{Member, Unit};
+use crate::{Unsupported, declared};
 
 /// The number of elements of an array whose size nothing tells.
 const UNKNOWN_LENGTH: u32 = 256;
@@ -103,7 +103,14 @@ impl<'a> Builder<'_, 'a> {
         record: Record<'a>,
     ) -> Result<Place<'a>, Unsupported> {
         let members = self.unit.members(record);
-        let Some(Flexible { name, element, declared, length: at }) = flexible(&members) else {
+        let count = members
+            .last()
+            .filter(|last| matches!(last.ty.kind, Kind::Array(..)))
+            .and_then(|last| last.count);
+        let stated = count.map(|count| declared::counter(&members, count)).transpose()?;
+        let Some(Flexible { name, element, declared, length: at }) =
+            flexible(self.unit, &members, stated)
+        else {
             let variable = self.allocate(pointer, ty, None)?;
             self.structure(&variable.target(ty), record, &[])?;
             return Ok(variable);
@@ -112,7 +119,11 @@ impl<'a> Builder<'_, 'a> {
         let length = match counter {
             Some((name, ty)) => {
                 let variable = self.code.fresh(&format!("{}_{name}", pointer.stem));
-                self.new_length(&Place::variable(&variable, ty, format!("'{name}'")))?
+                let width = at.and_then(|at| members[at].width.clone());
+                self.new_length(&Place {
+                    width,
+                    ..Place::variable(&variable, ty, format!("'{name}'"))
+                })?
             }
             None => self.any_length(pointer)?,
         };
@@ -158,6 +169,7 @@ impl<'a> Builder<'_, 'a> {
 
         let each = spell(element, "", pointer)?;
         let size = match (array.is_terminated, element.is_byte()) {
+            _ if let Extent::Bytes(at) = array.extent => siblings.lengths[&at].variable.clone(),
             (false, true) => count.clone(),
             (true, true) => format!("{count} + 1"),
             (false, false) => format!("{count} * sizeof({each})"),
@@ -203,6 +215,12 @@ impl<'a> Builder<'_, 'a> {
         let length = match &array.extent {
             Extent::Any => self.any_length(pointer)?,
             Extent::Length(at) | Extent::Unknown(Some(at)) => siblings.lengths[at].clone(),
+            Extent::Bytes(at) => {
+                let Length { variable, subject, .. } = &siblings.lengths[at];
+                let code =
+                    format!("((size_t){variable} / sizeof({}))", spell(element, "", pointer)?);
+                return Ok(Count { code, words: format!("{subject} bytes of") });
+            }
             Extent::Unknown(None) => {
                 let code = UNKNOWN_LENGTH.to_string();
                 return Ok(Count { words: code.clone(), code });
@@ -234,8 +252,12 @@ impl<'a> Builder<'_, 'a> {
 }
 
 /// The last member, if it is an array without a length, or of length 0, or of length 1 after a
-/// length.
-fn flexible<'a>(members: &[Member<'a>]) -> Option<Flexible<'a>> {
+/// length. `stated` is the position of the length that an attribute names.
+fn flexible<'a>(
+    unit: &Unit<'a>,
+    members: &[Member<'a>],
+    stated: Option<usize>,
+) -> Option<Flexible<'a>> {
     let (last, others) = members.split_last()?;
     let Kind::Array(element, declared) = &last.ty.kind else { return None };
     let is_length = |member: &Member<'_>| {
@@ -245,10 +267,13 @@ fn flexible<'a>(members: &[Member<'a>]) -> Option<Flexible<'a>> {
     };
     let is_capacity =
         |at: &usize| others[*at].name.is_some_and(|name| Name::new(name).is_capacity());
-    let length = others.iter().positions(is_length).max_by_key(is_capacity);
+    let length = stated.or_else(|| others.iter().positions(is_length).max_by_key(is_capacity));
+    let is_flexible =
+        |count| last.declared_at.is_some_and(|at| unit.model.is_flexible_length(at, count));
     let declared = match declared.as_deref() {
-        None | Some("0") => 0,
-        Some("1") if length.is_some() => 1,
+        None => 0,
+        Some("0") if is_flexible(0) => 0,
+        Some("1") if length.is_some() && is_flexible(1) => 1,
         Some(_) => return None,
     };
     Some(Flexible { name: last.name?, element: Type::clone(element), declared, length })

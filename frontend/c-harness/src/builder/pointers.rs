@@ -100,6 +100,16 @@ impl<'a> Builder<'_, 'a> {
         Ok(())
     }
 
+    /// May replace a pointer that has been filled by null.
+    pub(super) fn or_null(&mut self, place: &Place<'a>) -> Result<(), Unsupported> {
+        self.state(place, "may also be null");
+        let choice = self.code.nondet("bool", "_Bool");
+        self.code.open(&format!("if ({choice})"));
+        self.store(&Place { is_new: false, ..place.clone() }, "0")?;
+        self.code.close();
+        Ok(())
+    }
+
     /// A pointer from outside the program: a proof covers any target, and no counterexample may
     /// access it. `when` restricts the assumption.
     pub(super) fn opaque(&mut self, place: &Place<'a>, when: &str) -> Result<(), Unsupported> {

@@ -4,11 +4,11 @@
 
 use c_expand::{Assumption, Val};
 use c_sema::types::Type;
-use c_spec::{Clause, Expr, Keeping, Resource, State, Timing, Value};
-use cfa::{CmpOp, ExprId, ObjectOp, Op};
+use c_spec::{Clause, Expr, Implicit, Keeping, Resource, State, Timing, Value};
+use cfa::{AllocKind, CmpOp, ExprId, IntTy, ObjectOp, Op};
 
 use super::Expansion;
-use super::operands::Scalar;
+use super::operands::{Address, Scalar};
 use super::values::Subject;
 use super::writes::Written;
 use crate::callbacks::call_through;
@@ -28,6 +28,9 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         for clause in clauses {
             self.refuse_what_is_not_modelled(clause)?;
             written.extend(self.written_by(clause)?);
+            if let Clause::Sleeps(nanoseconds) = clause {
+                self.note_sleep(nanoseconds)?;
+            }
         }
         self.call_back(clauses, &written)?;
         if clauses.contains(&&Clause::Exits) || clauses.contains(&&Clause::NeverReturns) {
@@ -78,23 +81,49 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
             self.perform(&store)?;
         }
         for (resource, address, holds) in frees {
-            let ends = self.out.exprs().and(address.is_present, holds);
-            self.when(ends, |this| {
-                let op = match resource {
-                    Resource::Block => Op::Free { addr: address.start },
-                    Resource::Handle(_) => Op::Free { addr: this.block_of(address.start) },
-                    Resource::Stream if this.checks_memory => ObjectOp::Close(address.start).into(),
-                    Resource::Stream => return Some(()),
-                };
-                this.out.emit(op);
-                Some(())
+            self.release(resource, &address, holds)?;
+        }
+        if clauses.contains(&&Clause::Implicit(Implicit::Allocates)) && self.checks_leaks() {
+            self.possibly("allocates memory that is never released", |this| {
+                this.new_object(1, AllocKind::Heap);
             })?;
         }
         self.change_state(clauses);
         Some(result)
     }
 
-    fn optional_condition(&mut self, condition: Option<&Expr>) -> Option<ExprId> {
+    /// Tells the models of the clocks that time has passed.
+    fn note_sleep(&mut self, nanoseconds: &Expr) -> Option<()> {
+        if self.out.is_linked(names::NOTE_SLEEP) {
+            let ty = IntTy { bits: 64, signed: false };
+            let nanoseconds = self.number(nanoseconds)?;
+            let nanoseconds = Val::Int(self.saturated(nanoseconds, ty), Type::Int(ty));
+            self.out.call_model(names::NOTE_SLEEP, vec![nanoseconds]);
+        }
+        Some(())
+    }
+
+    /// Ends the lifetime of a resource where `holds`.
+    pub(super) fn release(
+        &mut self,
+        resource: &Resource,
+        address: &Address,
+        holds: ExprId,
+    ) -> Option<()> {
+        let ends = self.out.exprs().and(address.is_present, holds);
+        self.when(ends, |this| {
+            let op = match resource {
+                Resource::Block => Op::Free { addr: address.start },
+                Resource::Handle(_) => Op::Free { addr: this.block_of(address.start) },
+                Resource::Stream if this.checks_memory => ObjectOp::Close(address.start).into(),
+                Resource::Stream => return Some(()),
+            };
+            this.out.emit(op);
+            Some(())
+        })
+    }
+
+    pub(super) fn optional_condition(&mut self, condition: Option<&Expr>) -> Option<ExprId> {
         match condition {
             Some(condition) => self.condition(condition),
             None => Some(self.out.exprs().truth_const(true)),
@@ -242,6 +271,11 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
                 }
                 Clause::MayBlock => {
                     self.over_approximate(&format!("whether '{name}' waits forever"));
+                }
+                Clause::Implicit(Implicit::OpensChannel) => {
+                    let what =
+                        format!("whether a transfer on the channel of '{name}' waits forever");
+                    self.over_approximate(&what);
                 }
                 Clause::Keeps(_) if self.checks_leaks() => {
                     self.over_approximate(&format!("how long '{name}' keeps a pointer"));

@@ -10,13 +10,17 @@
 //! | `operands` | arguments, expressions and places, as they are before the call |
 //! | `requirements` | the checks |
 //! | `effects` | the order of the effects, callbacks, and the state of the library |
+//! | `implicit` | hidden state, standard streams, locks and waits |
 //! | `values` | results and stored values |
 //! | `statics`, `handles` | results in static storage; handles |
+//! | `promises` | the clauses that come from declarations |
 //! | `writes` | the contents of written memory |
 
 mod effects;
 mod handles;
+mod implicit;
 mod operands;
+mod promises;
 mod requirements;
 mod statics;
 mod values;
@@ -37,6 +41,8 @@ use crate::caller::{fail, over_approximate};
 use crate::streams::prepare_streams;
 use crate::{Call, Caller, called_name, names};
 
+pub(crate) use self::implicit::Observations;
+pub use self::promises::PromisedCall;
 pub(crate) use self::statics::keeps_static_results;
 
 /// The user's entries over those of the library.
@@ -136,6 +142,14 @@ pub(crate) fn check_entry(out: &mut impl Caller, call: &Call<'_>, entry: &Entry,
     }
 }
 
+/// For a call of a model, emits the effects of its family.
+pub(crate) fn implicit_effects(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) {
+    if let Some(entry) = c_spec::library::entry(target_of(call.name)) {
+        let clauses = Vec::from_iter(&entry.clauses);
+        Expansion::new(out, call, entry, values, Extent::Checks).implicit_effects(&clauses);
+    }
+}
+
 /// For a call of a model, invalidates the static results of the functions that have none.
 pub(crate) fn invalidate_results(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) {
     if let Some(entry) = c_spec::library::entry(target_of(call.name)) {
@@ -152,6 +166,7 @@ fn is_portable(clause: &Clause) -> bool {
             | Clause::Returns(_)
             | Clause::Changes(State::Streams)
             | Clause::KeepsErrno
+            | Clause::Implicit(_)
             | Clause::Lends(_)
             | Clause::Invalidates(_)
     )
@@ -163,6 +178,8 @@ enum Extent {
     Checks,
     /// The checks and the effects.
     Effects,
+    /// Single clauses that come from the declaration of a function.
+    Declaration,
 }
 
 /// One call that is being expanded. A method returns `None` after it has refused the call, or
@@ -300,6 +317,7 @@ impl<'e, 'c, C: Caller> Expansion<'e, 'c, C> {
                 return Some(self.any_result());
             }
         }
+        self.implicit_effects(clauses)?;
         self.effects(clauses)
     }
 

@@ -8,6 +8,7 @@ use c_expand::Val;
 use c_sema::layout::{Record, find_member, size_align};
 use c_sema::types::Type;
 use c_spec::{Clause, Expr, Extent, Operand, Operator, Parameter, Place, Pointer};
+use cfa::objects::{Check, Query};
 use cfa::{BinOp, CmpOp, ExprId, IntTy, Op};
 
 use super::Expansion;
@@ -372,6 +373,11 @@ impl<C: Caller> Expansion<'_, '_, C> {
                 let pointee = self.address(&pointer)?.pointee;
                 let (size, _) = self.layout(&pointee)?;
                 Some(self.out.size(size.into()))
+            }
+            Expr::SizeOfBlock(operand) => {
+                let block = self.operand(operand)?.value;
+                self.out.check(Check::Freeable(block));
+                Some(self.out.query(Query::Size, block))
             }
             Expr::Binary(operator, left, right) => {
                 let (one, was_guarded) = (self.number(left)?, self.is_guarded);

@@ -59,7 +59,12 @@ impl<C: Caller> Expansion<'_, '_, C> {
             Clause::Requires(condition, _) => {
                 let holds = self.condition(condition)?;
                 let fails = self.out.exprs().not(holds);
-                self.out.guard(Fault::Precondition, fails, Operands::None);
+                let fault = if self.extent == super::Extent::Declaration {
+                    Fault::ForbiddenNull
+                } else {
+                    Fault::Precondition
+                };
+                self.out.guard(fault, fails, Operands::None);
             }
             Clause::Disjoint(one, other) if self.out.is_selected(Fault::OverlappingCopy) => {
                 let (one, other) = (self.range(one)?, self.range(other)?);
@@ -119,8 +124,10 @@ impl<C: Caller> Expansion<'_, '_, C> {
                 let is_accessed = self.out.exprs().and(address.is_present, bytes);
                 self.when(is_accessed, |this| {
                     let pointer = address.start;
-                    if let Operand::Argument(at) = operand {
-                        check_range(this.out, this.call.args[at.0], pointer, bytes, write);
+                    if let Operand::Argument(at) = operand
+                        && let Some(&arg) = this.call.args.get(at.0)
+                    {
+                        check_range(this.out, arg, pointer, bytes, write);
                     } else {
                         this.out.check(Check::Access { pointer, bytes, write });
                     }
@@ -139,8 +146,15 @@ impl<C: Caller> Expansion<'_, '_, C> {
         let Range { address, bytes, .. } = self.range(place)?;
         let is_accessed = self.out.exprs().and(address.is_present, bytes);
         self.when(is_accessed, |this| {
-            this.test_access(address.start, bytes, write);
-            Some(())
+            let is_valid = this.test_access(address.start, bytes, write);
+            if write || !this.has_threads() {
+                return Some(());
+            }
+            // The check of a range stands for a read, which may race.
+            let read = Check::Access { pointer: address.start, bytes, write };
+            this.when(is_valid, |this| {
+                this.possibly("reads all of its argument", |this| this.out.check(read))
+            })
         })
     }
 

@@ -14,7 +14,7 @@
 
 use c_expand::Assumption;
 use c_sema::types::{Type, int};
-use c_spec::{Clause, Expr, Specifications, Value};
+use c_spec::{Clause, Expr, Implicit, Specifications, Value};
 use c_syntax::ast::{self, Ast};
 use cfa::{AllocKind, BinOp, ExprId, ObjectOp, Op, VarId};
 
@@ -74,7 +74,9 @@ impl<C: Caller> Expansion<'_, '_, C> {
         if character.bits != 8 {
             return Some(self.unmodelled(subject.what, &Type::Pointer(pointee.clone().into())));
         }
-        let new = self.new_string(most, pointee, self.kind_of_result())?;
+        let is_constant = self.entry.has_effect(Implicit::ConstantStorage);
+        let kind = if is_constant { AllocKind::ReadOnly } else { self.kind_of_result() };
+        let new = self.new_string(most, pointee, kind)?;
         self.lend(new);
         let Some(&Expr::Integer(most @ 0..=0xffff)) = most else {
             let in_arena = self.string_in_arena(subject.what)?;
@@ -112,13 +114,8 @@ impl<C: Caller> Expansion<'_, '_, C> {
     pub(super) fn may_free(&mut self, storage: &str) -> Option<()> {
         let (_, lent) = self.ghost_pointer(&format!("(lent from {storage})"));
         self.when(lent, |this| {
-            let limit = this.out.size(0xffff);
-            let choice = this.any_length(limit);
-            let is_freed = this.out.exprs().equals(choice, cfa::UNUSUAL_INPUT);
-            this.when(is_freed, |this| {
-                this.over_approximate(&format!("whether '{}' frees static storage", this.name));
+            this.possibly("frees static storage", |this| {
                 this.out.emit(ObjectOp::Close(lent).into());
-                Some(())
             })
         })
     }

@@ -6,7 +6,8 @@ use c_sema::layout::size_align;
 use c_sema::types::{Type, int};
 use c_spec::{Clause, Expr, Extent, Operand, Pointer, Storage, Value};
 use cfa::{
-    AllocKind, BinOp, Choice, CmpOp, ExprId, ExprKind, HavocOrigin, IntTy, Op, RegionId, Role,
+    AllocKind, BinOp, Choice, CmpOp, ExprId, ExprKind, Filling, HavocOrigin, IntTy, ObjectOp, Op,
+    RegionId, Role,
 };
 
 use super::Expansion;
@@ -313,7 +314,14 @@ impl<C: Caller> Expansion<'_, '_, C> {
         let count = self.out.exprs().binary(BinOp::Add, length, one);
         let size = self.out.exprs().binary(BinOp::Mul, count, step);
         let start = self.allocate(size, kind);
-        self.terminate(start, length, character);
+        if kind == AllocKind::ReadOnly {
+            // Unlike a store, a fill implies no check.
+            let to = self.out.exprs().offset(start, length, width as i64);
+            let zero = self.out.exprs().constant(IntTy { bits: 8, signed: false }, 0);
+            self.out.emit(ObjectOp::Fill { to, value: Filling::Byte(zero), size: step }.into());
+        } else {
+            self.terminate(start, length, character);
+        }
         Some(start)
     }
 

@@ -6,10 +6,11 @@
 
 int gettimeofday(struct timeval *now, void *zone) {
   if (now) {
-    time_t seconds = time(0);
+    time_t seconds = __any_time();
     uint32_t microseconds = __VERIFIER_nondet_u32();
     now->tv_sec = seconds;
     now->tv_usec = microseconds < 1000000 ? microseconds : 999999;
+    IF_USED(ANY_SLEEP poll select) __expect_time(seconds, now->tv_usec * 1000u, 1000);
   }
   if (zone) {
     ((int *)zone)[0] = __unspecified("result of 'gettimeofday' in the obsolete time zone");
@@ -25,7 +26,7 @@ int clock_gettime(int clock, struct timespec *now) {
   static uint32_t latest_nanoseconds[8];
   _Bool is_known = clock >= 0 && clock < 8;
   if ((!is_known || sizeof(time_t) < 8) && __status()) return -1;
-  time_t seconds = time(0);
+  time_t seconds = __any_time();
   uint32_t nanoseconds = __VERIFIER_nondet_u32();
   if (nanoseconds > 999999999) nanoseconds = 999999999;
   if (!is_known) {
@@ -38,6 +39,7 @@ int clock_gettime(int clock, struct timespec *now) {
     latest_seconds[clock] = seconds;
     latest_nanoseconds[clock] = nanoseconds;
   }
+  IF_USED(ANY_SLEEP poll select) if (clock != 2 && clock != 3) __expect_time(seconds, nanoseconds, 1);
   now->tv_sec = seconds;
   now->tv_nsec = nanoseconds;
   return 0;

@@ -161,12 +161,24 @@ unsigned __entry_of_copy(int file) {
   return entry ? entry : 4;
 }
 
+// Whether the program has looked at bytes with MSG_PEEK.
+_Bool *__has_peeked(void) {
+  static _Bool has_peeked;
+  return &has_peeked;
+}
+
+// Rejects a counterexample that may receive those bytes again, since they are not kept.
+void __expect_new_bytes(void) {
+  if (*__has_peeked()) __over_approximate("whether the bytes are received that MSG_PEEK has shown");
+}
+
 // Stores at most `count` bytes from a descriptor. The caller has checked the buffer.
 ssize_t __receive(int file, void *buffer, size_t count) {
   __touch(buffer, count);
   if (__status_of(file)) return -1;
   if (__descriptor_entry(file) == 2) __over_approximate("whether a descriptor is open for reading");
   if (__socket_state(file) != 2) __expect_peer(file);
+  IF_USED(recv recvfrom) __expect_new_bytes();
   size_t length = __VERIFIER_nondet_size_t();
   if (length > count) length = count;
   for (size_t i = 0; i < length; i++) ((char *)buffer)[i] = __VERIFIER_nondet_char();
@@ -233,6 +245,7 @@ ssize_t read(int file, void *buffer, size_t count) {
   if (file != 0) return __receive(file, buffer, count);
   __touch(buffer, count);
   if (__status_of(0)) return -1;
+  IF_USED(recv recvfrom) __expect_new_bytes();
   if (__descriptor_entry(0) == 2) __over_approximate("whether a descriptor is open for reading");
   size_t length = __VERIFIER_nondet_size_t();
   if (length > count) length = count;
@@ -306,9 +319,24 @@ ssize_t readlink(const char *path, char *target, size_t size) {
   return length;
 }
 
+// Makes a mode of Linux from any number. It has 16 bits, of which the highest 4 give one of seven types,
+// by default a regular file (8). Only anonymous files, such as that of `eventfd`, have the type 0.
+unsigned __file_mode(unsigned number) {
+  unsigned type = number >> 12 & 15, permissions = number & 07777;
+  if (number >> 12 == 54321) {
+    __over_approximate("whether a file has no type");
+    return permissions;
+  }
+  return (0x1556 >> type & 1 ? type : 8) << 12 | permissions;
+}
+
 // Stores the status of any file.
 int __any_stat(struct stat *status) {
   __fill_stat(status);
+  if (__is_glibc()) status->st_mode = __file_mode(status->st_mode);
+  // Linux counts links, and the bytes of a block, in 32 bits.
+  if (__is_glibc()) status->st_nlink &= 0xffffffff;
+  if (__is_glibc()) status->st_blksize &= 0xffffffff;
   if (status->st_size < 0) status->st_size = 0;
   if (status->st_blocks < 0) status->st_blocks = 0;
   if (status->st_blksize <= 0) status->st_blksize = 4096;
@@ -343,6 +371,7 @@ int __ready(unsigned long *set, int count) {
 
 // Linux stores the time that is left. Without a timeout it waits until a descriptor is ready.
 int select(int count, void *reading, void *writing, void *exceptional, struct timeval *timeout) {
+  IF_USED(time gettimeofday clock_gettime) uint64_t limit = timeout ? timeout->tv_sec * 1000000000ull + timeout->tv_usec * 1000ull : 0;
   if (timeout) {
     unsigned long long seconds = __VERIFIER_nondet_ulonglong();
     uint32_t microseconds = __VERIFIER_nondet_u32() % 1000000;
@@ -359,6 +388,7 @@ int select(int count, void *reading, void *writing, void *exceptional, struct ti
   ready += __ready(writing, count);
   ready += __ready(exceptional, count);
   __VERIFIER_assume(ready > 0 || timeout);
+  IF_USED(time gettimeofday clock_gettime) if (ready == 0) __note_sleep(limit);
   return ready;
 }
 
@@ -385,5 +415,6 @@ int poll(struct pollfd *files, unsigned long count, int timeout) {
     __expect_events(files[i].fd, files[i].revents);
     if (files[i].revents) ready++;
   }
+  IF_USED(time gettimeofday clock_gettime) if (ready == 0 && timeout > 0) __note_sleep(timeout * 1000000ull);
   return ready > 0 || timeout >= 0 ? ready : __failure();
 }

@@ -25,11 +25,24 @@ void __expect_name(const char *definition, const char *name) {
   if (strncmp(definition, name, length) || definition[length] != '=') __unsupported("change of the name in a string of 'putenv'");
 }
 
+// The list of the variables that have been used, as the link to its first element.
+void **__used_variables(void) {
+  static void *first;
+  return &first;
+}
+
+// A search for any variable may read each string of `putenv`.
+void __read_environment(void) {
+  struct variable { char *texts[3]; struct variable *next; };
+  for (struct variable *each = *__used_variables(); each; each = each->next)
+    if (each->texts[2]) strlen(each->texts[2]);
+}
+
 // Where the value of a variable is kept, and after it its name and its string of `putenv`, if any.
 // The name ends after `length` characters.
 // If the variable has not been used before, it gets its initial value only if that `is_read`.
 char **__variable(const char *name, size_t length, _Bool is_read) {
-  static struct variable { char *texts[3]; struct variable *next; } *used;
+  struct variable { char *texts[3]; struct variable *next; } *used = *__used_variables();
   IF_USED(putenv) for (struct variable *each = used; each; each = each->next) __expect_name(each->texts[2], each->texts[1]);
   for (struct variable *known = used; known; known = known->next) {
     const char *own = known->texts[1];
@@ -42,7 +55,7 @@ char **__variable(const char *name, size_t length, _Bool is_read) {
   added->texts[1] = __copy_of_text(name, length);
   added->texts[2] = 0;
   added->texts[0] = is_read ? __initial_value() : 0;
-  used = added;
+  *__used_variables() = added;
   return added->texts;
 }
 

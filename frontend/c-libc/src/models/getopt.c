@@ -82,7 +82,8 @@ void __reject_option(int letter) {
 int __next_option(int count, char **vector, const char *letters, _Bool has_names) {
   extern char *optarg;
   extern int optind, optopt;
-  // The options that are left in the current argument, if any.
+  // The position after the latest option, unless that had an argument. glibc looks there first, even
+  // after the end of the options, until `optind` is set to 0.
   static char *rest;
   static _Bool has_started;
   IF_USED(optopt) optopt = *__rejected_option();
@@ -95,14 +96,15 @@ int __next_option(int count, char **vector, const char *letters, _Bool has_names
   char mode = *letters, *at = restarts ? 0 : rest;
   if (mode == '+' || mode == '-') letters++;
   else if (__has_label("getopt", "__posix_getopt")) mode = '+';
-  rest = 0;
-  if (!at) {
+  rest = at;
+  if (!at || !*at) {
     int result = __seek_option(count, vector, mode, restarts);
     if (result) return result;
     if (optind >= count) return -1;
     at = vector[optind];
     if (*at != '-') return -1;
     at++;
+    rest = 0;
     if (has_names && *at == '-') return -2;
   }
   char letter = *at;
@@ -110,15 +112,15 @@ int __next_option(int count, char **vector, const char *letters, _Bool has_names
   // The program has skipped the last argument within a group of options.
   IF_USED(ASSIGNED_OPTIND) if (optind >= count && optind < ~0u >> 1 && __unspecified("whether 'optind' exceeds the number of arguments")) optind++;
   at++;
-  if (*at) rest = at;
-  else if (optind < count) optind++;
+  rest = at;
+  if (!*at && optind < count) optind++;
   for (const char *known = letters; *known; known++) {
     if (*known != letter || letter == ':' || letter == ';') continue;
     IF_USED(W_OPTION) if (has_names && letter == 'W' && known[1] == ';') __unsupported("'getopt_long' with \"W;\"");
     if (known[1] != ':') return *known;
-    if (rest) {
-      optarg = rest;
-      rest = 0;
+    rest = 0;
+    if (*at) {
+      optarg = at;
       if (optind < count) optind++;
     } else if (known[2] != ':') {
       if (optind >= count) {

@@ -94,7 +94,7 @@ const char *inet_ntop(int family, const void *address, char *text, uint32_t size
   if (family == 2) {
     length = __print_address(whole, address);
   } else {
-    char last = ((const char *)address)[15];
+    __check_read(address, 16);
     do whole[length++] = __unmodelled_char();
     while (length < 45 && __unmodelled_bool());
   }
@@ -107,8 +107,9 @@ const char *inet_ntop(int family, const void *address, char *text, uint32_t size
   return text;
 }
 
+// glibc has a buffer for each thread.
 char *inet_ntoa(struct in_addr address) {
-  static char text[16];
+  static _Thread_local char text[16];
   uint32_t bytes = address.s_addr;
   __print_address(text, (const unsigned char *)&bytes);
   return text;

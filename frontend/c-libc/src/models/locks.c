@@ -111,13 +111,15 @@ int pthread_rwlock_unlock(unsigned *lock) {
   return 0;
 }
 
+// The word is 2 if the lock is free, and 3 if it is taken. On x86, glibc takes one of zeros for taken.
 int pthread_spin_init(int *lock, int is_shared) { return pthread_spin_unlock(lock); }
 
 int pthread_spin_destroy(int *lock) { return 0; }
 
 int pthread_spin_trylock(int *lock) {
-  if (*lock) return 16;
-  *lock = 1;
+  if (*lock == 0) __invalid_argument();
+  if (*lock != 2) return 16;
+  *lock = 3;
   return 0;
 }
 
@@ -127,7 +129,7 @@ int pthread_spin_lock(int *lock) {
 }
 
 int pthread_spin_unlock(int *lock) {
-  *lock = 0;
+  *lock = 2;
   return 0;
 }
 

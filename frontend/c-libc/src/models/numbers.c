@@ -24,7 +24,10 @@ uint64_t __saturated(uint64_t value, _Bool negative, _Bool large, uint64_t most,
 }
 
 // Whether `0b` is a prefix depends on the version of the library and on the macros that select features.
-_Bool __accepts_binary_prefix(void) { return __unmodelled_bool(); }
+_Bool __accepts_binary_prefix(void) { return __has_c23_numbers() || __unmodelled_bool(); }
+
+// Whether `sscanf` converts an incomplete item, such as "0x" or "1e". glibc 2.41 does, and 2.43 does not.
+_Bool __accepts_incomplete_item(void) { return __unmodelled_bool(); }
 
 // Parses an integer.
 uint64_t __number_CHAR(const CHAR *text, CHAR **end, int base, uint64_t most, uint64_t least) {
@@ -94,7 +97,7 @@ double __any_real(const char *at, const char **end, _Bool is_single) {
 }
 
 // Parses a floating-point number of at most `width` characters; `*end` is null if there is none.
-// A conversion of `sscanf` also consumes an incomplete exponent. Infinities, NaNs and hexadecimal
+// A conversion of `sscanf` consumes an incomplete exponent, or fails. Infinities, NaNs and hexadecimal
 // numbers are over-approximated. So is what may be the decimal point of a locale other than "C".
 double __parse_real(const char *at, size_t width, const char **end, _Bool is_single, _Bool is_scanned) {
   _Bool negative = *at == '-', has_digits = 0, has_point = 0;
@@ -126,7 +129,7 @@ double __parse_real(const char *at, size_t width, const char **end, _Bool is_sin
     at++, width--;
     is_small = width > 0 && *at == '-';
     if (width > 0 && (*at == '-' || *at == '+')) at++, width--;
-    if (is_scanned) *end = at;
+    if (is_scanned && !(width > 0 && *at >= '0' && *at <= '9')) *end = __accepts_incomplete_item() ? at : 0;
     for (; width > 0 && *at >= '0' && *at <= '9'; width--) {
       if (written < 1000) written = written * 10 + (unsigned char)(*at - '0');
       *end = ++at;
@@ -150,13 +153,13 @@ double __real_number(const char *text, char **end, _Bool is_single) {
 // is at least one. They return the end of the match, or null if it fails. Only if the conversion
 // `is_stored` do they use the destination.
 const char *__match_integer_BYTES(const char *at, size_t width, _Bool is_stored, uintBITS_t *to, unsigned base, _Bool is_signed) {
-  _Bool negative = *at == '-', large = 0, has_digits = 0;
+  _Bool negative = *at == '-', large = 0, has_digits = 0, has_prefix = 0;
   if (*at == '-' || *at == '+') at++, width--;
   if ((base == 0 || base == 16) && width > 0 && *at == '0') {
     at++, width--;
-    has_digits = 1;
-    if (width > 0 && (*at == 'x' || *at == 'X')) at++, width--, base = 16;
-    if (base == 0 && width > 0 && (*at == 'b' || *at == 'B') && __accepts_binary_prefix()) at++, width--, base = 2;
+    if (width > 0 && (*at == 'x' || *at == 'X')) at++, width--, base = 16, has_prefix = 1;
+    if (base == 0 && width > 0 && (*at == 'b' || *at == 'B') && __accepts_binary_prefix()) at++, width--, base = 2, has_prefix = 1;
+    has_digits = !has_prefix;
     if (base == 0) base = 8;
   }
   if (base == 0) base = 10;
@@ -167,7 +170,7 @@ const char *__match_integer_BYTES(const char *at, size_t width, _Bool is_stored,
     large |= value < digit;
     has_digits = 1;
   }
-  if (!has_digits) return 0;
+  if (!has_digits && !(has_prefix && __accepts_incomplete_item())) return 0;
   value = __saturated(value, negative, large, is_signed ? most / 2 : most, is_signed ? most / 2 + 1 : most);
   if (is_stored) *to = value;
   return at;
@@ -185,7 +188,7 @@ const char *__match_double(const char *at, size_t width, _Bool is_stored, double
   return at;
 }
 
-// glibc accepts fewer characters than `width` at the end of the input.
+// At the end of the input it matches fewer characters than `width`, which the caller may take for a failure.
 const char *__match_characters(const char *at, size_t width, _Bool is_stored, char *to) {
   for (size_t i = 0; i < width && *at; i++, at++)
     if (is_stored) to[i] = *at;

@@ -124,10 +124,12 @@ int getsockopt(int file, int level, int name, void *value, uint32_t *size) {
   return 0;
 }
 
-// With MSG_TRUNC the result is the length of the whole datagram.
+// With MSG_TRUNC the result is the length of the whole datagram. MSG_PEEK is 2.
 ssize_t recv(int file, void *buffer, size_t count, int flags) {
   ssize_t length = __receive(file, buffer, count);
   if (length >= 0) __expect_socket(file);
+  if (length > 0 && flags & 2) *__has_peeked() = 1;
+  IF_USED(fdopen stdin getchar scanf) __expect_new_bytes();
   if (!(flags & 0x20) || length < 0 || length < count) return length;
   size_t whole = __VERIFIER_nondet_size_t() & ~0u >> 1;
   return whole > count ? whole : count;

@@ -343,6 +343,14 @@ size_t __print_decimal_BYTES_CHAR(CHAR *text, size_t size, size_t at, uintBITS_t
   return at;
 }
 
+size_t __print_binary_CHAR(CHAR *text, size_t size, size_t at, uint64_t amount, _Bool negative, size_t width, char fill) {
+  size_t count = 1;
+  while (count < 64 && amount >> count > 0) count++;
+  for (size_t i = count; i < width; i++) at = __print_character_CHAR(text, size, at, fill);
+  while (count > 0) at = __print_character_CHAR(text, size, at, '0' + (amount >> --count & 1));
+  return at;
+}
+
 size_t __print_hexadecimal_BYTES_CHAR(CHAR *text, size_t size, size_t at, uintBITS_t amount, _Bool negative, size_t width, char fill) {
   size_t count = 1;
   while (count < 2 * sizeof(amount) && amount >> 4 * count > 0) count++;

@@ -277,7 +277,7 @@ int strcoll(const char *left, const char *right) {
 
 // The latest message for an unknown number, or null.
 char **__unknown_message(void) {
-  static char *message;
+  static _Thread_local char *message;
   return &message;
 }
 
@@ -293,12 +293,12 @@ static char *__new_message(_Bool is_known) {
   size_t length = __VERIFIER_nondet_uchar();
   if (__locale_effect(length == 255)) length = (uint16_t)__locale_effect(1);
   else if (length == 0 || length > 49) length = 49;
-  char *message = is_known ? __new_object(length + 1, 1) : __new_storage(length + 1, 1);
+  char *message = is_known ? __new_read_only_storage(length + 1, 1) : __new_storage(length + 1, 1);
   for (size_t i = 0; i < length; i++) {
     char c = __VERIFIER_nondet_char();
-    message[i] = c ? c : 'x';
+    __fill_read_only(message + i, c ? c : 'x', sizeof c);
   }
-  message[length] = 0;
+  __fill_read_only(message + length, 0, sizeof *message);
   return message;
 }
 

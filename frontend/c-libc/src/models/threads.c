@@ -236,7 +236,7 @@ int pthread_mutex_timedlock(int *mutex, const long *deadline) {
 
 // Only an attempt can tell how long a lock has been held, so other programs need no switch here.
 int pthread_mutex_unlock(int *mutex) {
-  IF_USED(pthread_mutex_trylock pthread_mutex_timedlock mtx_trylock mtx_timedlock) __thread_yield();
+  IF_USED(pthread_mutex_trylock pthread_mutex_timedlock mtx_trylock mtx_timedlock ftrylockfile) __thread_yield();
   return __leave_mutex(mutex);
 }
 
@@ -295,8 +295,9 @@ int pthread_rwlock_unlock(unsigned *lock) {
   return 0;
 }
 
+// The word is as in locks.c.
 int pthread_spin_init(int *lock, int is_shared) {
-  *lock = 0;
+  *lock = 2;
   return 0;
 }
 
@@ -304,15 +305,17 @@ int pthread_spin_destroy(int *lock) { return pthread_spin_init(lock, 0); }
 
 int pthread_spin_trylock(int *lock) {
   __thread_yield();
-  if (*lock) return 16;
-  *lock = 1;
+  if (*lock == 0) __invalid_argument();
+  if (*lock & 1) return 16;
+  *lock = 3;
   __thread_lock(lock, 0);
   return 0;
 }
 
 int pthread_spin_lock(int *lock) {
-  __thread_await_lock((unsigned *)lock, -1);
-  *lock = 1;
+  __thread_await_lock((unsigned *)lock, 1);
+  if (*lock == 0) __invalid_argument();
+  *lock = 3;
   __thread_lock(lock, 0);
   return 0;
 }
@@ -320,7 +323,7 @@ int pthread_spin_lock(int *lock) {
 int pthread_spin_unlock(int *lock) {
   IF_USED(pthread_spin_trylock) __thread_yield();
   __thread_unlock(lock, 0);
-  *lock = 0;
+  *lock = 2;
   return 0;
 }
 
@@ -382,11 +385,15 @@ int pthread_barrier_init(unsigned *barrier, const void *attributes, unsigned cou
   return 0;
 }
 
-int pthread_barrier_destroy(unsigned *barrier) { return pthread_barrier_init(barrier, 0, 1); }
+int pthread_barrier_destroy(unsigned *barrier) {
+  barrier[0] = 0;
+  return 0;
+}
 
 // As in glibc, the last thread gets PTHREAD_BARRIER_SERIAL_THREAD.
 int pthread_barrier_wait(unsigned *barrier) {
   __begin_use(barrier);
+  if (barrier[0] == 0) __invalid_argument();
   __thread_release(barrier);
   int is_last = barrier[1] + 1 >= barrier[0];
   barrier[1] = is_last ? 0 : barrier[1] + 1;
@@ -418,20 +425,22 @@ int __take_semaphore(unsigned *semaphore) {
   return 0;
 }
 
+// A static semaphore without `sem_init` has the value 0, which its second word does not yet say.
 int sem_wait(unsigned *semaphore) {
+  if (semaphore[0] == 0) semaphore[1] = 1;
   __thread_await(semaphore + 1, 1);
   return __take_semaphore(semaphore);
 }
 
 int sem_trywait(unsigned *semaphore) {
   __thread_await(semaphore, 0);
-  return semaphore[1] ? __fail_with(11) : __take_semaphore(semaphore);
+  return semaphore[0] == 0 ? __fail_with(11) : __take_semaphore(semaphore);
 }
 
 int sem_timedwait(unsigned *semaphore, const long *deadline) {
   if (__is_invalid_deadline(deadline)) return __fail_with(22);
   __thread_await(semaphore, 0);
-  return semaphore[1] ? __fail_with(110) : __take_semaphore(semaphore);
+  return semaphore[0] == 0 ? __fail_with(110) : __take_semaphore(semaphore);
 }
 
 // The error is EOVERFLOW.
@@ -492,3 +501,53 @@ int cnd_timedwait(int *condition, int *mutex, const long *deadline) {
 int cnd_signal(int *condition) { return pthread_cond_signal(condition); }
 
 int cnd_broadcast(int *condition) { return pthread_cond_broadcast(condition); }
+
+void __sleep_forever(void) {
+  static int queue;
+  __thread_sleep(&queue, 0);
+}
+
+int *__stream_mutex(int index) {
+  static int mutexes[8][6];
+  return mutexes[index];
+}
+
+// The recursive mutex of a stream, which gets one at its first use.
+int *__mutex_of_stream(void *stream) {
+  static void *streams[8];
+  __thread_yield();
+  int index = 0;
+  while (index < 7 && streams[index] && streams[index] != stream) index++;
+  if (streams[index] && streams[index] != stream) __unsupported("the locks of more than 8 streams");
+  streams[index] = stream;
+  int *mutex = __stream_mutex(index);
+  *__mutex_type(mutex) = 1;
+  return mutex;
+}
+
+void flockfile(void *stream) { pthread_mutex_lock(__mutex_of_stream(stream)); }
+
+int ftrylockfile(void *stream) { return pthread_mutex_trylock(__mutex_of_stream(stream)); }
+
+void funlockfile(void *stream) {
+  if (pthread_mutex_unlock(__mutex_of_stream(stream))) __invalid_argument();
+}
+
+void __pass_mutex(int *mutex) {
+  pthread_mutex_lock(mutex);
+  pthread_mutex_unlock(mutex);
+}
+
+// The effect of `locks streams` in an entry. As for `fflush`, a null pointer stands for all streams.
+void __wait_for_stream(void *stream) {
+  if (stream) __pass_mutex(__mutex_of_stream(stream));
+  else for (int index = 0; index < 8; index++) __pass_mutex(__stream_mutex(index));
+}
+
+// These replace the helpers in time.c. Another thread may have slept between any two readings of a clock.
+void __expect_time(uint64_t seconds, uint32_t nanoseconds, uint32_t resolution) {
+  if (*__has_read_clock()) __over_approximate("whether a clock misses the time of a sleep");
+  *__has_read_clock() = 1;
+}
+
+void __note_sleep(uint64_t nanoseconds) { return; }

@@ -139,7 +139,7 @@ fn references(
         let reference = Reference {
             is_weak: entry.is_some_and(|entry| entry.weak),
             is_from_system: entry
-                .is_some_and(|entry| is_in_system_header(&source.text, entry.span.start)),
+                .is_some_and(|entry| system_header_at(&source.text, entry.span.start).is_some()),
         };
         found.insert(symbol.to_owned(), reference);
     }
@@ -162,12 +162,12 @@ fn unused_inline_bodies(ast: &Ast<'_>, unit: &Unit<'_>) -> Vec<Range> {
     unused.filter_map(|(_, entry)| entry.inline?.body).collect()
 }
 
-/// Whether the last line marker before an offset has the flag 3 (The C Preprocessor, "Preprocessor
-/// Output").
-fn is_in_system_header(text: &str, at: u32) -> bool {
-    let marker = text[..at as usize].lines().rev().find(|line| line.starts_with("# "));
-    let flags = marker.and_then(|line| line.rsplit_once('"'));
-    flags.is_some_and(|(_, flags)| flags.contains('3'))
+/// The path in the last line marker before an offset, if the marker has the flag 3 of system headers
+/// (The C Preprocessor, "Preprocessor Output").
+pub fn system_header_at(text: &str, at: u32) -> Option<&str> {
+    let marker = text.get(..at as usize)?.lines().rev().find(|line| line.starts_with("# "));
+    let (path, flags) = marker?.split_once('"')?.1.rsplit_once('"')?;
+    flags.contains('3').then_some(path)
 }
 
 #[cfg(test)]

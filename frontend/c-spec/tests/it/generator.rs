@@ -134,6 +134,9 @@ impl Generator<'_> {
                 self.remember(&value)
             }
             Expr::SizeOfPointee(operand) => format!("(integer)sizeof *{}", self.lvalue(operand)),
+            Expr::SizeOfBlock(operand) => {
+                self.remember(&format!("malloc_usable_size({})", self.lvalue(operand)))
+            }
             Expr::Length(operand, limit) => {
                 let (text, limit) = (self.rvalue(operand), self.limit(limit.as_deref()));
                 self.remember(&format!("LENGTH({text}, {limit})"))

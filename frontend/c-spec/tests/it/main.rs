@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Tests of the built-in table against glibc: against its headers, and by calling its functions.
+//! Tests of the built-in table against the headers of glibc, and by calling glibc and musl.
 
 mod calls;
 mod coverage;
 mod declarations;
 mod generator;
 mod headers;
+mod sequences;
 mod table;
 
 /// Fails with all the complaints, if there are any.

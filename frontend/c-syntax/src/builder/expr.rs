@@ -193,10 +193,7 @@ impl<'a> Builder<'a, '_> {
                 }));
             }
             "compound_statement" => Expr::Block(self.stmts(&children(node))?),
-            "compound_literal_expression" => {
-                let ty = self.type_name(self.required(node, "type")?)?;
-                Expr::Compound(ty.into(), self.initializer(self.required(node, "value")?)?)
-            }
+            "compound_literal_expression" => self.compound_literal(node)?,
             "gnu_asm_expression" => self.assembly(node)?,
             "offsetof_expression" => {
                 let ty = self.type_name(self.required(node, "type")?)?;
@@ -206,7 +203,7 @@ impl<'a> Builder<'a, '_> {
             }
             "generic_expression" => {
                 let parts = children(node);
-                let control = self.expr(parts[0])?;
+                let control = self.controlling_operand(parts[0])?;
                 let mut associations = Vec::new();
                 for pair in parts[1..].chunks_exact(2) {
                     let ty = (self.name(pair[0]) != "default").then(|| self.type_name(pair[0]));
@@ -217,6 +214,20 @@ impl<'a> Builder<'a, '_> {
             _ => return self.reject(node, "an unexpected expression"),
         };
         Ok(self.push_expr(expr, range))
+    }
+
+    /// The first operand of `_Generic`. The pre-pass has put `sizeof` around what may be a type.
+    fn controlling_operand(&mut self, node: Node<'_>) -> Result<ExprRef, ParseError> {
+        let is_inserted = |keyword| self.source_of(keyword).is_empty();
+        if node.kind() != "sizeof_expression" || !node.children().next().is_some_and(is_inserted) {
+            return self.expr(node);
+        }
+        if let Some(value) = node.child_by_field("value") {
+            return self.expr(value);
+        }
+        let operand = self.expr(node)?;
+        self.ast.controlling_types.insert(operand);
+        Ok(operand)
     }
 
     /// `offsetof(T, a.b[1])`, which is parsed as a call with `sizeof(T)` as its first argument.

@@ -4,15 +4,17 @@
 
 mod assembly;
 mod attributes;
+mod c2y;
 mod contracts;
 mod expr;
 mod overloads;
+mod promises;
 mod specifiers;
 mod types;
 
 use crate::annotations::Annotation;
 use crate::ast::{
-    Ast, Decl, Expr, ExprRef, Item, LabelName, Param, Range, Stmt, StmtRef, Storage, TypeSpec,
+    Ast, Decl, Expr, ExprRef, Item, Jump, LabelName, Param, Range, Stmt, StmtRef, Storage, TypeSpec,
 };
 use crate::attributes::LayoutAttribute;
 use crate::error::ParseError;
@@ -72,6 +74,10 @@ struct Builder<'a, 'p> {
     parenthesised: FxHashMap<u32, u32>,
     /// The offset of the current declaration at file scope.
     item_start: u32,
+    /// The labels around the current statement, each with the offset of the statement that it names.
+    statement_names: Vec<(&'a str, u32)>,
+    /// The loops and `switch` statements around the current statement.
+    jump_targets: Vec<c2y::JumpTarget<'a>>,
     text: &'p Text,
     source: &'a str,
     layout: &'p [(u32, LayoutAttribute)],
@@ -99,6 +105,8 @@ impl<'a, 'p> Builder<'a, 'p> {
             old_style: Vec::new(),
             parenthesised: FxHashMap::default(),
             item_start: 0,
+            statement_names: Vec::new(),
+            jump_targets: Vec::new(),
             text: &parsed.text,
             source,
             layout,
@@ -133,7 +141,7 @@ impl<'a, 'p> Builder<'a, 'p> {
 
     fn reject<T>(&self, node: Node<'_>, construct: &str) -> Result<T, ParseError> {
         let construct = format!("{construct} ({})", node.kind().replace('_', " "));
-        Err(ParseError::new(
+        Err(ParseError::unsupported(
             self.range(node).0,
             construct,
             "this syntax is not supported; rewrite it",
@@ -182,6 +190,7 @@ impl<'a, 'p> Builder<'a, 'p> {
                 self.old_style_params(node)?;
                 let outer = self.required(node, "declarator")?;
                 let mut declarator = self.declarator(outer)?;
+                self.old_style.clear();
                 // The pre-pass blanks the stars of a K&R definition.
                 let before = &self.source.as_bytes()[self.range(self.required(node, "type")?).1
                     as usize
@@ -223,7 +232,9 @@ impl<'a, 'p> Builder<'a, 'p> {
     }
 
     fn stmts(&mut self, nodes: &[Node<'_>]) -> Result<Vec<StmtRef>, ParseError> {
-        nodes.iter().map(|node| self.stmt(*node)).collect()
+        let item =
+            |&node| if self.is_deferred(node) { self.deferred(node) } else { self.stmt(node) };
+        nodes.iter().map(item).collect()
     }
 
     fn condition(&mut self, node: Node<'_>) -> Result<ExprRef, ParseError> {
@@ -236,7 +247,7 @@ impl<'a, 'p> Builder<'a, 'p> {
             "compound_statement" => Stmt::Block(self.stmts(&children(node))?),
             "expression_statement" => match node.first_named_child() {
                 Some(expr) => Stmt::Expr(self.expr(expr)?),
-                None => Stmt::Empty,
+                None => self.null_statement(node),
             },
             "declaration" => Stmt::Decl(self.declaration(node)?.into()),
             "type_definition" => Stmt::Decl(self.typedef(node)?.into()),
@@ -245,22 +256,33 @@ impl<'a, 'p> Builder<'a, 'p> {
                     .into(),
             ),
             "if_statement" => self.if_chain(node)?,
+            _ if self.is_selection_with_declaration(node) => {
+                self.selection_with_declaration(node)?
+            }
+            _ if self.is_deferred(node) => {
+                let construct = "'_Defer' as a branch, as a body or after a label";
+                return Err(ParseError::unsupported(
+                    range.0,
+                    construct,
+                    "put it directly into a block",
+                ));
+            }
             // A clause that belongs to no loop.
             "while_statement" if self.clause_at(node).is_some() => {
                 return self.stmt(self.required(node, "body")?);
             }
             "while_statement" => {
                 let cond = self.condition(node)?;
-                Stmt::While(cond, self.loop_body(node)?)
+                Stmt::While(cond, self.body(node)?)
             }
             "do_statement" => {
-                let body = self.loop_body(node)?;
+                let body = self.body(node)?;
                 Stmt::DoWhile(body, self.condition(node)?)
             }
             "for_statement" => self.for_statement(node)?,
             "switch_statement" => {
                 let value = self.condition(node)?;
-                Stmt::Switch(value, self.stmt(self.required(node, "body")?)?)
+                Stmt::Switch(value, self.body(node)?)
             }
             "case_statement" => {
                 let value = node.child_by_field("value");
@@ -271,15 +293,19 @@ impl<'a, 'p> Builder<'a, 'p> {
             "labeled_statement" => {
                 let label = self.label(self.required(node, "label")?);
                 match children(node).last() {
-                    Some(inner) => Stmt::Labeled(label, self.stmt(*inner)?),
+                    Some(inner) => Stmt::Labeled(label, self.named_statement(label.0, *inner)?),
                     None => return self.reject(node, "a label without a statement"),
                 }
             }
+            "goto_statement" if self.name(node) != "goto" => self.named_jump(node)?,
             "goto_statement" => Stmt::Goto(self.label(self.required(node, "label")?)),
-            "break_statement" => Stmt::Break,
-            "continue_statement" => Stmt::Continue,
+            "break_statement" => Stmt::Jump { jump: Jump::Break, skipped: 0, is_named: false },
+            "continue_statement" => {
+                Stmt::Jump { jump: Jump::Continue, skipped: 0, is_named: false }
+            }
             "return_statement" => {
                 let value = node.first_named_child().map(|value| self.expr(value)).transpose()?;
+                self.note_tail_call(node, value);
                 match value {
                     // The pre-pass rewrote `goto *p;` to `return p;`.
                     Some(value) if self.source_of(node).starts_with("goto") => {
@@ -328,7 +354,7 @@ impl<'a, 'p> Builder<'a, 'p> {
         };
         let cond = node.child_by_field("condition").map(|cond| self.expr(cond)).transpose()?;
         let step = node.child_by_field("update").map(|step| self.expr(step)).transpose()?;
-        let body = self.loop_body(node)?;
+        let body = self.body(node)?;
         Ok(Stmt::For { init, cond, step, body })
     }
 }

@@ -75,6 +75,7 @@ impl<'a> Builder<'a, '_> {
     }
 
     fn qualified(&self, spec: TypeSpec<'a>, node: Node<'_>) -> TypeSpec<'a> {
+        let spec = self.with_separated_modifiers(spec, node);
         let is_complex = qualifier_nodes(node)
             .any(|word| matches!(self.name(word), "_Complex" | "__complex__" | "__complex"));
         let spec = if is_complex {
@@ -145,6 +146,10 @@ impl<'a> Builder<'a, '_> {
                 own.extend(annotations::read(self.source, &[(start as usize, end as usize)]));
             }
         }
+        // Types, members and parameters have no symbols.
+        if !matches!(node.kind(), "declaration" | "function_definition") {
+            own.retain(|(_, link)| matches!(link, Annotation::Promise(_) | Annotation::Noreturn));
+        }
         let first = node.child_by_field("declarator").map_or(0, |first| self.range(first).0);
         let position = |at: u32| commas.partition_point(|comma| *comma < at);
         for (_, (name, _)) in declarators.into_iter().filter_map(Declarator::name) {
@@ -153,6 +158,7 @@ impl<'a> Builder<'a, '_> {
             {
                 self.attach(name, link);
             }
+            self.lift_promises(node, name);
         }
     }
 
@@ -242,7 +248,6 @@ impl<'a> Builder<'a, '_> {
 
     /// Collects the parameter declarations of a K&R definition.
     pub(super) fn old_style_params(&mut self, node: Node<'_>) -> Result<(), ParseError> {
-        self.old_style.clear();
         for child in children(node) {
             if child.kind() == "declaration" {
                 let Decl { spec, items, .. } = self.declaration(child)?;
@@ -291,6 +296,7 @@ impl<'a> Builder<'a, '_> {
         for declarator in node.children_by_field("declarator") {
             items.push((self.declarator(declarator)?, None, self.range(declarator)));
         }
+        self.annotate(node, items.iter().map(|(declarator, ..)| declarator));
         Ok(Decl { storage: Storage::Typedef, spec, items })
     }
 
@@ -444,6 +450,7 @@ impl<'a> Builder<'a, '_> {
                     }
                 }
             }
+            self.annotate(node, declarators.iter().map(|(declarator, _)| declarator));
             let mut attributes = vec![LayoutAttribute::default(); declarators.len().max(1)];
             for (at, found) in self.own(node, self.layout) {
                 // An attribute before the first declarator applies to all of them.
@@ -496,26 +503,34 @@ impl<'a> Builder<'a, '_> {
             "array_declarator" | "abstract_array_declarator" => {
                 let size = node.child_by_field("size").filter(|size| size.is_named());
                 let size = size.map(|size| self.expr(size)).transpose()?;
+                if node.children().any(|child| child.kind() == "static") {
+                    self.ast.static_lengths.extend(size);
+                }
                 Declarator::Array(inner(self)?, size)
             }
             "function_declarator" | "abstract_function_declarator" => {
                 let mut params = Vec::new();
                 let mut variadic = false;
-                for param in children(self.required(node, "parameters")?) {
+                let list = self.required(node, "parameters")?;
+                for param in children(list) {
                     match param.kind() {
                         "variadic_parameter" => variadic = true,
-                        "parameter_declaration" => {
+                        "parameter_declaration" if !self.is_old_style_name(param) => {
                             let (_, spec) = self.specifiers(param)?;
                             let declarator = match param.child_by_field("declarator") {
                                 Some(declarator) => self.declarator(declarator)?,
                                 None => Declarator::Abstract,
                             };
+                            self.annotate(param, [&declarator]);
                             params.push(Param { at: self.range(param).0, spec, declarator });
                         }
-                        "identifier" => params.push(self.old_style_param(param)?),
+                        "parameter_declaration" | "identifier" => {
+                            params.push(self.old_style_param(param)?)
+                        }
                         _ => return self.reject(param, "a parameter without a type"),
                     }
                 }
+                self.merge_forward_declarations(list, &mut params)?;
                 let declarator = Declarator::Function(inner(self)?, params, variadic);
                 self.function_contract(node, &declarator)?;
                 declarator

@@ -46,21 +46,4 @@ impl Scanner<'_> {
         self.at = at;
         true
     }
-
-    /// Whether the name that ends at `end` is declared as in `auto x = 1`.
-    pub(super) fn is_inferred(&self, end: usize) -> bool {
-        let words: [&[u8]; 7] =
-            [b"auto", b"const", b"volatile", b"static", b"register", b"constexpr", b"thread_local"];
-        let mut has_auto = false;
-        for token in [self.previous, self.before[0], self.before[1]] {
-            match token {
-                Token::Word(..) if self.is_word(token, &words) => {
-                    has_auto |= self.is_word(token, &[b"auto"]);
-                }
-                Token::Word(..) => return false,
-                Token::Start | Token::Other(..) => break,
-            }
-        }
-        has_auto && self.src.get(self.next_token(end)) == Some(&b'=')
-    }
 }

@@ -7,11 +7,6 @@ use crate::text::without_comments;
 
 use super::{BracketContext, OpenBracket, Scanner, Token, is_word};
 
-const TYPE_KEYWORDS: [&str; 13] = [
-    "void", "char", "short", "int", "long", "float", "double", "signed", "unsigned", "const",
-    "struct", "union", "enum",
-];
-
 impl Scanner<'_> {
     pub(super) fn digraph_or_punctuation(&mut self, byte: u8) -> Result<(), ParseError> {
         let meaning = match &[byte, self.peek(1)] {
@@ -57,15 +52,20 @@ impl Scanner<'_> {
             found.other |= list == start && matches!(self.previous, Token::Other(b'}', _));
             if let Some(operand) = &mut found.operand {
                 *operand += Self::offset(list);
-                let name = *operand as usize;
-                let open = name + self.word_at(name).len();
-                self.typeofs.extend(self.group(open)?.map(|close| (name, open, close)));
+                self.parse_operand(*operand as usize)?;
             }
             self.layout_attributes.push((Self::offset(start), found));
         }
         self.blank(start, end);
         self.attributes.push((start, end));
         self.at = end;
+        Ok(())
+    }
+
+    /// Has the operand of the attribute at the offset `name` parsed like an operand of `typeof`.
+    pub(super) fn parse_operand(&mut self, name: usize) -> Result<(), ParseError> {
+        let open = name + self.word_at(name).len();
+        self.typeofs.extend(self.group(open)?.map(|close| (name, open, close)));
         Ok(())
     }
 
@@ -89,7 +89,7 @@ impl Scanner<'_> {
         self.typedef_at = Some(self.open.len());
         let first = Self::offset(self.declaration);
         if !self.starts_declaration() && self.edits.replace(first, first, "typedef ") {
-            self.blank(start, end);
+            self.edits.replace(Self::offset(start), Self::offset(end), "");
         }
     }
 
@@ -107,6 +107,9 @@ impl Scanner<'_> {
                 self.edits.replace(at, at, ";");
             }
             BracketContext::Body if assigns => self.parenthesise(open.preceding),
+            BracketContext::Other if self.is_obsolete_designator(open) => {
+                self.edits.replace(at, at + 1, "]=");
+            }
             BracketContext::Other if assigns => {
                 if let Some(before) =
                     self.base[..open.at].trim_ascii_end().strip_suffix(b"_Generic")
@@ -120,6 +123,14 @@ impl Scanner<'_> {
         (self.declaration, self.closed) = (open.declaration, Some(open));
     }
 
+    /// Whether the cursor ends the `[1]` of GNU's `{[1] 2}`, which has no `=`.
+    fn is_obsolete_designator(&self, open: OpenBracket) -> bool {
+        self.src[self.at] == b']'
+            && self.open.last().is_some_and(|outer| outer.bracket == b'{')
+            && matches!(self.base[..open.at].trim_ascii_end().last(), Some(b'{' | b','))
+            && !matches!(self.src.get(self.next_token(self.at + 1)), Some(b'=' | b'[' | b'.'))
+    }
+
     /// Wraps the text from `start` through the cursor. The grammar assigns to a compound literal or a
     /// generic selection only in parentheses.
     fn parenthesise(&mut self, start: usize) {
@@ -128,45 +139,28 @@ impl Scanner<'_> {
         self.edits.replace(end, end, ")");
     }
 
-    /// At a semicolon, blanks an empty member or the useless specifier of `static struct s {..};`.
+    /// At a semicolon, blanks an empty member.
     pub(super) fn end_of_declaration(&mut self) {
-        if self.open.last().is_some_and(|open| open.what == BracketContext::Record) {
-            if matches!(self.previous, Token::Other(b';' | b'{', _)) {
-                self.blank(self.at, self.at + 1);
-            }
-        } else if self.follows_record()
-            && let word @ (b"static" | b"extern" | b"const" | b"volatile") =
-                self.word_at(self.declaration)
+        if self.open.last().is_some_and(|open| open.what == BracketContext::Record)
+            && matches!(self.previous, Token::Other(b';' | b'{', _))
         {
-            let end = self.declaration + word.len();
-            self.blank(self.declaration, end);
+            self.blank(self.at, self.at + 1);
         }
-    }
-
-    /// Whether the word at `start..end` is followed by a parameter list, and so cannot be a type.
-    pub(super) fn has_prototype(&self, start: usize, end: usize) -> bool {
-        let Some(list) = self.src[end..].trim_ascii_start().strip_prefix(b"(") else {
-            return false;
-        };
-        let list = list.trim_ascii_start();
-        let is_keyword = |at| TYPE_KEYWORDS.iter().any(|word| word.as_bytes() == self.word_at(at));
-        !is_keyword(start) && (list.starts_with(b")") || is_keyword(self.src.len() - list.len()))
     }
 
     /// Blanks the stars of `char *f(a) int a; {..}`: the grammar lacks K&R definitions that return
     /// pointers. `syntax` reads them from the source.
     pub(super) fn old_style_result(&mut self, start: usize, end: usize) -> Result<(), ParseError> {
         let Some(close) = self.group(end)? else { return Ok(()) };
-        let next = self.word_at(self.src.len() - self.src[close..].trim_ascii_start().len());
-        if next == b"register"
-            || self.typedefs.contains(next)
-            || TYPE_KEYWORDS.iter().any(|word| word.as_bytes() == next)
-        {
-            let stars = self.src[..start]
-                .iter()
-                .rev()
-                .take_while(|byte| **byte == b'*' || byte.is_ascii_whitespace());
-            self.blank(start - stars.count(), start);
+        let next = self.word_at(self.next_token(close));
+        // Attributes, assembler labels and clauses may follow a prototype.
+        let is_specifier = !next.is_empty() && !next.starts_with(b"__") && next != b"asm";
+        if is_specifier || self.typedefs.contains(next) {
+            let is_in_gap =
+                |at: &usize| self.src[*at] == b'*' || self.src[*at].is_ascii_whitespace();
+            for star in (0..start).rev().take_while(is_in_gap).filter(|&at| self.src[at] == b'*') {
+                self.edits.replace(Self::offset(star), Self::offset(star + 1), " ");
+            }
         }
         Ok(())
     }

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Rewrites triggered by keywords and identifiers: GNU extensions, builtins and implicit `int`.
+//! Rewrites triggered by keywords and identifiers: GNU extensions, builtins and new statements.
 
 use crate::contracts::ClauseKind;
 use crate::error::ParseError;
+use crate::text::continues_identifier;
 
-use super::{BracketContext, Scanner, Token, is_word, switches};
+use super::{Scanner, Token, is_word, switches};
 
 /// The length of the comment with which a text starts.
 fn comment_length(text: &[u8]) -> Option<usize> {
@@ -67,7 +68,10 @@ impl Scanner<'_> {
 
     pub(super) fn word(&mut self) -> Result<(), ParseError> {
         let start = self.at;
-        while is_word(self.peek(0)) {
+        while continues_identifier(&self.src[self.at..]) {
+            if self.peek(0) == b'\\' {
+                self.base[self.at] = b'_';
+            }
             self.at += 1;
         }
         let end = self.at;
@@ -117,7 +121,7 @@ impl Scanner<'_> {
                 self.push(Token::Other(b'*', start));
                 return Ok(());
             }
-            b"_Noreturn" => {
+            b"_Noreturn" | b"_Nonnull" | b"_Nullable" | b"_Null_unspecified" => {
                 self.blank(start, end);
                 self.attributes.push((start, end));
                 return Ok(());
@@ -137,6 +141,16 @@ impl Scanner<'_> {
                 return self.clause(kind, start, end);
             }
             b"goto" => self.computed_goto(start, end),
+            b"break" | b"continue" if !self.word_at(self.next_token(end)).is_empty() => {
+                self.overwrite(start, end, b"goto")
+            }
+            b"_Defer" => {
+                _ = self.edits.replace(Self::offset(start), Self::offset(end), "while (0)")
+            }
+            b"inline" | b"__inline" | b"__inline__" if self.follows_asm() => {
+                self.blank(start, end);
+                return Ok(());
+            }
             b"__label__" => return self.local_labels(start, end),
             b"typedef" => self.typedef(start, end),
             // Without a declarator, the specifier `_Atomic(T)` means the same as the qualifier.
@@ -181,13 +195,6 @@ impl Scanner<'_> {
             _ if self.open.is_empty() && matches!(self.previous, Token::Other(b'*', _)) => {
                 self.old_style_result(start, end)?
             }
-            _ if (self.previous == Token::Start && self.is_function_without_type(end)?)
-                || self.is_inferred(end)
-                || self.lacks_type(start, end)? =>
-            {
-                let at = Self::offset(start);
-                self.edits.replace(at, at, "int ");
-            }
             _ => {}
         }
         self.push(Token::Word(start, end));
@@ -211,46 +218,6 @@ impl Scanner<'_> {
             self.blank(close - 1, close);
         }
         Ok(plain)
-    }
-
-    /// Detects implicit `int` after a storage class or qualifier: `static x = 1;`.
-    fn lacks_type(&self, start: usize, end: usize) -> Result<bool, ParseError> {
-        let words: [&[u8]; 7] =
-            [b"static", b"const", b"volatile", b"extern", b"register", b"auto", b"inline"];
-        let within = self.open.last().is_none_or(|open| open.what == BracketContext::Body);
-        let name = &self.src[start..end];
-        if !within
-            || !self.is_word(self.previous, &words)
-            || words.contains(&name)
-            || self.typedefs.contains(name)
-        {
-            return Ok(false);
-        }
-        // At most two words, at the start of the declaration.
-        let first =
-            if self.is_word(self.before[0], &words) { self.before[1] } else { self.before[0] };
-        let after_parameters = matches!(first, Token::Other(b')', _)) && self.open.is_empty();
-        if !after_parameters && !matches!(first, Token::Start | Token::Other(b';' | b'{', _)) {
-            return Ok(false);
-        }
-        let next = self.src[end..].iter().find(|byte| !byte.is_ascii_whitespace());
-        Ok(match next {
-            Some(b'=' | b';' | b',' | b'[') => true,
-            Some(b'(') => self.has_prototype(start, end) || self.is_function_without_type(end)?,
-            _ => false,
-        })
-    }
-
-    /// Whether a file-scope name starts a function definition with implicit `int`.
-    fn is_function_without_type(&self, end: usize) -> Result<bool, ParseError> {
-        let next = self.src[end..].iter().find(|byte| !byte.is_ascii_whitespace());
-        if !self.open.is_empty() || next != Some(&b'(') {
-            return Ok(false);
-        }
-        let Some(close) = self.group(end)? else { return Ok(false) };
-        let mut next = self.src[close..].iter().skip_while(|byte| byte.is_ascii_whitespace());
-        // The body or a K&R parameter declaration must follow.
-        Ok(next.next().is_some_and(|byte| *byte == b'{' || (is_word(*byte) && *byte != b'_')))
     }
 
     /// Wraps the type arguments of a builtin in `sizeof`.
@@ -291,10 +258,18 @@ impl Scanner<'_> {
         Ok(self.src[end + comma..close].iter().any(|byte| matches!(byte, b'.' | b'[')))
     }
 
+    /// Whether the cursor is among the qualifiers of an `asm` statement.
+    fn follows_asm(&self) -> bool {
+        let keywords: [&[u8]; 3] = [b"asm", b"__asm", b"__asm__"];
+        [self.previous, self.before[0]].into_iter().any(|token| self.is_word(token, &keywords))
+    }
+
     /// Whether an `asm` here is the label of a declaration and not a statement.
     fn is_asm_label(&self) -> bool {
         match self.previous {
-            Token::Word(start, end) => !matches!(&self.src[start..end], b"else" | b"do"),
+            Token::Word(start, end) => {
+                !matches!(&self.src[start..end], b"else" | b"do" | b"_Defer")
+            }
             Token::Other(b')', _) => self.open.iter().all(|open| open.bracket != b'{'),
             Token::Other(b']', _) => true,
             Token::Other(..) | Token::Start => false,

@@ -110,6 +110,7 @@ impl Reader<'_> {
                 let end = self.skip_space(self.brackets(end + "while".len())?);
                 (self.base.get(end) == Some(&b';')).then_some(end + 1)
             }
+            b"_Defer" => next(after),
             b"case" => next(self.label(after)?),
             b"" => self.skip_past(at, b';'),
             _ => {

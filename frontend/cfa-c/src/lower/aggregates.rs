@@ -66,6 +66,7 @@ impl Lower<'_> {
             (Val::Opaque(_, why), _) => self.unsupported(&*why, range),
             _ => self.unsupported("return of a structure of this type", range),
         }
+        self.check_may_return(range);
         self.jump(self.cx.exit, range);
     }
 

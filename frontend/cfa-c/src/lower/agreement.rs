@@ -3,6 +3,7 @@
 //! 6.5.2.2). No compiler does so across translation units or through pointers.
 
 use c_sema::compatibility::{Agreement, CallSite, disagree};
+use cfa::objects::Check;
 use cfa::{Fault, FuncId, Operands};
 
 use crate::ast::{ExprRef, Range};
@@ -13,7 +14,7 @@ use super::{Binding, Lower, Val};
 
 impl<'a> Lower<'a> {
     /// Compares a call through the type `ty` with the callee.
-    pub(super) fn agreement(
+    fn agreement(
         &self,
         func: FuncId,
         ty: &FunctionType,
@@ -29,6 +30,50 @@ impl<'a> Lower<'a> {
             self.records,
             self.machine,
         )
+    }
+
+    /// The same for a call through a pointer. It is [`Agreement::Incompatible`] if the call is not to be
+    /// followed into `func`.
+    ///
+    /// The ABI would deliver the values of a call to many functions of other types. So only those are
+    /// followed whose addresses the program converts to `ty` and, in its own code, those that lack a prototype.
+    pub(super) fn agreement_through_pointer(
+        &self,
+        func: FuncId,
+        ty: &FunctionType,
+        values: &[Val],
+        uses_result: bool,
+    ) -> Agreement {
+        if self.function_casts.has(&self.funcs[func.index()].name, ty, self.records) {
+            // The caller then takes whatever is in the register for the result.
+            let lacks_result = self.signatures[func.index()].ret == Type::Void
+                && ty.ret.storage(self.machine).is_some()
+                && !ty.ret.is_float();
+            return self.agreement(func, ty, values, uses_result && !lacks_result);
+        }
+        let agreement = self.agreement(func, ty, values, uses_result);
+        let lacks_prototype = ty.unspecified || self.declared.old_style.contains(&func);
+        let worst = if lacks_prototype && self.file < self.library
+            || !self.checks.has(Fault::IncompatibleCall)
+        {
+            Agreement::Passable
+        } else {
+            Agreement::Compatible
+        };
+        if agreement <= worst { agreement } else { Agreement::Incompatible }
+    }
+
+    /// Reports a call that disagrees with its callee. Executions go on if the ABI makes the call harmless.
+    pub(super) fn check_agreement(&mut self, agreement: Agreement, range: Range) {
+        let fault = Fault::IncompatibleCall;
+        if agreement != Agreement::Compatible && self.checks.has(fault) {
+            let (span, cond) = (self.span(range), self.exprs.truth_const(true));
+            let is_fatal = agreement == Agreement::Incompatible;
+            self.check(
+                Check::Guard { fault, span, cond, operands: Operands::None, is_fatal },
+                range,
+            );
+        }
     }
 
     /// Lowers a call by name of a function that the program defines.
@@ -58,15 +103,15 @@ impl<'a> Lower<'a> {
             compared.ret = callee.ret;
         }
         let agreement = self.agreement(func, &compared, &values, uses_result);
-        if agreement != Agreement::Compatible && !is_tolerated {
-            let always = self.exprs.truth_const(true);
-            self.guard(Fault::IncompatibleCall, always, Operands::None, range);
+        if !is_tolerated {
+            self.check_agreement(agreement, range);
         }
         if agreement == Agreement::Incompatible {
             let construct =
                 format!("call of '{name}' that disagrees with the type of its definition");
             return self.unsupported_value(construct, range);
         }
+        self.check_call_of_body(func, call, &values);
         let result = self.call_values(func, values, range);
         // The caller reads the result with the type that it has declared.
         let is_scalar = ty.ret.storage(self.machine).is_some() || ty.ret.is_multiword();

@@ -3,6 +3,8 @@
 
 use crate::ast::{Expr, ExprRef, Query, Range};
 use crate::types::Type;
+use c_sema::model::TypeSite;
+use c_sema::object_sizes::{ObjectSize, object_size};
 use c_sema::overloads::{best_overloads, type_generic};
 use itertools::Itertools;
 
@@ -14,6 +16,19 @@ impl<'a> Lower<'a> {
         let (unit, range) = (self.unit(), self.expr_range(at));
         let Expr::Ident(name) = *self.ast().expr(callee) else { return None };
         Some(match name.strip_prefix("__builtin_")? {
+            "assume"
+                if let Expr::Call(_, args) = self.ast().expr(at)
+                    && let [condition] = args[..] =>
+            {
+                self.check_assumption(condition, range);
+                Val::Void
+            }
+            "counted_by_ref"
+                if let Expr::Call(_, args) = self.ast().expr(at)
+                    && let [member] = args[..] =>
+            {
+                self.counter_address(member, range)
+            }
             "choose_expr" if unit.chosen(at) != at => self.value(unit.chosen(at)),
             "choose_expr" | "constant_p" | "types_compatible_p" | "classify_type" => {
                 self.known_constant(at, || format!("call of '{name}'"))
@@ -21,14 +36,29 @@ impl<'a> Lower<'a> {
             _ if self.before_start && unit.constant_value(at).is_some() => {
                 self.known_constant(at, String::new)
             }
-            // The result depends on the optimisation level.
             "object_size" | "dynamic_object_size"
                 if self.symbols.definition(self.file, name).is_none() =>
             {
-                self.unmodelled(name, &Type::Int(self.machine.size_type()), range)
+                self.object_size(at, name, range)
             }
             _ => return None,
         })
+    }
+
+    /// The call `at` of `__builtin_object_size` or its dynamic variant.
+    fn object_size(&mut self, at: ExprRef, name: &str, range: Range) -> Val {
+        let word = self.machine.size_type();
+        let least = match object_size(self.unit(), at) {
+            Some(ObjectSize::Exactly(bytes)) => {
+                return self.constant(bytes.into(), Type::Int(word));
+            }
+            Some(ObjectSize::AtLeast(bytes)) => self.exprs.constant(word, bytes.into()),
+            None => return self.unmodelled(name, &Type::Int(word), range),
+        };
+        let any = self.unmodelled(name, &Type::Int(word), range);
+        let any = self.promoted(any, range);
+        let is_too_small = self.exprs.cmp(cfa::CmpOp::Lt, any, least);
+        Val::Int(self.exprs.ite(is_too_small, least, any), Type::Int(word))
     }
 
     /// The value of an integer constant expression, or else the described unsupported construct.
@@ -42,11 +72,13 @@ impl<'a> Lower<'a> {
 
     /// `_Countof`, `_Maxof` or `_Minof`.
     pub(super) fn query_type(&mut self, at: ExprRef, query: Query) -> Val {
-        let ty = self.written_type(at);
-        if let (Query::Count, Type::Vla(_, length)) = (query, &ty)
-            && let Some(&length) = self.cx.lengths.get(length)
-        {
-            return Val::Int(length, Type::Int(self.machine.size_type()));
+        let ty = &self.unit().written_type(at).expect("the model covers all expressions").ty;
+        // The operand is evaluated only if its outermost length is variable.
+        if let (Query::Count, Type::Vla(_, length)) = (query, ty) {
+            self.evaluate_type(TypeSite::TypeName(at));
+            if let Some(&length) = self.cx.lengths.get(length) {
+                return Val::Int(length, Type::Int(self.machine.size_type()));
+            }
         }
         self.known_constant(at, || format!("_{query:?}of of a {}", ty.describe()))
     }

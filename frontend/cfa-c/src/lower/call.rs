@@ -89,7 +89,10 @@ impl<'a> Lower<'a> {
         let begin = self.begin();
         match self.value(callee) {
             Val::Int(pointer, Type::Pointer(inner)) => match &*inner {
-                Type::Function(ty) => self.call_pointer(begin, pointer, ty, args, usage, range),
+                Type::Function(ty) => {
+                    let call = Call { name: "", func: None, args, evaluated: None, usage, range };
+                    self.call_pointer(begin, callee, pointer, ty, &call)
+                }
                 _ => self.unsupported_value("call of a non-function", range),
             },
             _ => {
@@ -100,16 +103,16 @@ impl<'a> Lower<'a> {
     }
 
     /// Lowers an indirect call to a case split over the candidate callees. Evaluation of the
-    /// pointer started at `begin`.
+    /// pointer, the value of `expr`, started at `begin`.
     fn call_pointer(
         &mut self,
         begin: OperandStart,
+        expr: ExprRef,
         pointer: ExprId,
         ty: &FunctionType,
-        args: &'a [ExprRef],
-        usage: Usage,
-        range: Range,
+        call: &Call<'_, 'a>,
     ) -> Val {
+        let Call { args, usage, range, .. } = *call;
         let pointer = match self.exprs.is_constant(pointer) {
             true => pointer,
             false => self.saved_as(pointer, &Type::Pointer(Type::Void.into()), range),
@@ -121,6 +124,7 @@ impl<'a> Lower<'a> {
         let values = self.arguments(args, &ty.params, range);
         let between = OperandBoundary { node, right: middle..self.graph.edges.len(), saves: 0..0 };
         self.unsequenced(begin, (&[callee], &values), between, range);
+        self.check_call_of_pointer(expr, ty, call, &values);
         let result = match &ty.ret {
             Type::Record(_) => Some(self.value_place(&ty.ret, range)),
             ret if ret.is_multiword() => Some(self.temporary_place(ret)),
@@ -141,29 +145,40 @@ impl<'a> Lower<'a> {
             if is_null || !self.preanalysis.is_function_callable(name) {
                 continue;
             }
-            let agreement = self.agreement(func, ty, &values, usage != Usage::Discarded);
+            let agreement =
+                self.agreement_through_pointer(func, ty, &values, usage != Usage::Discarded);
             if agreement == Agreement::Incompatible && !is_checked {
                 continue;
             }
             let addr = self.function_address(func);
             let cond = self.exprs.cmp(CmpOp::Eq, pointer, addr);
-            if agreement != Agreement::Compatible && is_checked {
+            if agreement == Agreement::Incompatible {
                 mismatches.push(cond);
                 continue;
             }
-            candidates.push((cond, self.funcs[at].name.clone(), Some(func)));
+            candidates.push((cond, self.funcs[at].name.clone(), Some(func), agreement));
         }
         for address in self.fixed_code.callees(ty, self.options) {
             let name = format!("(code at {address:#x})").into();
-            candidates.push((self.exprs.equals(pointer, address), name, None));
+            candidates.push((
+                self.exprs.equals(pointer, address),
+                name,
+                None,
+                Agreement::Compatible,
+            ));
         }
         candidates.retain(|&(cond, ..)| self.exprs.as_const(cond) != Some(0));
-        for (cond, name, func) in candidates {
+        for (cond, name, func, agreement) in candidates {
             let (yes, no) = (self.fresh(), self.fresh());
             self.assume(cond, yes, no, range);
             self.cur = yes;
             let call = Call { name: &name, func, args, evaluated: Some(&values), usage, range };
-            let value = self.call_candidate(&call);
+            self.check_agreement(agreement, range);
+            let mut value = self.call_candidate(&call);
+            let is_read = usage != Usage::Discarded && ty.ret.storage(self.machine).is_some();
+            if is_read && matches!(value, Val::Void) {
+                value = self.unmodelled(&name, &ty.ret, range);
+            }
             self.after_library_call(&call);
             match (value, &result) {
                 (Val::Aggregate(from, _), Some(place)) => self.copy(place, &from, &ty.ret, range),
@@ -183,8 +198,7 @@ impl<'a> Lower<'a> {
         }
         if self.calls_foreign_pointers() {
             self.foreign_call(result.as_ref(), &ty.ret, range);
-            let call = Call { name: "", func: None, args, evaluated: None, usage, range };
-            self.after_library_call(&call);
+            self.after_library_call(call);
         } else {
             self.refuse_callee(&values, range);
         }
@@ -279,6 +293,7 @@ impl<'a> Lower<'a> {
 
     /// Records a call site and returns its node.
     pub(super) fn call_site(&mut self, name: &str, range: Range) -> NodeId {
+        self.leave_before_call(range);
         let node = self.graph.node(self.cx.func, true);
         self.flow_to(node, range);
         let span = self.span(range);
@@ -295,6 +310,7 @@ impl<'a> Lower<'a> {
         }
         let params = self.signatures[func.index()].params.clone();
         let values = self.values(call, &params);
+        self.check_call_of_body(func, call, &values);
         self.call_values(func, values, call.range)
     }
 
@@ -445,8 +461,11 @@ impl<'a> Lower<'a> {
             Expr::Ident(name) => name.starts_with("__") && self.unit().resolve(*arg).is_none(),
             _ => false,
         };
+        let promises = func.and_then(|func| self.promises.get(&func)).cloned();
+        let promises = promises.filter(|_| self.is_only_declared(name));
+        let has_clauses = promises.as_ref().is_some_and(|it| !it.clauses.is_empty());
         let texts: Vec<bool> = (args.iter().enumerate())
-            .map(|(at, arg)| is_text(arg) && !self.needs_literal(name, at))
+            .map(|(at, arg)| is_text(arg) && !has_clauses && !self.needs_literal(name, at))
             .collect();
         let has_condition = AssertionFunction::named(name) == Some(AssertionFunction::Conditional);
         let values = self.values_except(call, |at| texts[at] && !(has_condition && at == 0));
@@ -455,6 +474,9 @@ impl<'a> Lower<'a> {
         }
         self.call_site(name, range);
         if self.links.is_noreturn(name) {
+            if let Some(promises) = promises {
+                self.check_arguments(call, &promises, &values);
+            }
             if name == "__builtin_unreachable" {
                 let always = self.exprs.truth_const(true);
                 self.guard(Fault::UnreachableReached, always, Operands::None, range);

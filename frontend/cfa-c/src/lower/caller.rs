@@ -30,7 +30,7 @@ impl<'a> Lower<'a> {
             is_indirect: call.evaluated.is_some(),
             usage: call.usage,
             characters_restricted: self.libc.characters_restricted,
-            program: self.libc.program,
+            program: self.libc.program.clone(),
             model: (self.file >= self.library).then(|| self.cx.name.clone()),
             specifications: self.libc.specifications.clone(),
         };
@@ -52,6 +52,7 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
         fn any_value(origin: HavocOrigin, ty: &Type) -> Val = any_value;
         fn static_object(name: &str, layout: (u64, u64)) -> ExprId = static_object;
         fn call_function(func: FuncId, values: Vec<Val>) -> Val = call_values;
+        fn read_global(name: &str) -> Option<Val> = read_global;
         fn write_global(name: &str, value: Option<Val>) = write_global;
         fn end_process(name: &str) = end_process;
         fn refuse_call(call: cfa::Construct, values: &[Val]) = refuse_call;
@@ -66,6 +67,11 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
         }
     }
 
+    fn system_header(&self) -> Option<&str> {
+        let span = self.lower.funcs[self.syntax.func?.index()].span;
+        c_sema::symbols::system_header_at(&self.lower.sources[span.file as usize].text, span.start)
+    }
+
     fn is_named(&self, ty: &Type, name: &str) -> bool {
         self.lower.model.names_record(name, ty)
     }
@@ -76,6 +82,18 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
 
     fn has_label(&self, function: &str, label: &str) -> bool {
         (0..self.lower.library).any(|file| self.lower.symbols.label(file, function) == Some(label))
+    }
+
+    fn uses_only_variants(&self, families: &[&str], variant: &str) -> bool {
+        let lower = &*self.lower;
+        lower.asts[..lower.library].iter().enumerate().all(|(file, ast)| {
+            ast.exprs.iter().all(|(expr, _)| {
+                let crate::ast::Expr::Ident(name) = *expr else { return true };
+                let plain = cfa::plain_name(name).trim_start_matches('_');
+                !families.iter().any(|family| plain.starts_with(family))
+                    || lower.symbols.label(file, name).unwrap_or(name).starts_with(variant)
+            })
+        })
     }
 
     fn taken_functions(&self) -> Vec<FuncId> {

@@ -54,6 +54,10 @@ pub(super) struct Cx<'a> {
     /// The hidden parameter for a large result.
     pub(super) ret_address: Option<VarId>,
     pub(super) exit: NodeId,
+    /// The arguments as they were at the entry, if the size of the result is checked.
+    pub(super) saved_arguments: Vec<super::Val>,
+    /// The last call so far that has the attribute `musttail`.
+    pub(super) tail_call: Option<Range>,
     /// The open blocks: the whole definition, its body, and those within that.
     pub(super) blocks: Vec<Block>,
     /// The values of the lengths of variable-length arrays. Each reads a variable that is written
@@ -92,6 +96,8 @@ impl Cx<'_> {
             arguments: None,
             ret_address: None,
             exit,
+            saved_arguments: Vec::new(),
+            tail_call: None,
             blocks: Vec::new(),
             lengths: FxHashMap::default(),
             labels: FxHashMap::default(),

@@ -144,7 +144,8 @@ impl<'a> Lower<'a> {
             }
             ("client", []) => {
                 self.unsupported("code that calls the library", range);
-                self.annotations.callbacks.client = Some(self.marker(range));
+                let edge = self.marker(range);
+                self.annotations.callbacks.clients.push(edge);
             }
             ("assume_contract", &[function, contract]) => {
                 self.rely_on(Assumption::Contract([text(function)?, text(contract)?]), range);

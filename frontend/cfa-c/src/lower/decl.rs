@@ -10,7 +10,7 @@ use crate::ast::{Decl, Expr, ExprRef, Range, Storage};
 use crate::layout::size_align;
 use crate::types::Type;
 
-use super::lvalue::{Place, Slot};
+use super::lvalue::{Lvalue, Place, Slot};
 use super::{Binding, Init, Lower, Rank, Val};
 
 impl<'a> Lower<'a> {
@@ -231,6 +231,36 @@ impl<'a> Lower<'a> {
         self.set_role(&binding, cfa::Role::StaticLocal);
         self.bind(id, binding.clone(), name_range.1);
         self.static_init(declaration, &binding, false, range);
+    }
+
+    /// The compound literal `at` in a function, which has the specifier `static` (C23 6.5.3.6).
+    pub(super) fn static_literal(&mut self, at: ExprRef, init: ExprRef, range: Range) -> Lvalue {
+        self.evaluate_type(TypeSite::TypeName(at));
+        let ty = self.unit().type_of(at);
+        let more = flexible_room(self.unit(), &ty, Some(init));
+        let binding = self.static_binding("(literal)", "literal", ty.clone(), true, more, None);
+        let Binding::Place(place @ Place::Memory(address), _) = &binding else {
+            return Lvalue::new(Place::Unmodelled("compound literal".into()), ty);
+        };
+        self.set_role(&binding, cfa::Role::StaticLocal);
+        let is_constant = self.unit().qualification(at).top().constant;
+        if is_constant {
+            self.note_literal(*address, None);
+            if self.checks.has(cfa::Fault::WriteToConstant)
+                && let Some(object) = self.object_of(&binding)
+            {
+                object.constant = true;
+            }
+        }
+        let ops = self.captured(|lower| {
+            if lower.options.nondet_static && !is_constant {
+                lower.normalise_booleans(place, &ty, range);
+            } else {
+                lower.initialise(place, &ty, init, true, range);
+            }
+        });
+        self.inits.push(Init { ops, rank: Rank::Explicit, span: self.span(range) });
+        Lvalue::new(place.clone(), ty)
     }
 
     fn local(&mut self, id: DeclarationId, range: Range) {

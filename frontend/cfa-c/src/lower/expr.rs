@@ -82,7 +82,7 @@ impl<'a> Lower<'a> {
             Expr::SizeofValue(arg) => {
                 let ty = self.unit().sized_type(*arg);
                 // An operand of variable-length array type is evaluated (C11 6.5.3.4).
-                if matches!(ty, Type::Vla(..)) {
+                if ty.has_variable_size() {
                     self.lvalue(*arg);
                 }
                 if matches!(ty, Type::Unknown(_)) {
@@ -215,8 +215,10 @@ impl<'a> Lower<'a> {
         let cfa::ir::ExprKind::Var(temporary) = self.exprs.get(value).kind else { return None };
         let last = self.graph.edges.last().filter(|edge| edge.dst == self.cur)?;
         let target = match &last.op {
-            // The address of a local is used again.
-            Op::Alloc { .. } if self.annotations.scopes.locals.contains_key(&value) => return None,
+            // The end of an object on the stack names the temporary again.
+            Op::Alloc { kind: cfa::AllocKind::Stack | cfa::AllocKind::VariableLength, .. } => {
+                return None;
+            }
             Op::Havoc { var, .. } | Op::Load { var, .. } | Op::Alloc { var, .. } => *var,
             Op::Call { result: Some(result), .. } => *result,
             _ => return None,

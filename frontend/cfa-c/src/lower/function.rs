@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use crate::ast::{Param, Range};
+use crate::ast::{Param, Range, Unparsed};
 use crate::error::ParseError;
 use crate::layout::{leaves, split};
 use crate::types::{FunctionType, Type};
@@ -137,12 +137,15 @@ impl<'a> Lower<'a> {
                 self.parameter(id, slots, range);
             }
         }
+        self.save_arguments((pending.range.0, pending.range.0));
         if is_main {
             self.run_hooks(false, (pending.range.0, pending.range.0));
         }
         self.stmt(pending.body)?;
         self.cx.blocks.pop();
         let end = (pending.range.1.saturating_sub(1), pending.range.1);
+        self.check_may_return(end);
+        self.shorten_lifetimes();
         let op = match self.cx.ret_var {
             // C11 5.1.2.2.3: reaching the end of main returns 0.
             Some(var) if is_main => {
@@ -159,6 +162,25 @@ impl<'a> Lower<'a> {
             self.end_of_main(body.exit, end);
         }
         Ok(())
+    }
+
+    /// A body that cannot be parsed may do anything. Like the client of a library, it may call each
+    /// function that has external linkage or whose address is taken, and it takes those that it names.
+    pub(super) fn unparsed_body(&mut self, body: &Unparsed, range: Range) {
+        for &word in &body.words {
+            if let Some(&Binding::Func(func)) = self.binding(word) {
+                self.function_address(func);
+            }
+        }
+        let what = format!(
+            "the body of '{}', which cannot be parsed ({})",
+            self.cx.name, body.error.construct
+        );
+        self.expose_destructors();
+        self.unsupported(cfa::Construct::from(what).interfering(), range);
+        let edge = self.marker(range);
+        self.annotations.callbacks.clients.push(edge);
+        self.may_end_process("the call", range);
     }
 
     /// Binds a parameter, copying it to memory if it needs an address.

@@ -71,6 +71,12 @@ impl Lower<'_> {
         (self.inits[at].rank == Rank::Declared).then_some((lvalue, at))
     }
 
+    /// See [`c_libc::Caller::read_global`].
+    pub(super) fn read_global(&mut self, name: &str, range: Range) -> Option<Val> {
+        let (lvalue, _) = self.imported_global(name)?;
+        Some(self.rvalue(lvalue, range))
+    }
+
     /// Writes a value, or else an unmodelled one, to a global variable of the library or to
     /// `errno`.
     pub(super) fn write_global(&mut self, name: &str, value: Option<Val>, range: Range) {

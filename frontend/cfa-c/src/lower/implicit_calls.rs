@@ -1,20 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The GNU attributes that call functions: `cleanup`, `constructor` and `destructor`.
+//! Code that runs without a call: `_Defer`, and the attributes `cleanup`, `constructor` and `destructor`.
 
 use c_sema::model::Declaration;
 use c_sema::preanalysis::has_label;
 
-use crate::ast::{ExprRef, Range, Stmt};
+use crate::ast::{ExprRef, Jump, Range, Stmt, StmtRef};
 
 use super::assumptions::Assumption;
 use super::{Binding, Lower, Val};
 use crate::types::Type;
 
-/// A variable in scope that has a cleanup function.
+/// What runs at the exits of a scope.
+#[derive(Clone, Copy)]
+enum Action {
+    /// The call of a cleanup function.
+    Call(ExprRef),
+    Deferred(StmtRef),
+}
+
+/// A variable in scope that has a cleanup function, or a pending `_Defer`.
 #[derive(Clone, Copy)]
 pub(super) struct Cleanup {
-    call: ExprRef,
-    /// The scope of the variable.
+    action: Action,
+    /// The rest of the block.
     visible: Range,
     /// The numbers of scopes and of targets of `break` and `continue` around the declaration.
     scopes: usize,
@@ -26,9 +34,20 @@ impl<'a> Lower<'a> {
     /// Registers the cleanup function, if any, of a local.
     pub(super) fn register_cleanup(&mut self, &Declaration { at, scope, .. }: &Declaration<'a>) {
         let Some(&call) = self.ast().cleanups.get(&at) else { return };
+        self.push_cleanup(Action::Call(call), (at, scope.1));
+    }
+
+    /// Registers a statement for the exits of the current block.
+    pub(super) fn defer(&mut self, statement: StmtRef) {
+        let start = self.ast().stmt_range(statement).0;
+        let end = self.cx.blocks.last().expect("a statement is in a block").range.1;
+        self.push_cleanup(Action::Deferred(statement), (start, end));
+    }
+
+    fn push_cleanup(&mut self, action: Action, visible: Range) {
         self.cx.cleanups.push(Cleanup {
-            call,
-            visible: (at, scope.1),
+            action,
+            visible,
             scopes: self.cx.blocks.len(),
             breaks: self.cx.breaks.len(),
             continues: self.cx.continues.len(),
@@ -36,12 +55,20 @@ impl<'a> Lower<'a> {
     }
 
     fn run_cleanups(&mut self, leaves: impl Fn(&Cleanup) -> bool) {
-        for cleanup in self.cx.cleanups.clone().into_iter().rev().filter(leaves) {
+        // The blocks and jumps within a deferred statement run only their own cleanups.
+        let pending = std::mem::take(&mut self.cx.cleanups);
+        let statement = self.checks.statement;
+        for cleanup in pending.iter().copied().rev().filter(leaves) {
             // The temporaries of the call outlive the inner blocks.
             let inner = self.cx.blocks.split_off(cleanup.scopes.min(self.cx.blocks.len()));
-            self.discard(cleanup.call);
+            match cleanup.action {
+                Action::Call(call) => self.discard(call),
+                Action::Deferred(deferred) => self.nested_stmt(deferred),
+            }
             self.cx.blocks.extend(inner);
+            self.checks.statement = statement;
         }
+        self.cx.cleanups = pending;
     }
 
     /// Leaves the innermost scope at its end.
@@ -56,8 +83,12 @@ impl<'a> Lower<'a> {
     pub(super) fn clean_up_before(&mut self, stmt: &Stmt<'a>) {
         let (breaks, continues) = (self.cx.breaks.len(), self.cx.continues.len());
         match stmt {
-            Stmt::Break => self.run_cleanups(|cleanup| cleanup.breaks == breaks),
-            Stmt::Continue => self.run_cleanups(|cleanup| cleanup.continues == continues),
+            Stmt::Jump { jump: Jump::Break, skipped, .. } => {
+                self.run_cleanups(|cleanup| cleanup.breaks + skipped >= breaks)
+            }
+            Stmt::Jump { jump: Jump::Continue, skipped, .. } => {
+                self.run_cleanups(|cleanup| cleanup.continues + skipped >= continues)
+            }
             Stmt::Goto(label) => {
                 let ast = self.ast();
                 self.run_cleanups(|cleanup| !has_label(ast, label, cleanup.visible));

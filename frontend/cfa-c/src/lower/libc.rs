@@ -116,7 +116,25 @@ impl<'a> Lower<'a> {
         c_libc::refuse_hooks(&mut out, &description);
         let result = c_libc::call_model(&mut out, &description, func);
         c_libc::run_hooks(&mut out, &description);
+        if &*name == "vfork" {
+            self.resume_parent(&result, call.range);
+        }
         result
+    }
+
+    /// The child of `vfork` runs in the frame of the caller, which an unsupported step in the model
+    /// cannot change. So the parent takes such a step in the caller too.
+    fn resume_parent(&mut self, result: &Val, range: Range) {
+        let is_parent = match *result {
+            Val::Int(child, _) => self.exprs.outside(child, -1, 0),
+            _ => self.exprs.truth_const(true),
+        };
+        self.when(is_parent, range, |lower| {
+            lower.unsupported(
+                "what the child of 'vfork' changes in the variables of its caller",
+                range,
+            );
+        });
     }
 
     /// Lowers a call of a function that is modelled by the lowering; `None` for other functions.
@@ -238,7 +256,11 @@ impl<'a> Lower<'a> {
             arguments.push(Val::Int(*values.get(1).unwrap_or(&by_default), int.clone()));
         }
         let helper = if is_jump { names::RESTORE_SIGNAL_MASK } else { names::SAVE_SIGNAL_MASK };
-        self.call_if_linked(helper, arguments, call.range);
+        // The compiler's own jumps know nothing of signals.
+        let is_builtin = call.name.starts_with("__builtin_");
+        if !is_builtin {
+            self.call_if_linked(helper, arguments, call.range);
+        }
         let edge = self.graph.next_edge();
         self.emit(Op::Skip, call.range);
         if is_jump {
@@ -247,6 +269,9 @@ impl<'a> Lower<'a> {
             return Some(Val::Void);
         }
         let value = self.typed_temporary(&int);
+        if is_builtin && self.options.dialect.compiler != cfa::Compiler::Clang {
+            self.annotations.long_jumps.keeping_locals.insert(edge);
+        }
         self.annotations.long_jumps.targets.push(JumpCall { edge, buffer, value });
         Some(self.read(value, &int))
     }
@@ -306,7 +331,7 @@ impl<'a> Lower<'a> {
                 call.range,
             );
         }
-        if c_libc::hides_races(call.name, call.usage) && self.has_threads() {
+        if c_libc::hides_races(call.name) && self.has_threads() {
             self.unsupported(format!("'{}' in a program with threads", call.name), call.range);
         }
         if self.library_function(c_libc::USE_BUFFERS).is_some() {

@@ -100,6 +100,7 @@ impl<'a> Lower<'a> {
         }
         self.bind_symbol(key, Binding::Func(func));
         self.view_result(func, ty.ret.clone());
+        self.note_promises(func, id);
         self.declared.function(self.file, name, func, ty, range.0);
         if declaration.has_file_scope() {
             self.bindings[self.file][id.index()] = Some(Binding::Func(func));

@@ -105,15 +105,20 @@ impl<'a> Lower<'a> {
                 let first = self.subscripted_value(*array);
                 let mut pending = [self.subscripted(first, self.expr_range(*array))];
                 let (length, second) = (self.array_length(*array), *index);
+                let counter = self.counter_of(*array);
                 let index = self.sequence(begin, &mut pending, second, range);
                 let index = c_expand::arith::saturated(&mut self.emitter(range), index);
                 let length = length.or_else(|| self.array_length(second));
+                let counter = counter.or_else(|| self.counter_of(second));
                 let [array] = pending;
                 let (array, index) =
                     if array.pointee().is_some() { (array, index) } else { (index, array) };
                 match array {
                     Val::Int(base, Type::Pointer(element)) => {
                         self.check_subscript(&index, length, &element, range);
+                        if let Some(counter) = counter {
+                            self.check_count(counter, &index, &element, range);
+                        }
                         if checks_alignment {
                             c_expand::arith::check_alignment(
                                 &mut self.emitter(range),
@@ -161,6 +166,7 @@ impl<'a> Lower<'a> {
                 } else {
                     self.lvalue(*object)
                 };
+                self.note_counter(at, &record);
                 match self.member_of(&record, field) {
                     Some(member) => member,
                     None => {
@@ -170,6 +176,11 @@ impl<'a> Lower<'a> {
                 }
             }
             Expr::Str(text) => self.string(text),
+            Expr::Compound(_, init)
+                if self.ast().static_literals.contains(init) && !self.at_file_scope() =>
+            {
+                self.static_literal(at, *init, range)
+            }
             Expr::Compound(_, init) => {
                 self.evaluate_type(TypeSite::TypeName(at));
                 let literal = self.compound_literal(self.unit().type_of(at), *init, range);

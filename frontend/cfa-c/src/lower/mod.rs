@@ -41,6 +41,7 @@ mod lvalue;
 mod multiword;
 mod object;
 mod ops;
+mod promises;
 mod qualifiers;
 mod restrictions;
 mod side_effects;
@@ -49,6 +50,7 @@ mod special_symbols;
 mod specified;
 mod startup;
 mod stmt;
+mod tail_calls;
 mod threads;
 mod undefined;
 mod undefined_variables;
@@ -66,6 +68,7 @@ use c_libc::Links;
 use c_libc::names::DELIVER_SIGNAL;
 use c_sema::declared::Declared;
 use c_sema::extents::Extent;
+use c_sema::function_casts::FunctionCasts;
 use c_sema::preanalysis::Preanalysis;
 use c_sema::{SemanticModel, UnitModel};
 use c_syntax::tokens::tokenize;
@@ -180,6 +183,9 @@ struct Lower<'a> {
     vars: Vec<Var>,
     funcs: Vec<Function>,
     signatures: Vec<Signature>,
+    promises: promises::PromiseTable,
+    /// The cache of [`Self::used_functions`].
+    used_functions: std::cell::OnceCell<Vec<&'a str>>,
     model: &'a SemanticModel<'a>,
     records: &'a [Record],
     /// The bindings of the declarations that have been lowered, by unit and declaration.
@@ -202,6 +208,7 @@ struct Lower<'a> {
     cur: NodeId,
     cx: Cx<'a>,
     preanalysis: Preanalysis<'a>,
+    function_casts: FunctionCasts<'a>,
     links: Links<'a>,
     /// Whether the code being lowered runs before the entry function.
     before_start: bool,
@@ -287,6 +294,8 @@ pub(crate) fn lower<'a>(
         vars: Vec::new(),
         funcs: Vec::new(),
         signatures: Vec::new(),
+        promises: promises::PromiseTable::new(),
+        used_functions: std::cell::OnceCell::new(),
         model,
         records: model.records(),
         bindings: units.clone().map(|unit| vec![None; unit.declarations().count()]).collect(),
@@ -309,6 +318,7 @@ pub(crate) fn lower<'a>(
         graph,
         cur: nowhere,
         cx,
+        function_casts: FunctionCasts::new(&asts[..library], model),
         preanalysis: Preanalysis::new(asts, symbols, options, places_read),
         links: Links(symbols),
         before_start: false,

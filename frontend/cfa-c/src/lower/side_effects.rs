@@ -17,6 +17,7 @@ use crate::types::Type;
 use super::assumptions::Assumption;
 use super::call::Call;
 use super::lvalue::{PARTS, Place};
+use super::promises::Writable;
 use super::{Binding, Lower, Signature, Val};
 
 /// Code that is not analysed.
@@ -45,8 +46,13 @@ impl OpaqueCode {
 
 impl<'a> Lower<'a> {
     /// The effects of a call of a function outside the library: it may write what the types of its
-    /// arguments lead to, and call the functions that it finds there.
-    pub(super) fn assume_effects(&mut self, call: &Call<'_, 'a>, values: &[Val]) {
+    /// arguments lead to, within the `limits` for each, and call the functions that it finds there.
+    pub(super) fn assume_effects(
+        &mut self,
+        call: &Call<'_, 'a>,
+        values: &[Val],
+        limits: &[Writable],
+    ) {
         let (Call { name, func, args, range, .. }, unit) = (*call, self.unit());
         if !self.is_evaluated() {
             return;
@@ -62,9 +68,13 @@ impl<'a> Lower<'a> {
             };
             if let [Argument { escape, is_pointer: true, .. }] = &mut found[..] {
                 let parameter = params.as_ref().and_then(|params| params.get(at));
-                let writable = read_only.get(at) != Some(&true);
+                let writable = read_only.get(at) != Some(&true) && limits[at] != Writable::Nothing;
                 let Access { pointee, member_size } =
                     self.pointees().argument(unit, arg, parameter, writable);
+                let member_size = match limits[at] {
+                    Writable::Bytes(bytes) => Some(bytes),
+                    Writable::Nothing | Writable::Everything => member_size,
+                };
                 *escape = Escape { pointee, member_size, ..*escape };
                 self.rely_on(Assumption::TypedAccess, range);
             }

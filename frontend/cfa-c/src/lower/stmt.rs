@@ -8,7 +8,7 @@ use cfa::names::{LoopKind, LoopStatement};
 use cfa::sites::SiteKind;
 use itertools::Itertools;
 
-use crate::ast::{CaseLabel, ExprRef, Range, Stmt, StmtRef};
+use crate::ast::{CaseLabel, ExprRef, Jump, Range, Stmt, StmtRef};
 use crate::error::ParseError;
 use crate::types::Type;
 
@@ -108,26 +108,18 @@ impl<'a> Lower<'a> {
                 self.cur = self.fresh();
             }
             Stmt::GotoValue(value) => self.goto_value(*value, range),
-            Stmt::Break => match self.cx.breaks.last() {
-                Some(node) => self.jump(*node, range),
-                None => {
-                    return Err(ParseError::new(
-                        range.0,
-                        "break outside of a loop or switch",
-                        "remove it",
-                    ));
+            &Stmt::Jump { jump, skipped, .. } => {
+                let (targets, mistake) = match jump {
+                    Jump::Break => (&self.cx.breaks, "break outside of a loop or switch"),
+                    Jump::Continue => (&self.cx.continues, "continue outside of a loop"),
+                };
+                match targets.iter().nth_back(skipped) {
+                    Some(&node) => self.jump(node, range),
+                    None => return Err(ParseError::new(range.0, mistake, "remove it")),
                 }
-            },
-            Stmt::Continue => match self.cx.continues.last() {
-                Some(node) => self.jump(*node, range),
-                None => {
-                    return Err(ParseError::new(
-                        range.0,
-                        "continue outside of a loop",
-                        "remove it",
-                    ));
-                }
-            },
+            }
+            Stmt::Defer(inner) => self.defer(*inner),
+            Stmt::Unparsed(body) => self.unparsed_body(body, range),
             Stmt::Return(value) => self.return_stmt(*value, range),
             Stmt::Unsupported(what) => self.unsupported(*what, range),
         }
@@ -319,12 +311,16 @@ impl<'a> Lower<'a> {
     }
 
     fn return_stmt(&mut self, value: Option<ExprRef>, range: Range) {
+        if let Some(value) = value {
+            self.note_tail_call(value);
+        }
         match (value, self.cx.ret_var) {
             (Some(value), Some(var)) => {
                 let ty = self.cx.ret.clone();
                 let value = self.value(value);
                 let value = self.convert_implicitly(value, &ty, range);
                 self.store(var, value, range);
+                self.check_result(range);
             }
             (Some(value), None)
                 if matches!(self.cx.ret, Type::Record(_)) || self.cx.ret.is_multiword() =>
@@ -338,6 +334,7 @@ impl<'a> Lower<'a> {
             (None, None) => {}
         }
         self.clean_up_function(Val::Void, range);
+        self.check_may_return(range);
         let exit = self.cx.exit;
         self.jump(exit, range);
     }

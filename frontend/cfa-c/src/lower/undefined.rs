@@ -2,6 +2,7 @@
 //! Calls of functions that have no body, model or entry, and what is assumed about them.
 
 use c_libc::{Treatment, names};
+use c_sema::promises::Promises;
 use cfa::ir::{HavocOrigin, Op};
 use cfa::{Construct, UndefinedFunctions};
 use cfa_passes::{Effects, OpaqueCall};
@@ -29,12 +30,31 @@ impl<'a> Lower<'a> {
         let has_memory_checks = self.checks.has_memory();
         let (mut out, description) = self.library_call(call);
         let treatment = Treatment::begin(&mut out, &description, values, has_memory_checks);
+        let promises = match treatment {
+            Treatment::Assumed(UndefinedFunctions::Havoc | UndefinedFunctions::Skip)
+                if self.is_evaluated() =>
+            {
+                self.promises_without_body(call, values)
+            }
+            _ => Promises::default(),
+        };
+        self.check_arguments(call, &promises, values);
+        if let Treatment::Assumed(UndefinedFunctions::Havoc | UndefinedFunctions::Skip) = treatment
+        {
+            self.may_take_ownership(call, &promises, values);
+        }
+        if promises.returns_twice {
+            self.unsupported(format!("call of '{name}', which returns twice"), range);
+        }
         match treatment {
+            // Even a pure function may call back.
+            Treatment::Assumed(_) if promises.is_pure && self.taken_functions().is_empty() => {}
             Treatment::Assumed(UndefinedFunctions::Havoc) => {
-                if c_libc::may_write(&mut out, &description, values) {
+                if c_libc::may_write(&mut self.library_call(call).0, &description, values) {
                     self.rely_on(Assumption::NoRetention, range);
                 }
-                self.assume_effects(call, values);
+                let limits = self.limit_writes(call, &promises, values);
+                self.assume_effects(call, values, &limits);
                 c_libc::call_back(&mut self.library_call(call).0, values);
                 self.may_end_process(name, range);
             }
@@ -51,7 +71,16 @@ impl<'a> Lower<'a> {
         {
             self.draft_specification(func);
         }
-        treatment.result(&mut self.library_call(call).0, &description)
+        if promises == Promises::default() {
+            return treatment.result(&mut self.library_call(call).0, &description);
+        }
+        self.rely_on(Assumption::Declarations, range);
+        let result = func
+            .and_then(|func| self.allocated_resource(func))
+            .and_then(|resource| self.promised(call, &promises, values).allocate(&resource))
+            .unwrap_or_else(|| treatment.result(&mut self.library_call(call).0, &description));
+        self.promised(call, &promises, values).finish(&result);
+        result
     }
 
     /// Emits an unsupported call. It may end the process, and at any time call the functions that it

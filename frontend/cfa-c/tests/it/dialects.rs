@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What depends on the compiler and its version.
 
-use cfa::{Compiler, Dialect, MachineModel, Op, Options, Program, Source, ZeroedPadding};
+use cfa::{
+    Compiler, Dialect, Fault, MachineModel, Op, Options, Program, Property, Source, ZeroedPadding,
+};
 
 fn dialect(compiler: Compiler, version: u32, standard: u32) -> Dialect {
     Dialect { compiler, version, standard, is_assumed: false, ..Dialect::default() }
@@ -82,4 +84,28 @@ fn without_a_compiler_the_choices_of_gcc_12_are_reported() {
         assert!(matches!(&assumptions[..], [only] if only.contains("gcc 12")), "{assumptions:?}");
         assert!(load(&text, dialect(Compiler::Gcc, 12, 201_710)).assumptions.is_empty());
     }
+}
+
+#[test]
+fn builtins_of_c2y_take_null_pointers_with_size_zero() {
+    let may_fail = |call: &str, standard| {
+        let text =
+            format!("void *memset(void *, int, unsigned long); int main(void) {{ {call}; }}");
+        let options = Options {
+            machine: MachineModel::LP64,
+            dialect: dialect(Compiler::Gcc, 16, standard),
+            faults: [Fault::NullDereference, Fault::OutOfBoundsRead, Fault::Precondition]
+                .into_iter()
+                .collect(),
+            ..Options::default()
+        };
+        let program = cfa_c::load(&[Source { name: "t.c".into(), text }], &options).unwrap();
+        let targets = program.targets(&Property { faults: options.faults, ..Property::default() });
+        let start = program.func(program.main).body.unwrap().entry;
+        program.leading_to(&targets).contains(&start)
+    };
+    assert!(!may_fail("__builtin_memset(0, 0, 0)", 202_500));
+    assert!(may_fail("__builtin_memset(0, 0, 1)", 202_500));
+    assert!(may_fail("__builtin_memset(0, 0, 0)", 202_311));
+    assert!(may_fail("memset(0, 0, 0)", 202_500));
 }

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The escape analysis that decides which lifetimes are tracked, and the tables that record their ends.
 
-use cfa::{AllocKind, Construct, ExprId, FuncId, Module, ObjectId, ObjectOp, Op, Scope, VarId};
+use cfa::{
+    AllocKind, Construct, EdgeId, ExprId, FuncId, Module, ObjectId, ObjectOp, Op, Scope, VarId,
+};
 use cfa_analysis::CallGraph;
-use cfa_analysis::memory::{ObjectSet, Partition, Provenance, Tag};
+use cfa_analysis::memory::{ObjectSet, Offset, Partition, Provenance, Tag};
+use cfa_analysis::stack_slots::may_accumulate;
 use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -124,6 +127,18 @@ fn is_unsupported_call(op: &Op) -> bool {
     matches!(construct.innermost(), Construct::UndefinedCall(_) | Construct::UnmodelledCall(_))
 }
 
+/// The kinds of objects that can be freed or closed.
+const RELEASABLE: [Tag; 4] = [Tag::Heap, Tag::Stream, Tag::Library, Tag::ReadOnly];
+
+/// An edge that frees or closes an object.
+pub(super) struct Release {
+    edge: usize,
+    /// One of the abstract objects that it may release, which all have the same table.
+    object: usize,
+    /// The address under which the table has the object.
+    base: ExprId,
+}
+
 impl Instrumenter {
     /// The pointer whose object an edge frees or closes.
     fn released(&self, at: usize) -> Option<ExprId> {
@@ -137,19 +152,23 @@ impl Instrumenter {
         }
     }
 
+    /// Finds the objects that may be freed or closed. The points-to sets do not say what an unsupported
+    /// call releases, nor which object an unknown pointer has.
     pub(super) fn find_freed_objects(&mut self) {
         for &at in &self.edges {
-            let Some(pointer) = self.released(at).map(|addr| self.pointer(addr)) else { continue };
-            self.may_die.extend(pointer.objects().filter(|&object| {
-                let tag = self.provenance.objects[object].tag;
-                matches!(tag, Tag::Heap | Tag::Stream | Tag::Library | Tag::ReadOnly)
-            }));
-        }
-        // The points-to sets do not say what an unsupported call releases.
-        if self.edges.iter().any(|&at| is_unsupported_call(&self.module.graph.edges[at].op)) {
-            for (object, description) in self.provenance.objects.iter().enumerate() {
-                if matches!(description.tag, Tag::Heap | Tag::Stream | Tag::Library) {
-                    self.may_die.extend([object]);
+            let op = &self.module.graph.edges[at].op;
+            let mut releases_any = is_unsupported_call(op);
+            if let Some(pointer) = self.released(at).map(|addr| self.pointer(addr)) {
+                let is_releasable =
+                    |&object: &usize| RELEASABLE.contains(&self.provenance.objects[object].tag);
+                self.may_die.extend(pointer.objects().filter(is_releasable));
+                releases_any = pointer.may_be(Tag::Unknown);
+            }
+            if releases_any {
+                let tags =
+                    if matches!(op, Op::Free { .. }) { &[Tag::Heap][..] } else { &RELEASABLE };
+                for &tag in tags {
+                    self.may_die.union_with(self.provenance.tagged(tag));
                 }
             }
         }
@@ -174,18 +193,8 @@ impl Instrumenter {
         sites
     }
 
-    /// Whether an edge lies on a cycle of its function that avoids some others.
-    fn may_repeat(&self, edge: usize, avoided: &[usize]) -> bool {
-        let edges = &self.module.graph.edges;
-        let seen = cfa::reachable([edges[edge].dst], |node| {
-            let leaving = self.leaving.of(node.index()).iter().map(|&at| at as usize);
-            leaving.filter(|at| !avoided.contains(at)).map(|at| edges[at].dst)
-        });
-        seen.contains(&edges[edge].src)
-    }
-
-    /// The edges that end the lifetime of the local at each address, other than by a return.
-    fn ends_of_blocks(&self) -> FxHashMap<ExprId, Vec<usize>> {
+    /// The edges that end the lifetime of the local at each address.
+    fn ends_of_locals(&self) -> FxHashMap<ExprId, Vec<usize>> {
         let mut ends: FxHashMap<ExprId, Vec<usize>> = FxHashMap::default();
         for &at in &self.edges {
             if let Some(&ObjectOp::StorageDead(address)) =
@@ -198,32 +207,43 @@ impl Instrumenter {
     }
 
     /// Whether an escaping local may be allocated again before its lifetime has ended.
-    pub(super) fn may_repeat_escaping_allocation(&mut self) -> bool {
-        let ends = self.ends_of_blocks();
-        self.escaping.clone().into_iter().any(|site| {
-            let address = self.module.read(self.op(site).written().expect("it allocates"));
-            self.may_repeat(site, ends.get(&address).map_or(&[], Vec::as_slice))
-        })
+    pub(super) fn may_repeat_escaping_allocation(&self) -> bool {
+        self.escaping
+            .iter()
+            .any(|&site| may_accumulate(&self.module, &self.leaving, EdgeId::new(site)))
     }
 
-    /// Records in the tables when objects are freed or leave their scope.
-    pub(super) fn end_lifetimes(&mut self) {
-        let ends = self.ends_of_blocks();
-        let mut returns: FxHashMap<FuncId, Vec<usize>> = FxHashMap::default();
-        for at in self.edges.clone() {
-            let edge = &self.module.graph.edges[at];
-            if self.annotations.scopes.returns.contains(&edge.dst) {
-                returns.entry(self.module.func_of(at)).or_default().push(at);
-            }
-            if let Some(addr) = self.released(at)
-                && let Some(object) = self.pointer(addr).objects().next()
-            {
-                let freed = self.tag_constant(Tag::Freed);
-                if let Some(op) = self.update(object, Field::Tag, addr, freed) {
-                    self.before(at, op);
-                }
+    /// The edges that free or close an object. This may need more metadata.
+    pub(super) fn releases(&mut self) -> Vec<Release> {
+        let mut releases = Vec::new();
+        for edge in self.edges.clone() {
+            let Some(address) = self.released(edge) else { continue };
+            let pointer = self.pointer(address);
+            let Some(object) = pointer.objects().next() else { continue };
+            // `free` needs the start of an object, whereas `munmap` may get any of its pages.
+            let is_at_start =
+                pointer.offset == Offset::Constant(0) || matches!(self.op(edge), Op::Free { .. });
+            let base = if is_at_start {
+                address
+            } else {
+                let (has_object, base) =
+                    (self.has_object(address), self.metadata(address, Field::Base));
+                self.module.exprs.ite(has_object, base, address)
+            };
+            releases.push(Release { edge, object, base });
+        }
+        releases
+    }
+
+    /// Records in the tables when objects are released or leave their scope.
+    pub(super) fn end_lifetimes(&mut self, releases: Vec<Release>) {
+        for Release { edge, object, base } in releases {
+            let freed = self.tag_constant(Tag::Freed);
+            if let Some(op) = self.update(object, Field::Tag, base, freed) {
+                self.before(edge, op);
             }
         }
+        let ends = self.ends_of_locals();
         for site in self.escaping.clone() {
             let func = self.module.func_of(site);
             let latest =
@@ -238,12 +258,12 @@ impl Instrumenter {
             self.at_nodes.entry(entry).or_default().push(reset.clone());
             let address = self.module.read(self.op(site).written().expect("it allocates"));
             // Only the latest object of a site is remembered.
-            if self.may_repeat(site, ends.get(&address).map_or(&[], Vec::as_slice)) {
+            if may_accumulate(&self.module, &self.leaving, EdgeId::new(site)) {
                 let construct = "repeated stack allocation whose address escapes".into();
                 self.before(site, ObjectOp::When(base, Op::Unsupported { construct }).into());
             }
             self.after(site, Op::Assign { var: latest, value: address });
-            for &at in ends.get(&address).into_iter().chain(returns.get(&func)).flatten() {
+            for &at in ends.get(&address).into_iter().flatten() {
                 self.after(at, expire.clone());
                 self.after(at, reset.clone());
             }

@@ -186,8 +186,9 @@ impl Instrumenter {
 
     fn collect_updates(&mut self) {
         if std::mem::take(&mut self.lacks_updates) {
+            let releases = self.releases();
             self.propagate_shadows();
-            self.end_lifetimes();
+            self.end_lifetimes(releases);
         }
     }
 

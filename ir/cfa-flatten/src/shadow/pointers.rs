@@ -14,7 +14,7 @@ const HIGHEST_ADDRESS: i128 = 1 << 62;
 
 impl Instrumenter {
     /// Whether a pointer has an object.
-    fn has_object(&mut self, pointer: ExprId) -> ExprId {
+    pub(super) fn has_object(&mut self, pointer: ExprId) -> ExprId {
         let value = self.pointer(pointer);
         if ![Tag::Invalid, Tag::Null, Tag::Unknown].into_iter().any(|tag| value.may_be(tag)) {
             return self.module.exprs.truth_const(true);

@@ -10,7 +10,7 @@ use super::Property::*;
 use super::{Pass, PassResult, Results, State};
 use crate::firmware::Host;
 use crate::{
-    arguments, assertions, byte_order, callbacks, copies, floats, frames, lifetimes,
+    arguments, assertions, byte_order, callbacks, copies, floats, frames, fuzz_input, lifetimes,
     linker_symbols, literals, long_jumps, orders, overflows, placement, regions, sections, stubs,
     tail_recursion, threads,
 };
@@ -42,6 +42,7 @@ pub(super) const PASSES: &[Pass] = &[
     pass!(preemption).needs(&[DeviceAccesses, LifetimeEnds, BlockOperations]).gives(&[Preemption]),
     pass!(handler_jumps).needs(&[Jumps, Preemption, LifetimeEnds]).gives(&[AllControlFlow]),
     // Add the checks that concern whole executions.
+    pass!(fuzz_input).needs(&[AllControlFlow, BlockOperations]).gives(&[InputGuards]),
     pass!(escape_analysis).needs(&[AllControlFlow, LifetimeEnds]).gives(&[EscapingLocals]),
     pass!(termination)
         .needs(&[AllControlFlow, TailLoops, BlockOperations])
@@ -49,6 +50,7 @@ pub(super) const PASSES: &[Pass] = &[
     pass!(dynamic_locals).needs(&[EscapingLocals, TerminationChecks]).gives(&[DynamicLocals]),
     pass!(atomic_sections).needs(&[AllControlFlow]).gives(&[AtomicSections]),
     pass!(races).needs(&[DynamicLocals, BlockOperations]).gives(&[RaceChecks]),
+    pass!(frame_ends).needs(&[AllControlFlow, DynamicLocals]).gives(&[FrameEnds]),
     // Find what pointers point to, and complete the code that depends on it.
     pass!(copies).needs(&[BlockOperations]).gives(&[ExpandedCopies]).destroys(&[BlockOperations]),
     pass!(points_to)
@@ -57,7 +59,9 @@ pub(super) const PASSES: &[Pass] = &[
             ArgumentStrings,
             OpenFloatResults,
             SectionGuards,
+            InputGuards,
             DynamicLocals,
+            FrameEnds,
             AtomicSections,
             ExpandedCopies,
         ])
@@ -204,6 +208,11 @@ fn handler_jumps(State { module, annotations, results, .. }: &mut State<'_>) -> 
     Ok(())
 }
 
+fn fuzz_input(State { module, annotations, options, results, .. }: &mut State<'_>) -> PassResult {
+    results.assumptions.extend(fuzz_input::protect(module, annotations, options)?);
+    Ok(())
+}
+
 fn escape_analysis(
     State { module, annotations, options, results, .. }: &mut State<'_>,
 ) -> PassResult {
@@ -238,6 +247,11 @@ fn dynamic_locals(State { module, annotations, results, .. }: &mut State<'_>) ->
         stubs::substitute(module, &mut annotations.stubs, &images);
         annotations.substitute(&images);
     }
+    Ok(())
+}
+
+fn frame_ends(State { module, annotations, .. }: &mut State<'_>) -> PassResult {
+    lifetimes::end_frames(module, &annotations.scopes);
     Ok(())
 }
 

@@ -41,6 +41,8 @@ pub(super) enum Property {
     LifetimeEnds,
     /// The uses of sections that are not modelled are unsupported.
     SectionGuards,
+    /// The writes to the input of a fuzz target have guards.
+    InputGuards,
     /// No load or store goes to a device.
     DeviceAccesses,
     /// Handlers run wherever they can make a difference.
@@ -53,6 +55,8 @@ pub(super) enum Property {
     TerminationChecks,
     /// The escaping locals are allocated dynamically.
     DynamicLocals,
+    /// Operations end the objects that a function has allocated on the stack, before it returns.
+    FrameEnds,
     /// Atomic sections are calls of thread primitives.
     AtomicSections,
     /// Each access that may race has a guard.

@@ -4,7 +4,7 @@
 use itertools::Itertools;
 
 use super::{MAX_LINES, Style};
-use crate::checks::CheckResult;
+use crate::checks::{CheckResult, Status};
 use crate::review::{CauseGroup, LineCounts, Origin, Review};
 use crate::summary::Draft;
 
@@ -47,7 +47,7 @@ impl Review<'_> {
         }
         lines.extend(wrap(
             "Next: review these first. If a stored value has a range that the analysis \
-            has not found, a cpa_assume before the store may close all its lines.",
+            has not found, assert it before the store; that may leave only the assertion open.",
         ));
         lines.push(String::new());
         lines
@@ -150,6 +150,7 @@ impl CheckResult {
         };
         let details =
             self.accepted_because.as_ref().map_or(details, |why| format!("reviewed: {why}"));
+        let details = if let Status::Dead = self.status { "dead code".into() } else { details };
         let separator = if details.is_empty() { "" } else { ": " };
         let (status, rule, text) = (self.status.name(), self.rule(), self.source.text());
         format!("{place}{status} [{rule}] `{text}`{separator}{details}")

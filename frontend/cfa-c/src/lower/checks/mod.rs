@@ -3,6 +3,7 @@
 //! those that concern objects.
 
 mod arithmetic;
+mod counts;
 mod lifetimes;
 mod pointers;
 mod preconditions;
@@ -15,7 +16,7 @@ use cfa::{ExprId, Fault, Faults, IntTy, Operands, Roots, Scope, Span, VarId};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 pub(super) use self::subscripts::Use;
-use super::{Lower, Val};
+use super::{Binding, Lower, Val};
 use crate::ast::{Ast, Expr, ExprRef, Range, Unary};
 use crate::types::Type;
 
@@ -29,6 +30,8 @@ pub(super) struct Checks {
     uses: FxHashMap<Span, Use>,
     /// The array that was last converted to a pointer, and its length.
     decayed: Option<(Range, ExprId)>,
+    /// The counter of the member that was last selected.
+    counter: Option<counts::Counter>,
     /// The statement that was last begun.
     pub(super) statement: Range,
     /// The source offset of the last label.
@@ -79,7 +82,7 @@ impl Lower<'_> {
         var
     }
 
-    fn check(&mut self, check: Check, range: Range) {
+    pub(super) fn check(&mut self, check: Check, range: Range) {
         let is_on = match check {
             Check::Guard { fault, .. } => self.is_on(fault, range),
             Check::InBounds(_) => self.is_on(Fault::PointerLeavesObject, range),
@@ -155,6 +158,48 @@ impl Lower<'_> {
                 self.check_initialised(word, range);
             }
         }
+        self.check_boolean(at, value);
+    }
+
+    /// Checks that the value of an lvalue of type `_Bool` is 0 or 1 (C17 6.2.6.1p5).
+    fn check_boolean(&mut self, at: ExprRef, value: &Val) {
+        let (&Val::Int(byte, Type::Bool), true) = (value, self.is_checked(Fault::InvalidBool))
+        else {
+            return;
+        };
+        let has_bytes = match self.ast().expr(at) {
+            // A variable without an address gets its values only by assignment.
+            Expr::Ident(_) => matches!(self.binding(at), Some(Binding::Place(..))),
+            other => matches!(
+                other,
+                Expr::Index(..) | Expr::Member { .. } | Expr::Unary(Unary::Deref, _)
+            ),
+        };
+        if has_bytes {
+            let is_invalid = self.exprs.outside(byte, 0, 1);
+            self.guard_if_possible(
+                Fault::InvalidBool,
+                is_invalid,
+                Operands::Value(byte),
+                self.expr_range(at),
+            );
+        }
+    }
+
+    /// Checks the condition of `__builtin_assume` or of the attribute `assume`. The program does not
+    /// evaluate it, but has undefined behaviour if it is false.
+    pub(super) fn check_assumption(&mut self, condition: ExprRef, range: Range) {
+        if !self.is_checked(Fault::UnreachableReached) {
+            return;
+        }
+        if self.has_effects(|lower| drop(lower.value(condition))) {
+            return self
+                .unsupported("an assumption for the compiler with a call or a side effect", range);
+        }
+        let value = self.value(condition);
+        let holds = self.condition(value, range);
+        let fails = self.exprs.not(holds);
+        self.guard(Fault::UnreachableReached, fails, Operands::None, range);
     }
 
     /// Checks that all bits of a value are initialised.

@@ -55,7 +55,12 @@ impl<'a> Lower<'a> {
             return None;
         }
         let member = c_libc::member_in(self.ast(), arg)?;
-        let ty @ Type::Array(_, Some(2..)) = self.unit().type_of(member) else { return None };
+        let ty @ Type::Array(_, Some(length)) = self.unit().type_of(member) else { return None };
+        // A short array before other members often only marks where they start.
+        let is_marker = length < 2 && !self.unit().is_last_member(member);
+        if is_marker || self.unit().is_flexible(member, length) {
+            return None;
+        }
         let size = self.size_of(&ty)?;
         if member == arg {
             return Some(size);

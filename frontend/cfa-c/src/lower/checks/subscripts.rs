@@ -63,12 +63,13 @@ impl Lower<'_> {
         };
     }
 
-    /// The length of the expression just evaluated, if it is an array. A last member of length 0 or 1 is
-    /// taken to be a flexible array member.
+    /// The length of the expression just evaluated, if it is an array. A flexible array member has none.
     pub(in crate::lower) fn array_length(&mut self, at: ExprRef) -> Option<ExprId> {
         let (range, length) = self.checks.decayed.take()?;
-        let is_flexible =
-            matches!(self.exprs.as_const(length), Some(0 | 1)) && self.unit().is_last_member(at);
+        let is_flexible = self
+            .exprs
+            .as_const(length)
+            .is_some_and(|count| self.unit().is_flexible(at, count as u64));
         (range == self.expr_range(at) && !is_flexible).then_some(length)
     }
 

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The conditions that a program assumes outside its harness.
+//!
+//! In a harness, `cpa_assume(size <= 8)` says which inputs a proof is about. Anywhere else it is a claim
+//! that nothing checks, and so the result lists it.
+
+use std::collections::BTreeSet;
+
+use cfa::{CheckedModule, FuncId};
+use itertools::Itertools;
+use report::source::SourceMap;
+
+/// The name under which the front end records all spellings of an assumption.
+const ASSUME: &str = "__VERIFIER_assume";
+/// How the names of the functions start that create the inputs of a proof.
+const INPUT_SOURCES: [&str; 4] =
+    ["__VERIFIER_nondet_", "nondet_", "cpa_nondet_", "cpa_make_symbolic"];
+/// How the calls start that are generated for contracts, which are listed as a whole.
+const GENERATED: &str = "__cpa_";
+
+/// A clause for each such assumption, with its place.
+pub(crate) fn list(checked: &CheckedModule) -> Vec<String> {
+    // A task of the competition is a harness as a whole.
+    if !checked.options.marks_restrictions {
+        return Vec::new();
+    }
+    let harness = harness_functions(checked);
+    let sources = SourceMap::new(checked);
+    let mut clauses = Vec::new();
+    for &(ref name, point, span) in &checked.calls {
+        if **name != *ASSUME || !checked.is_users(span) {
+            continue;
+        }
+        let (func, text) = (checked.flow.func(point), checked.text(span));
+        // A harness for CBMC creates its inputs by leaving variables uninitialised.
+        let is_for_cbmc = func == checked.module.main && text.starts_with("__CPROVER_assume");
+        if harness.contains(&func) || is_for_cbmc || text.starts_with(GENERATED) {
+            continue;
+        }
+        let call = sources.excerpt(span);
+        if !c_build::is_built_in(&call.location.file) {
+            let first_line = call.text();
+            let rest = if first_line.ends_with([')', '.']) { "" } else { " ..." };
+            clauses.push(format!(
+                "`{first_line}{rest}` at {} holds; nothing checks it",
+                call.location
+            ));
+        }
+    }
+    clauses.into_iter().unique().collect()
+}
+
+/// The functions that exist only for a proof: each that creates inputs.
+fn harness_functions(checked: &CheckedModule) -> BTreeSet<FuncId> {
+    let is_source = |name: &str| INPUT_SOURCES.iter().any(|start| name.starts_with(start));
+    let creations = checked.calls.iter().filter(|(name, ..)| is_source(name));
+    creations.map(|&(_, point, _)| checked.flow.func(point)).collect()
+}

@@ -1,0 +1,7 @@
+// expect: TRUE
+#include <stdio.h>
+#include <string.h>
+
+int main(void) {
+  puts(strsignal(2));
+}

@@ -1,0 +1,242 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The effects that no parameter shows: hidden state, standard streams, locks and waits.
+//!
+//! They precede each call of the library, whether it has a model or only an entry. An effect is
+//! emitted only in a program that can observe it; see [`Observations`].
+
+use c_expand::Val;
+use c_sema::types::{Type, int};
+use c_spec::{Clause, Implicit, Resource, Specifications, StandardStream};
+use c_syntax::ast::{Ast, Expr};
+use cfa::objects::Check;
+use cfa::threads::Primitive;
+use cfa::{Choice, Fault, Op, RegionId};
+use rustc_hash::FxHashSet;
+
+use super::{Expansion, Extent};
+use crate::aliases::target_of;
+use crate::caller::fail;
+use crate::conditions::assigns;
+use crate::intrinsics::choose;
+use crate::{Caller, names};
+
+/// The state that a function shares with no other.
+const OWN_STATE: &str = "own";
+
+/// The state that includes the strings of `putenv`.
+const ENVIRONMENT: &str = "environment";
+
+/// The functions by which a stream may get the descriptor of a channel.
+const ATTACHING: [&str; 6] = ["fdopen", "dup", "dup2", "dup3", "mkfifo", "mkfifoat"];
+
+/// Which implicit effects a program can observe.
+#[derive(Default)]
+pub(crate) struct Observations {
+    /// The hidden states that it may update. A read of another state cannot race.
+    updated_states: FxHashSet<String>,
+    /// The standard streams that it assigns, or closes by name.
+    changed_streams: Vec<StandardStream>,
+    /// Whether it may hold both ends of a pipe or the like.
+    has_channel: bool,
+    /// Whether a stream may use such a channel.
+    has_stream_on_channel: bool,
+}
+
+impl Observations {
+    pub(crate) fn new(asts: &[Ast<'_>], specifications: &Specifications) -> Self {
+        let mut identifiers = FxHashSet::default();
+        for (expr, _) in asts.iter().flat_map(|ast| &ast.exprs) {
+            if let Expr::Ident(name) = *expr {
+                identifiers.insert(name);
+            }
+        }
+        let mentions = |names: &[&str]| names.iter().any(|name| identifiers.contains(name));
+        let mut found = Self::default();
+        let entries = identifiers.iter().filter_map(|name| specifications.entry(target_of(name)));
+        for clause in entries.flat_map(|entry| entry.all_clauses()) {
+            match clause {
+                Clause::Implicit(Implicit::UpdatesState(state)) => {
+                    found.updated_states.insert(state.clone());
+                }
+                Clause::Implicit(Implicit::OpensChannel) => found.has_channel = true,
+                _ => {}
+            }
+        }
+        // The program may be its own peer.
+        found.has_channel |=
+            mentions(&["bind", "listen"]) && mentions(&["connect", "sendto", "sendmsg"]);
+        found.has_stream_on_channel = found.has_channel && mentions(&ATTACHING);
+        for stream in StandardStream::ALL {
+            let variable = stream.variable();
+            let changes = |ast| assigns(ast, &[variable]) || closes(ast, variable);
+            if mentions(&[variable]) && asts.iter().any(changes) {
+                found.changed_streams.push(stream);
+            }
+        }
+        found
+    }
+}
+
+/// Whether a file passes a variable to `fclose`.
+fn closes(ast: &Ast<'_>, variable: &str) -> bool {
+    ast.calls_by_name().any(|call| match call {
+        ("fclose", &[stream]) => matches!(ast.expr(stream), Expr::Ident(name) if *name == variable),
+        _ => false,
+    })
+}
+
+impl<'e, C: Caller> Expansion<'e, '_, C> {
+    /// Emits the implicit effects of clauses that apply together.
+    pub(super) fn implicit_effects(&mut self, clauses: &[&'e Clause]) -> Option<()> {
+        // The entry of a model covers the functions that the model calls.
+        if self.call.model.is_some() || !self.out.is_in_function() {
+            return Some(());
+        }
+        let observed = &self.call.program.observations;
+        for clause in clauses {
+            let Clause::Implicit(effect) = clause else { continue };
+            match effect {
+                Implicit::ReadsState(state) => self.read_state(state)?,
+                Implicit::UpdatesState(state) => self.update_state(state),
+                Implicit::UsesStream(stream) if observed.changed_streams.contains(stream) => {
+                    self.check_standard_stream(*stream);
+                }
+                Implicit::MayUseStream(stream) if observed.changed_streams.contains(stream) => {
+                    let what = format!("uses '{}'", stream.variable());
+                    self.possibly(&what, |this| this.check_standard_stream(*stream))?;
+                }
+                Implicit::LocksStreams => self.wait_for_streams(clauses)?,
+                Implicit::WaitsForDescriptors if observed.has_channel => self.wait_for_threads()?,
+                Implicit::WaitsForStreams if observed.has_stream_on_channel => {
+                    self.wait_for_threads()?;
+                }
+                // A model has the exact wait.
+                Implicit::Synchronises if self.extent == Extent::Effects => {
+                    self.synchronise(clauses)?;
+                }
+                _ => {}
+            }
+        }
+        Some(())
+    }
+
+    pub(super) fn has_threads(&self) -> bool {
+        self.out.is_linked(Primitive::Spawn.function()) && self.out.machine().has_glibc()
+    }
+
+    /// Emits `effect` on a branch that proofs cover and no counterexample takes. `what` is the verb
+    /// phrase for the effect.
+    pub(super) fn possibly(&mut self, what: &str, effect: impl FnOnce(&mut Self)) -> Option<()> {
+        let choice = choose(self.out, Choice::StringLength);
+        let choice = self.out.integer(choice).0;
+        let happens = self.out.exprs().equals(choice, cfa::UNUSUAL_INPUT);
+        self.when(happens, |this| {
+            this.over_approximate(&format!("whether '{}' {what}", this.name));
+            effect(this);
+            Some(())
+        })
+    }
+
+    /// The address of the byte that stands for a hidden state in the check of races.
+    fn state_byte(&mut self, state: &str) -> cfa::ExprId {
+        let name = if state == OWN_STATE { self.name } else { state };
+        self.out.static_object(&format!("(state of {name})"), (1, 1))
+    }
+
+    fn read_state(&mut self, state: &str) -> Option<()> {
+        let program = &self.call.program;
+        if self.has_threads() && program.observations.updated_states.contains(state) {
+            let (pointer, bytes) = (self.state_byte(state), self.out.size(1));
+            self.out.check(Check::Access { pointer, bytes, write: false });
+        }
+        if state == ENVIRONMENT
+            && !program.exposes_environment
+            && self.out.is_linked(names::READ_ENVIRONMENT)
+        {
+            self.possibly("reads a string of 'putenv'", |this| {
+                this.out.call_model(names::READ_ENVIRONMENT, Vec::new());
+            })?;
+        }
+        Some(())
+    }
+
+    fn update_state(&mut self, state: &str) {
+        if self.has_threads() {
+            // Without the load, the store would be removed as dead.
+            let addr = self.state_byte(state);
+            let value = self.load(addr, &int(8, false));
+            self.out.emit_unchecked(Op::Store { addr, value, region: RegionId::SHARED });
+        }
+    }
+
+    fn check_standard_stream(&mut self, stream: StandardStream) {
+        if self.checks_memory
+            && self.out.machine().has_glibc()
+            && let Some(Val::Int(pointer, Type::Pointer(_))) =
+                self.out.read_global(stream.variable())
+        {
+            let bytes = self.out.size(1);
+            self.out.check(Check::Access { pointer, bytes, write: false });
+            self.out.check(Check::Stream(pointer));
+        }
+    }
+
+    /// Waits for the lock of each stream of the call, if the program may hold such a lock.
+    fn wait_for_streams(&mut self, clauses: &[&Clause]) -> Option<()> {
+        if !self.out.is_linked(names::WAIT_FOR_STREAM) {
+            return Some(());
+        }
+        for clause in clauses {
+            match clause {
+                Clause::Uses(Resource::Stream, stream)
+                | Clause::Frees(Resource::Stream, stream, _) => {
+                    let stream =
+                        Val::Int(self.address(stream)?.start, Type::Pointer(Type::Void.into()));
+                    self.out.call_model(names::WAIT_FOR_STREAM, vec![stream]);
+                }
+                Clause::Implicit(Implicit::UsesStream(stream)) => {
+                    self.wait_for_standard_stream(*stream);
+                }
+                Clause::Implicit(Implicit::MayUseStream(stream)) => {
+                    let what = format!("uses '{}'", stream.variable());
+                    self.possibly(&what, |this| this.wait_for_standard_stream(*stream))?;
+                }
+                _ => {}
+            }
+        }
+        Some(())
+    }
+
+    /// A program cannot lock a standard stream that it never names.
+    fn wait_for_standard_stream(&mut self, stream: StandardStream) {
+        if let Some(stream) = self.out.read_global(stream.variable()) {
+            self.out.call_model(names::WAIT_FOR_STREAM, vec![stream]);
+        }
+    }
+
+    /// Covers the deadlocks at a function that synchronises and has no model.
+    fn synchronise(&mut self, clauses: &[&Clause]) -> Option<()> {
+        if !clauses.contains(&&Clause::MayBlock) {
+            return Some(());
+        }
+        if self.has_threads() {
+            return self.wait_for_threads();
+        }
+        // Any other wait of a single thread is one for another process.
+        let waits_for_object = clauses.iter().any(|clause| matches!(clause, Clause::Updates(..)));
+        if waits_for_object && self.out.is_checked(Fault::Deadlock) {
+            self.possibly("waits forever", |this| fail(this.out, Fault::Deadlock))?;
+        }
+        Some(())
+    }
+
+    /// May wait forever for another thread, so that those who wait for the caller do so too.
+    fn wait_for_threads(&mut self) -> Option<()> {
+        if self.has_threads() && self.out.is_checked(Fault::Deadlock) {
+            self.possibly("waits forever for another thread", |this| {
+                this.out.call_model(names::SLEEP_FOREVER, Vec::new());
+            })?;
+        }
+        Some(())
+    }
+}

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Offsets that wrap around.
+//!
+//! An offset is an unbounded integer in this domain, but accumulates modulo 2^w in a module. The two
+//! agree on whether an access is valid as long as the integer stays well within ±2^w. One *long* move
+//! from near the object leads no further than about ±2^(w-1), but a second one may lead back into it:
+//!
+//! ```c
+//! char *base = window - first;   // `first` is almost 2^63
+//! base[first + 5] = 1;           // the index is negative, and the sum of both moves is 5 - 2^64
+//! ```
+//!
+//! Such a move has any offset as its result. Short moves are taken not to add up to 2^(w-1).
+
+use cfa::CmpOp;
+use cpa_heap_unknowns::Heap;
+use linear_forms::form::Form;
+use numeric::Interval;
+
+use crate::state::{ObjectIndex, State, Value};
+
+/// The greatest alignment that an offset keeps when it wraps around is 2 to this power.
+const MAX_ALIGNMENT_BITS: u32 = 12;
+
+/// The distances of short moves in bytes. With 64 bits, most subscripts of type `int` are short.
+fn short_moves(heap: &Heap) -> Interval {
+    let bits = if heap.word.bits == 64 { 40 } else { heap.word.bits / 2 };
+    Interval::new(-(1 << bits), 1 << bits)
+}
+
+impl State {
+    /// A pointer or a number plus some bytes, modulo 2^w.
+    pub(crate) fn wrapping_add(&mut self, heap: &Heap, pointer: Value, bytes: Form) -> Value {
+        let sum = self.displaced(pointer, bytes);
+        let words = Interval::of_type(heap.signed_word());
+        let is_exact = self.lies_in(&bytes, short_moves(heap))
+            || self.has_offset_in(&sum, words)
+            || self.is_close(heap, &pointer)
+            || self.is_within_object(&sum);
+        if is_exact {
+            return sum;
+        }
+        // Of all congruences, only those modulo a power of two survive.
+        let stride = 1 << sum.form.content().trailing_zeros().min(MAX_ALIGNMENT_BITS);
+        let form = self.any_distance(stride).shifted(sum.form.constant.rem_euclid(stride));
+        Value { form, ..sum }
+    }
+
+    /// The difference of two pointers, if they have the same object and compare as it does with 0.
+    pub(crate) fn comparable_distance(
+        &self,
+        heap: &mut Heap,
+        op: CmpOp,
+        pointers: [Value; 2],
+        objects: [ObjectIndex; 2],
+    ) -> Option<Form> {
+        if matches!(op, CmpOp::Eq | CmpOp::Ne) {
+            // Long moves in opposite directions may lead to the same address.
+            let distance = self.distance(heap, pointers, objects)?;
+            let is_exact = self
+                .lies_in(&distance, Interval::new(-heap.word.max(), heap.word.max()))
+                || pointers.iter().any(|pointer| self.is_close(heap, pointer))
+                || pointers.iter().all(|pointer| self.has_offset_in(pointer, Interval::NATURAL));
+            return is_exact.then_some(distance);
+        }
+        let is_ordered = (!pointers[0].ty.signed || heap.word.bits == 64)
+            && pointers.iter().all(|pointer| self.is_near(heap, pointer));
+        if is_ordered { self.distance(heap, pointers, objects) } else { None }
+    }
+
+    /// Whether a pointer is so close to its object that one long move cannot lead around the address space.
+    fn is_close(&self, heap: &Heap, pointer: &Value) -> bool {
+        self.has_offset_in(pointer, short_moves(heap)) || self.is_near(heap, pointer)
+    }
+
+    /// Whether the offset of a pointer lies in a range, if it has an object.
+    fn has_offset_in(&self, pointer: &Value, range: Interval) -> bool {
+        let Some(object) = pointer.object.map(|object| self.object(object)) else { return true };
+        object.targets.is_empty()
+            || object
+                .before
+                .plus(1, &pointer.form)
+                .is_some_and(|offset| self.lies_in(&offset, range))
+    }
+
+    fn lies_in(&self, form: &Form, range: Interval) -> bool {
+        self.numbers.bounds_within(form, range).leq(range)
+    }
+}
