@@ -53,6 +53,8 @@ pub struct Annotations {
     pub literals: BTreeMap<ObjectId, Literal>,
     /// The objects that no file defines.
     pub undefined: BTreeSet<ObjectId>,
+    /// The global variable that receives each pointer whose memory is poisoned for AddressSanitizer.
+    pub last_poisoned: Option<cfa::VarId>,
     /// The calls of `setjmp` and `longjmp`.
     pub long_jumps: LongJumps,
     /// The scalar objects whose addresses the environment can certainly obtain.

@@ -36,6 +36,7 @@ mod orders;
 mod overflows;
 mod pipeline;
 mod placement;
+mod poisoning;
 mod regions;
 mod sections;
 mod stubs;

@@ -17,8 +17,20 @@ use super::{Lower, Val};
 
 /// The most Booleans of one object that are restricted to 0 and 1.
 const MAX_BOOLEANS: usize = 1024;
+/// The functions of AddressSanitizer that forbid accesses to bytes behind their first argument.
+const POISONING: [&str; 2] =
+    ["__asan_poison_memory_region", "__sanitizer_annotate_contiguous_container"];
 
 impl<'a> Lower<'a> {
+    fn note_poisoning(&mut self, pointer: cfa::ExprId, range: Range) {
+        let known = self.annotations.last_poisoned;
+        let var = known.unwrap_or_else(|| {
+            self.ghost("(poisoned)", self.machine.size_type(), cfa::Scope::Global)
+        });
+        self.annotations.last_poisoned = Some(var);
+        self.emit(Op::Assign { var, value: pointer }, range);
+    }
+
     /// A call of a function that has neither a body nor a model. Unless it has an entry or belongs to
     /// the C library, its result is an input.
     pub(super) fn undefined(&mut self, call: &Call<'_, 'a>, values: &[Val]) -> Val {
@@ -28,6 +40,12 @@ impl<'a> Lower<'a> {
         let Call { name, func, range, .. } = *call;
         self.forget_lists(values, range);
         let has_memory_checks = self.checks.has_memory();
+        if has_memory_checks
+            && POISONING.contains(&name)
+            && let Some(&Val::Int(pointer, Type::Pointer(_))) = values.first()
+        {
+            self.note_poisoning(pointer, range);
+        }
         let (mut out, description) = self.library_call(call);
         let treatment = Treatment::begin(&mut out, &description, values, has_memory_checks);
         let promises = match treatment {

@@ -121,7 +121,9 @@ pub fn needs_instrumentation(
     partition: &Partition,
     options: &cfa::Options,
 ) -> bool {
-    options.faults.contains(&Fault::UnknownPointer) && !partition.of_edges.is_empty()
+    let uses_memory = !partition.of_edges.is_empty()
+        || module.graph.edges.iter().any(|edge| matches!(edge.op, Op::Free { .. }));
+    options.faults.contains(&Fault::UnknownPointer) && uses_memory
         || partition.placement.needs_shadows()
         || module.graph.edges.iter().any(|edge| needs_shadows(&edge.op))
 }

@@ -11,8 +11,8 @@ use super::{Pass, PassResult, Results, State};
 use crate::firmware::Host;
 use crate::{
     arguments, assertions, byte_order, callbacks, copies, floats, frames, fuzz_input, lifetimes,
-    linker_symbols, literals, long_jumps, orders, overflows, placement, regions, sections, stubs,
-    tail_recursion, threads,
+    linker_symbols, literals, long_jumps, orders, overflows, placement, poisoning, regions,
+    sections, stubs, tail_recursion, threads,
 };
 
 /// The pass that runs a function and has its name.
@@ -43,6 +43,7 @@ pub(super) const PASSES: &[Pass] = &[
     pass!(handler_jumps).needs(&[Jumps, Preemption, LifetimeEnds]).gives(&[AllControlFlow]),
     // Add the checks that concern whole executions.
     pass!(fuzz_input).needs(&[AllControlFlow, BlockOperations]).gives(&[InputGuards]),
+    pass!(poisoning).needs(&[AllControlFlow, BlockOperations]).gives(&[PoisonGuards]),
     pass!(escape_analysis).needs(&[AllControlFlow, LifetimeEnds]).gives(&[EscapingLocals]),
     pass!(termination)
         .needs(&[AllControlFlow, TailLoops, BlockOperations])
@@ -60,6 +61,7 @@ pub(super) const PASSES: &[Pass] = &[
             OpenFloatResults,
             SectionGuards,
             InputGuards,
+            PoisonGuards,
             DynamicLocals,
             FrameEnds,
             AtomicSections,
@@ -206,6 +208,10 @@ fn handler_jumps(State { module, annotations, results, .. }: &mut State<'_>) -> 
         }
     }
     Ok(())
+}
+
+fn poisoning(State { module, annotations, options, .. }: &mut State<'_>) -> PassResult {
+    poisoning::refuse_accesses(module, annotations, options)
 }
 
 fn fuzz_input(State { module, annotations, options, results, .. }: &mut State<'_>) -> PassResult {

@@ -43,6 +43,8 @@ pub(super) enum Property {
     SectionGuards,
     /// The writes to the input of a fuzz target have guards.
     InputGuards,
+    /// Accesses to objects that are poisoned for AddressSanitizer are unsupported.
+    PoisonGuards,
     /// No load or store goes to a device.
     DeviceAccesses,
     /// Handlers run wherever they can make a difference.
