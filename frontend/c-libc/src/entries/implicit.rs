@@ -4,7 +4,7 @@
 //! They precede each call of the library, whether it has a model or only an entry. An effect is
 //! emitted only in a program that can observe it; see [`Observations`].
 
-use c_expand::Val;
+use c_expand::{Assumption, Val};
 use c_sema::types::{Type, int};
 use c_spec::{Clause, Implicit, Resource, Specifications, StandardStream};
 use c_syntax::ast::{Ast, Expr};
@@ -36,6 +36,9 @@ pub(crate) struct Observations {
     updated_states: FxHashSet<String>,
     /// The standard streams that it assigns, or closes by name.
     changed_streams: Vec<StandardStream>,
+    /// The other standard streams that it may close through a copy of the pointer. A check at each
+    /// implicit use would stay open in most such programs.
+    copied_streams: Vec<StandardStream>,
     /// Whether it may hold both ends of a pipe or the like.
     has_channel: bool,
     /// Whether a stream may use such a channel.
@@ -71,6 +74,10 @@ impl Observations {
             let changes = |ast| assigns(ast, &[variable]) || closes(ast, variable);
             if mentions(&[variable]) && asts.iter().any(changes) {
                 found.changed_streams.push(stream);
+            } else if mentions(&["fclose"])
+                && asts.iter().any(|ast| copies(ast, variable, specifications))
+            {
+                found.copied_streams.push(stream);
             }
         }
         found
@@ -83,6 +90,15 @@ fn closes(ast: &Ast<'_>, variable: &str) -> bool {
         ("fclose", &[stream]) => matches!(ast.expr(stream), Expr::Ident(name) if *name == variable),
         _ => false,
     })
+}
+
+/// Whether a file uses a variable other than as an argument of a function with an entry.
+fn copies(ast: &Ast<'_>, variable: &str, specifications: &Specifications) -> bool {
+    let is_variable = |expr: &Expr<'_>| matches!(expr, Expr::Ident(name) if *name == variable);
+    let calls = ast.calls_by_name().filter(|(name, _)| specifications.describes(target_of(name)));
+    let passed =
+        calls.flat_map(|(_, arguments)| arguments).filter(|&&it| is_variable(ast.expr(it)));
+    ast.exprs.iter().filter(|(expr, _)| is_variable(expr)).count() > passed.count()
 }
 
 impl<'e, C: Caller> Expansion<'e, '_, C> {
@@ -104,6 +120,14 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
                 Implicit::MayUseStream(stream) if observed.changed_streams.contains(stream) => {
                     let what = format!("uses '{}'", stream.variable());
                     self.possibly(&what, |this| this.check_standard_stream(*stream))?;
+                }
+                Implicit::UsesStream(stream) | Implicit::MayUseStream(stream)
+                    if self.checks_memory && observed.copied_streams.contains(stream) =>
+                {
+                    self.out.rely_on(Assumption::Library(
+                        "a standard stream that a call uses without naming it has not been closed \
+                         through a copy of its pointer",
+                    ));
                 }
                 Implicit::LocksStreams => self.wait_for_streams(clauses)?,
                 Implicit::WaitsForDescriptors if observed.has_channel => self.wait_for_threads()?,
