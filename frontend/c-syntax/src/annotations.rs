@@ -325,7 +325,7 @@ mod tests {
         );
         assert_eq!(
             links("void f(void) __attribute__((section(\"weak\"), format(printf, 1, 2)));"),
-            [Annotation::Section("weak".into())]
+            [Annotation::Section("weak".into()), Annotation::Promise(Promise::Other("format"))]
         );
         assert_eq!(
             links("extern void f(int) __attribute__((__noreturn__, cold));"),
