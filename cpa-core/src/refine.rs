@@ -27,6 +27,9 @@ pub struct Counterexample {
     pub rest: Option<Rest>,
     /// What its threads do, if it has several. It then lists no steps, and all inputs are in its `rest`.
     pub interleaving: Option<std::sync::Arc<crate::interleaving::Interleaving>>,
+    /// Whether a test case in the concrete world shows the violation, in place of a path. All other
+    /// fields are then empty, and the run has no [end](Self::end) in the program.
+    pub is_test_case: bool,
 }
 
 impl Counterexample {

@@ -62,7 +62,7 @@ pub fn counterexample(
     steps.truncate(FIRST_STEPS);
     let rest =
         Rest { target, steps: machine.step_count() - steps.len() as u64, inputs: rest_inputs };
-    Ok(Some(Counterexample { steps, inputs, memory, rest: Some(rest), interleaving: None }))
+    Ok(Some(Counterexample { steps, inputs, memory, rest: Some(rest), ..Default::default() }))
 }
 
 struct Playback<'a> {

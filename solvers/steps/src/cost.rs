@@ -123,6 +123,8 @@ impl Cost {
     pub const FUZZING_INPUT: Self = Self(130);
     /// A branch or comparison that a run covers.
     pub const FUZZING_FEATURE: Self = Self(8);
+    /// An instruction of a test case in the concrete world, or as much work of its library.
+    pub const CONCRETE_INSTRUCTION: Self = Self(2);
     /// A step in the replay of a counterexample.
     pub const REPLAYED_STEP: Self = Self(120);
     /// A step of the object-level interpreter.
