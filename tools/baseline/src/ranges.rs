@@ -71,6 +71,15 @@ impl Range {
         Self { low: low.clamp(-UNBOUNDED, UNBOUNDED), high: high.clamp(-UNBOUNDED, UNBOUNDED) }
     }
 
+    /// By how much both bounds have risen. A missing upper bound does not count.
+    fn least_growth(self, later: Self) -> i128 {
+        let mut growth = later.low - self.low;
+        if later.high < UNBOUNDED {
+            growth = growth.min(later.high - self.high);
+        }
+        growth.max(0)
+    }
+
     fn parse(text: &str) -> Option<Self> {
         let (low, high) = text.split_once("..").unwrap_or((text, text));
         let bound =
@@ -116,13 +125,10 @@ impl Ranges {
     /// How `later` is worse, as in "length was 8, and is now 4"; `None` if it is not.
     ///
     /// An object is worse if it is smaller, and any other quantity if it has further values. An access may
-    /// grow by as much as its object has.
+    /// grow by as much as its object has; if that has several sizes, as much as both their bounds have.
     pub fn regression(&self, later: &Self) -> Option<String> {
         let capacity = self.0.iter().find(|(quantity, _)| quantity.is_capacity());
-        let mut room = capacity.map_or(0, |(&quantity, old)| {
-            let new = later.get(quantity);
-            (new.low - old.low).max(new.high - old.high).max(0)
-        });
+        let mut room = capacity.map_or(0, |(&quantity, old)| old.least_growth(later.get(quantity)));
         for (&quantity, old) in &self.0 {
             let new = later.get(quantity);
             let is_worse = if quantity.is_capacity() {
@@ -207,6 +213,14 @@ mod tests {
         assert!(!is_worse("index 0.. length 8", "index 1..9 length 8"));
         assert!(!is_worse("index ..7 length 8", "index ..15 length 16"));
         assert!(!is_worse("", "size 1"));
+    }
+
+    #[test]
+    fn an_offset_may_grow_only_as_much_as_each_size_does() {
+        assert!(is_worse("offset 0..8 bytes 1 size 8", "offset 0..16 bytes 1 size 8..64"));
+        assert!(is_worse("offset 0..16 bytes 1 size 8..16", "offset 0..24 bytes 1 size 16"));
+        assert!(!is_worse("offset 0..8 bytes 1 size 8", "offset 0..16 bytes 1 size 16..64"));
+        assert!(!is_worse("offset 0..8 bytes 1 size 8..", "offset 0..16 bytes 1 size 16.."));
     }
 
     #[test]
