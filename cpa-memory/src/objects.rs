@@ -183,6 +183,25 @@ impl State {
         }
     }
 
+    /// Exposes the objects whose addresses the object of a pointer may hold, as reading its bytes does.
+    pub(crate) fn expose_contents(&mut self, context: &Context, pointer: &Value) {
+        let targets = self.access(context, pointer).targets;
+        if targets.is_all {
+            return self.expose(context, &Targets::ALL);
+        }
+        for &object in targets.objects() {
+            if context.kind(object) == Kind::Stream {
+                continue;
+            }
+            // A summary depends on the addresses in an object as soon as it reads one byte of it.
+            let read = if context.constant(object).is_some() { 0..0 } else { 0..1 };
+            context.note_use(object, read, false);
+            if let Some(contents) = self.contents(context, object) {
+                self.expose(context, &contents.referenced);
+            }
+        }
+    }
+
     /// Ends the lifetime of the allocated object of a pointer, if it has one.
     pub(crate) fn release(&mut self, context: &Context, pointer: Value, how: Flags) {
         let Access { targets, only, .. } = self.access(context, &pointer);

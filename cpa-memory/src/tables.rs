@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use cfa::{
     BinOp, CmpOp, EdgeId, ExprId, ExprKind, FuncId, Module, ObjectId, ObjectOp, Op, PointerExpr,
-    Scope, VarId,
+    Scope, Span, VarId, sends_bytes,
 };
 use cfa_analysis::stack_slots::{StackSlots, may_accumulate};
 use cfa_analysis::{CallGraph, Interference};
@@ -74,6 +74,8 @@ pub(crate) struct Tables {
     pub(crate) has_handlers: bool,
     /// Whether a stream is closed anywhere.
     pub(crate) closes_streams: bool,
+    /// The calls of `fwrite` and the like.
+    outputs: Vec<Span>,
     pub(crate) interference: Interference,
 }
 
@@ -117,7 +119,9 @@ impl Tables {
         let reentrant_slots = reentrant_slots(module, &slots, &calls);
         let (strides, mut roles) = (strides(module, &edges), roles(module, &edges));
         strides.values().for_each(|var| roles[var.index()] = Role::Selector);
+        let outputs = checked.calls.iter().filter(|(name, ..)| sends_bytes(name));
         Self {
+            outputs: outputs.map(|&(_, _, span)| span).collect(),
             is_pointer: module.pointer_variables(),
             is_read,
             stored,
@@ -146,6 +150,13 @@ impl Tables {
     /// Whether an edge executes before the entry function.
     pub(crate) fn is_startup(&self, edge: EdgeId) -> bool {
         self.startup.contains(edge.index())
+    }
+
+    /// Whether an operation belongs to a call that sends bytes to where they may be read again.
+    pub(crate) fn is_output(&self, at: Span) -> bool {
+        let contains =
+            |call: &Span| call.file == at.file && call.start <= at.start && at.end <= call.end;
+        self.outputs.iter().any(contains)
     }
 }
 

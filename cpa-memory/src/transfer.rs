@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The successors of a state along one edge, other than a call.
 
-use cfa::objects::Query;
+use cfa::objects::{Check, Query};
 use cfa::{AllocKind, EdgeId, ExprId, HavocOrigin, IntTy, ObjectOp, Op, VarId};
 use cfa_analysis::stack_slots::slot_of;
 use cpa_core::domain::{Detail, Env};
@@ -92,6 +92,10 @@ impl Transfer<'_, '_> {
 
     fn is_startup(&self) -> bool {
         self.context.tables.is_startup(self.edge)
+    }
+
+    fn is_output(&self) -> bool {
+        self.context.tables.is_output(self.context.module().graph.edges[self.edge.index()].span)
     }
 
     /// The value of an address in the executions in which an access there is valid.
@@ -274,6 +278,13 @@ impl Transfer<'_, '_> {
 
     fn object_operation(&mut self, op: &ObjectOp, mut state: State, next: &mut Vec<State>) {
         match *op {
+            ObjectOp::Check(check @ Check::Access { pointer, write: false, .. })
+                if self.is_output() =>
+            {
+                let buffer = state.evaluate(self.context, pointer);
+                state.expose_contents(self.context, &buffer);
+                return state.check(self.context, check, self.env, next);
+            }
             ObjectOp::Check(check) => return state.check(self.context, check, self.env, next),
             ObjectOp::Copy { to, from, size, .. } => {
                 let (to, from, size) = (

@@ -2,10 +2,11 @@
 //! Assigns the regions of the points-to analysis to the memory operations.
 
 use cfa::cursor::Builder;
+use cfa::ir::Offsets;
 use cfa::objects::CopyShape;
 use cfa::{
-    BinOp, CmpOp, ExprId, FuncId, HavocOrigin, IntTy, Module, ObjectId, ObjectOp, Op, RegionId,
-    Scope, VarId,
+    BinOp, CmpOp, ExprId, FuncId, HavocOrigin, IntTy, Module, ObjectId, ObjectOp, Op, Region,
+    RegionId, Scope, VarId,
 };
 use cfa_analysis::memory::{Partition, UnknownAccess};
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -17,6 +18,38 @@ const MAX_PUBLIC: usize = 4;
 const MAX_OWN_INTERVALS: usize = 4;
 /// With more accesses than this, the bounds shrink in proportion, down to two intervals.
 const FULL_GUARDS: usize = 2048;
+
+/// Keeps the dead stores that may put an address into the buffer of `fwrite` or the like. No load sees
+/// such an address, but the program may read it back as input, so the store exposes its object.
+pub(crate) fn keep_sent_addresses(module: &Module, partition: &mut Partition) {
+    let mut region_of: FxHashMap<ObjectId, RegionId> = FxHashMap::default();
+    for (&at, regions) in &mut partition.of_edges {
+        if regions.is_empty()
+            && let Op::Store { addr, value, .. } = module.graph.edges[at].op
+            && module.exprs.as_const(value).is_none()
+            && let Some((object, _)) = module.exprs.as_address(addr)
+            && module.objects[object.index()].is_exposed
+        {
+            let region = region_of.entry(object).or_insert_with(|| {
+                partition.regions.push(region_without_loads(object));
+                RegionId::new(partition.regions.len() - 1)
+            });
+            regions.push(*region);
+        }
+    }
+}
+
+/// A region for the bytes of an object that are never loaded.
+fn region_without_loads(object: ObjectId) -> Region {
+    Region {
+        width: None,
+        zeroed: false,
+        objects: vec![object],
+        others: false,
+        offsets: Offsets::ALL,
+        shadow: false,
+    }
+}
 
 /// Sets the regions of operations and objects. Removes dead stores, and returns them with their edges.
 pub(crate) fn assign(module: &mut Module, partition: &Partition) -> Vec<(usize, Op)> {

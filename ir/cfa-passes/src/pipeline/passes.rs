@@ -355,7 +355,10 @@ fn placement(State { module, results, .. }: &mut State<'_>) -> PassResult {
     Ok(())
 }
 
-fn regions(State { module, results, .. }: &mut State<'_>) -> PassResult {
+fn regions(State { module, sites, results, .. }: &mut State<'_>) -> PassResult {
+    if sites.calls.iter().any(|(name, ..)| cfa::sends_bytes(name)) {
+        regions::keep_sent_addresses(module, &mut results.partition);
+    }
     results.dead_stores = regions::assign(module, &results.partition);
     Ok(())
 }
