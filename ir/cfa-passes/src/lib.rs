@@ -43,6 +43,7 @@ mod stubs;
 mod survey;
 mod tail_recursion;
 mod threads;
+mod unmapping;
 
 use cfa::objects::Check;
 use cfa::{ExprId, ObjectOp, Op};

@@ -12,7 +12,7 @@ use crate::firmware::Host;
 use crate::{
     arguments, assertions, byte_order, callbacks, copies, floats, frames, fuzz_input, lifetimes,
     linker_symbols, literals, long_jumps, orders, overflows, placement, poisoning, regions,
-    sections, stubs, tail_recursion, threads,
+    sections, stubs, tail_recursion, threads, unmapping,
 };
 
 /// The pass that runs a function and has its name.
@@ -51,6 +51,7 @@ pub(super) const PASSES: &[Pass] = &[
     pass!(dynamic_locals).needs(&[EscapingLocals, TerminationChecks]).gives(&[DynamicLocals]),
     pass!(atomic_sections).needs(&[AllControlFlow]).gives(&[AtomicSections]),
     pass!(races).needs(&[DynamicLocals, BlockOperations]).gives(&[RaceChecks]),
+    pass!(unmapping).needs(&[DynamicLocals, BlockOperations]).gives(&[UnmappingGuards]),
     pass!(frame_ends).needs(&[AllControlFlow, DynamicLocals]).gives(&[FrameEnds]),
     // Find what pointers point to, and complete the code that depends on it.
     pass!(copies).needs(&[BlockOperations]).gives(&[ExpandedCopies]).destroys(&[BlockOperations]),
@@ -63,6 +64,7 @@ pub(super) const PASSES: &[Pass] = &[
             InputGuards,
             PoisonGuards,
             DynamicLocals,
+            UnmappingGuards,
             FrameEnds,
             AtomicSections,
             ExpandedCopies,
@@ -254,6 +256,10 @@ fn dynamic_locals(State { module, annotations, results, .. }: &mut State<'_>) ->
         annotations.substitute(&images);
     }
     Ok(())
+}
+
+fn unmapping(State { module, annotations, options, .. }: &mut State<'_>) -> PassResult {
+    unmapping::refuse_variables(module, annotations, options)
 }
 
 fn frame_ends(State { module, annotations, .. }: &mut State<'_>) -> PassResult {

@@ -57,6 +57,8 @@ pub(super) enum Property {
     TerminationChecks,
     /// The escaping locals are allocated dynamically.
     DynamicLocals,
+    /// `munmap` of a variable or of an object on the stack is unsupported.
+    UnmappingGuards,
     /// Operations end the objects that a function has allocated on the stack, before it returns.
     FrameEnds,
     /// Atomic sections are calls of thread primitives.

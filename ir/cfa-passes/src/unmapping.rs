@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Calls of `munmap` that get a variable or an object on the stack.
+//!
+//! No analysis ends the lifetime of such an object early, and the call also removes whatever else lies
+//! on its pages. So it is unsupported, and nothing that follows it is proved.
+
+use cfa::cursor::Builder;
+use cfa::objects::Query;
+use cfa::{Construct, ExprId, Module, Op, Options};
+use cfa_analysis::memory::Tag;
+
+use crate::survey::survey;
+use crate::{Annotations, NeedsExternalsInMemory};
+
+/// Inserts an unsupported construct before the calls, on the paths where they get such an object.
+pub(crate) fn refuse_variables(
+    module: &mut Module,
+    annotations: &Annotations,
+    options: &Options,
+) -> Result<(), NeedsExternalsInMemory> {
+    let calls = calls_of_munmap(module);
+    if calls.is_empty() {
+        return Ok(());
+    }
+    let survey = survey(module, annotations, options)?;
+    let provenance = survey.provenance();
+    for (at, pointer) in calls {
+        let targets = provenance.value(&survey.module, pointer);
+        let objects = Vec::from_iter(targets.objects().map(|index| &provenance.objects[index]));
+        let declared = Vec::from_iter(objects.iter().filter_map(|object| object.declared));
+        let may_be_on_stack = objects.iter().any(|object| object.tag == Tag::Stack);
+        if declared.is_empty() && !may_be_on_stack {
+            continue;
+        }
+        Builder::before(module, at, |code| {
+            for object in declared {
+                let is_variable = code.points_to(pointer, object);
+                code.when(is_variable, refuse);
+            }
+            if may_be_on_stack {
+                // A mapping has no dynamic size.
+                let size = code.query(Query::DynamicSize, pointer);
+                code.when(size, refuse);
+            }
+        });
+    }
+    Ok(())
+}
+
+/// The edges that call the model of `munmap`, each with its pointer.
+fn calls_of_munmap(module: &Module) -> Vec<(usize, ExprId)> {
+    let mut found = Vec::new();
+    for (at, edge) in module.graph.edges.iter().enumerate() {
+        if let Op::Call { callee, args, .. } = &edge.op
+            && module.is_model(*callee)
+            && *module.funcs[callee.index()].name == *"munmap"
+        {
+            found.push((at, args[0]));
+        }
+    }
+    found
+}
+
+fn refuse(code: &mut Builder<'_>) {
+    let construct = Construct::from("'munmap' of an object that 'mmap' has not returned");
+    code.emit(Op::Unsupported { construct: construct.interfering() });
+}
