@@ -94,7 +94,9 @@ pub use callbacks::call_back;
 pub use caller::{Call, Caller, over_approximate};
 pub use conditions::model_covers;
 pub use drafts::draft_specification;
-pub use entries::{PromisedCall, alias_for, entry_for, expand_entry, specifications};
+pub use entries::{
+    PromisedCall, alias_for, entry_for, expand_entry, read_character_table, specifications,
+};
 pub use exits::{may_end_process, run_exit_handlers};
 pub use format::literal_format;
 pub(crate) use format::may_be_written;

@@ -16,6 +16,8 @@ pub enum Implicit {
     UpdatesState(String),
     /// `guards state NAME`: hidden state that has a lock, or of which each thread has a copy.
     GuardsState(String),
+    /// `translates messages`: outside the locale "C", it looks for `LANGUAGE` in the environment.
+    TranslatesMessages,
     /// `uses stdout`
     UsesStream(StandardStream),
     /// `may use stdout`: only some calls do.
@@ -86,7 +88,10 @@ const ASPECTS: [(&str, Aspect); 6] = [
 impl Implicit {
     fn aspect(&self) -> Aspect {
         match self {
-            Self::ReadsState(_) | Self::UpdatesState(_) | Self::GuardsState(_) => Aspect::State,
+            Self::ReadsState(_)
+            | Self::UpdatesState(_)
+            | Self::GuardsState(_)
+            | Self::TranslatesMessages => Aspect::State,
             Self::UsesStream(_) | Self::MayUseStream(_) => Aspect::Streams,
             Self::LocksStreams | Self::Synchronises => Aspect::Locks,
             Self::OpensChannel | Self::WaitsForDescriptors | Self::WaitsForStreams => {
@@ -113,6 +118,7 @@ impl Parser<'_> {
             ["reads", "state", name] if is_name(name) => (Implicit::ReadsState(name.into()), 3),
             ["updates", "state", name] if is_name(name) => (Implicit::UpdatesState(name.into()), 3),
             ["guards", "state", name] if is_name(name) => (Implicit::GuardsState(name.into()), 3),
+            ["translates", "messages", _] => (Implicit::TranslatesMessages, 2),
             ["uses", name, _] => (Implicit::UsesStream(stream(name)?), 2),
             ["may", "use", name] => (Implicit::MayUseStream(stream(name)?), 3),
             ["locks", "streams", _] => (Implicit::LocksStreams, 2),

@@ -226,9 +226,7 @@ impl Explainer<'_> {
             }
             (_, Operands::Value(value)) => format!("the operand is {}", self.value(value)?),
             (_, Operands::Cycle(_)) => "its state repeats, so it goes on for ever".into(),
-            (Fault::Deadlock, _) => {
-                "the only thread waits for a lock that nothing will release".into()
-            }
+            (Fault::Deadlock, _) => "the only thread waits, and nothing will wake it".into(),
             (_, Operands::None | Operands::Probe(_) | Operands::Shared(_)) => return None,
         })
     }

@@ -6,7 +6,7 @@
 
 use c_expand::{Assumption, Val};
 use c_sema::types::{Type, int};
-use c_spec::{Clause, Implicit, Resource, Specifications, StandardStream};
+use c_spec::{Clause, Implicit, Resource, Specifications, StandardStream, State};
 use c_syntax::ast::{Ast, Expr};
 use cfa::objects::Check;
 use cfa::threads::Primitive;
@@ -26,6 +26,25 @@ const OWN_STATE: &str = "own";
 /// The state that includes the strings of `putenv`.
 const ENVIRONMENT: &str = "environment";
 
+/// The state that `setlocale` updates.
+const LOCALE: &str = "locale";
+
+/// The functions that open a channel which has no name, so that no unrelated process can use it.
+const PRIVATE_CHANNELS: [&str; 5] = ["pipe", "pipe2", "socketpair", "eventfd", "openpty"];
+
+/// The functions by which another process may get a descriptor, beside those that `change process`.
+const SHARING_DESCRIPTORS: [&str; 9] = [
+    "vfork",
+    "clone",
+    "system",
+    "popen",
+    "posix_spawn",
+    "posix_spawnp",
+    "pidfd_spawn",
+    "pidfd_spawnp",
+    "sendmsg",
+];
+
 /// The functions by which a stream may get the descriptor of a channel.
 const ATTACHING: [&str; 6] = ["fdopen", "dup", "dup2", "dup3", "mkfifo", "mkfifoat"];
 
@@ -41,7 +60,9 @@ pub(crate) struct Observations {
     copied_streams: Vec<StandardStream>,
     /// Whether it may hold both ends of a pipe or the like.
     has_channel: bool,
-    /// Whether a stream may use such a channel.
+    /// Whether it may have such a channel that no other process can use.
+    has_private_channel: bool,
+    /// Whether a stream may use a channel.
     has_stream_on_channel: bool,
 }
 
@@ -55,6 +76,7 @@ impl Observations {
         }
         let mentions = |names: &[&str]| names.iter().any(|name| identifiers.contains(name));
         let mut found = Self::default();
+        let mut shares_descriptors = mentions(&SHARING_DESCRIPTORS);
         let entries = identifiers.iter().filter_map(|name| specifications.entry(target_of(name)));
         for clause in entries.flat_map(|entry| entry.all_clauses()) {
             match clause {
@@ -62,12 +84,14 @@ impl Observations {
                     found.updated_states.insert(state.clone());
                 }
                 Clause::Implicit(Implicit::OpensChannel) => found.has_channel = true,
+                Clause::Changes(State::Process) => shares_descriptors = true,
                 _ => {}
             }
         }
         // The program may be its own peer.
         found.has_channel |=
             mentions(&["bind", "listen"]) && mentions(&["connect", "sendto", "sendmsg"]);
+        found.has_private_channel = mentions(&PRIVATE_CHANNELS) && !shares_descriptors;
         found.has_stream_on_channel = found.has_channel && mentions(&ATTACHING);
         for stream in StandardStream::ALL {
             let variable = stream.variable();
@@ -114,6 +138,9 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
             match effect {
                 Implicit::ReadsState(state) => self.read_state(state)?,
                 Implicit::UpdatesState(state) => self.update_state(state),
+                Implicit::TranslatesMessages if self.call.program.changes_locale => {
+                    self.possibly_read_state(ENVIRONMENT)?;
+                }
                 Implicit::UsesStream(stream) if observed.changed_streams.contains(stream) => {
                     self.check_standard_stream(*stream);
                 }
@@ -130,9 +157,9 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
                     ));
                 }
                 Implicit::LocksStreams => self.wait_for_streams(clauses)?,
-                Implicit::WaitsForDescriptors if observed.has_channel => self.wait_for_threads()?,
+                Implicit::WaitsForDescriptors if observed.has_channel => self.wait_for_channel()?,
                 Implicit::WaitsForStreams if observed.has_stream_on_channel => {
-                    self.wait_for_threads()?;
+                    self.wait_for_channel()?;
                 }
                 // A model has the exact wait.
                 Implicit::Synchronises if self.extent == Extent::Effects => {
@@ -168,13 +195,42 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
     }
 
     fn read_state(&mut self, state: &str) -> Option<()> {
-        let program = &self.call.program;
-        if self.has_threads() && program.observations.updated_states.contains(state) {
-            let (pointer, bytes) = (self.state_byte(state), self.out.size(1));
-            self.out.check(Check::Access { pointer, bytes, write: false });
+        if self.may_race_on(state) {
+            self.read_state_byte(state);
         }
+        self.read_strings_of_putenv(state)
+    }
+
+    /// The same for a state that only some calls read.
+    fn possibly_read_state(&mut self, state: &str) -> Option<()> {
+        if self.may_race_on(state) {
+            self.possibly(&format!("reads the {state}"), |this| this.read_state_byte(state))?;
+        }
+        self.read_strings_of_putenv(state)
+    }
+
+    /// The effect of a lookup in a table of `<ctype.h>`. Only some classes depend on the locale, and the
+    /// macros test for the class afterwards.
+    pub(super) fn read_character_table(&mut self) -> Option<()> {
+        if self.call.model.is_some() || !self.out.is_in_function() {
+            return Some(());
+        }
+        self.possibly_read_state(LOCALE)
+    }
+
+    fn may_race_on(&self, state: &str) -> bool {
+        self.has_threads() && self.call.program.observations.updated_states.contains(state)
+    }
+
+    fn read_state_byte(&mut self, state: &str) {
+        let (pointer, bytes) = (self.state_byte(state), self.out.size(1));
+        self.out.check(Check::Access { pointer, bytes, write: false });
+    }
+
+    /// Does nothing unless the state is the environment.
+    fn read_strings_of_putenv(&mut self, state: &str) -> Option<()> {
         if state == ENVIRONMENT
-            && !program.exposes_environment
+            && !self.call.program.exposes_environment
             && self.out.is_linked(names::READ_ENVIRONMENT)
         {
             self.possibly("reads a string of 'putenv'", |this| {
@@ -251,6 +307,25 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         if waits_for_object && self.out.is_checked(Fault::Deadlock) {
             self.possibly("waits forever", |this| fail(this.out, Fault::Deadlock))?;
         }
+        Some(())
+    }
+
+    /// Covers the deadlocks at a transfer in a program that may hold both ends of a channel.
+    fn wait_for_channel(&mut self) -> Option<()> {
+        if self.has_threads() {
+            return self.wait_for_threads();
+        }
+        if !self.out.is_checked(Fault::Deadlock) {
+            return Some(());
+        }
+        if self.call.program.observations.has_private_channel {
+            let what = "waits forever for a pipe or the like that only this thread can use";
+            return self.possibly(what, |this| fail(this.out, Fault::Deadlock));
+        }
+        self.out.rely_on(Assumption::Library(
+            "another process ends each wait for a pipe or a socket of which the program may hold \
+             both ends",
+        ));
         Some(())
     }
 

@@ -150,6 +150,13 @@ pub(crate) fn implicit_effects(out: &mut impl Caller, call: &Call<'_>, values: &
     }
 }
 
+/// Emits the implicit effects of a macro of `<ctype.h>`, given its call of `__ctype_b_loc` or the like.
+pub fn read_character_table(out: &mut impl Caller, call: &Call<'_>) {
+    if let Some(entry) = c_spec::library::entry(call.name) {
+        Expansion::new(out, call, entry, &[], Extent::Checks).read_character_table();
+    }
+}
+
 /// For a call of a model, invalidates the static results of the functions that have none.
 pub(crate) fn invalidate_results(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) {
     if let Some(entry) = c_spec::library::entry(target_of(call.name)) {

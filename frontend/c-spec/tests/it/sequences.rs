@@ -25,6 +25,7 @@ fn explains(clause: &Clause, observation: &str) -> bool {
             Implicit::UsesStream(stream) | Implicit::MayUseStream(stream) => {
                 observation == stream.variable()
             }
+            Implicit::TranslatesMessages => observation == "environment",
             Implicit::LocksStreams => observation == "lock",
             Implicit::WaitsForDescriptors | Implicit::WaitsForStreams => observation == "channel",
             Implicit::ConstantStorage => observation == "constant",

@@ -301,6 +301,11 @@ impl<'a> Lower<'a> {
         if let [Val::Int(index, _)] = values[..] {
             self.check_character(index, range);
         }
+        let (name, _) = c_libc::character_table(self.ast(), table)?;
+        let usage = Usage::Discarded;
+        let call = Call { name, func: None, args: &[], evaluated: None, usage, range };
+        let (mut out, description) = self.library_call(&call);
+        c_libc::read_character_table(&mut out, &description);
         Some(self.call_values(func, values, range))
     }
 
