@@ -213,8 +213,11 @@ impl Run<'_> {
         let (checked, checks) = (self.decisions.checked, self.decisions.checks);
         let passes = Vec::from_iter(self.facts.results::<PassResult>());
         let targets = checks.iter().flat_map(|check| &check.targets).copied();
-        let proved =
-            targets.filter(|&target| passes.iter().any(|pass| !pass.reachable.reaches(target)));
+        // Under CPA++ and BAM, the memory domain is the only analysis, and publishes no passes.
+        let proves_all = self.verifier.config.explores_module();
+        let proved = targets.filter(|&target| {
+            proves_all || passes.iter().any(|pass| !pass.reachable.reaches(target))
+        });
         let Some(reached) = spot_check(checked, &proved.collect()) else { return Ok(()) };
         let check = checks.iter().find(|check| check.targets.contains(&reached));
         let span = check.expect("the target is that of a check").span;
