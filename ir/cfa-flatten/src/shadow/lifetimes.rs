@@ -128,7 +128,7 @@ fn is_unsupported_call(op: &Op) -> bool {
 }
 
 /// The kinds of objects that can be freed or closed.
-const RELEASABLE: [Tag; 4] = [Tag::Heap, Tag::Stream, Tag::Library, Tag::ReadOnly];
+pub(super) const RELEASABLE: [Tag; 4] = [Tag::Heap, Tag::Stream, Tag::Library, Tag::ReadOnly];
 
 /// An edge that frees or closes an object.
 pub(super) struct Release {

@@ -8,6 +8,7 @@ use cfa::{BinOp, CmpOp, ExprId, Fault, ObjectOp, Op, Operands, Span};
 use cfa_analysis::memory::{Pointer, Tag};
 
 use super::Instrumenter;
+use super::lifetimes::RELEASABLE;
 use super::state::{Field, TAG};
 
 /// An operation through a pointer.
@@ -142,8 +143,7 @@ impl Instrumenter {
         self.fail_if(access, null, Fault::NullDereference);
         self.fail_if(access, invalid, Fault::InvalidPointer);
         self.fail_if(access, unknown, Fault::UnknownPointer);
-        let freeable = [Tag::Heap, Tag::Stream, Tag::Library, Tag::ReadOnly];
-        self.fail_if_dead(access, &freeable, Tag::Freed, Fault::UseAfterFree);
+        self.fail_if_dead(access, &RELEASABLE, Tag::Freed, Fault::UseAfterFree);
         self.fail_if_dead(access, &[Tag::Stack], Tag::OutOfScope, Fault::UseAfterScope);
 
         let (offset, size) = (self.offset(address), self.metadata(address, Field::Size));
