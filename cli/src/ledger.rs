@@ -368,6 +368,8 @@ impl Ledger {
         let known = match (&check.kind, reason) {
             (CheckKind::Unsupported(_), Reason::Unsupported { .. }) => None,
             (CheckKind::Unsupported(construct), _) => Some(construct.to_string()),
+            // Its operand is the address of a function, whose range says nothing.
+            (CheckKind::Fault(cfa::Fault::IncompatibleCall), _) => None,
             _ => alarm.map(|alarm| alarm.known.clone()).filter(|known| !known.is_empty()),
         };
         let origin = alarm.and_then(|alarm| alarm.origin).map(|span| sources.excerpt(span));

@@ -10,7 +10,7 @@ use itertools::Itertools;
 
 use crate::final_state::final_state;
 use crate::needs::{Condition, conditions};
-use crate::objects::{Origin, count, identifier, resolve};
+use crate::objects::{Origin, count, identifier, resolve, short};
 use crate::path::{PathStep, Tracer};
 use crate::schedule::{self, ScheduledStep};
 use crate::source::{Excerpt, SourceMap, is_word};
@@ -147,7 +147,7 @@ struct Explainer<'a> {
     related: Vec<(Span, String)>,
 }
 
-impl Explainer<'_> {
+impl<'a> Explainer<'a> {
     fn value(&self, expr: ExprId) -> Option<i128> {
         if let Some(given) = &self.given {
             return given.iter().find(|(own, _)| *own == expr).map(|&(_, value)| value);
@@ -178,6 +178,14 @@ impl Explainer<'_> {
             (Fault::UninitializedRead, _) => {
                 self.declared(named.filter(|found| after.is_empty() || !found.pointer));
                 "this value has not been initialized".into()
+            }
+            (Fault::IncompatibleCall, operands) => {
+                let callee = match operands {
+                    Operands::Value(pointer) => self.function_at(self.value(pointer)?)?,
+                    _ => name,
+                };
+                self.declared(named);
+                self.callee(callee, guard.span)
             }
             (Fault::UnrelatedPointers, Operands::Binary(_, a, b)) => {
                 let [a, b] = [self.value(a)?, self.value(b)?]
@@ -229,6 +237,30 @@ impl Explainer<'_> {
             (Fault::Deadlock, _) => "the only thread waits, and nothing will wake it".into(),
             (_, Operands::None | Operands::Probe(_) | Operands::Shared(_)) => return None,
         })
+    }
+
+    /// The name of the function at an address.
+    fn function_at(&self, address: i128) -> Option<&'a str> {
+        let object = self.program.objects.iter().find(|it| i128::from(it.addr) == address)?;
+        Some(short(&object.name))
+    }
+
+    /// Describes the function that a call does not fit, and records where it is defined.
+    fn callee(&mut self, name: &str, call: Span) -> String {
+        let program = self.program;
+        let definitions = program.funcs.iter().filter(|func| {
+            short(&func.name) == name && func.body.is_some() && program.is_users(func.span)
+        });
+        // Several files may have a static function of that name.
+        let Some(definition) = definitions.max_by_key(|func| func.span.file == call.file) else {
+            return format!("the call does not fit the type of `{name}`");
+        };
+        let text = program.text(definition.span);
+        let head = text.split('{').next().unwrap_or(text).trim_end();
+        let end = definition.span.start + head.len() as u32;
+        self.related.push((Span { end, ..definition.span }, format!("`{name}` is defined here")));
+        let code = head.lines().filter(|line| !line.starts_with('#'));
+        format!("the call does not fit `{}`", code.flat_map(str::split_whitespace).join(" "))
     }
 
     /// Describes an access to an address that may be meant as that of a device register.

@@ -1,5 +1,6 @@
 // expect: FALSE
 // output: error[incompatible-call]
+// output: the call does not fit `static void reset(void)`
 // output: error[division-by-zero]
 static int divisor = 1;
 static void reset(void) { divisor = 0; }

@@ -64,15 +64,18 @@ impl<'a> Lower<'a> {
     }
 
     /// Reports a call that disagrees with its callee. Executions go on if the ABI makes the call harmless.
-    pub(super) fn check_agreement(&mut self, agreement: Agreement, range: Range) {
+    /// The operand is the pointer, unless the call names its callee.
+    pub(super) fn check_agreement(
+        &mut self,
+        agreement: Agreement,
+        operands: Operands,
+        range: Range,
+    ) {
         let fault = Fault::IncompatibleCall;
         if agreement != Agreement::Compatible && self.checks.has(fault) {
             let (span, cond) = (self.span(range), self.exprs.truth_const(true));
             let is_fatal = agreement == Agreement::Incompatible;
-            self.check(
-                Check::Guard { fault, span, cond, operands: Operands::None, is_fatal },
-                range,
-            );
+            self.check(Check::Guard { fault, span, cond, operands, is_fatal }, range);
         }
     }
 
@@ -104,7 +107,7 @@ impl<'a> Lower<'a> {
         }
         let agreement = self.agreement(func, &compared, &values, uses_result);
         if !is_tolerated {
-            self.check_agreement(agreement, range);
+            self.check_agreement(agreement, Operands::None, range);
         }
         if agreement == Agreement::Incompatible {
             let construct =

@@ -173,7 +173,7 @@ impl<'a> Lower<'a> {
             self.assume(cond, yes, no, range);
             self.cur = yes;
             let call = Call { name: &name, func, args, evaluated: Some(&values), usage, range };
-            self.check_agreement(agreement, range);
+            self.check_agreement(agreement, Operands::Value(pointer), range);
             let mut value = self.call_candidate(&call);
             let is_read = usage != Usage::Discarded && ty.ret.storage(self.machine).is_some();
             if is_read && matches!(value, Val::Void) {
@@ -194,7 +194,7 @@ impl<'a> Lower<'a> {
         let is_null = self.exprs.not(pointer);
         self.guard(Fault::NullDereference, is_null, Operands::None, range);
         if let Some(cond) = mismatches.into_iter().tree_reduce(|a, b| self.exprs.or(a, b)) {
-            self.guard(Fault::IncompatibleCall, cond, Operands::None, range);
+            self.guard(Fault::IncompatibleCall, cond, Operands::Value(pointer), range);
         }
         if self.calls_foreign_pointers() {
             self.foreign_call(result.as_ref(), &ty.ret, range);
