@@ -232,6 +232,7 @@ fn exit_code_of(args: &Args, summary: &Summary) -> i32 {
         Some(Severity::Blocked | Severity::Open | Severity::Suspect) if is_strict => {
             EXIT_OPEN.into()
         }
+        Some(Severity::Assumed) if summary.change.is_some() => EXIT_OPEN.into(),
         _ => 0,
     }
 }

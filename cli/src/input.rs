@@ -392,7 +392,8 @@ impl Input {
 
     /// A module that has just been loaded, with the assumptions of the input.
     pub(crate) fn with_assumptions(&self, loaded: Loaded) -> Loaded {
-        let stated = crate::stated_assumptions::list(loaded.checked());
+        let stated =
+            crate::stated_assumptions::list(loaded.checked()).into_iter().map(|it| it.clause);
         loaded.assuming(self.remarks.assumptions.iter().cloned().chain(stated))
     }
 

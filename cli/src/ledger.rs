@@ -11,7 +11,7 @@ use cpa_core::{
 };
 use itertools::Itertools;
 use report::checks::{Call, Cause, CheckResult, Doubt, Status};
-use report::identity::{Identities, count_shadowed};
+use report::identity::{Identities, count_masked};
 use report::reviewed::Comments;
 use report::source::{Excerpt, SourceMap};
 use report::summary::{CoveredLine, Draft, Summary};
@@ -21,6 +21,7 @@ use verifier::{Alarm, CallStatus, DeadCode, Outlook, PossibleViolation, Reachabl
 use crate::causes::{self, cause};
 use crate::efforts::Efforts;
 use crate::input::Input;
+use crate::stated_assumptions::{self, Assumption};
 
 /// The reason for a check whose alarm says more than the time limit.
 const ALARM: &str = "abstract interpretation does not exclude it, and no violation was found";
@@ -49,6 +50,8 @@ pub(crate) struct Ledger {
     pub(crate) checks: Arc<[Check]>,
     /// One for each check. They are found before the analysis, to keep the time after it short.
     sites: Arc<[Site]>,
+    /// The assumptions that the program states outside its harness.
+    assumptions: Arc<[Assumption]>,
     /// One for each check; a cancellation until it gets another.
     pub(crate) outcomes: BTreeMap<CheckId, Arc<Outcome>>,
     pub(crate) dead: BTreeMap<CheckId, DeadCode>,
@@ -83,6 +86,7 @@ impl Ledger {
         Self {
             loaded: loaded.clone(),
             sites: sites.collect(),
+            assumptions: stated_assumptions::list(checked).into(),
             outcomes: checks.iter().map(|check| (check.id, cancelled.clone())).collect(),
             checks: checks.into(),
             dead: BTreeMap::new(),
@@ -99,9 +103,11 @@ impl Ledger {
         }
     }
 
-    /// Finds the comments that accept open checks, in the files that have a check.
+    /// Finds the comments that accept open checks, in the files that have a check or an assumption.
     pub(crate) fn read_reviews(&mut self) -> Result<(), String> {
-        let files = self.sites.iter().map(|site| &*site.source.location.file).collect();
+        let of_assumptions = self.assumptions.iter().map(|assumption| &assumption.location);
+        let of_checks = self.sites.iter().map(|site| &site.source.location);
+        let files = of_checks.chain(of_assumptions).map(|location| &*location.file).collect();
         self.reviews = Comments::read(&SourceMap::new(self.loaded.checked()), &files)?;
         Ok(())
     }
@@ -275,16 +281,19 @@ impl Ledger {
             },
         });
         let mut results = Vec::from_iter(results);
-        self.identify(&sources, &mut results);
+        let places = self.checks.iter().zip(&*self.sites).map(|(it, site)| (it.span, &site.source));
+        let mut identities = Identities::new(&sources, places);
+        self.identify(&sources, &mut identities, &mut results);
+        summary.stated_assumptions =
+            self.assumptions.iter().map(|it| it.identified(&identities)).collect();
         self.reviews.apply(&mut results, &mut summary);
-        count_shadowed(&mut results);
+        count_masked(&mut results);
         summary.set_checks(results);
         summary.drafts = self.drafts(&summary.checks);
         let distinct = self.outcomes.values().unique_by(|outcome| Arc::as_ptr(outcome));
         let assumptions = distinct.flat_map(|outcome| outcome.assumptions());
         let assumptions = assumptions.chain(&checked.assumptions).unique();
         summary.assumptions = assumptions.sorted().cloned().collect();
-        summary.stated_assumptions = crate::stated_assumptions::list(checked);
         if let Some(run) = self.checks.iter().find_map(|check| self.counterexample(check.id)) {
             let program = self.loaded.program();
             summary.verdict = input.violated(program, run.end(program));
@@ -294,9 +303,12 @@ impl Ledger {
 
     /// Gives the results of all checks their findings. A violation also gets the calls of its function for
     /// which the check is not proved, if each was analysed apart.
-    fn identify(&self, sources: &SourceMap<'_>, results: &mut [CheckResult]) {
-        let places = self.checks.iter().zip(&*self.sites).map(|(it, site)| (it.span, &site.source));
-        let mut identities = Identities::new(sources, places);
+    fn identify(
+        &self,
+        sources: &SourceMap<'_>,
+        identities: &mut Identities<'_, '_>,
+        results: &mut [CheckResult],
+    ) {
         for (check, result) in self.checks.iter().zip(results) {
             let calls = self.alarms.get(&check.id).into_iter().flat_map(|alarm| &alarm.calls);
             let calls = Vec::from_iter(calls.filter(|it| !it.is_proved).map(|call| call.span));

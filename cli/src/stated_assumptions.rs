@@ -6,9 +6,11 @@
 
 use std::collections::BTreeSet;
 
-use cfa::{CheckedModule, FuncId};
+use cfa::{CheckedModule, FuncId, Location, Span};
 use itertools::Itertools;
+use report::identity::Identities;
 use report::source::SourceMap;
+use report::summary::StatedAssumption;
 
 /// The name under which the front end records all spellings of an assumption.
 const ASSUME: &str = "__VERIFIER_assume";
@@ -18,15 +20,34 @@ const INPUT_SOURCES: [&str; 4] =
 /// How the calls start that are generated for contracts, which are listed as a whole.
 const GENERATED: &str = "__cpa_";
 
-/// A clause for each such assumption, with its place.
-pub(crate) fn list(checked: &CheckedModule) -> Vec<String> {
+/// One such assumption.
+pub(crate) struct Assumption {
+    /// What the user is told, with the place.
+    pub(crate) clause: String,
+    pub(crate) location: Location,
+    span: Span,
+}
+
+impl Assumption {
+    /// The assumption with what a baseline needs.
+    pub(crate) fn identified(&self, identities: &Identities<'_, '_>) -> StatedAssumption {
+        StatedAssumption {
+            clause: self.clause.clone(),
+            location: self.location.clone(),
+            finding: identities.finding_of_assumption(self.span),
+        }
+    }
+}
+
+/// All those of a module.
+pub(crate) fn list(checked: &CheckedModule) -> Vec<Assumption> {
     // A task of the competition is a harness as a whole.
     if !checked.options.marks_restrictions {
         return Vec::new();
     }
     let harness = harness_functions(checked);
     let sources = SourceMap::new(checked);
-    let mut clauses = Vec::new();
+    let mut found = Vec::new();
     for &(ref name, point, span) in &checked.calls {
         if **name != *ASSUME || !checked.is_users(span) {
             continue;
@@ -41,13 +62,12 @@ pub(crate) fn list(checked: &CheckedModule) -> Vec<String> {
         if !c_build::is_built_in(&call.location.file) {
             let first_line = call.text();
             let rest = if first_line.ends_with([')', '.']) { "" } else { " ..." };
-            clauses.push(format!(
-                "`{first_line}{rest}` at {} holds; nothing checks it",
-                call.location
-            ));
+            let clause =
+                format!("`{first_line}{rest}` at {} holds; nothing checks it", call.location);
+            found.push(Assumption { clause, location: call.location, span });
         }
     }
-    clauses.into_iter().unique().collect()
+    found.into_iter().unique_by(|assumption| assumption.clause.clone()).collect()
 }
 
 /// The functions that exist only for a proof: each that creates inputs.

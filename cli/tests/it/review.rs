@@ -154,19 +154,19 @@ fn a_path_through_a_link_leads_into_the_revision() {
 #[test]
 fn a_review_expires_when_its_object_shrinks_until_it_is_edited() {
     let old = "int getpgrp(void), seen[8];\nint main(void) {\n\
-               seen[getpgrp() & 15] = 1; // cpa-reviewed: below 8\n}";
+               seen[getpgrp() & 15] = 1; // cpa-reviewed(out-of-bounds-write length 8): below 8\n}";
     let smaller = old.replace("[8]", "[4]");
     let (code, printed) = change(old, &smaller);
     assert!(code == Some(20) && printed.contains("length was 8, and is now 4"), "{printed}");
-    assert_eq!(change(old, &smaller.replace("below 8", "below 4")).0, Some(0));
+    assert_eq!(change(old, &smaller.replace("length 8", "length 4")).0, Some(0));
     assert_eq!(change(old, &old.replace("[8]", "[12]")).0, Some(0));
 }
 
 #[test]
 fn a_new_fault_does_not_hide_behind_a_review() {
     let old = "int getpgrp(void), getppid(void), seen[8];\n#define MARK 1\nint main(void) {\n\
-               seen[getpgrp() & 15] = MARK; // cpa-reviewed: below 8\n}";
-    let (code, printed) = change(old, &old.replace("MARK 1", "MARK 8 / (getppid() & 1)"));
+               seen[0] = MARK / (getpgrp() - 1); // cpa-reviewed: not group 1\n}";
+    let (code, printed) = change(old, &old.replace("MARK 1", "MARK (1 << getppid())"));
     assert!(code == Some(20) && printed.contains("newer than its review"), "{printed}");
 }
 
@@ -194,9 +194,67 @@ fn a_program_with_assumptions_links_in_a_normal_build() {
 #[test]
 fn an_old_review_accepts_no_check_that_was_proved_or_in_another_function() {
     let old = "int getpgrp(void), seen[8];\n#define MASK 7\nvoid mark(void) {\n\
-               seen[getpgrp() & MASK] = 1; // cpa-reviewed: below 8\n}\nint main(void) { mark(); }";
+               seen[getpgrp() & MASK] = 1; // cpa-reviewed(out-of-bounds-write length 4): below 4\n}\n\
+               int main(void) { mark(); }";
     let open = old.replace("MASK 7", "MASK 15");
     assert_eq!(change(old, old).0, Some(0));
     assert_eq!(change(old, &open).0, Some(20));
     assert_eq!(change(&open, &open.replace("mark", "note").replace("[8]", "[4]")).0, Some(20));
+}
+
+/// A program that is safe, and assumes something outside its harness.
+const ASSUMING: &str = "#include <cpa.h>\n#define LIMIT 100\nint main(int argc, char **argv) {\n\
+                        cpa_assume(argc < LIMIT);\nreturn 0;\n}";
+
+#[test]
+fn a_new_or_edited_assumption_fails_until_it_is_reviewed() {
+    let without = ASSUMING.replace("cpa_assume(argc < LIMIT);", "");
+    let (code, printed) = change(&without, ASSUMING);
+    assert!(code == Some(20) && printed.contains("p.c:4:1: this assumption is new"), "{printed}");
+    assert!(printed.contains("1 line is new or worse"), "{printed}");
+    assert_eq!(change(ASSUMING, &ASSUMING.replace("100", "10")).0, Some(20));
+    assert_eq!(change(ASSUMING, &ASSUMING.replace("argc", "count")).0, Some(0));
+    let reviewed = ASSUMING.replace("LIMIT);", "LIMIT); // cpa-reviewed: the script passes two");
+    assert_eq!(change(&without, &reviewed).0, Some(0));
+    assert_eq!(change(&reviewed, &reviewed.replace("100", "10")).0, Some(20));
+    let alone = Folder::with_program(ASSUMING).run(&[], &["--exit-code-verdict"]);
+    assert_eq!(alone.status.code(), Some(0));
+}
+
+#[test]
+fn an_assumption_fails_a_project_only_against_a_baseline() {
+    let folder = Folder::with_program(ASSUMING);
+    folder.file("p.toml", "proofs.p.sources = ['p.c']");
+    let run = |arguments: &[&str]| {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
+        command.args(["--project", "p.toml"]).args(arguments).current_dir(&*folder);
+        command.output().unwrap().status.code()
+    };
+    assert_eq!(run(&[]), Some(0));
+    assert_eq!(run(&["--write-baseline", "known"]), Some(0));
+    assert_eq!(run(&["--baseline", "known"]), Some(0));
+    folder.file("p.c", ASSUMING.replace("100", "10"));
+    assert_eq!(run(&["--baseline", "known"]), Some(20));
+}
+
+#[test]
+fn an_edit_of_a_function_that_cannot_be_parsed_is_shown() {
+    let old = "int seen[8];\nvoid mark(void) {\nvoid nested(void) {}\nseen[7] = 1;\n}\n\
+               int main(void) { mark(); }";
+    assert_eq!(change(old, &old.replace("seen[7] =", "\nseen[7]  =")).0, Some(0));
+    let (code, printed) = change(old, &old.replace("[7]", "[8]"));
+    assert!(code == Some(20) && printed.contains("which is not analysed, is edited"), "{printed}");
+}
+
+#[test]
+fn an_edit_of_an_allocation_without_a_bound_is_shown() {
+    let old = "#include <stdlib.h>\n#include <unistd.h>\nint main(void) {\n\
+               size_t size = sysconf(_SC_PAGESIZE);\nchar *page = malloc(size);\n\
+               if (page) page[getpgrp()] = 1;\n}";
+    assert_eq!(
+        change(old, &old.replace(" size ", " bytes ").replace("(size)", "(bytes)")).0,
+        Some(0)
+    );
+    let (code, printed) = change(old, &old.replace("(size)", "(size / 2)"));
+    assert!(code == Some(20) && printed.contains("has no bound, is edited"), "{printed}");
 }

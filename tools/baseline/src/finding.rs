@@ -15,6 +15,8 @@ const LOCAL_MARK: char = '@';
 pub enum Severity {
     /// It is proved, but has a review. The finding only records how old the review is.
     Proved,
+    /// It is no check, but an assumption that the program states. Only a comparison reports it.
+    Assumed,
     /// Only another check keeps it from being proved.
     Blocked,
     /// It is not proved.
@@ -83,7 +85,33 @@ pub struct Repetition {
     pub previous: String,
 }
 
-/// A check that is open or violated.
+/// A digest of code outside the line of a finding, on which its acceptance rests.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Basis {
+    /// The allocation of the accessed object, whose size has no upper bound.
+    Allocation(String),
+    /// The function for which an unsupported construct stands.
+    Function(String),
+    /// The whole of an assumption, with its macros expanded.
+    Assumption(String),
+}
+
+impl Basis {
+    /// What has been edited since; `None` if nothing has.
+    fn edit(&self, later: &Self) -> Option<&'static str> {
+        let what = match self {
+            Self::Allocation(_) => {
+                "the allocation of its object, whose size has no bound, is edited"
+            }
+            Self::Function(_) => "its function, which is not analysed, is edited",
+            Self::Assumption(_) => "its condition is edited",
+        };
+        (self != later).then_some(what)
+    }
+}
+
+/// A check that is open or violated, or an assumption.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct Finding {
     /// The proof of a project that it belongs to; empty for a single run.
@@ -107,10 +135,13 @@ pub struct Finding {
     /// What is known about its values.
     #[serde(default, skip_serializing_if = "Ranges::is_empty")]
     pub known: Ranges,
+    /// What stands in for ranges where an edit would not show in them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub basis: Option<Basis>,
     /// If there is evidence of a bug, the number of later operations in its function that are proved and
     /// share a variable with it. An execution ends at its first fault, so they may have the same bug.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub shadowed: Option<usize>,
+    pub masked: Option<usize>,
     /// The text of the review that accepts it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub review: Option<String>,
@@ -129,7 +160,8 @@ impl Finding {
             call: None,
             severity,
             known,
-            shadowed: None,
+            basis: None,
+            masked: None,
             review: None,
         }
     }
@@ -165,7 +197,7 @@ impl Finding {
             let what = match later.severity {
                 Severity::Violated => "it is now violated",
                 Severity::Suspect => "there is now evidence of a bug",
-                Severity::Open | Severity::Blocked | Severity::Proved => {
+                Severity::Open | Severity::Blocked | Severity::Assumed | Severity::Proved => {
                     "it was only blocked by another check"
                 }
             };
@@ -174,12 +206,17 @@ impl Finding {
         if self.review.is_some() && later.review.is_none() {
             return Some("no review accepts it any more".into());
         }
-        if self.shadowed.is_some() && later.shadowed > self.shadowed {
+        if self.masked.is_some() && later.masked > self.masked {
             return Some(
                 "a new operation after it uses the same variable, and is proved only for the \
                  executions that pass this check"
                     .into(),
             );
+        }
+        if let (Some(old), Some(new)) = (&self.basis, &later.basis)
+            && let Some(what) = old.edit(new)
+        {
+            return Some(what.into());
         }
         if later.severity == Severity::Blocked {
             return None;

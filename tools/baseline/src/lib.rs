@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Tells the new findings of a run from the known ones.
 //!
-//! A *finding* is an open or violated check. It is identified by the text of its line and not by a number,
-//! so edits around it do not matter, and no other check can take its place.
+//! A *finding* is an open or violated check, or an assumption that the program states. It is identified
+//! by the text of its line and not by a number, so edits around it do not matter, and no other check
+//! can take its place.
 //!
 //! ```
 //! use baseline::{Baseline, Finding, Severity, Standing};
@@ -33,7 +34,7 @@ use std::path::Path;
 
 use itertools::Itertools;
 
-pub use crate::finding::{Finding, Line, Repetition, Severity};
+pub use crate::finding::{Basis, Finding, Line, Repetition, Severity};
 pub use crate::ranges::{Quantity, Ranges};
 
 /// Accepted findings. It displays as its file: sorted lines, each with one finding in JSON.

@@ -118,6 +118,16 @@ impl Ranges {
         self.0.is_empty()
     }
 
+    /// Whether the size of the object has an upper bound, so that any reduction of that bound shows.
+    pub fn has_greatest_size(&self) -> bool {
+        self.capacity().is_some_and(|(_, range)| range.high < UNBOUNDED)
+    }
+
+    fn capacity(&self) -> Option<(Quantity, Range)> {
+        let mut all = self.0.iter().map(|(&quantity, &range)| (quantity, range));
+        all.find(|(quantity, _)| quantity.is_capacity())
+    }
+
     fn get(&self, quantity: Quantity) -> Range {
         self.0.get(&quantity).copied().unwrap_or(Range::ALL)
     }
@@ -127,8 +137,8 @@ impl Ranges {
     /// An object is worse if it is smaller, and any other quantity if it has further values. An access may
     /// grow by as much as its object has; if that has several sizes, as much as both their bounds have.
     pub fn regression(&self, later: &Self) -> Option<String> {
-        let capacity = self.0.iter().find(|(quantity, _)| quantity.is_capacity());
-        let mut room = capacity.map_or(0, |(&quantity, old)| old.least_growth(later.get(quantity)));
+        let capacity = self.capacity();
+        let mut room = capacity.map_or(0, |(quantity, old)| old.least_growth(later.get(quantity)));
         for (&quantity, old) in &self.0 {
             let new = later.get(quantity);
             let is_worse = if quantity.is_capacity() {

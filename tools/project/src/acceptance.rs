@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use baseline::{Baseline, Finding, Standing};
+use baseline::{Baseline, Finding, Severity, Standing};
 
 use crate::file::Proof;
 use crate::outcome::{Outcome, Problem, Verdict};
@@ -29,11 +29,23 @@ pub(crate) fn updated(old: &Baseline, outcomes: &[Outcome<'_>], all: &[Proof]) -
 }
 
 impl Acceptance {
-    /// Compares the outcomes of some of `all` proofs with a baseline.
-    pub(crate) fn new(baseline: &Baseline, outcomes: &[Outcome<'_>], all: &[Proof]) -> Self {
-        let problems = Vec::from_iter(outcomes.iter().map(Outcome::problems));
+    /// Compares the outcomes of some of `all` proofs with a baseline. Without one, all problems are new
+    /// that no review accepts, and an assumption is no problem.
+    pub(crate) fn new(
+        baseline: Option<&Baseline>,
+        outcomes: &[Outcome<'_>],
+        all: &[Proof],
+    ) -> Self {
+        let mut problems = Vec::from_iter(outcomes.iter().map(Outcome::problems));
+        if baseline.is_none() {
+            let is_assumption = |it: &Finding| it.severity == Severity::Assumed;
+            for of_proof in &mut problems {
+                of_proof.retain(|problem| !problem.finding.as_ref().is_some_and(is_assumption));
+            }
+        }
         let findings = problems.iter().flatten().filter_map(|problem| problem.finding.clone());
-        let comparison = baseline.compare(&Vec::from_iter(findings));
+        let comparison =
+            baseline.unwrap_or(&Baseline::default()).compare(&Vec::from_iter(findings));
         let mut standings = comparison.standings.into_iter();
         let mut new = BTreeMap::new();
         for (outcome, mut problems) in outcomes.iter().zip(problems) {

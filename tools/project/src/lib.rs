@@ -155,7 +155,8 @@ pub fn run(args: &Args, verifier: &Path) -> Result<u8, String> {
     if new_baseline.is_some() {
         baseline = acceptance::updated(&baseline, &outcomes, &all);
     }
-    let acceptance = Acceptance::new(&baseline, &outcomes, &all);
+    let has_baseline = args.baseline.is_some() || args.write_baseline.is_some();
+    let acceptance = Acceptance::new(has_baseline.then_some(&baseline), &outcomes, &all);
     print(&reports::table(&outcomes, &acceptance, all.len()))?;
     if let Some(path) = new_baseline {
         write(path, &baseline.to_string())?;

@@ -160,6 +160,12 @@ impl Outcome<'_> {
         let idle = Vec::deserialize(&output.run["properties"]["idle_reviews"]).unwrap_or_default();
         let mut problems =
             Vec::from_iter(idle.into_iter().map(|it| self.problem(it, String::new())));
+        for assumption in sarif::items(&output.run["properties"]["stated_assumptions"]) {
+            let message =
+                format!("it assumes that {}", assumption["clause"].as_str().unwrap_or_default());
+            let finding = Finding::deserialize(&assumption["finding"]);
+            problems.extend(finding.map(|it| self.problem(it, message)));
+        }
         // A callback that is assumed not to run has open checks, on which TRUE does not depend.
         if self.verdict() == Verdict::Proved {
             return problems;

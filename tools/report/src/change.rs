@@ -7,6 +7,7 @@ use baseline::{Baseline, Finding, Severity, Standing};
 use cpa_core::CheckId;
 
 use crate::checks::{CheckResult, Status};
+use crate::reviewed::KEYWORD;
 use crate::summary::Summary;
 use crate::verdict::VerdictLine;
 
@@ -17,20 +18,23 @@ pub struct Change {
     pub worse: BTreeSet<CheckId>,
     /// The number of further checks that are now blocked, if some of those can be the reason.
     pub blocked: usize,
-    /// The greatest severity among them, or that of a run which fails anew without a check that says why.
+    /// The number of stated assumptions that are new or edited.
+    pub assumptions: usize,
+    /// The greatest severity among all these, or that of a run which fails anew without a check that says why.
     pub severity: Option<Severity>,
     /// The findings of the baseline that the run does not have.
     pub obsolete: Vec<Finding>,
 }
 
 impl Summary {
-    /// The findings, also the reviewed ones, each with its check unless it concerns the whole run.
+    /// The findings, also the reviewed ones, each with its check if it has one.
     pub fn findings(&self) -> Vec<(Option<CheckId>, Finding)> {
         let with_id = |check: &CheckResult| {
             Vec::from_iter(check.findings.iter().map(|finding| (Some(check.id), finding.clone())))
         };
         let mut findings = Vec::from_iter(self.checks.iter().flat_map(with_id));
         findings.extend(self.idle_reviews.iter().map(|finding| (None, finding.clone())));
+        findings.extend(self.stated_assumptions.iter().map(|it| (None, it.finding.clone())));
         findings.extend(self.finding_of_run().map(|finding| (None, finding)));
         findings
     }
@@ -74,10 +78,24 @@ impl Summary {
             }
             self.warnings.push(warning);
         }
+        let of_assumptions =
+            (0..findings.len()).filter(|&at| findings[at].severity == Severity::Assumed);
+        let mut assumptions = 0;
+        for (assumption, at) in self.stated_assumptions.iter().zip(of_assumptions) {
+            if comparison.standings[at] != Standing::Accepted {
+                assumptions += 1;
+                self.warnings.push(format!(
+                    "{}: this assumption is new or edited; assert its condition instead, or accept it \
+                     with a new comment `{KEYWORD}: why it holds`",
+                    assumption.location
+                ));
+            }
+        }
         self.warnings.dedup();
         self.change = Some(Change {
             blocked: total - shown.len(),
             worse: shown,
+            assumptions,
             severity: worse.map(|at| findings[at].severity).max(),
             obsolete: comparison.obsolete,
         });

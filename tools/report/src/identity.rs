@@ -1,17 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What identifies the findings of a run in later ones.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet, btree_map};
 use std::ops::Range;
 use std::sync::Arc;
 
-use baseline::{Finding, Line, Quantity, Ranges, Repetition, Severity};
+use baseline::{Basis, Finding, Line, Quantity, Ranges, Repetition, Severity};
 use cfa::{FuncId, Span};
-use cpa_core::domain::Known;
+use cpa_core::CheckKind;
+use cpa_core::domain::{Known, Origin};
 use itertools::Itertools;
 
 use crate::checks::{CheckResult, Status};
 use crate::source::{Excerpt, SourceMap, is_word, tokens};
+use crate::witness::file_hash;
+
+/// The number of hexadecimal digits of a digest.
+const DIGEST_LENGTH: usize = 16;
 
 const OPERATORS: &str = "-> ++ -- << >> <= >= == != && || += -= *= /= %= &= |= ^= <<= >>=";
 
@@ -70,8 +75,20 @@ impl<'s, 'p> Identities<'s, 'p> {
         let (line, repetition) = self.identified[&place].clone();
         let (tokens, rule) = (operation(&check.source), check.rule().to_owned());
         let known = alarm.map(ranges).unwrap_or_default();
+        let basis = match alarm {
+            _ if self.stands_for_function(check, &place) => {
+                let definition = |func| self.sources.checked.func(func).span;
+                place.1.map(|func| Basis::Function(self.digest(definition(func))))
+            }
+            Some(Known::Access { object: Some(Origin::Allocated(edge)), .. })
+                if !known.has_greatest_size() =>
+            {
+                Some(Basis::Allocation(self.digest(self.sources.checked.edge(edge).span)))
+            }
+            _ => None,
+        };
         let finding =
-            Finding { line, repetition, tokens, rule, known, ..Finding::of_run(severity) };
+            Finding { line, repetition, tokens, rule, known, basis, ..Finding::of_run(severity) };
         if calls.is_empty() {
             return vec![finding];
         }
@@ -83,9 +100,52 @@ impl<'s, 'p> Identities<'s, 'p> {
         calls.iter().map(for_call).collect()
     }
 
+    /// The finding for an assumption that the program states.
+    pub fn finding_of_assumption(&self, span: Span) -> Finding {
+        let call = self.sources.excerpt(span);
+        Finding {
+            line: self.line(&place(self.sources, span, &call), &call.line),
+            tokens: operation(&call),
+            rule: "assumption".into(),
+            basis: Some(Basis::Assumption(self.digest(span))),
+            ..Finding::of_run(Severity::Assumed)
+        }
+    }
+
+    /// Whether a check is that of a construct which may do anything, on the only line of its function
+    /// that has checks. That is all that is left of a body that cannot be parsed.
+    fn stands_for_function(&self, check: &CheckResult, (file, func, _): &Place) -> bool {
+        matches!(&check.kind, CheckKind::Unsupported(construct) if construct.may_interfere())
+            && self.lines_of(file, *func).nth(1).is_none()
+    }
+
+    /// The lines of a function that have a check.
+    fn lines_of(&self, file: &str, func: Option<FuncId>) -> btree_map::Range<'_, Place, Arc<str>> {
+        self.lines.range((file.to_owned(), func, 0)..=(file.to_owned(), func, u32::MAX))
+    }
+
+    /// A digest of the preprocessed tokens of some code. Local variables count by the order in which they
+    /// occur there, and not by their names.
+    fn digest(&self, span: Span) -> String {
+        let lines = self.sources.checked.text(span).lines();
+        let text = lines.filter(|line| !line.starts_with('#')).join("\n");
+        let locals = self.sources.function_at(span).and_then(|func| self.locals.get(&func));
+        let (mut words, mut numbers) = (Vec::new(), HashMap::new());
+        for token in with_operators(&text) {
+            let word = &text[token.clone()];
+            if locals.is_some_and(|all| all.contains_key(word)) && !is_member(&text, &token) {
+                let next = numbers.len();
+                words.push(Line::local("", *numbers.entry(word).or_insert(next)));
+            } else {
+                words.push(word.to_owned());
+            }
+        }
+        file_hash(words.join(" ").as_bytes())[..DIGEST_LENGTH].to_owned()
+    }
+
     /// Identifies all lines of the function that has a place.
     fn identify_function(&mut self, (file, func, _): &Place) {
-        let own = self.lines.range((file.clone(), *func, 0)..=(file.clone(), *func, u32::MAX));
+        let own = self.lines_of(file, *func);
         let lines =
             Vec::from_iter(own.map(|(place, text)| (place.clone(), self.line(place, text))));
         let totals = lines.iter().map(|(_, line)| &line.text).counts();
@@ -119,24 +179,27 @@ impl<'s, 'p> Identities<'s, 'p> {
     }
 }
 
-/// Sets [`Finding::shadowed`] for the checks with evidence of a bug that no review accepts.
-pub fn count_shadowed(checks: &mut [CheckResult]) {
-    for at in 0..checks.len() {
-        let failing = &checks[at];
-        let is_bug = |it: &Finding| it.severity >= Severity::Suspect && it.review.is_none();
+/// Sets [`Finding::masked`] for the checks with evidence of a bug that no review accepts.
+pub fn count_masked(checks: &mut [CheckResult]) {
+    let is_bug = |it: &Finding| it.severity >= Severity::Suspect && it.review.is_none();
+    let is_proved = |check: &&CheckResult| matches!(check.status, Status::Proved | Status::Dead);
+    let proved_by_function = checks.iter().filter(is_proved).into_group_map_by(|it| &it.function);
+    let mut counts = Vec::new();
+    for (at, failing) in checks.iter().enumerate() {
         if !failing.findings.iter().any(is_bug) {
             continue;
         }
         let variables = names(&failing.source);
-        let shadowed = checks.iter().filter(|check| {
-            matches!(check.status, Status::Proved | Status::Dead)
-                && check.function == failing.function
-                && check.source.location > failing.source.location
+        let proved = proved_by_function.get(&&failing.function).into_iter().flatten();
+        let masked = proved.filter(|check| {
+            check.source.location > failing.source.location
                 && check.category() == failing.category()
                 && !names(&check.source).is_disjoint(&variables)
         });
-        let count = shadowed.map(|check| &check.source.location).sorted().dedup().count();
-        checks[at].findings.iter_mut().for_each(|finding| finding.shadowed = Some(count));
+        counts.push((at, masked.map(|check| &check.source.location).sorted().dedup().count()));
+    }
+    for (at, count) in counts {
+        checks[at].findings.iter_mut().for_each(|finding| finding.masked = Some(count));
     }
 }
 

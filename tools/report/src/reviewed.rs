@@ -16,7 +16,7 @@ use itertools::Itertools;
 
 use crate::checks::CheckResult;
 use crate::source::{SourceMap, tokens};
-use crate::summary::Summary;
+use crate::summary::{StatedAssumption, Summary};
 
 /// The word with which such a comment starts.
 pub const KEYWORD: &str = "cpa-reviewed";
@@ -50,7 +50,7 @@ impl Item {
 
     fn parse(text: &str) -> Result<Self, String> {
         let (rule, known) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
-        let is_rule = ["assertion", "unsupported"].contains(&rule)
+        let is_rule = ["assertion", "assumption", "unsupported"].contains(&rule)
             || Fault::ALL.iter().any(|fault| fault.name() == rule);
         if !is_rule {
             return Err(format!(
@@ -107,6 +107,21 @@ impl Comment {
             finding.review = Some(self.text());
         }
     }
+
+    /// Accepts the assumptions of its line, and returns whether there are any.
+    fn accept_assumptions(&self, assumptions: &mut [StatedAssumption]) -> bool {
+        let mut has_accepted = false;
+        for StatedAssumption { location, finding, .. } in assumptions {
+            if location.file == self.location.file
+                && location.line == self.line
+                && self.concerns(&finding.rule)
+            {
+                finding.review = Some(self.text());
+                has_accepted = true;
+            }
+        }
+        has_accepted
+    }
 }
 
 /// Those of a program.
@@ -127,7 +142,8 @@ impl Comments {
     }
 
     /// Gives the open checks the reasons for which they are accepted. Adds a warning to `summary` for each
-    /// comment that has expired or is no longer needed, and a note for the first that could state ranges.
+    /// comment that has expired or is no longer needed, and a note for the first that
+    /// could state ranges.
     pub fn apply(&self, checks: &mut [CheckResult], summary: &mut Summary) {
         if self.0.is_empty() {
             return;
@@ -158,10 +174,11 @@ impl Comments {
                 of_line.filter(|it| it.needs_review() && comment.concerns(it.rule())),
             );
             let items = Vec::from_iter(own.iter().map(|check| Item::of(check)));
+            let accepts_assumption = comment.accept_assumptions(&mut summary.stated_assumptions);
             if own.is_empty() {
                 summary.idle_reviews.push(Finding::of_idle_review(&place.file, comment.text()));
             }
-            if own.is_empty() && is_analysed(comment) {
+            if own.is_empty() && !accepts_assumption && is_analysed(comment) {
                 summary.warnings.push(format!("{place}: this review accepts no open check"));
             }
             if let Some(how) = comment.regression(&items) {

@@ -63,6 +63,7 @@ impl Summary {
                 "contracts": self.contracts,
                 "notes": self.notes,
                 "idle_reviews": self.idle_reviews,
+                "stated_assumptions": self.stated_assumptions,
                 "finding": self.finding_of_run(),
                 "lines": review.total(),
                 "files": review.files,

@@ -42,7 +42,7 @@ pub struct Summary {
     /// The assumptions under which the verdict holds.
     pub assumptions: Vec<String>,
     /// The assumptions among them that the program itself states. A comparison with a baseline shows only these.
-    pub stated_assumptions: Vec<String>,
+    pub stated_assumptions: Vec<StatedAssumption>,
     /// What a baseline keeps of the reviews that accept no check.
     pub idle_reviews: Vec<baseline::Finding>,
     /// The contracts that are enforced, or that replace calls.
@@ -71,6 +71,18 @@ pub struct Summary {
     pub rankings: Vec<(Location, String)>,
     /// The objects that threads share, each with what protects it, as phrases such as "atomic operations".
     pub shared_objects: Vec<(String, Vec<String>)>,
+}
+
+/// A condition that the program assumes outside its harness.
+#[derive(Clone, Debug, Serialize)]
+pub struct StatedAssumption {
+    /// What the user is told.
+    pub clause: String,
+    /// Where it is written.
+    #[serde(skip)]
+    pub location: Location,
+    /// What identifies it in a baseline.
+    pub finding: baseline::Finding,
 }
 
 /// A specification that is guessed from a prototype, for the user to review.

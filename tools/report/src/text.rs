@@ -57,7 +57,8 @@ impl Summary {
         lines.extend(self.statistics.iter().map(|(label, value)| format!("{label}: {value}")));
         if let Some(change) = &self.change {
             lines.extend(self.review_of(change, style));
-            lines.extend(self.stated_assumptions.iter().map(|text| format!("Assumed: {text}")));
+            lines
+                .extend(self.stated_assumptions.iter().map(|it| format!("Assumed: {}", it.clause)));
             lines.extend(self.warnings.iter().map(|warning| format!("Warning: {warning}")));
             lines.push(self.verdict.to_string());
             return lines;
@@ -109,7 +110,7 @@ impl Summary {
             lines.extend(obsolete.into_iter().chain(gap));
         }
         lines.extend(self.resumption.iter().map(|note| format!("Note: {note}")));
-        lines.push(match (review.total().checked, &self.reason) {
+        lines.push(match (review.total().checked + change.assumptions, &self.reason) {
             (0, Some(reason)) if change.severity.is_some() => {
                 format!("Worse than the baseline: {reason}")
             }
