@@ -202,6 +202,20 @@ fn an_old_review_accepts_no_check_that_was_proved_or_in_another_function() {
     assert_eq!(change(&open, &open.replace("mark", "note").replace("[8]", "[4]")).0, Some(20));
 }
 
+#[test]
+fn a_review_that_omits_a_fixed_size_does_not_count() {
+    let run = |list: &str| {
+        let folder = Folder::with_program(&format!(
+            "int getpgrp(void), seen[8];\nint main(void) {{\n\
+             seen[getpgrp() & 15] = 1; // cpa-reviewed{list}: below 8\n}}"
+        ));
+        folder.run(&[], &["--exit-code-verdict"]).status.code()
+    };
+    assert_eq!(run(""), Some(20));
+    assert_eq!(run("(out-of-bounds-write index 0..15)"), Some(20));
+    assert_eq!(run("(out-of-bounds-write length 8)"), Some(0));
+}
+
 /// A program that is safe, and assumes something outside its harness.
 const ASSUMING: &str = "#include <cpa.h>\n#define LIMIT 100\nint main(int argc, char **argv) {\n\
                         cpa_assume(argc < LIMIT);\nreturn 0;\n}";

@@ -118,6 +118,16 @@ impl Ranges {
         self.0.is_empty()
     }
 
+    /// Whether the size of the object has a bound.
+    pub fn has_size(&self) -> bool {
+        self.capacity().is_some()
+    }
+
+    /// Whether the size of the object is one number.
+    pub fn has_fixed_size(&self) -> bool {
+        self.capacity().is_some_and(|(_, range)| range.low == range.high)
+    }
+
     /// Whether the size of the object has an upper bound, so that any reduction of that bound shows.
     pub fn has_greatest_size(&self) -> bool {
         self.capacity().is_some_and(|(_, range)| range.high < UNBOUNDED)

@@ -96,6 +96,13 @@ impl Comment {
         None
     }
 
+    /// Whether it is silent about the size of an object, although one of the open checks has a fixed one.
+    fn omits_size(&self, open: &[Item]) -> bool {
+        let is_stated =
+            |check: &Item| self.items.iter().any(|it| it.rule == check.rule && it.known.has_size());
+        open.iter().any(|check| check.known.has_fixed_size() && !is_stated(check))
+    }
+
     /// The comment without its spacing.
     fn text(&self) -> String {
         format!("{}: {}", head(&self.items), self.reason)
@@ -142,7 +149,7 @@ impl Comments {
     }
 
     /// Gives the open checks the reasons for which they are accepted. Adds a warning to `summary` for each
-    /// comment that has expired or is no longer needed, and a note for the first that
+    /// comment that lacks a size, has expired or is no longer needed, and a note for the first that
     /// could state ranges.
     pub fn apply(&self, checks: &mut [CheckResult], summary: &mut Summary) {
         if self.0.is_empty() {
@@ -180,6 +187,14 @@ impl Comments {
             }
             if own.is_empty() && !accepts_assumption && is_analysed(comment) {
                 summary.warnings.push(format!("{place}: this review accepts no open check"));
+            }
+            if comment.omits_size(&items) {
+                summary.warnings.push(format!(
+                    "{place}: this review does not count, since it would still hold for a smaller \
+                     object; if the line is safe, write `{}`",
+                    head(&items)
+                ));
+                continue;
             }
             if let Some(how) = comment.regression(&items) {
                 summary.warnings.push(format!(
