@@ -12,6 +12,7 @@ use cli_docs::SelfDescription;
 
 use crate::input::firmware::FirmwareArgs;
 use crate::input::flags::PreprocessorArgs;
+use crate::testing::TestArgs;
 
 /// The format of a dump.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
@@ -119,7 +120,7 @@ pub(crate) struct Args {
 
     #[command(flatten)]
     pub(crate) input: InputArgs,
-    /// The greatest length of the input of a fuzz target, and of the arrays and strings that are
+    /// The greatest length of the input of a fuzz target in proofs, and of the arrays and strings that are
     /// built for --function. By default any length that can be allocated.
     #[arg(long, value_name = "N", help_heading = "What to check")]
     pub(crate) max_len: Option<u32>,
@@ -133,6 +134,8 @@ pub(crate) struct Args {
     #[arg(long, value_name = "FILE.c", conflicts_with_all = ["json", "sarif"])]
     #[arg(help_heading = "What to check")]
     pub(crate) write_harness: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) tests: TestArgs,
     /// A named configuration; also written --NAME.
     #[arg(
         long,
@@ -198,8 +201,8 @@ pub(crate) struct Args {
     /// are named FILE.2, FILE.3 and so on.
     #[arg(long, value_name = "FILE", help_heading = "Evidence")]
     pub(crate) crash_file: Option<PathBuf>,
-    /// Confirm each violation by compiling the program with its harness and running it; run-time
-    /// errors under ASan and UBSan.
+    /// Confirm each violation by compiling the program and running it, on its test case or with its
+    /// harness; run-time errors under ASan and UBSan.
     #[arg(long, help_heading = "Evidence")]
     pub(crate) confirm: bool,
     /// Write a correctness or violation witness.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What `--cache` keeps of a single run: the preprocessed units, and the record of its analysis. The
+//! What `--cache` keeps of a single run: the preprocessed units, the record of its analysis, and its corpus. The
 //! directory is the same in which a project keeps its results.
 
 use std::fmt;
@@ -9,10 +9,14 @@ use std::time::SystemTime;
 
 use c_build::{Compiler, PreprocessorCache, Unit};
 use project::{Cache, Dependencies, Digests};
+use test_case::TestCase;
 use verifier::{Config, Record};
 
 use crate::description::{add_compiler, read_files};
 use crate::input::Input;
+
+/// The most bytes of all test cases that are kept for one program.
+const MAX_CORPUS_BYTES: usize = 16 << 20;
 
 /// An open cache. Its clones share what they have learnt about files and compilers.
 #[derive(Clone)]
@@ -75,6 +79,35 @@ impl RunCache {
     /// Replaces that record.
     pub(crate) fn keep_record(&self, input: &Input, config: &Config, record: &Record) {
         self.0.cache.put(&self.key_of_record(input, config), record);
+    }
+
+    /// The key of the corpus for some files. Test cases stay of use whatever the options and the contents are.
+    fn key_of_corpus(&self, input: &Input) -> String {
+        let paths = Vec::from_iter(input.units.iter().map(|unit| &unit.path));
+        self.0.cache.key(["corpus", &format!("{:?} {paths:?}", std::env::current_dir())])
+    }
+
+    /// The test cases that the last campaign on some version of the input has kept.
+    pub(crate) fn corpus(&self, input: &Input) -> Vec<TestCase> {
+        self.0.cache.get(&self.key_of_corpus(input)).unwrap_or_default()
+    }
+
+    /// Replaces those test cases by the first ones of a corpus that there is room for.
+    pub(crate) fn keep_corpus<'c>(
+        &self,
+        input: &Input,
+        corpus: impl Iterator<Item = &'c TestCase>,
+    ) {
+        let (mut room, mut kept) = (MAX_CORPUS_BYTES, Vec::new());
+        for case in corpus {
+            let of_system: usize =
+                case.system_files.values().map(|entry| entry.contents.len()).sum();
+            if let Some(rest) = room.checked_sub(case.size() + of_system) {
+                room = rest;
+                kept.push(case);
+            }
+        }
+        self.0.cache.put(&self.key_of_corpus(input), &kept);
     }
 }
 

@@ -20,15 +20,20 @@ use cpa_core::interleaving::Interleaving;
 use cpa_core::{Check, CheckKind, Counterexample, Verdict};
 use report::harness::{EXHAUSTED, Harness, LABEL_REACHED, Purpose, REACHED, ZERO_LOCALS};
 use report::{baton, sanitizers};
+use rustix::process::{Pid, Resource, Rlimit, prlimit};
 use verifier::PossibleViolation;
 
 use crate::input::Input;
 use crate::results::Results;
 
 /// The wall-time limit of the compiler and of the compiled program.
-const LIMIT: Duration = Duration::from_secs(20);
+pub(crate) const LIMIT: Duration = Duration::from_secs(20);
 /// The same for a program that is expected to hang. The interpreter has seen its state repeat much sooner.
 const HANG: Duration = Duration::from_secs(2);
+/// When the standard error of a program that still runs is first read. Each later look is after twice the time.
+const FIRST_LOOK: Duration = Duration::from_millis(50);
+/// The largest file that the compiler or the compiled program may write, in bytes.
+const MAX_FILE_SIZE: u64 = 256 << 20;
 /// A minimal runtime for bare-metal targets, and for hosts without a 32-bit C library.
 const FREESTANDING: &str = include_str!("freestanding.c");
 
@@ -118,7 +123,7 @@ fn execute(
         return Err(obstacle);
     }
     let (emulator, folder) = (emulator(program.machine)?, WorkDir::new()?);
-    let executable = folder.0.path().join("run");
+    let executable = folder.path().join("run");
     let build = |gated| {
         let end = counterexample.end(program);
         let sources = sources(program, substituted, &input.property, end, gated, harness, &folder)?;
@@ -230,17 +235,21 @@ pub(crate) fn build_notes(program: &Program, input: &Input, substituted: &Decisi
 }
 
 /// A temporary directory with an unpredictable name that only its owner can access.
-struct WorkDir(tempfile::TempDir);
+pub(crate) struct WorkDir(tempfile::TempDir);
 
 impl WorkDir {
-    fn new() -> Result<Self, String> {
+    pub(crate) fn new() -> Result<Self, String> {
         let private = fs::Permissions::from_mode(0o700);
         let folder =
             tempfile::Builder::new().prefix("cpa-verify-confirm-").permissions(private).tempdir();
         folder.map(WorkDir).map_err(|error| format!("cannot create a temporary directory: {error}"))
     }
 
-    fn file(&self, name: &str, text: &str) -> Result<PathBuf, String> {
+    pub(crate) fn path(&self) -> &Path {
+        self.0.path()
+    }
+
+    pub(crate) fn file(&self, name: &str, text: &str) -> Result<PathBuf, String> {
         let path = self.0.path().join(name);
         fs::write(&path, cfa::encoding::encode(text))
             .map_err(|error| format!("cannot write {}: {error}", path.display()))?;
@@ -393,22 +402,54 @@ fn compile(
 }
 
 /// Runs a command. Returns its exit status (`None` on timeout) and its standard error.
-fn run(
-    mut command: Command,
+pub(crate) fn run(
+    command: Command,
     folder: &WorkDir,
     limit: Duration,
 ) -> Result<(Option<ExitStatus>, String), String> {
-    let messages = folder.0.path().join("messages");
+    run_until(command, Stdio::null(), folder, limit, |_| false)
+}
+
+/// The same with some input. The command is also stopped as soon as its standard error `is_enough`.
+pub(crate) fn run_until(
+    mut command: Command,
+    input: Stdio,
+    folder: &WorkDir,
+    limit: Duration,
+    is_enough: impl Fn(&str) -> bool,
+) -> Result<(Option<ExitStatus>, String), String> {
+    let messages = folder.path().join("messages");
     let file = fs::File::create(&messages)
         .map_err(|error| format!("cannot write {}: {error}", messages.display()))?;
-    command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(file);
+    command.stdin(input).stdout(Stdio::null()).stderr(file);
     let name = command.get_program().to_string_lossy().into_owned();
     let mut child = command.spawn().map_err(|error| format!("cannot run {name}: {error}"))?;
-    let start = Instant::now();
+    // These limits also hold if this process ends first. The child may have ended already.
+    for (resource, most) in [
+        (Resource::Cpu, limit.as_secs() + 1),
+        (Resource::Fsize, MAX_FILE_SIZE),
+        (Resource::Core, 0),
+    ] {
+        let _ = prlimit(
+            Some(Pid::from_child(&child)),
+            resource,
+            Rlimit { current: Some(most), maximum: Some(most) },
+        );
+    }
+    let read = || {
+        fs::read(&messages)
+            .map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
+            .unwrap_or_default()
+    };
+    let (start, mut next_look) = (Instant::now(), FIRST_LOOK);
     let status = loop {
+        let is_look_due = start.elapsed() > next_look;
+        if is_look_due {
+            next_look *= 2;
+        }
         match child.try_wait().map_err(|error| format!("cannot wait for {name}: {error}"))? {
             Some(status) => break Some(status),
-            None if start.elapsed() > limit => {
+            None if start.elapsed() > limit || is_look_due && is_enough(&read()) => {
                 let _ = child.kill();
                 let _ = child.wait();
                 break None;
@@ -416,10 +457,7 @@ fn run(
             None => thread::sleep(Duration::from_millis(2)),
         }
     };
-    let text = fs::read(&messages)
-        .map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
-        .unwrap_or_default();
-    Ok((status, text))
+    Ok((status, read()))
 }
 
 #[cfg(test)]

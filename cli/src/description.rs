@@ -22,17 +22,28 @@ use verifier::Config;
 use crate::args::Args;
 use crate::entry::Linkable;
 use crate::input::{self, Input};
+use crate::testing::Samples;
 use crate::{VERSION, output};
 
 /// Prints the description of a program. Returns whether standard input then has a line, which asks
 /// for its verification.
-pub(crate) fn announce(linkable: &Linkable<'_>, args: &Args, config: &Config) -> bool {
-    let text = serde_json::to_string(&describe(linkable, args, config));
+pub(crate) fn announce(
+    linkable: &Linkable<'_>,
+    args: &Args,
+    config: &Config,
+    samples: &Samples,
+) -> bool {
+    let text = serde_json::to_string(&describe(linkable, args, config, samples));
     output::print(&text.expect("it has only strings as keys")).is_ok()
         && std::io::stdin().lines().next().is_some()
 }
 
-fn describe(linkable: &Linkable<'_>, args: &Args, config: &Config) -> Description {
+fn describe(
+    linkable: &Linkable<'_>,
+    args: &Args,
+    config: &Config,
+    samples: &Samples,
+) -> Description {
     let Linkable { input, sources, options, assumptions, decisions, linked } = linkable;
     let mut unreachable = linked.unreachable_code();
     let markers = Vec::from_iter(input.sources.iter().flat_map(|it| entered_files(&it.text)));
@@ -57,11 +68,12 @@ fn describe(linkable: &Linkable<'_>, args: &Args, config: &Config) -> Descriptio
     let stable = Config { memory: None, time_cpu: None, ..config.clone() }.values();
     let mut settings = format!(
         "{VERSION} {:?} {stable:?} {texts:?} {options:?} {property:?} {categories:?} {:?} {:?} \
-         {assumptions:?} {:?}",
+         {assumptions:?} {:?} {}",
         without_paths(args),
         remarks.assumptions,
         input.notes(),
-        unreachable.effects
+        unreachable.effects,
+        samples.digest()
     );
     for (index, source) in sources.iter().enumerate().filter(|(_, it)| it.name.starts_with('/')) {
         settings = settings.replace(&source.name, &format!("\0{index}"));
@@ -75,7 +87,8 @@ fn describe(linkable: &Linkable<'_>, args: &Args, config: &Config) -> Descriptio
         text: project::digest(sources.iter().flat_map(|it| [&it.name, &it.text])),
         unreached: code.unreached,
         system_headers: code.system_headers,
-        dependencies: dependencies(input, args, config),
+        // A sample may name any file or folder.
+        dependencies: dependencies(input, args, config).filter(|_| samples.is_empty()),
     }
 }
 

@@ -9,8 +9,10 @@ use c_harness::{Bounds, FUZZ_TARGET, Harness, Trees};
 use c_sema::substitution::Decisions;
 use cfa::{Options, Program, Source};
 use cfa_c::link::{Kept, Linked};
+use cfa_c::{Executable, Loaded};
 use cpa_core::Counterexample;
 use report::inputs::{Input as RunInput, Origin, inputs};
+use test_case::TestCase;
 
 use crate::args::Args;
 use crate::input::{Input, Parsed};
@@ -18,6 +20,9 @@ use crate::{Failure, output};
 
 /// The line marker that precedes a generated harness in the text of its unit.
 pub(crate) const MARKER: &str = "\n# 1 \"<harness>\"\n";
+
+/// The name of the file that the marker gives to the harness.
+pub(crate) const HARNESS_FILE: &str = "<harness>";
 
 /// How the entry function gets its arguments.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -86,7 +91,7 @@ impl<'a> Entry<'a> {
             return Ok(self);
         };
         // A missing function or a syntax error is the better explanation.
-        self.load(Kept::Reachable, |_| true)?;
+        self.load(Kept::Reachable, false, |_| true)?;
         Err(Failure::Usage(match *option {
             "--crash-file" => format!("{option} needs the entry '{FUZZ_TARGET}', not '{name}'"),
             _ => format!(
@@ -94,6 +99,10 @@ impl<'a> Entry<'a> {
                  takes pointers with --function"
             ),
         }))
+    }
+
+    pub(crate) fn options(&self) -> &Options {
+        &self.parsed.options
     }
 
     pub(crate) fn caller(&self) -> Caller {
@@ -104,12 +113,14 @@ impl<'a> Entry<'a> {
         }
     }
 
-    /// Appends the harness to its unit, and links the program. Lowers it if `proceed` agrees.
+    /// Appends the harness to its unit, and links the program. Lowers it if `proceed` agrees, and then also
+    /// for execution if it `is_tested`.
     pub(crate) fn load(
         self,
         kept: Kept,
+        is_tested: bool,
         proceed: impl FnOnce(&Linkable<'_>) -> bool,
-    ) -> Result<Option<cfa_c::Loaded>, Failure> {
+    ) -> Result<Option<(Loaded, Option<Executable>)>, Failure> {
         let Self {
             input,
             parsed: Parsed { sources: given, asts, mut options, decisions },
@@ -135,9 +146,12 @@ impl<'a> Entry<'a> {
         if !proceed(&linkable) {
             return Ok(None);
         }
-        Ok(Some(
-            input.with_assumptions(cfa_c::lower(linkable.linked)?).assuming(linkable.assumptions),
-        ))
+        let (loaded, executable) = if is_tested {
+            cfa_c::lower_with_executable(linkable.linked, concrete_libc::provides)?
+        } else {
+            (cfa_c::lower(linkable.linked)?, None)
+        };
+        Ok(Some((input.with_assumptions(loaded).assuming(linkable.assumptions), executable)))
     }
 
     /// Writes the harness as a file that includes its unit. Returns how to verify it.
@@ -218,6 +232,18 @@ impl FuzzInput {
             }
             Origin::Uninitialised => None,
         });
+        Self::new(bytes, dependence)
+    }
+
+    /// The input of a test case.
+    pub(crate) fn of_test_case(case: &TestCase) -> Self {
+        let dependence =
+            case.failure.as_ref().map(|call| format!("a call of '{}' fails", call.function));
+        Self::new(case.input.to_vec(), dependence)
+    }
+
+    /// Some bytes, and a clause that says what else has to happen.
+    fn new(bytes: Vec<u8>, dependence: Option<String>) -> Self {
         let empty =
             || "AddressSanitizer misses accesses to the first byte of an empty input".into();
         let caveat = dependence

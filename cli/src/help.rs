@@ -13,6 +13,7 @@ Usage: cpa-verify [OPTIONS] PROGRAM.c...
   --function NAME      Start there, with arguments from its signature
   --checks LIST        What to check, such as default,leaks
   --timelimit TIME     The most CPU time, such as 20s
+  --sample COMMAND     Search for bugs from a command that runs the program
   --unwind N           Search only the executions with N visits of each loop
   --since REVISION     Show only what has changed since a git revision
   --baseline FILE      The same for a file of --write-baseline

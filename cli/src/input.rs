@@ -429,9 +429,14 @@ impl Input {
     /// The verdict for an execution that reaches `target`.
     pub(crate) fn violated(&self, program: &Program, target: NodeId) -> VerdictLine {
         let guard = program.guards.iter().find(|guard| guard.target == Some(target));
-        let name = match (guard, self.spec.as_deref()) {
-            (Some(guard), Some(spec)) => guard.fault.subproperty().unwrap_or(spec),
-            (Some(guard), None) => guard.fault.name(),
+        self.verdict_of(guard.map(|guard| guard.fault))
+    }
+
+    /// The verdict for a run-time error, or for a failed assertion if there is no `fault`.
+    pub(crate) fn verdict_of(&self, fault: Option<cfa::Fault>) -> VerdictLine {
+        let name = match (fault, self.spec.as_deref()) {
+            (Some(fault), Some(spec)) => fault.subproperty().unwrap_or(spec),
+            (Some(fault), None) => fault.name(),
             (None, spec) => spec.unwrap_or("unreach-call"),
         };
         VerdictLine::False { property: Some(name.into()) }

@@ -5,7 +5,9 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use algo_campaign::Finding;
 use cfa_c::Loaded;
+use cfa_vm::FailureKind;
 use cpa_core::{
     Assurance, Check, CheckId, CheckKind, Counterexample, Facts, Outcome, Reason, Stop, Verdict,
 };
@@ -15,13 +17,18 @@ use report::identity::{Identities, count_masked};
 use report::reviewed::Comments;
 use report::source::{Excerpt, SourceMap};
 use report::summary::{CoveredLine, Draft, Summary};
+use report::verdict::VerdictLine;
 use report::violation::Violation;
-use verifier::{Alarm, CallStatus, DeadCode, Outlook, PossibleViolation, Reachable};
+use verifier::{
+    Alarm, CallStatus, CampaignResults, DeadCode, Outlook, PossibleViolation, Reachable,
+};
 
 use crate::causes::{self, cause};
 use crate::efforts::Efforts;
+use crate::entry::Caller;
 use crate::input::Input;
 use crate::stated_assumptions::{self, Assumption};
+use crate::testing::findings;
 
 /// The reason for a check whose alarm says more than the time limit.
 const ALARM: &str = "abstract interpretation does not exclude it, and no violation was found";
@@ -60,6 +67,9 @@ pub(crate) struct Ledger {
     pub(crate) possible: BTreeMap<CheckId, Arc<PossibleViolation>>,
     /// What `--confirm` has made of those: what it has observed, or why that settles nothing.
     pub(crate) settled: BTreeMap<CheckId, Result<String, String>>,
+    pub(crate) campaign: CampaignResults,
+    /// How the entry function gets its arguments.
+    pub(crate) caller: Caller,
     pub(crate) reviews: Comments,
     pub(crate) outlook: Outlook,
     pub(crate) facts: Facts,
@@ -94,6 +104,8 @@ impl Ledger {
             alarms: BTreeMap::new(),
             possible: BTreeMap::new(),
             settled: BTreeMap::new(),
+            campaign: CampaignResults::default(),
+            caller: Caller::Startup,
             reviews: Comments::default(),
             outlook: Outlook::default(),
             facts: Facts::default(),
@@ -148,11 +160,33 @@ impl Ledger {
         self.outcomes[&id].verdict()
     }
 
+    /// The path to the violation of a check, if it has one.
     pub(crate) fn counterexample(&self, id: CheckId) -> Option<&Counterexample> {
         match self.verdict(id) {
-            Verdict::False(run) => Some(run),
+            Verdict::False(run) if !run.is_test_case => Some(run),
             _ => None,
         }
+    }
+
+    /// The test case that fails a check, if there is one.
+    pub(crate) fn finding(&self, id: CheckId) -> Option<&Finding> {
+        self.campaign.findings.get(&id).map(|finding| &**finding)
+    }
+
+    /// The verdict that names the violation which is listed first, if a check is violated.
+    fn violated(&self, input: &Input) -> Option<VerdictLine> {
+        let violated = self.checks.iter().filter(|check| self.outcomes[&check.id].is_violation());
+        let priority =
+            |check: &&Check| self.finding(check.id).map(findings::priority).unwrap_or_default();
+        let first = violated.min_by_key(priority)?;
+        Some(match self.finding(first.id).map(|finding| finding.failure.kind) {
+            Some(FailureKind::Fault(fault)) => input.verdict_of(Some(fault)),
+            Some(FailureKind::Assertion) => input.verdict_of(None),
+            None => {
+                let program = self.loaded.program();
+                input.violated(program, self.counterexample(first.id)?.end(program))
+            }
+        })
     }
 
     /// The possible violation of a check that is still open.
@@ -237,7 +271,7 @@ impl Ledger {
         let sources = SourceMap::new(checked);
         let results = self.checks.iter().zip(&*self.sites).map(|(check, site)| CheckResult {
             id: check.id,
-            kind: check.kind.clone(),
+            kind: self.finding(check.id).map_or(check.kind.clone(), |it| findings::kind(check, it)),
             source: site.source.clone(),
             subject: match self.verdict(check.id) {
                 Verdict::True => None,
@@ -252,6 +286,11 @@ impl Ledger {
                     Some(DeadCode::IfChecksHold) => Status::Dead,
                     None => Status::Proved,
                 },
+                Verdict::False(_) if let Some(finding) = self.finding(check.id) => {
+                    Status::Violated(
+                        findings::violation(checked, &sources, check, finding, self.caller).into(),
+                    )
+                }
                 Verdict::False(_) if self.is_confirmed_natively(check.id) => {
                     Status::Violated(self.describe_possible(&sources, check))
                 }
@@ -294,9 +333,8 @@ impl Ledger {
         let assumptions = distinct.flat_map(|outcome| outcome.assumptions());
         let assumptions = assumptions.chain(&checked.assumptions).unique();
         summary.assumptions = assumptions.sorted().cloned().collect();
-        if let Some(run) = self.checks.iter().find_map(|check| self.counterexample(check.id)) {
-            let program = self.loaded.program();
-            summary.verdict = input.violated(program, run.end(program));
+        if let Some(verdict) = self.violated(input) {
+            summary.verdict = verdict;
         }
         summary
     }

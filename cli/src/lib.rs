@@ -13,6 +13,7 @@
 //! | `input` | sources, build flags, task definitions and the property |
 //! | `entry` | generated harnesses and the inputs of fuzz targets |
 //! | `description`, `cache` | what a proof reaches and reads, for the cache of a project; what that keeps of one run |
+//! | `testing` | samples, reproducers and their confirmation |
 //! | `since` | the comparison with a git revision |
 //! | `session` | one invocation, from the input to the summary |
 //! | `monitor`, `progress`, `queries` | the observer: status line, graphs, SMT logs |
@@ -47,6 +48,7 @@ mod results;
 mod session;
 mod since;
 mod stated_assumptions;
+mod testing;
 mod timeline;
 mod vacuity;
 mod validate;

@@ -55,6 +55,9 @@ mod cost {
     /// For explaining a violation, and for compiling and running it.
     pub(super) const VIOLATION: Duration = Duration::from_millis(5);
     pub(super) const CONFIRMATION: Duration = Duration::from_secs(1);
+    /// For each check in the one build that all test cases share, and for the run of each of those.
+    pub(super) const CHECK_IN_BUILD: Duration = Duration::from_micros(250);
+    pub(super) const TEST_CASE: Duration = Duration::from_millis(80);
 }
 
 /// The CPU time of the process and of its children that have ended, such as the preprocessor.
@@ -87,8 +90,12 @@ pub(crate) fn output_time(args: &Args, ledger: &Ledger) -> Duration {
         + only_if(has_report, cost::CHECK_IN_HTML)
         + only_if(args.sarif, cost::CHECK_IN_SARIF);
     let per_violation = cost::VIOLATION + only_if(args.confirm, cost::CONFIRMATION);
+    let test_cases = ledger.campaign.findings.len();
+    let paths = (ledger.violations + ledger.possible.len()).saturating_sub(test_cases);
+    let build = cost::CONFIRMATION + cost::CHECK_IN_BUILD * ledger.checks.len() as u32;
     per_check * ledger.checks.len() as u32
-        + per_violation * (ledger.violations + ledger.possible.len()) as u32
+        + per_violation * paths as u32
+        + only_if(args.confirm && test_cases > 0, build + cost::TEST_CASE * test_cases as u32)
         + only_if(has_directory, cost::EDGE) * ledger.loaded.checked().flow.links().len() as u32
         + only_if(has_report, cost::GRAPHS)
 }

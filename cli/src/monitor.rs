@@ -9,7 +9,9 @@ use std::time::Duration;
 use cfa::{NodeId, Program};
 use cpa_core::{Arg, ArgId, Check, CheckId, Engine, Facts, Outcome, Progress};
 use report::graph::Graph;
-use verifier::{Activity, Alarm, Observer, Outlook, PossibleViolation, QueryLog, Work};
+use verifier::{
+    Activity, Alarm, CampaignResults, Observer, Outlook, PossibleViolation, QueryLog, Work,
+};
 
 use crate::args::{Args, Dump, DumpFormat};
 use crate::ledger::Ledger;
@@ -101,6 +103,10 @@ impl Observer for Monitor {
 
     fn possibly_violated(&self, check: &Check, possible: &Arc<PossibleViolation>) {
         self.record(|ledger| _ = ledger.possible.insert(check.id, Arc::clone(possible)));
+    }
+
+    fn tested(&self, results: &CampaignResults) {
+        self.record(|ledger| ledger.campaign = results.clone());
     }
 
     fn expects(&self, outlook: &Outlook) {

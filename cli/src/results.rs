@@ -79,7 +79,7 @@ impl Results<'_> {
                     self.violation_witness(run, &mut summary)?;
                 } else if self.args.witness.is_some() {
                     summary.notes.push(
-                        "no witness is written: the path of the compiled program is not known"
+                        "no witness is written: a run has shown the violation, and its path is not known"
                             .into(),
                     );
                 }
@@ -115,9 +115,9 @@ impl Results<'_> {
         Ok(summary)
     }
 
-    /// Whether a violation is a counterexample, and not one that the compiled program has shown.
+    /// Whether a violation has a path, and is not one that a test case or the compiled program has shown.
     fn is_replayed(&self, run: &Counterexample) -> bool {
-        self.ledger.possible.values().all(|possible| possible.run != *run)
+        !run.is_test_case && self.ledger.possible.values().all(|possible| possible.run != *run)
     }
 
     /// The ledger after running the program for each possible violation, as far as there is time.
@@ -224,6 +224,9 @@ impl Results<'_> {
         if args.harness.is_none() && !args.confirm {
             return Ok(());
         }
+        if args.confirm {
+            self.confirm_test_cases(summary);
+        }
         let violations = summary.checks.iter_mut().filter_map(|check| match &mut check.status {
             Status::Violated(violation) => Some((violation, self.ledger.counterexample(check.id)?)),
             _ => None,
@@ -256,15 +259,17 @@ impl Results<'_> {
             return Ok(());
         };
         let violations = summary.checks.iter().filter(|check| check.violation().is_some());
-        let runs =
-            violations.filter_map(|check| Some((check, self.ledger.counterexample(check.id)?)));
-        for (number, (check, run)) in (1..).zip(runs) {
+        let input = |id| match self.ledger.finding(id) {
+            Some(finding) => Some(FuzzInput::of_test_case(&finding.case)),
+            None => Some(FuzzInput::of(self.program(), self.ledger.counterexample(id)?)),
+        };
+        let inputs = violations.filter_map(|check| Some((check, input(check.id)?)));
+        for (number, (check, FuzzInput { bytes, caveat })) in (1..).zip(inputs) {
             let path = if number == 1 {
                 first.clone()
             } else {
                 first.with_added_extension(number.to_string())
             };
-            let FuzzInput { bytes, caveat } = FuzzInput::of(self.program(), run);
             write(&path, &bytes)?;
             let caveat = caveat.map(|caveat| format!("; {caveat}")).unwrap_or_default();
             let (path, place) = (path.display(), &check.source.location);

@@ -9,16 +9,16 @@ use std::time::Duration;
 use c_sema::substitution::Decisions;
 use cfa::{CheckedModule, Program, Property, SummarizedCfa};
 use cfa_analysis::Blocks;
-use cfa_c::Loaded;
 use cfa_c::link::Kept;
+use cfa_c::{Executable, Loaded};
 use cpa_core::{CancelToken, Check, Metric, Outcome, Reason, Statistics, Stop, Verdict};
 use report::summary::Summary;
 use report::verdict::VerdictLine;
 use verifier::resources::memory_used;
 use verifier::schedule::Schedule;
 use verifier::{
-    Activity, Config, IncrementalRun, Record, SearchReport, SelfCheck, Tested, Until, Verification,
-    Verifier,
+    Activity, Config, IncrementalRun, Record, SearchReport, SelfCheck, Tested, Testing, Until,
+    Verification, Verifier,
 };
 
 use crate::args::{Args, Dump, DumpFormat, SourceLine};
@@ -28,6 +28,7 @@ use crate::ledger::{Ledger, is_cancelled};
 use crate::limits::{Deadline, FreeMemory, Limits, set_free_memory};
 use crate::monitor::{Monitor, Observed};
 use crate::results::Results;
+use crate::testing::Samples;
 use crate::timeline::{Phase, Timeline};
 use crate::validate::{self, Validator, Validity};
 use crate::{Failure, description, dump, limits, output, vacuity};
@@ -53,9 +54,12 @@ pub(crate) struct Session {
     /// The limit for which the run was cancelled, if it was not by a signal.
     pub(crate) limit_reached: OnceLock<Stop>,
     pub(crate) monitor: Arc<Monitor>,
+    samples: Samples,
     /// Known once the sources are parsed.
     caller: OnceLock<Caller>,
     substituted: OnceLock<Decisions>,
+    /// The same, if the program is run on test cases.
+    executable: OnceLock<Arc<Executable>>,
     /// With `--self-check`, known once the program is loaded.
     self_check: OnceLock<Arc<SelfCheck>>,
     /// The same with `--cache`.
@@ -72,6 +76,7 @@ impl Session {
             query_directory = Some(args.output_path.clone().ok_or(missing)?);
         }
         let asks_for_witness = args.witness.is_some() || args.self_check;
+        let samples = Samples::read(args, &config)?;
         let mut args = output::with_default_paths(args);
         let named = args.programs.clone();
         let witness =
@@ -107,7 +112,9 @@ impl Session {
             cancel,
             limit_reached,
             monitor,
+            samples,
             caller: OnceLock::new(),
+            executable: OnceLock::new(),
             substituted: OnceLock::new(),
             self_check: OnceLock::new(),
             incremental: OnceLock::new(),
@@ -184,13 +191,21 @@ impl Session {
                 return Ok(ControlFlow::Break(entry.write(path)?));
             }
             let caller = entry.caller();
-            let loaded = entry.load(kept, |linkable| {
+            let is_tested = self.samples.applies(args, entry.options(), caller)?;
+            let lowered = entry.load(kept, is_tested, |linkable| {
                 std::mem::replace(&mut is_announced, true)
-                    || description::announce(linkable, args, config)
+                    || description::announce(linkable, args, config, &self.samples)
             })?;
             self.caller.get_or_init(|| caller);
             self.substituted.get_or_init(|| decisions.clone());
-            Ok(loaded.map_or(ControlFlow::Break(String::new()), ControlFlow::Continue))
+            let Some((loaded, executable)) = lowered else {
+                return Ok(ControlFlow::Break(String::new()));
+            };
+            match executable {
+                Some(executable) => _ = self.executable.set(executable.into()),
+                None => self.samples.refuse("it starts threads")?,
+            }
+            Ok(ControlFlow::Continue(loaded))
         })
     }
 
@@ -206,7 +221,23 @@ impl Session {
             self_check: self.self_check.get().cloned(),
             skipped_functions: Vec::new(),
             incremental: None,
+            testing: None,
         }
+    }
+
+    fn caller(&self) -> Caller {
+        self.caller.get().copied().unwrap_or(Caller::Startup)
+    }
+
+    /// The plan of the search for test cases, if the program is run on any.
+    fn testing(&self) -> Option<Testing> {
+        let Self { args, input, .. } = self;
+        let executable = Arc::clone(self.executable.get()?);
+        let mut testing = self.samples.testing(executable, args, &input.options, self.caller());
+        if let Some(cache) = &args.input.cache {
+            testing.plan.earlier_corpus = cache.corpus(input);
+        }
+        Some(testing)
     }
 
     /// The text for `--state-at`.
@@ -270,12 +301,15 @@ impl Session {
     pub(crate) fn close_ledger(&self, verification: Option<&mut Verification>) -> Option<Ledger> {
         let mut ledger = self.monitor.ledger();
         let ledger = ledger.as_mut().filter(|ledger| !ledger.is_closed)?;
-        if let Some(Verification { checks, dead, reachable, alarms, facts, .. }) = verification {
+        if let Some(Verification { checks, dead, reachable, alarms, facts, campaign, .. }) =
+            verification
+        {
             ledger.record(checks.iter().map(|(&id, outcome)| (id, outcome)));
             ledger.dead = std::mem::take(dead);
             ledger.reachable = reachable.take();
             ledger.alarms = std::mem::take(alarms);
             ledger.facts = facts.clone();
+            ledger.campaign = std::mem::take(campaign);
         }
         if self.cancel.is_cancelled() || self.limit_reached.get().is_some() {
             ledger.explain_cancellation(&self.stop());
@@ -329,6 +363,7 @@ impl Session {
         args.output_path.as_deref().map_or(Ok(()), output::create_directory)?;
         let checked = loaded.checked();
         let mut ledger = Ledger::new(loaded, Check::all(checked, &input.property));
+        ledger.caller = self.caller();
         ledger.read_reviews().map_err(Failure::Input)?;
         let checks = ledger.checks.clone();
         *self.monitor.ledger() = Some(ledger);
@@ -348,6 +383,7 @@ impl Session {
         self.begin_phase(Phase::Verifier(Activity::Search), "analysing");
         let mut verifier = self.verifier();
         verifier.incremental = self.incremental.get().cloned();
+        verifier.testing = self.testing().map(Arc::new);
         verifier.skipped_functions = self.input.skipped_functions(checked);
         if args.self_check {
             let Config { time_cpu, time_wall, .. } = &mut verifier.config;
@@ -400,7 +436,7 @@ impl Session {
             Some(search) => search,
             None => SearchReport::new(Default::default(), ledger.outcome().unwrap_or_else(stopped)),
         };
-        let caller = self.caller.get().copied().unwrap_or(Caller::Startup);
+        let caller = self.caller();
         let substituted = self.substituted.get_or_init(Decisions::default);
         let mut results = Results {
             checked,
@@ -434,6 +470,7 @@ impl Session {
         summary.rankings = rankings(ledger);
         let shared = verifier::shared_objects(&ledger.facts).into_iter();
         summary.shared_objects = shared.map(|object| (object.name, object.protections)).collect();
+        results.add_runs(&self.samples, &mut summary)?;
         results.execute(&mut summary)?;
         if cfa::Mark::Cover.points(checked).next().is_some() {
             self.begin_phase(Phase::Validation, "searching for the coverage goals");
@@ -488,6 +525,7 @@ impl Session {
         summary.times = if args.explain_unknown && is_open { self.times() } else { Vec::new() };
         summary.advice.retain(|_| args.explain_unknown);
         self.keep_record(ledger);
+        self.keep_corpus(ledger);
         Ok(Reply::Result(summary.into()))
     }
 
@@ -512,6 +550,14 @@ impl Session {
             && self.can_resume_from(&record)
         {
             cache.keep_record(&self.input, &self.config, &record);
+        }
+    }
+
+    /// Leaves the test cases of the violations and the corpus in the cache, for the next campaign.
+    fn keep_corpus(&self, ledger: &Ledger) {
+        if let (Some(cache), Some(report)) = (&self.args.input.cache, &ledger.campaign.report) {
+            let failing = ledger.campaign.findings.values().map(|finding| &finding.case);
+            cache.keep_corpus(&self.input, failing.chain(&report.corpus));
         }
     }
 
@@ -567,6 +613,14 @@ impl Session {
                 all = all.with(format!("Stage {}", stage.name), stage.cpu_time);
             }
             all = all.and(stage.statistics.clone());
+        }
+        if let Some(report) = &ledger.campaign.report {
+            let (covered, blocks) = report.blocks;
+            all = all
+                .with("Number of test cases run", report.runs as usize)
+                .with("Number of test cases kept", report.corpus.len())
+                .with("Number of solver queries for test cases", report.queries as usize)
+                .with("Basic blocks reached by test cases", format!("{covered} of {blocks}"));
         }
         let decided = ledger.decided().map(|check| check.id);
         all.and(ledger.efforts.statistics(decided))

@@ -203,6 +203,7 @@ impl<'a> Run<'a> {
         let verifier = Verifier {
             self_check: None,
             incremental: None,
+            testing: None,
             skipped_functions: Vec::new(),
             ..self.verifier.clone()
         };

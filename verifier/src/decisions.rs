@@ -113,6 +113,14 @@ impl<'a> Decisions<'a> {
         self.report(&[check], &Outcome::unknown(reason));
     }
 
+    /// Records that a test case fails a check, whatever was known about the check before.
+    pub(crate) fn refuted(&mut self, check: &Check, violation: &Outcome) {
+        self.settled.insert(check.id);
+        self.blocked.remove(&check.id);
+        self.withheld.retain(|(other, _)| other.id != check.id);
+        self.report(&[check], violation);
+    }
+
     /// Records that the targets of `checks` are unreachable.
     pub(crate) fn proved(&mut self, checks: &[&Check], proof: &Outcome) {
         self.settled.extend(checks.iter().map(|check| check.id));

@@ -225,6 +225,7 @@ impl IncrementalRun {
         };
         for (check, &name) in checks.iter().zip(&self.names) {
             if let Verdict::False(run) = outcome(check.id).verdict()
+                && !run.is_test_case
                 && record.violations.len() < MAX_VIOLATIONS
             {
                 record.violations.push(SavedRun::of(loaded.program(), run));

@@ -36,6 +36,7 @@
 //! | `blocked`, `paths`, `undefined` | dead code that only a failing check cuts off; what may follow a location, or a call of a function without a body |
 //! | `unsequenced` | checks that an open one in another operand of their expression may hide |
 //! | `opening` | the turns in which abstract interpretation proves most checks at once, and the searches between them |
+//! | `campaign`, `attribution` | the turns of the search for test cases; the check that a failure of a test case belongs to |
 //! | `threads` | the turns of the analyses of a program that starts threads |
 //! | `inspection` | its self-check, and its states at a line |
 //! | `portfolio` | time slicing of stages, one thread each |
@@ -44,7 +45,9 @@
 //! | `concretise` | reproduces counterexamples of slices and loop abstractions |
 //! | [`resources`] | per-run accounting of CPU time; memory |
 
+mod attribution;
 mod blocked;
+mod campaign;
 mod concretise;
 pub mod config;
 mod decisions;
@@ -71,6 +74,7 @@ mod unsequenced;
 mod vacuity;
 
 pub use algo_absint::{Alarm, CallStatus, Cause as AlarmCause, Reachable, SelfCheck, Tested};
+pub use campaign::{CampaignResults, Testing};
 pub use cfa_interp::{Need, PossibleViolation};
 pub use config::Config;
 pub use error::Error;

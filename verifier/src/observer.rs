@@ -9,7 +9,7 @@ use cfa::Program;
 use cpa_core::{Check, CheckId, Engine, Facts, Outcome, Progress};
 use steps::Steps;
 
-use crate::{Alarm, Outlook, PossibleViolation};
+use crate::{Alarm, CampaignResults, Outlook, PossibleViolation};
 
 /// Creates the sink for the SMT-LIB script of a solver, given the role of that solver.
 pub type QueryLog = std::rc::Rc<dyn Fn(&str) -> Box<dyn FnMut(&str)>>;
@@ -61,6 +61,10 @@ pub trait Observer: Send + Sync {
 
     /// A check has its first possible violation. Called on the caller's thread.
     fn possibly_violated(&self, _check: &Check, _possible: &Arc<PossibleViolation>) {}
+
+    /// The search for test cases has these results so far. A check is listed in them before it is
+    /// [decided](Self::decided) by a test case. Called on the caller's thread.
+    fn tested(&self, _results: &CampaignResults) {}
 
     /// The run has another outlook. Called on the caller's thread.
     fn expects(&self, _outlook: &Outlook) {}

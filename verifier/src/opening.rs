@@ -91,6 +91,11 @@ impl Run<'_> {
             if are_passes_over || self.is_finished() || cx.check().is_err() {
                 break;
             }
+            if turn.passes.is_some() {
+                self.fuzz_before_passes(cx);
+            } else {
+                self.fuzz_before_search(cx);
+            }
             let cx = &cx.share(self.steps_of(&turn));
             let Some(passes) = turn.passes else {
                 self.search_pending(cx, opening)?;
@@ -320,21 +325,28 @@ impl Run<'_> {
 
     /// Whether these steps are too few to set up a search by all stages.
     pub(crate) fn is_too_large(&self, steps: Steps) -> bool {
-        let program = self.program();
-        let is_bounded = program.options.unwinding.default.is_some();
+        let is_bounded = self.decisions.checked.options.unwinding.default.is_some();
         let has_many = !is_bounded && self.pending().len() > MANY_CHECKS;
         let set_up = if has_many { SET_UP_FOR_MANY } else { SET_UP_FOR_FEW };
-        let edges = program.edges.len();
-        edges > set_up.small_program && steps < set_up.steps_per_edge * edges as u32
+        let exceeds =
+            |edges| edges > set_up.small_program && steps < set_up.steps_per_edge * edges as u32;
+        // The campaign needs no program, so none is built only to be measured.
+        self.is_campaign_progressing() && exceeds(self.estimated_edges())
+            || exceeds(self.program().edges.len())
     }
 
-    /// Searches with the fallback stage of the opening, unless that can find nothing more.
+    /// Gives the turn to the campaign while that makes progress, and otherwise to the fallback stage of the
+    /// opening, unless that can find nothing more.
     fn fall_back(&mut self, cx: &Cx, opening: &Opening) -> Result<(), Error> {
         self.wants_more_steps = true;
         let is_fallback = |stage: &&Stage| Some(&stage.name) == opening.fallback.as_ref();
         let stage = self.schedule.stages.iter().find(is_fallback).map(Stage::to_completion);
         let stop = match (cx.check(), stage, &self.fallback) {
             (Err(stop), ..) => stop,
+            (Ok(()), ..) if self.is_campaign_progressing() => {
+                self.fuzz_in_place_of_search(cx);
+                cx.check().err().unwrap_or(Stop::ShareUsed)
+            }
             (Ok(()), None, _) | (Ok(()), _, Fallback::Stuck) => Stop::ShareUsed,
             (Ok(()), Some(stage), Fallback::NotStarted | Fallback::Paused(_)) => {
                 return self.search_with_fallback(cx, stage);

@@ -10,6 +10,8 @@ use cfa::NodeId;
 use cfa_interp::PossibleViolation;
 use cpa_core::{CheckId, Convergence, Facts, Invariants, Outcome, Statistics};
 
+use crate::CampaignResults;
+
 /// In which sense no execution gets to a proved check.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum DeadCode {
@@ -36,6 +38,8 @@ pub struct Verification {
     /// Executions that fail a check if unmodelled values are as they need them. A search may have
     /// found a counterexample for such a check since.
     pub possible: BTreeMap<CheckId, Arc<PossibleViolation>>,
+    /// The test cases that fail checks, and what else the search for them has found out.
+    pub campaign: CampaignResults,
     /// What more time would do for the open checks.
     pub outlook: Outlook,
     /// The first violation, or else the first reason for an unknown check, or else a proof with the
@@ -71,6 +75,7 @@ impl Verification {
             reachable: None,
             alarms: BTreeMap::new(),
             possible: BTreeMap::new(),
+            campaign: CampaignResults::default(),
             outlook: Outlook::default(),
             outcome,
             searches: Vec::new(),

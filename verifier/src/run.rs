@@ -18,7 +18,9 @@ use crate::resources::Meter;
 use crate::schedule::Schedule;
 use crate::search::Run;
 use crate::threads;
-use crate::{Activity, Config, Error, IncrementalRun, Observer, SearchReport, Verification};
+use crate::{
+    Activity, Config, Error, IncrementalRun, Observer, SearchReport, Testing, Verification,
+};
 
 /// The most work for finding invariants after a proof.
 const INVARIANT_STEPS: Steps = Steps::giga(2);
@@ -56,6 +58,8 @@ pub struct Verifier {
     pub skipped_functions: Vec<String>,
     /// Lets the run on its program and checks resume from an earlier one, or prepare later ones.
     pub incremental: Option<Arc<IncrementalRun>>,
+    /// Lets the run also search for test cases.
+    pub testing: Option<Arc<Testing>>,
 }
 
 impl Verifier {
@@ -71,6 +75,7 @@ impl Verifier {
             self_check: None,
             skipped_functions: Vec::new(),
             incremental: None,
+            testing: None,
         }
     }
 
@@ -181,6 +186,7 @@ impl Run<'_> {
 
     /// Collects the results.
     pub(crate) fn conclude(mut self, cx: &Cx) -> Result<Verification, Error> {
+        let campaign = self.end_campaign()?;
         self.block_at_the_end(cx)?;
         self.name_limit(cx);
         self.search_dead_code(cx)?;
@@ -200,6 +206,7 @@ impl Run<'_> {
             reachable,
             alarms: passes.alarms,
             possible,
+            campaign,
             outlook,
             outcome,
             searches,
@@ -227,10 +234,12 @@ impl Run<'_> {
     /// Runs the stages. The resident one is left suspended.
     pub(crate) fn follow_schedule(&mut self, cx: &Cx) -> Result<(), Error> {
         let features = run_features(self.decisions.checked, self.verifier.until);
+        self.run_samples(cx);
         match self.schedule.opening.clone().filter(|opening| opening.applies(&features)) {
             Some(opening) => self.open_and_search(cx, &opening, &features)?,
             None => self.search_to_the_end(cx, None)?,
         }
+        self.fuzz_to_the_end(cx);
         self.add_invariants(cx)
     }
 

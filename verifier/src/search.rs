@@ -19,6 +19,7 @@ use cpa_core::{Check, CheckId, CheckKind, Convergence, Cx, Facts, Outcome, Reaso
 use itertools::Itertools;
 use steps::Steps;
 
+use crate::campaign::Tests;
 use crate::config::Technique;
 use crate::decisions::{Decisions, under_assumptions};
 use crate::features::Feature;
@@ -82,6 +83,7 @@ pub(crate) struct Run<'a> {
     /// The resident stage, while no portfolio has it.
     pub(crate) resident: Option<Runner>,
     pub(crate) fallback: Fallback,
+    pub(crate) campaign: Tests,
     /// Whether a search of the current epoch has lacked steps.
     pub(crate) wants_more_steps: bool,
     /// The proved checks that no execution gets to.
@@ -116,6 +118,7 @@ impl<'a> Run<'a> {
             passes: Passes::default(),
             resident: None,
             fallback: Fallback::default(),
+            campaign: Tests::default(),
             wants_more_steps: false,
             dead: BTreeMap::new(),
             obstructed: None,
@@ -179,9 +182,12 @@ impl<'a> Run<'a> {
             FIRST_EPOCH
         };
         loop {
+            self.fuzz_before_search(cx);
             // Only a search that takes place may ask for the size of the program, which builds it.
             let may_fall_back = opening.is_some() && !self.is_finished() && cx.check().is_ok();
-            let is_last = self.is_one_group() && !(may_fall_back && self.is_too_large(steps));
+            let is_last = self.is_one_group()
+                && !self.is_campaign_alive()
+                && !(may_fall_back && self.is_too_large(steps));
             let share = cx.share(steps);
             let epoch = if is_last { cx } else { &share };
             self.wants_more_steps = false;

@@ -12,6 +12,7 @@ const LICENCE: &str = "// SPDX-License-Identifier: Apache-2.0";
 const IO_CRATES: &[&str] = &[
     "baseline",
     "c-build",
+    "test-case",
     "lsp",
     "report",
     "verifier",

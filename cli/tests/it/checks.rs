@@ -190,8 +190,10 @@ fn only_checks_that_no_execution_gets_to_are_marked_as_dead() {
     let text = "int getpgrp(void), table[10];\nint main(void) {\nint group = getpgrp(), one = 1;\n\
                 if (!one) return 1 / group;\ntable[group] = 1;\n\
                 if (group >= 10) return 1 / (one ^ 1);\nreturn 1 / one;\n}";
-    let (output, _) =
-        verify_text(text, &["--json", "--checks", "memory,division", "--steplimit", "200M"]);
+    let (output, _) = verify_text(
+        text,
+        &["--json", "--no-test-cases", "--checks", "memory,division", "--steplimit", "200M"],
+    );
     let result: Value = serde_json::from_str(&output).unwrap();
     let checks = result["checks"].as_array().unwrap().iter();
     let marks = Value::from_iter(checks.map(|check| json!([check["status"], check["dead"]])));

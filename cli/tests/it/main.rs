@@ -13,6 +13,7 @@ mod patches;
 mod project_cache;
 mod report;
 mod review;
+mod samples;
 mod slices;
 mod stages;
 mod targets;

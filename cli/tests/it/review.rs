@@ -166,7 +166,7 @@ fn a_review_expires_when_its_object_shrinks_until_it_is_edited() {
 fn a_new_fault_does_not_hide_behind_a_review() {
     let old = "int getpgrp(void), getppid(void), seen[8];\n#define MARK 1\nint main(void) {\n\
                seen[0] = MARK / (getpgrp() - 1); // cpa-reviewed: not group 1\n}";
-    let (code, printed) = change(old, &old.replace("MARK 1", "MARK (1 << getppid())"));
+    let (code, printed) = change(old, &old.replace("MARK 1", "MARK (1 << getppid() % 40)"));
     assert!(code == Some(20) && printed.contains("newer than its review"), "{printed}");
 }
 
@@ -264,7 +264,7 @@ fn an_edit_of_a_function_that_cannot_be_parsed_is_shown() {
 fn an_edit_of_an_allocation_without_a_bound_is_shown() {
     let old = "#include <stdlib.h>\n#include <unistd.h>\nint main(void) {\n\
                size_t size = sysconf(_SC_PAGESIZE);\nchar *page = malloc(size);\n\
-               if (page) page[getpgrp()] = 1;\n}";
+               if (page) page[nice(0)] = 1;\n}";
     assert_eq!(
         change(old, &old.replace(" size ", " bytes ").replace("(size)", "(bytes)")).0,
         Some(0)

@@ -52,6 +52,11 @@ fn the_guide_without_a_harness() {
 }
 
 #[test]
+fn the_guide_for_finding_bugs() {
+    check_in("settings", include_str!("../../../docs/finding-bugs.md"));
+}
+
+#[test]
 fn the_guide_for_firmware() {
     if crate::targets::compiler("arm-none-eabi-gcc").is_some() {
         check_in("firmware", include_str!("../../../docs/guide-firmware.md"));

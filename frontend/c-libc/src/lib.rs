@@ -122,8 +122,8 @@ pub use stubs::{Stubs, reading_functions};
 pub use threads::{hides_races, starts_threads};
 pub use undefined::{Treatment, describe_undefined_functions, may_name_program, may_write};
 
-/// Expands a call of a function without a body; `None`, and no code, if it has no such model.
-pub fn expand(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
+/// The functions that compute on their operands, and whose expansions depend on the types of those.
+fn computation(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     let models = [
         overflow::overflow,
         overflow::with_carry,
@@ -131,10 +131,22 @@ pub fn expand(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
         builtins::builtin,
         builtins::division,
         bits::bits,
-        scanf::scanning,
-        sscanf::parsing,
-        printing,
-        translations::translation,
     ];
     models.into_iter().find_map(|model| model(out, call))
+}
+
+/// Expands a call of a function without a body; `None`, and no code, if it has no such model.
+pub fn expand(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
+    let models =
+        [computation, scanf::scanning, sscanf::parsing, printing, translations::translation];
+    models.into_iter().find_map(|model| model(out, call))
+}
+
+/// Like [`expand`], for the functions that need no state of the library: builtins, `alloca` and the
+/// atomic operations.
+pub fn expand_computation(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
+    if cfa::plain_name(call.name) == "alloca" {
+        return allocation(out, call);
+    }
+    atomic(out, call).or_else(|| computation(out, call))
 }

@@ -83,7 +83,7 @@ fn fixed_type(name: &str, machine: MachineModel) -> Option<Type> {
 
 impl UnitModel<'_> {
     /// The result type of a call of a builtin.
-    pub(crate) fn builtin_type(self, name: &str, args: &[ExprRef]) -> Option<Type> {
+    pub fn builtin_type(self, name: &str, args: &[ExprRef]) -> Option<Type> {
         let first = || Some(self.value_type(*args.first()?));
         let Some(name) = name.strip_prefix("__builtin_") else {
             return self.atomic_type(name, first());

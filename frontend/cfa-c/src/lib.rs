@@ -19,13 +19,14 @@ mod lower;
 
 use c_sema::{SemanticModel, layout, literals, symbols, types};
 use c_syntax::{ast, error};
-use cfa::{Options, Program, Source};
+use cfa::{Category, MachineModel, Options, Program, Source};
 use cfa_passes::{Lowered, NeedsExternalsInMemory};
 
 use crate::link::{Kept, Linked, link, parse, with_unused_bodies};
+use crate::lower::Units;
 
 pub use c_libc::modelled_functions;
-pub use cfa_passes::Loaded;
+pub use cfa_passes::{Executable, Loaded};
 pub use error::LoadError;
 
 /// Parses, links and lowers preprocessed translation units, given in link order.
@@ -85,9 +86,66 @@ pub fn load_reachable(sources: &[Source], options: &Options) -> Result<Program, 
 ///
 /// False static assertions, invalid types and statements, and missing interrupt handlers.
 pub fn lower(linked: Linked<'_>) -> Result<Loaded, LoadError> {
-    lower_then(linked, |lowered, sites| {
-        lowered.load(Box::new(|finished, dead_stores| sites.finish(finished, dead_stores)))
-    })
+    lower_then(linked, load_lowered)
+}
+
+/// Like [`lower()`], and also lowers the units for execution with a C library that has the functions which
+/// `is_provided` accepts. A program that starts threads cannot be executed so.
+///
+/// # Errors
+///
+/// Those of [`lower()`].
+pub fn lower_with_executable(
+    linked: Linked<'_>,
+    is_provided: fn(&str) -> bool,
+) -> Result<(Loaded, Option<Executable>), LoadError> {
+    let model = SemanticModel::of_program(linked.sources, &linked.asts, linked.options);
+    let executable = executable(&linked, &model, is_provided)?;
+    Ok((lower_analysed(linked, model, load_lowered)?, executable))
+}
+
+fn executable(
+    Linked { sources, options, asts, symbols, .. }: &Linked<'_>,
+    model: &SemanticModel<'_>,
+    is_provided: fn(&str) -> bool,
+) -> Result<Option<Executable>, LoadError> {
+    if c_libc::starts_threads(asts, symbols, options) {
+        return Ok(None);
+    }
+    let mut options = Options { loop_sites: false, ..Options::clone(options) };
+    // An execution must end at a fault that the machine would not survive, even if that is not checked.
+    options.faults.extend(Category::Memory.faults().chain(Category::Division.faults()));
+    let needs_shadow_state =
+        [Category::Uninitialized, Category::Leaks, Category::Cleanup, Category::Termination];
+    options.faults.retain(|fault| !needs_shadow_state.contains(&fault.category()));
+    let units = Units { sources, asts, symbols, model, library: sources.len() };
+    lower::lower_for_execution(units, &options, is_provided).map(Some)
+}
+
+/// The module for execution of one preprocessed unit for x86-64, with the default checks.
+///
+/// # Errors
+///
+/// Those of [`load`].
+///
+/// # Panics
+///
+/// If the program starts threads.
+pub fn load_executable(text: &str, is_provided: fn(&str) -> bool) -> Result<Executable, LoadError> {
+    let sources = [Source { name: "program.c".into(), text: text.into() }];
+    let faults = Category::DEFAULT.into_iter().flat_map(Category::faults).collect();
+    let options =
+        Options { machine: MachineModel::LP64, faults, line_markers: true, ..Options::default() };
+    let linked = link(&sources, &options, parse(&sources, &options, &[])?, Kept::All)?;
+    let model = SemanticModel::of_program(&sources, &linked.asts, &options);
+    Ok(executable(&linked, &model, is_provided)?.expect("the program has one thread"))
+}
+
+fn load_lowered(
+    lowered: Lowered,
+    sites: c_expand::Sites,
+) -> Result<Loaded, NeedsExternalsInMemory> {
+    lowered.load(Box::new(|finished, dead_stores| sites.finish(finished, dead_stores)))
 }
 
 /// The module to which [`load`] applies the passes, for their tests.
@@ -105,8 +163,17 @@ fn lower_then<T>(
     linked: Linked<'_>,
     passes: fn(Lowered, c_expand::Sites) -> Result<T, NeedsExternalsInMemory>,
 ) -> Result<T, LoadError> {
+    let model = SemanticModel::of_program(linked.sources, &linked.asts, linked.options);
+    lower_analysed(linked, model, passes)
+}
+
+/// The same after semantic analysis.
+fn lower_analysed<'a, T>(
+    linked: Linked<'a>,
+    model: SemanticModel<'a>,
+    passes: fn(Lowered, c_expand::Sites) -> Result<T, NeedsExternalsInMemory>,
+) -> Result<T, LoadError> {
     let Linked { sources, options, asts, symbols, .. } = linked;
-    let model = SemanticModel::of_program(sources, &asts, options);
     let mut all = sources.to_vec();
     let has_threads = c_libc::starts_threads(&asts, &symbols, options);
     let specifications = c_libc::specifications(options)?;
@@ -121,8 +188,8 @@ fn lower_then<T>(
     }
     let library = sources.len() - usize::from(options.firmware.kernel.is_some());
     for externals_in_memory in [false, true] {
-        let (lowered, sites) =
-            lower::lower(&all, &asts, &symbols, &model, library, options, externals_in_memory)?;
+        let units = Units { sources: &all, asts: &asts, symbols: &symbols, model: &model, library };
+        let (lowered, sites) = lower::lower(units, options, externals_in_memory)?;
         if let Ok(result) = passes(lowered, sites) {
             return Ok(result);
         }

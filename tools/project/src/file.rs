@@ -38,6 +38,9 @@ struct Settings {
     checks: Option<Vec<String>>,
     timelimit: Option<String>,
     memlimit: Option<String>,
+    samples: Vec<String>,
+    corpus: Vec<Spanned<String>>,
+    dictionaries: Vec<Spanned<String>>,
     arguments: Vec<String>,
 }
 
@@ -279,6 +282,8 @@ impl Settings {
             .iter()
             .chain(&self.specifications)
             .chain(&self.include)
+            .chain(&self.corpus)
+            .chain(&self.dictionaries)
             .chain(&self.compile_commands)
     }
 }
@@ -294,6 +299,10 @@ fn options(defaults: &Settings, own: &Settings, uses_contracts: bool) -> Vec<Str
         arguments.extend(settings.define.iter().map(|it| format!("-D{it}")));
         let replaced = settings.replace.iter();
         arguments.extend(replaced.map(|it| format!("--replace-call-with-contract={it}")));
+        arguments.extend(settings.samples.iter().map(|command| format!("--sample={command}")));
+        arguments.extend(settings.corpus.iter().map(|it| format!("--corpus={}", it.get_ref())));
+        let dictionaries = settings.dictionaries.iter();
+        arguments.extend(dictionaries.map(|file| format!("--dictionary={}", file.get_ref())));
         arguments.extend_from_slice(&settings.arguments);
     }
     let mut add = |option: &str, get: fn(&Settings) -> Option<String>| {

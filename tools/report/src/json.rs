@@ -157,6 +157,7 @@ impl Summary {
             "drafts": self.drafts,
             "obsolete": self.change.as_ref().map(|change| &change.obsolete),
             "lines": review.total(),
+            "runs": self.runs.as_ref().map(|runs| runs.json(&self.checks)),
             "files": review.files,
             "origins": Vec::from_iter(review.origins.iter().map(origin)),
         });
@@ -227,6 +228,13 @@ pub(crate) fn add_needs(object: &mut Value, violation: &Violation) {
     }
 }
 
+/// Adds to an object the test case that shows a violation, if there is one.
+pub(crate) fn add_reproducer(object: &mut Value, violation: &Violation) {
+    if let Some(reproducer) = &violation.reproducer {
+        object["reproducer"] = json!(reproducer);
+    }
+}
+
 /// Adds the result of native execution to an object.
 pub(crate) fn add_confirmation(object: &mut Value, violation: &Violation) {
     if let Some(result @ (Ok(text) | Err(text))) = &violation.confirmation {
@@ -266,6 +274,7 @@ fn counterexample(violation: &Violation) -> Value {
         "number_of_steps": violation.steps.len() as u64 + violation.further,
         "confirmation": confirmation,
     });
+    add_reproducer(&mut object, violation);
     if !violation.schedule.is_empty() {
         object["schedule"] = Value::from_iter(schedule);
     }

@@ -16,6 +16,7 @@
 //! - [`reviewed`]: the comments that accept open checks.
 //! - [`text`], `json`, `sarif`: its renderings.
 //! - [`violation`], `objects`, `final_state`: the explanation of a counterexample.
+//! - [`runs`]: the commands that reproduce violations, and the lines that runs have reached.
 //! - [`coverage`]: the results of coverage goals.
 //! - [`source`]: from preprocessed text back to the user's lines.
 //! - [`inputs`], [`counterexample`], [`path`]: test vectors and sliced error traces.
@@ -52,6 +53,7 @@ pub mod observer;
 pub mod path;
 mod review;
 pub mod reviewed;
+pub mod runs;
 pub mod sanitizers;
 pub mod sarif;
 pub mod schedule;

@@ -18,7 +18,7 @@ use crate::external;
 use crate::final_state::input_at;
 use crate::inputs::{decimal, inputs};
 use crate::objects::{Objects, Origin, short};
-use crate::source::SourceMap;
+use crate::source::{Excerpt, SourceMap};
 
 /// The kind of a trace step.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -74,6 +74,20 @@ pub struct PathStep {
 }
 
 impl PathStep {
+    /// The step at which an operation in some function fails.
+    pub fn error(operation: &Excerpt, function: String) -> Self {
+        let (place, text) = (Some(operation.location.clone()), operation.text());
+        Self {
+            place,
+            function,
+            kind: StepKind::Error,
+            text,
+            values: Vec::new(),
+            matters: true,
+            edge: None,
+        }
+    }
+
     /// The text, followed by `separator` and the values in parentheses if there are any.
     pub(crate) fn with_values(&self, separator: &str) -> String {
         if self.values.is_empty() {

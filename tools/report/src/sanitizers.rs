@@ -100,12 +100,9 @@ fn phrases(fault: Fault) -> &'static [&'static str] {
     }
 }
 
-/// Finds the report of a fault in the standard error of an execution.
-///
-/// # Errors
-/// If there is none; with the first report of another kind, if there is one.
-pub fn report(fault: Fault, messages: &str) -> Result<String, Option<String>> {
-    let mut reports = messages.lines().filter_map(|line| {
+/// The reports in the standard error of an execution, each as its text and a phrase for its place.
+fn texts_and_places(messages: &str) -> impl Iterator<Item = (String, String)> {
+    messages.lines().filter_map(|line| {
         if let Some((place, text)) = line.split_once(UNDEFINED) {
             return Some((format!("UndefinedBehaviorSanitizer: {text}"), format!(" at {place}")));
         }
@@ -121,11 +118,23 @@ pub fn report(fault: Fault, messages: &str) -> Result<String, Option<String>> {
         }
         let tool = if text.contains("Sanitizer") { "" } else { "AddressSanitizer: " };
         (!text.starts_with('=')).then(|| (format!("{tool}{text}"), String::new()))
-    });
-    let join = |(text, place): (String, String)| text + &place;
-    let matching =
-        reports.clone().find(|(text, _)| phrases(fault).iter().any(|phrase| text.contains(phrase)));
-    matching.map(join).ok_or_else(|| reports.next().map(join))
+    })
+}
+
+/// The reports in the standard error of an execution, each in one line.
+pub fn reports(messages: &str) -> impl Iterator<Item = String> {
+    texts_and_places(messages).map(|(text, place)| text + &place)
+}
+
+/// Finds the report of a fault in the standard error of an execution.
+///
+/// # Errors
+/// If there is none; with the first report of another kind, if there is one.
+pub fn report(fault: Fault, messages: &str) -> Result<String, Option<String>> {
+    let is_matching =
+        |(text, _): &(String, String)| phrases(fault).iter().any(|phrase| text.contains(phrase));
+    let matching = texts_and_places(messages).find(is_matching);
+    matching.map(|(text, place)| text + &place).ok_or_else(|| reports(messages).next())
 }
 
 /// The part of the standard error of an execution up to the end of its first report or stack trace.

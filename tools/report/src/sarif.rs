@@ -8,7 +8,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::checks::{CheckResult, Doubt, Status};
-use crate::json::{CauseEntry, Lazy, MAX_STEPS, add_confirmation, add_needs};
+use crate::json::{CauseEntry, Lazy, MAX_STEPS, add_confirmation, add_needs, add_reproducer};
 use crate::review::Review;
 use crate::source::Excerpt;
 use crate::summary::Summary;
@@ -152,6 +152,7 @@ fn result(check: &CheckResult, is_worse: Option<bool>) -> Value {
         });
         result["codeFlows"] = json!([{"threadFlows": [{"locations": Value::from_iter(steps)}]}]);
         add_needs(&mut result["properties"], violation);
+        add_reproducer(&mut result["properties"], violation);
         add_confirmation(&mut result["properties"], violation);
     }
     result

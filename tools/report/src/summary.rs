@@ -49,6 +49,8 @@ pub struct Summary {
     pub contracts: Vec<UsedContract>,
     /// The lines that have code in the analysed functions, if requested.
     pub coverage: Vec<CoveredLine>,
+    /// What runs of test cases have done, if that is of interest.
+    pub runs: Option<crate::runs::Runs>,
     /// Requested dumps, printed first.
     pub dump: Vec<String>,
     /// Labels and values of the statistics.
@@ -137,9 +139,9 @@ impl Summary {
         }
     }
 
-    /// The counterexample of the first violated check.
+    /// The counterexample that is listed first.
     pub fn violation(&self) -> Option<&Violation> {
-        self.checks.iter().find_map(CheckResult::violation)
+        self.checks.iter().filter_map(CheckResult::violation).min_by_key(|it| it.priority())
     }
 
     /// The open checks that have a possible violation, those with the fewest needs first.

@@ -80,6 +80,7 @@ impl Summary {
                 lines
                     .push(format!("Reviewed: {count}, whose open checks are accepted, not proved"));
             }
+            lines.extend(self.runs.iter().flat_map(|it| it.text(&self.checks, style.lists_open())));
             lines.extend(self.scope());
             lines.extend(self.notes.iter().map(|note| format!("Note: {note}")));
             lines.extend(self.assumptions.iter().map(|text| format!("Assumed: {text}")));
@@ -125,6 +126,7 @@ impl Summary {
     pub(crate) fn diagnostics(&self, style: Style) -> Vec<String> {
         let mut violated =
             Vec::from_iter(self.checks.iter().filter(|check| check.violation().is_some()));
+        violated.sort_by_key(|check| check.violation().map(Violation::priority));
         if !style.verbose {
             // A race or a deadlock violates several checks, and the diagnostic of one shows them all.
             let mut shown = Vec::new();
@@ -238,6 +240,7 @@ impl CheckResult {
             _ => "It happens if the following holds, which is not modelled:",
         };
         lines.extend(tail(title, &needs, style));
+        lines.extend(violation.reproducer.iter().flat_map(|reproducer| reproducer.lines()));
         lines.extend(tail("Inputs, in the order of execution:", &violation.inputs, style));
         if !violation.schedule.is_empty() {
             lines.push("Schedule:".into());

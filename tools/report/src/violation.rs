@@ -12,12 +12,13 @@ use crate::final_state::final_state;
 use crate::needs::{Condition, conditions};
 use crate::objects::{Origin, count, identifier, resolve, short};
 use crate::path::{PathStep, Tracer};
+use crate::runs::{Priority, Reproducer};
 use crate::schedule::{self, ScheduledStep};
 use crate::source::{Excerpt, SourceMap, is_word};
 use crate::{assertion, counterexample, external};
 
 /// The number of enclosing calls that are pointed out.
-const MAX_CALLERS: usize = 3;
+pub const MAX_CALLERS: usize = 3;
 
 /// The number of places where a handler has run that are pointed out.
 const MAX_INTERRUPTIONS: usize = 2;
@@ -29,6 +30,8 @@ pub struct Violation {
     pub detail: String,
     /// Other places with their roles, such as where the object was freed.
     pub related: Vec<(Excerpt, String)>,
+    /// The test case that shows it, if it has one in place of a path. Its only step is then the error.
+    pub reproducer: Option<Reproducer>,
     /// The inputs as lines.
     pub inputs: Vec<String>,
     /// What it needs of unmodelled values; nothing unless it was found as a possible violation.
@@ -88,6 +91,7 @@ impl Violation {
                 .into_iter()
                 .map(|(span, role)| (sources.excerpt(span), role))
                 .collect(),
+            reproducer: None,
             inputs: counterexample::inputs(program, sources, run),
             needs: Vec::new(),
             steps,
@@ -106,6 +110,11 @@ impl Violation {
     ) -> Self {
         let needs = conditions(program, sources, &possible.needs);
         Self { needs, ..Self::new(program, sources, check, &possible.run) }
+    }
+
+    /// Where it is listed among other violations.
+    pub(crate) fn priority(&self) -> Priority {
+        self.reproducer.as_ref().map(|reproducer| reproducer.priority).unwrap_or_default()
     }
 
     /// Its needs as one clause, such as "if `getpid()` at f.c:12:7 returns 0". The last is named, since

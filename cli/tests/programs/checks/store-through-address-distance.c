@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --verbose
+// run: --no-test-cases --verbose
 // output: distance of different objects
 // no-output: proved [assertion]
 #include <assert.h>

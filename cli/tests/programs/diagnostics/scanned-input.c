@@ -1,4 +1,5 @@
 // expect: FALSE
+// run: --no-test-cases
 // output: obtains count = 40
 // no-output: uninitialised
 // no-output: __VERIFIER

@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --no-test-cases
 // output: arguments cannot be checked
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 // expect: UNKNOWN
-// run:
-// run: --checks division
+// run: --no-test-cases
+// run: --no-test-cases --checks division
 // output: %n
 #include <stdarg.h>
 #include <stdio.h>

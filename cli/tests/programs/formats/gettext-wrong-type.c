@@ -1,4 +1,5 @@
 // expect: FALSE
+// run: --no-test-cases
 // output: invalid argument of a library function
 #include <stdarg.h>
 #include <stdio.h>

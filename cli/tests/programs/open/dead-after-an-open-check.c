@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --64 --verbose --steplimit 200M
+// run: --no-test-cases --64 --verbose --steplimit 200M
 // output: proved [division-by-zero] `1 / zero`: dead code
 int getpgrp(void), table[10];
 int main(void) {

@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --no-test-cases
 // output: bits of an address
 #include <assert.h>
 #include <string.h>

@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --no-test-cases
 // output: 'unsetenv'
 // POSIX lets a program assign environ; the compiled program fails.
 #include <assert.h>

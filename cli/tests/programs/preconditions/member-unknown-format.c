@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --no-test-cases
 // output: length of the output of 'sprintf'
 #include <stdio.h>
 struct { char name[4]; char rest[64]; } u;

@@ -1,4 +1,5 @@
 // expect: FALSE
+// run: --no-test-cases
 // output: invalid argument
 #include <stdio.h>
 int main(void) {

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --verbose
+// run: --no-test-cases --verbose
 // output: call of 'getopt_long_only'
 // output: proved [out-of-bounds-read] `table[own]`
 // no-output: proved [out-of-bounds-read] `table[optind]`

@@ -1,5 +1,5 @@
 // expect: FALSE
-// run: --confirm
+// run: --no-test-cases --confirm
 // output: with the real library functions, the program reaches the error
 #include <assert.h>
 #include <stdio.h>

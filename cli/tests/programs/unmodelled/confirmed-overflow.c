@@ -1,5 +1,5 @@
 // expect: FALSE
-// run: --confirm
+// run: --no-test-cases --confirm
 // output: with the real library functions, the program triggers
 // output: FALSE. Property violation (out-of-bounds-write)
 #include <stdlib.h>

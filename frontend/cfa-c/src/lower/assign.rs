@@ -8,7 +8,7 @@ use crate::ast::{Binary, ExprRef, Range};
 use crate::types::Type;
 
 use super::checks::Use;
-use super::lvalue::Place;
+use super::lvalue::{Lvalue, Place};
 use super::{Binding, Lower, Val};
 
 impl Lower<'_> {
@@ -71,6 +71,10 @@ impl Lower<'_> {
         {
             return false;
         }
+        // A failure in the concrete library is reported with the span of the call.
+        if matches!(self.graph.edges[edge].op, Op::Call { callee, .. } if self.is_import(callee)) {
+            return false;
+        }
         // The size of an object is still needed after its allocation.
         if let Op::Alloc { size, .. } = self.graph.edges[edge].op
             && self.exprs.vars(size).contains(&var)
@@ -91,14 +95,14 @@ impl Lower<'_> {
         true
     }
 
-    /// An assignment to something that is not a single variable.
-    fn assign_to(
+    /// Evaluates the left side of an assignment, and then its right side, whose edges are returned too.
+    fn left_then_right(
         &mut self,
         op: Option<Binary>,
         left: ExprRef,
         right: ExprRef,
         range: Range,
-    ) -> Val {
+    ) -> (Lvalue, Val, std::ops::Range<usize>) {
         let begin = self.begin();
         self.mark_use(left, Use::Write);
         let mut target = self.lvalue(left);
@@ -118,6 +122,24 @@ impl Lower<'_> {
         if let [Val::Int(addr, _)] = pending {
             target.place = Place::Memory(addr);
         }
+        (target, value, operand)
+    }
+
+    /// An assignment to something that is not a single variable.
+    fn assign_to(
+        &mut self,
+        op: Option<Binary>,
+        left: ExprRef,
+        right: ExprRef,
+        range: Range,
+    ) -> Val {
+        let (target, value, operand) = if self.evaluates_right_side_first(op.is_some(), left, right)
+        {
+            let (target, value) = self.right_then_left(left, right, range);
+            (target, value, self.graph.edges.len()..self.graph.edges.len())
+        } else {
+            self.left_then_right(op, left, right, range)
+        };
         self.refuse_atomic_aggregate(&target, range);
         let ty = crate::layout::non_atomic(&target.ty, self.records).clone();
         match (&target.place, value) {

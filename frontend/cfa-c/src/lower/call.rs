@@ -142,7 +142,7 @@ impl<'a> Lower<'a> {
             let is_null = body.is_none()
                 && self.symbols.external(name).is_some_and(|it| it.weak)
                 && self.links.is_null(name);
-            if is_null || !self.preanalysis.is_function_callable(name) {
+            if is_null || !self.preanalysis.is_function_callable(name) || self.is_import(func) {
                 continue;
             }
             let agreement =
@@ -219,6 +219,7 @@ impl<'a> Lower<'a> {
         }
         let asserts = AssertionFunction::called(name, call.args.len()).is_some();
         if asserts
+            || self.execution.is_some()
             || self.links.is_noreturn(name)
             || names::is_function(name)
             || self.libc.specifications.describes(name)
@@ -253,8 +254,8 @@ impl<'a> Lower<'a> {
         [func, plain].into_iter().find(|func| self.funcs[func.index()].body.is_some())
     }
 
-    /// Evaluates arguments from left to right; those with a known parameter are converted to its
-    /// type.
+    /// Evaluates arguments, for proofs from left to right; those with a known parameter are converted
+    /// to its type.
     pub(super) fn arguments(
         &mut self,
         args: &'a [ExprRef],
@@ -263,7 +264,11 @@ impl<'a> Lower<'a> {
     ) -> Vec<Val> {
         let begin = self.begin();
         let mut values: Vec<Val> = Vec::new();
-        for (at, arg) in args.iter().enumerate() {
+        let mut order = Vec::from_iter(args.iter().enumerate());
+        if self.reverses_arguments() {
+            order.reverse();
+        }
+        for (at, arg) in order {
             let mut value = self.sequence(begin, &mut values, *arg, range);
             if let Some(ty) = params.get(at)
                 && ty.storage(self.machine).is_some()
@@ -273,6 +278,9 @@ impl<'a> Lower<'a> {
                 value = self.convert(value, ty, arg_range);
             }
             values.push(value);
+        }
+        if self.reverses_arguments() {
+            values.reverse();
         }
         values
     }
@@ -411,7 +419,12 @@ impl<'a> Lower<'a> {
 
     fn call_without_hooks(&mut self, call: &Call<'_, 'a>) -> Val {
         let Call { name, args, range, .. } = *call;
-        if let Some(value) = self.call_alias(call).or_else(|| self.call_users_entry(call)) {
+        if let Some(value) = self.call_concrete_library(call) {
+            return value;
+        }
+        if self.execution.is_none()
+            && let Some(value) = self.call_alias(call).or_else(|| self.call_users_entry(call))
+        {
             return value;
         }
         if matches!(name, "__builtin_expect" | "__builtin_expect_with_probability")
@@ -435,6 +448,9 @@ impl<'a> Lower<'a> {
             }
             return self.unsupported_value(format!("call of '{name}'"), range);
         }
+        if self.execution.is_some() {
+            return self.call_without_library(call);
+        }
         let (mut out, description) = self.library_call(call);
         c_libc::refuse_hooks(&mut out, &description);
         if let Some(value) = self.lowered_model(call) {
@@ -453,7 +469,7 @@ impl<'a> Lower<'a> {
     }
 
     /// Lowers a call of a function that ignores its arguments.
-    fn call_without_values(&mut self, call: &Call<'_, 'a>, nondet: Option<&str>) -> Val {
+    pub(super) fn call_without_values(&mut self, call: &Call<'_, 'a>, nondet: Option<&str>) -> Val {
         let Call { name, func, args, range, .. } = *call;
         // String literals need no storage here.
         let is_text = |arg: &ExprRef| match self.ast().expr(*arg) {

@@ -444,7 +444,12 @@ impl<'a> Lower<'a> {
     }
 
     /// Saves the values that the edges may change.
-    fn save_changed(&mut self, values: &mut [Val], edges: std::ops::Range<usize>, range: Range) {
+    pub(super) fn save_changed(
+        &mut self,
+        values: &mut [Val],
+        edges: std::ops::Range<usize>,
+        range: Range,
+    ) {
         for value in values {
             let (Val::Int(expr, _) | Val::Aggregate(Place::Memory(expr), _)) = &value else {
                 continue;

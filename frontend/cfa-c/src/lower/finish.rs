@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Hands the lowered module to the passes.
 
+use std::mem::take;
 use std::sync::Arc;
 
-use cfa::{FuncId, Module, NodeId, Options, UndefinedFunctions};
+use cfa::{Exprs, FuncId, Module, NodeId, Options, UndefinedFunctions};
 use cfa_passes::{Annotations, Lowered, Sites};
 
 use super::Lower;
@@ -24,26 +25,7 @@ impl Lower<'_> {
         self.sites.seal(self.graph.len());
         let mut annotations = self.complete_annotations(main);
         self.sites.result.arrays.clone_from(&annotations.loop_contracts.hints.arrays);
-        let mut module = Module {
-            machine: self.machine,
-            exprs: self.exprs,
-            vars: self.vars,
-            funcs: self.funcs,
-            objects: self.memory.objects,
-            graph: self.graph,
-            start,
-            main,
-            names: self.names,
-            library: self.library,
-            has_kernel: options.firmware.kernel.is_some(),
-            pointers: self.memory.pointers,
-            alignments: self.memory.alignments,
-            standard_streams: self.memory.standard_streams,
-            stream_allocator: self.memory.stream_allocator,
-            thread_locals: self.memory.thread_locals,
-            unplaced: Default::default(),
-            device_memory: options.firmware.device_memory.clone(),
-        };
+        let mut module = self.take_module(start, main);
         write_undefined_variables(&mut module, &mut annotations, self.undefined_variables);
         let sites = Sites { calls: self.calls, labels: self.labels, marks: self.marks };
         let lowered = Lowered {
@@ -63,9 +45,34 @@ impl Lower<'_> {
         (lowered, self.sites)
     }
 
+    /// Takes the graph and its tables.
+    pub(super) fn take_module(&mut self, start: NodeId, main: FuncId) -> Module {
+        let memory = take(&mut self.memory);
+        Module {
+            machine: self.machine,
+            exprs: std::mem::replace(&mut self.exprs, Exprs::new()),
+            vars: take(&mut self.vars),
+            funcs: take(&mut self.funcs),
+            objects: memory.objects,
+            graph: take(&mut self.graph),
+            start,
+            main,
+            names: take(&mut self.names),
+            library: self.library,
+            has_kernel: self.options.firmware.kernel.is_some(),
+            pointers: memory.pointers,
+            alignments: memory.alignments,
+            standard_streams: memory.standard_streams,
+            stream_allocator: memory.stream_allocator,
+            thread_locals: memory.thread_locals,
+            unplaced: Default::default(),
+            device_memory: self.options.firmware.device_memory.clone(),
+        }
+    }
+
     /// Adds what is known only when all functions are lowered to the annotations, and takes them.
     fn complete_annotations(&mut self, main: FuncId) -> Annotations {
-        let mut all = std::mem::take(&mut self.annotations);
+        let mut all = take(&mut self.annotations);
         all.scopes.has_exit_handlers = self.has_exit_handlers();
         all.scopes.has_threads = self.has_threads();
         all.pointees = self.pointees.take().map(|types| types.pointees).unwrap_or_default().into();

@@ -115,7 +115,9 @@ impl<'a> Lower<'a> {
         let function = &self.funcs[func.index()];
         self.cx =
             Cx::new(func, function.name.clone(), signature.ret.clone(), function.ret, body.exit);
-        if is_main && (self.has_exit_handlers() || self.checks.has_leaks()) {
+        // In an execution, the library calls the constructors and the exit handlers.
+        let is_whole_process = is_main && self.execution.is_none();
+        if is_whole_process && (self.has_exit_handlers() || self.checks.has_leaks()) {
             self.cx.exit = self.graph.node(func, false);
         }
         self.annotations.scopes.returns.insert(self.cx.exit);
@@ -138,7 +140,7 @@ impl<'a> Lower<'a> {
             }
         }
         self.save_arguments((pending.range.0, pending.range.0));
-        if is_main {
+        if is_whole_process {
             self.run_hooks(false, (pending.range.0, pending.range.0));
         }
         self.stmt(pending.body)?;

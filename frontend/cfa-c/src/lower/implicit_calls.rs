@@ -130,7 +130,7 @@ impl<'a> Lower<'a> {
     }
 
     /// The constructors or destructors in ascending order, with their priorities, files and offsets.
-    fn hooks(&mut self, at_exit: bool) -> Vec<(cfa::FuncId, u64, usize, u32)> {
+    pub(super) fn hooks(&mut self, at_exit: bool) -> Vec<(cfa::FuncId, u64, usize, u32)> {
         let mut hooks = Vec::new();
         for (file, ast) in self.asts.iter().enumerate() {
             for &(name, hook) in ast.hooks.iter().filter(|(_, hook)| hook.at_exit == at_exit) {

@@ -36,7 +36,8 @@ impl<'a> Lower<'a> {
             Some(LinkerSymbol::Number(value)) => {
                 return Some(Place::Memory(self.exprs.constant(word, value.into())));
             }
-            Some(LinkerSymbol::Within(section, position)) => {
+            // A module for execution has no sections.
+            Some(LinkerSymbol::Within(section, position)) if self.execution.is_none() => {
                 let var = self.ghost(&format!("&{}", key.name), word, cfa::Scope::Global);
                 self.annotations.linker.symbols.push((var, section, position));
                 let address = self.exprs.var(var, word);

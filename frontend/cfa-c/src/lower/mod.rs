@@ -23,6 +23,7 @@ mod control;
 mod cprover;
 mod decl;
 mod emitter;
+mod execution;
 mod expr;
 mod finish;
 mod firmware;
@@ -80,7 +81,7 @@ use cfa::ir::{Function, Op, Span, Var};
 use cfa::names::{Declaration, LoopStatement};
 use cfa::objects::UniqueNames;
 use cfa::{Options, Source};
-use cfa_passes::{Annotations, Lowered};
+use cfa_passes::{Annotations, Executable, Lowered};
 use rustc_hash::FxHashMap;
 
 use crate::ast::{Ast, ExprRef, Item, Param, Range, StmtRef};
@@ -138,6 +139,20 @@ struct Signature {
 }
 
 impl Signature {
+    /// The signature of a function whose parameters are not declared.
+    fn unprototyped(ret: Type) -> Self {
+        Self {
+            ret,
+            params: Vec::new(),
+            vars: Vec::new(),
+            ret_parts: None,
+            ret_address: None,
+            variadic: false,
+            arguments: None,
+            unspecified: true,
+        }
+    }
+
     fn function_type(&self) -> FunctionType {
         FunctionType {
             ret: self.ret.clone(),
@@ -255,20 +270,54 @@ struct Lower<'a> {
     pointees: Option<c_sema::pointees::PointeeBuilder<'a>>,
     declarations: Vec<Declaration>,
     loop_statements: Vec<LoopStatement>,
+    /// `None` in a module for proofs.
+    execution: Option<execution::Execution>,
 }
 
-/// Lowers all translation units. Those from index `library` on contain library models, over which
-/// the program's declarations take precedence. Only the passes find out whether the program needs its
+/// The translation units of a program after semantic analysis.
+#[derive(Clone, Copy)]
+pub(crate) struct Units<'a> {
+    pub(crate) sources: &'a [Source],
+    pub(crate) asts: &'a [Ast<'a>],
+    pub(crate) symbols: &'a Symbols<'a>,
+    pub(crate) model: &'a SemanticModel<'a>,
+    /// The first one that contains library models, over which the program's declarations take precedence.
+    pub(crate) library: usize,
+}
+
+/// Lowers all translation units for proofs. Only the passes find out whether the program needs its
 /// `externals_in_memory`; it is then lowered again.
 pub(crate) fn lower<'a>(
-    sources: &'a [Source],
-    asts: &'a [Ast<'a>],
-    symbols: &'a Symbols<'a>,
-    model: &'a SemanticModel<'a>,
-    library: usize,
+    units: Units<'a>,
     options: &'a Options,
     externals_in_memory: bool,
 ) -> Result<(Lowered, c_expand::Sites), LoadError> {
+    let mut lowering = begin(units, options, externals_in_memory, None)?;
+    let main = lowering.program()?;
+    lowering.find_handlers()?;
+    let start = lowering.initialisation(main);
+    Ok(lowering.finish(start, main, options))
+}
+
+/// Lowers all translation units for execution with a library that has the functions which `is_provided`
+/// accepts.
+pub(crate) fn lower_for_execution<'a>(
+    units: Units<'a>,
+    options: &'a Options,
+    is_provided: fn(&str) -> bool,
+) -> Result<Executable, LoadError> {
+    let mut lowering = begin(units, options, false, Some(execution::Execution::new(is_provided)))?;
+    let main = lowering.program()?;
+    Ok(lowering.into_executable(main))
+}
+
+/// The state before the first declaration.
+fn begin<'a>(
+    Units { sources, asts, symbols, model, library }: Units<'a>,
+    options: &'a Options,
+    externals_in_memory: bool,
+    execution: Option<execution::Execution>,
+) -> Result<Lower<'a>, LoadError> {
     for (file, ast) in asts.iter().enumerate() {
         if let Some(error) = model.unit(file, ast).error() {
             return Err(error.clone().locate(&sources[file], options.line_markers));
@@ -279,13 +328,14 @@ pub(crate) fn lower<'a>(
     let nowhere = graph.node(FuncId::new(0), false);
     let cx = Cx::new(FuncId::new(0), "".into(), Type::Void, None, nowhere);
     // Frame conditions are checked for writes to memory, so then `scanf` assigns no variable directly.
-    let places_read = if options.has_frames {
+    // Neither does that of the concrete library.
+    let places_read = if options.has_frames || execution.is_some() {
         |_: &Ast<'_>, _: &str, _: &[ExprRef]| Vec::new()
     } else {
         c_libc::places_read
     };
     let units = asts.iter().enumerate().map(|(file, ast)| model.unit(file, ast));
-    let lowering = Lower {
+    Ok(Lower {
         machine: options.machine,
         sources,
         asts,
@@ -353,13 +403,13 @@ pub(crate) fn lower<'a>(
         pointees: None,
         declarations: Vec::new(),
         loop_statements: Vec::new(),
-    };
-    lowering.program()
+        execution,
+    })
 }
 
 impl<'a> Lower<'a> {
-    /// Lowers all declarations at file scope and then all function bodies, and runs the passes.
-    fn program(mut self) -> Result<(Lowered, c_expand::Sites), LoadError> {
+    /// Lowers all declarations at file scope and then all function bodies. Returns the entry function.
+    fn program(&mut self) -> Result<FuncId, LoadError> {
         let (options, mut pending) = (self.options, Vec::new());
         let (own, library) = (&self.asts[..self.library], &self.sources[self.library..]);
         self.preemptible = self.preanalysis.is_preemptible(own, library, DELIVER_SIGNAL);
@@ -385,12 +435,7 @@ impl<'a> Lower<'a> {
             }
             self.function(function, function.func == main).map_err(|error| self.locate(error))?;
         }
-        if let Some(error) = self.error {
-            return Err(error);
-        }
-        self.find_handlers()?;
-        let start = self.initialisation(main);
-        Ok(self.finish(start, main, options))
+        self.error.take().map_or(Ok(main), Err)
     }
 
     /// Reports invalid C at an offset. The lowering goes on, and keeps the first such error.

@@ -15,27 +15,8 @@ impl Lower<'_> {
     pub(super) fn initialisation(&mut self, main: FuncId) -> NodeId {
         let entry = self.funcs[main.index()].body.expect("the entry function has a body").entry;
         let main_span = self.funcs[main.index()].span;
-        let mut ops = Vec::new();
-        for (file, (ast, source)) in (0..).zip(self.asts.iter().zip(self.sources)) {
-            for (at, what) in implicit_code(ast, &source.text, self.options, self.sites.wanted()) {
-                let construct = cfa::Construct::from(what).interfering();
-                ops.push((Op::Unsupported { construct }, Span { file, start: at, end: at }));
-            }
-        }
         self.initialise_library_globals();
-        for (addr, text, character) in std::mem::take(&mut self.memory.texts) {
-            for (at, unit) in (0..).zip(text) {
-                let addr = self.exprs.displace(addr, at * i128::from(character.bits / 8));
-                let value = self.exprs.constant(character, unit);
-                ops.push((Op::Store { addr, value, region: RegionId::SHARED }, main_span));
-            }
-        }
-        let mut inits = std::mem::take(&mut self.inits);
-        inits.sort_by_key(|init| (init.span.file, init.span.start));
-        for init in inits {
-            ops.extend(init.ops.into_iter().map(|op| (op, init.span)));
-        }
-        ops.sort_by_key(|(op, _)| !matches!(op, Op::Zero { .. }));
+        let mut ops = self.static_initialisers(main);
         let steps = self.entry_function(main).arguments();
         let strings_after =
             steps.iter().position(|step| step.precedes_strings).map(|at| ops.len() + at);
@@ -63,6 +44,32 @@ impl Lower<'_> {
             at = to;
         }
         start
+    }
+
+    /// The operations that initialise the objects with static storage duration, in their order.
+    pub(super) fn static_initialisers(&mut self, main: FuncId) -> Vec<(Op, Span)> {
+        let main_span = self.funcs[main.index()].span;
+        let mut ops = Vec::new();
+        for (file, (ast, source)) in (0..).zip(self.asts.iter().zip(self.sources)) {
+            for (at, what) in implicit_code(ast, &source.text, self.options, self.sites.wanted()) {
+                let construct = cfa::Construct::from(what).interfering();
+                ops.push((Op::Unsupported { construct }, Span { file, start: at, end: at }));
+            }
+        }
+        for (addr, text, character) in std::mem::take(&mut self.memory.texts) {
+            for (at, unit) in (0..).zip(text) {
+                let addr = self.exprs.displace(addr, at * i128::from(character.bits / 8));
+                let value = self.exprs.constant(character, unit);
+                ops.push((Op::Store { addr, value, region: RegionId::SHARED }, main_span));
+            }
+        }
+        let mut inits = std::mem::take(&mut self.inits);
+        inits.sort_by_key(|init| (init.span.file, init.span.start));
+        for init in inits {
+            ops.extend(init.ops.into_iter().map(|op| (op, init.span)));
+        }
+        ops.sort_by_key(|(op, _)| !matches!(op, Op::Zero { .. }));
+        ops
     }
 
     fn entry_function(&mut self, main: FuncId) -> EntryFunction<'_> {

@@ -1,0 +1,260 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Test cases on the command line: the samples that go in, and whether the program can be run on them.
+//!
+//! | Module | Contents |
+//! |---|---|
+//! | `findings` | a test case that fails a check, as a violation in the result |
+//! | `outputs` | reproducers, corpus, dictionary and coverage; what the user is told about the runs |
+//! | `native` | `--confirm`: runs a test case on a build with sanitizers |
+
+pub(crate) mod findings;
+mod native;
+mod outputs;
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use algo_campaign::Plan;
+use cfa::{Allocation, Options};
+use cfa_c::Executable;
+use test_case::{Bytes, Entry, EntryKind, Part, TestCase, dictionary};
+use verifier::{Config, Testing};
+
+use crate::Failure;
+use crate::args::Args;
+use crate::entry::Caller;
+
+/// The argument that stands for a file of the corpus, as for AFL++.
+const CORPUS_FILE: &str = "@@";
+
+// The arguments about test cases.
+#[derive(Clone, Debug, clap::Args)]
+pub(crate) struct TestArgs {
+    /// A command that runs the program, such as 'NAME=VALUE program ARGUMENTS < FILE'; may be repeated.
+    /// The search for bugs starts from it, on copies in memory of the files that it names or opens.
+    #[arg(
+        long = "sample",
+        value_name = "COMMAND",
+        allow_hyphen_values = true,
+        help_heading = "Test cases"
+    )]
+    pub(crate) samples: Vec<String>,
+    /// A folder with one input in each file, as for libFuzzer and AFL++; may be repeated. New inputs are added
+    /// to the first one. A file is the data of a fuzz target, or standard input, or the argument @@ of a sample.
+    #[arg(long, value_name = "DIR", help_heading = "Test cases")]
+    pub(crate) corpus: Vec<PathBuf>,
+    /// Tokens to build inputs from, in the format of libFuzzer and AFL++; may be repeated.
+    #[arg(long, value_name = "FILE", help_heading = "Test cases")]
+    pub(crate) dictionary: Vec<PathBuf>,
+    /// Write the tokens that the program compares its input with, in the same format.
+    #[arg(long, value_name = "FILE", help_heading = "Test cases")]
+    pub(crate) write_dictionary: Option<PathBuf>,
+    /// Write the test case of each violation into a folder of its own, with a script that runs it.
+    #[arg(long, value_name = "DIR", help_heading = "Test cases")]
+    pub(crate) reproducers: Option<PathBuf>,
+    /// Write the lines that the runs have reached, as a tracefile of lcov.
+    #[arg(long, value_name = "FILE", help_heading = "Test cases")]
+    pub(crate) lcov: Option<PathBuf>,
+    /// Do not run the program on test cases. Proofs get all the time, and violations have paths in place of commands.
+    #[arg(long, help_heading = "Test cases")]
+    #[arg(conflicts_with_all = ["samples", "corpus", "dictionary", "write_dictionary", "reproducers", "lcov"])]
+    pub(crate) no_test_cases: bool,
+}
+
+impl TestArgs {
+    /// One of these options that is given.
+    fn first_given(&self) -> Option<&'static str> {
+        let options = [
+            ("--sample", !self.samples.is_empty()),
+            ("--corpus", !self.corpus.is_empty()),
+            ("--dictionary", !self.dictionary.is_empty()),
+            ("--write-dictionary", self.write_dictionary.is_some()),
+            ("--reproducers", self.reproducers.is_some()),
+            ("--lcov", self.lcov.is_some()),
+        ];
+        options.into_iter().find(|&(_, is_given)| is_given).map(|(option, _)| option)
+    }
+}
+
+/// The test cases and tokens that the user has given.
+pub(crate) struct Samples {
+    /// The option that asks for test cases, if one does.
+    requested_by: Option<&'static str>,
+    /// Whether the program is run on test cases if that is possible.
+    is_wanted: bool,
+    /// The commands of the first of the `cases`. The others come from the corpus.
+    commands: Vec<String>,
+    cases: Vec<TestCase>,
+    /// The test case, and the part of it, that a file of the corpus goes into.
+    template: (TestCase, Part),
+    tokens: Vec<Bytes>,
+}
+
+impl Samples {
+    /// Reads the files that the arguments name.
+    pub(crate) fn read(args: &Args, config: &Config) -> Result<Self, Failure> {
+        let requested_by = args.tests.first_given();
+        // Witnesses and harnesses describe paths, and an unwinding bound says which executions are of interest.
+        let asks_for_paths =
+            args.witness.is_some() || args.harness.is_some() || args.input.unwind.is_some();
+        let is_default = config.schedule.as_deref() == Some("default");
+        let mut samples = Self {
+            requested_by,
+            is_wanted: requested_by.is_some()
+                || is_default && !asks_for_paths && !args.tests.no_test_cases,
+            commands: Vec::new(),
+            cases: Vec::new(),
+            template: (TestCase::default(), Part::Input),
+            tokens: Vec::new(),
+        };
+        for command in &args.tests.samples {
+            samples.add_command(command, !args.tests.corpus.is_empty())?;
+        }
+        for folder in &args.tests.corpus {
+            samples.add_corpus(folder)?;
+        }
+        for path in &args.tests.dictionary {
+            let malformed = |error: dictionary::MalformedLine| {
+                format!("{}:{}:1: {error}", path.display(), error.line)
+            };
+            samples.tokens.extend(
+                dictionary::parse(&read(path)?).map_err(|it| Failure::Input(malformed(it)))?,
+            );
+        }
+        Ok(samples)
+    }
+
+    fn add_command(&mut self, command: &str, has_corpus: bool) -> Result<(), Failure> {
+        let malformed =
+            |why: String| Failure::Usage(format!("cannot use --sample {command:?}: {why}"));
+        let mut case = TestCase::of_sample(command, Path::new("."))
+            .map_err(|error| malformed(error.to_string()))?;
+        let placeholder = Bytes::from(CORPUS_FILE.as_bytes());
+        if !case.arguments.contains(&placeholder) {
+            if self.cases.is_empty() && self.template.1 == Part::Input {
+                self.template.0 = case.clone();
+            }
+            self.commands.push(command.to_owned());
+            self.cases.push(case);
+        } else if !has_corpus {
+            return Err(malformed(format!(
+                "{CORPUS_FILE} stands for the files of a corpus; add --corpus DIR"
+            )));
+        } else if self.template.1 != Part::Input {
+            return Err(malformed(format!("only one sample may have the argument {CORPUS_FILE}")));
+        } else {
+            case.add_entry(&placeholder, Entry::new(EntryKind::File, Bytes::default()));
+            self.template = (case, Part::File(placeholder));
+        }
+        Ok(())
+    }
+
+    /// Adds the files in a folder and below it. Like the fuzzers, it leaves out hidden files.
+    fn add_corpus(&mut self, folder: &Path) -> Result<(), Failure> {
+        let unreadable =
+            |error| Failure::Input(format!("cannot read the corpus {}: {error}", folder.display()));
+        let entries = fs::read_dir(folder).and_then(Iterator::collect::<Result<Vec<_>, _>>);
+        let mut entries = entries.map_err(unreadable)?;
+        entries.retain(|entry| !entry.file_name().as_encoded_bytes().starts_with(b"."));
+        entries.sort_by_key(fs::DirEntry::file_name);
+        for entry in entries {
+            if entry.file_type().map_err(unreadable)?.is_dir() {
+                self.add_corpus(&entry.path())?;
+            } else if entry.path().is_file() {
+                let (template, part) = &self.template;
+                self.cases.push(template.with_part(part, &read(&entry.path())?));
+            }
+        }
+        Ok(())
+    }
+
+    /// A digest of all that was read.
+    pub(crate) fn digest(&self) -> String {
+        project::digest([
+            serde_json::to_vec(&(&self.cases, &self.tokens)).expect("all keys are strings")
+        ])
+    }
+
+    /// Whether any file was read.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.cases.is_empty() && self.tokens.is_empty()
+    }
+
+    /// Whether a program is to be lowered for execution too.
+    ///
+    /// # Errors
+    /// If an option asks for test cases, and the program cannot be run on them.
+    pub(crate) fn applies(
+        &self,
+        args: &Args,
+        options: &Options,
+        caller: Caller,
+    ) -> Result<bool, Failure> {
+        match obstacle(args, options, caller) {
+            Some(why) => self.refuse(why).map(|()| false),
+            None if caller == Caller::Fuzzer && !self.commands.is_empty() => Err(Failure::Usage(
+                "a fuzz target has no command line; give its inputs with --corpus DIR".into(),
+            )),
+            None => Ok(self.is_wanted),
+        }
+    }
+
+    /// Fails if an option asks for test cases, which the program cannot be run on for some reason.
+    pub(crate) fn refuse(&self, why: &str) -> Result<(), Failure> {
+        let Some(option) = self.requested_by else { return Ok(()) };
+        Err(Failure::Usage(format!(
+            "{option} needs runs of the program, but {why}; leave the option out"
+        )))
+    }
+
+    /// The plan of the search for test cases.
+    pub(crate) fn testing(
+        &self,
+        executable: Arc<Executable>,
+        args: &Args,
+        options: &Options,
+        caller: Caller,
+    ) -> Testing {
+        let entry = match caller {
+            Caller::Fuzzer => concrete_libc::Entry::FuzzTarget,
+            Caller::Startup | Caller::Harness => concrete_libc::Entry::Main,
+        };
+        let may_allocation_fail = options.allocation == Allocation::MayFail;
+        let plan = Plan {
+            samples: self.cases.clone(),
+            read_entry: Some(test_case::read_entry),
+            dictionary: self.tokens.clone(),
+            ..Plan::new(executable, concrete_libc::Options { entry, may_allocation_fail })
+        };
+        let max_proved_input = args.max_len.map(|bytes| bytes as usize);
+        let is_coverage_wanted = args.tests.lcov.is_some() || args.tests.write_dictionary.is_some();
+        Testing { plan, max_proved_input, is_coverage_wanted }
+    }
+}
+
+/// Why test cases say nothing about what is to be verified, if there is a reason.
+fn obstacle(args: &Args, options: &Options, caller: Caller) -> Option<&'static str> {
+    let starts_normally =
+        caller == Caller::Fuzzer || caller == Caller::Startup && options.entry == "main";
+    let firmware = &options.firmware;
+    let has_devices = !firmware.device_memory.is_empty()
+        || !firmware.handlers.is_empty()
+        || firmware.volatile_inputs;
+    let reasons = [
+        (args.input.spec.is_some(), "--spec follows the rules of SV-COMP"),
+        (args.validate_witness.is_some(), "a witness is validated"),
+        (!starts_normally, "it starts neither at main nor at LLVMFuzzerTestOneInput"),
+        (!concrete_libc::supports(options.machine), "runs are possible only for x86-64 with glibc"),
+        (has_devices, "it has devices or interrupts"),
+        (options.has_contracts, "contracts stand for parts of it"),
+        (options.nondet_static, "its static objects start with any values"),
+        (options.has_fast_math, "its floating-point operations need not follow IEEE 754"),
+    ];
+    reasons.into_iter().find(|&(applies, _)| applies).map(|(_, why)| why)
+}
+
+fn read(path: &Path) -> Result<Vec<u8>, Failure> {
+    fs::read(path)
+        .map_err(|error| Failure::Input(format!("cannot read {}: {error}", path.display())))
+}

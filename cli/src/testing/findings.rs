@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+//! A test case that fails a check, as a violation in the result.
+
+use algo_campaign::{Finding, Severity};
+use cfa::CheckedModule;
+use cfa_vm::{Failure, FailureKind};
+use cpa_core::{Check, CheckKind};
+use itertools::Itertools;
+use report::path::PathStep;
+use report::runs::{Priority, Reproducer};
+use report::source::SourceMap;
+use report::violation::{MAX_CALLERS, Violation};
+
+use crate::entry::Caller;
+
+/// The kind that is shown for a check. The run knows the fault where the check may only approximate it.
+pub(crate) fn kind(check: &Check, finding: &Finding) -> CheckKind {
+    match finding.failure.kind {
+        FailureKind::Fault(fault) => CheckKind::Fault(fault),
+        FailureKind::Assertion => check.kind.clone(),
+    }
+}
+
+/// A noun phrase for a failure.
+pub(super) fn description(failure: &Failure) -> &'static str {
+    match failure.kind {
+        FailureKind::Fault(fault) => fault.description(),
+        FailureKind::Assertion => "assertion failure",
+    }
+}
+
+pub(crate) fn priority(finding: &Finding) -> Priority {
+    match finding.severity() {
+        Severity::FromInput => Priority::FromInput,
+        Severity::AfterFailedCall => Priority::AfterFailedCall,
+        Severity::Survived => Priority::Survived,
+    }
+}
+
+/// The commands that show a finding.
+pub(super) fn commands(finding: &Finding, caller: Caller) -> Vec<String> {
+    match caller {
+        Caller::Fuzzer => vec![finding.case.input_command("input"), "./fuzzer input".into()],
+        Caller::Startup | Caller::Harness => finding.case.commands(&finding.unset_variables),
+    }
+}
+
+/// Explains the finding of a check.
+pub(crate) fn violation(
+    checked: &CheckedModule,
+    sources: &SourceMap<'_>,
+    check: &Check,
+    finding: &Finding,
+    caller: Caller,
+) -> Violation {
+    let Finding { case, failure, earlier_failure, failed_call, .. } = finding;
+    let detail = match failure.kind {
+        FailureKind::Assertion => {
+            let subject = report::assertion::subject(checked, check);
+            format!("{} does not hold", subject.as_deref().unwrap_or("the assertion"))
+        }
+        FailureKind::Fault(_) if failure.detail.is_empty() => "it happens here".into(),
+        FailureKind::Fault(_) => failure.detail.clone(),
+    };
+    let mut related =
+        Vec::from_iter(failure.related.iter().map(|&(span, role)| (span, role.to_owned())));
+    related.extend(failed_call.map(|span| (span, "this call fails".to_owned())));
+    related.extend(
+        earlier_failure.iter().map(|it| (it.span, format!("before that: {}", description(it)))),
+    );
+    let callers =
+        failure.callers.iter().filter(|&&call| call != check.span && checked.is_users(call));
+    related
+        .extend(callers.unique().take(MAX_CALLERS).map(|&call| (call, "in this call".to_owned())));
+    related.retain(|&(span, _)| checked.is_users(span));
+
+    let function = sources.function_at(check.span).map(|func| checked.func(func).name.to_string());
+    let place = sources.excerpt(check.span);
+    let reproducer = Reproducer {
+        commands: commands(finding, caller),
+        failing_call: case
+            .failure
+            .as_ref()
+            .map(|it| format!("call number {} of `{}`", it.occurrence, it.function)),
+        names_outside_path: !case.outside_paths().is_empty(),
+        priority: priority(finding),
+        folder: None,
+    };
+    Violation {
+        detail,
+        related: related.into_iter().map(|(span, role)| (sources.excerpt(span), role)).collect(),
+        steps: vec![PathStep::error(&place, function.unwrap_or_default())],
+        reproducer: Some(reproducer),
+        ..Violation::default()
+    }
+}

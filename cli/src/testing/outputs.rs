@@ -1,0 +1,267 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Reproducers, corpus, dictionary and coverage, and what the user is told about the runs.
+
+use std::collections::{BTreeMap, HashSet};
+use std::fs;
+use std::io;
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use algo_campaign::{Finding, Report};
+use cfa::Span;
+use cfa_vm::Resource;
+use concrete_libc::{Ending, FailureShim};
+use cpa_core::Stop;
+use report::checks::Status;
+use report::runs::{Runs, SampleResult};
+use report::source::SourceMap;
+use report::summary::Summary;
+use test_case::dictionary;
+
+use super::native::SanitizerBuild;
+use super::{Samples, findings};
+use crate::Failure;
+use crate::entry::{Caller, HARNESS_FILE};
+use crate::output::{create_directory, write};
+use crate::results::Results;
+
+/// The wall time after which no further test case is confirmed.
+const CONFIRMATION_TIME: Duration = Duration::from_secs(120);
+/// A construct that cannot be executed is mentioned if at least one of so many runs ends there.
+const NOTABLE_OBSTACLE: u64 = 20;
+
+impl Results<'_> {
+    /// Adds what the runs have shown to the summary, and writes the files that the user has asked for.
+    pub(crate) fn add_runs(&self, samples: &Samples, summary: &mut Summary) -> Result<(), Failure> {
+        self.warn_of_findings(summary);
+        self.write_reproducers(summary)?;
+        let Some(report) = &self.ledger.campaign.report else {
+            let skipped = |option| {
+                format!("{option} had no effect: the analysis ended before the program was run")
+            };
+            summary.notes.extend(samples.requested_by.map(skipped));
+            return Ok(());
+        };
+        let runs = Runs {
+            count: report.runs,
+            samples: self.sample_results(samples, report, summary),
+            lines: self.lines(report),
+        };
+        let tests = &self.args.tests;
+        if let Some(path) = &tests.lcov {
+            write(path, &runs.lcov())?;
+        }
+        if let Some(path) = &tests.write_dictionary {
+            write(path, &dictionary::print(&report.tokens))?;
+        }
+        if let Some(folder) = tests.corpus.first() {
+            match extend_corpus(folder, samples, report) {
+                Ok(0) => {}
+                Ok(count) => summary
+                    .notes
+                    .push(format!("new inputs in the corpus {}: {count}", folder.display())),
+                Err(error) => summary
+                    .warnings
+                    .push(format!("cannot add to the corpus {}: {error}", folder.display())),
+            }
+        }
+        let is_open = summary.checks.iter().any(|check| check.doubt().is_some());
+        if samples.requested_by.is_none() && !(is_open && self.ledger.campaign.takes_input) {
+            return Ok(());
+        }
+        match &report.obstacle {
+            Some((ending, 0)) => summary
+                .notes
+                .push(format!("no run was possible, since each {}", self.phrase(ending))),
+            Some((ending, count)) if count * NOTABLE_OBSTACLE >= report.runs => {
+                let percentage = count * 100 / report.runs;
+                summary.notes.push(format!(
+                    "in {percentage} % of the runs, the program {}",
+                    self.phrase(ending)
+                ));
+            }
+            _ => {}
+        }
+        summary.runs = Some(runs).filter(|runs| runs.count > 0);
+        Ok(())
+    }
+
+    /// How a run ends, as a phrase with a verb.
+    fn phrase(&self, ending: &Ending) -> String {
+        let at = |span: &Option<Span>| {
+            span.map(|span| format!(" at {}", self.checked.location(span))).unwrap_or_default()
+        };
+        match ending {
+            Ending::Exit(status) => format!("exits with status {status}"),
+            Ending::Signal(number) => format!("is killed by signal {number}"),
+            Ending::Failed => "fails a check".into(),
+            Ending::Unsupported(what, span) => {
+                format!("stops{} ({what})", at(span))
+            }
+            Ending::Exhausted(Resource::Work, span) => {
+                format!("is cut off{}, since it takes too long", at(span))
+            }
+            Ending::Exhausted(Resource::Memory, span) => {
+                format!("stops{}, since it needs too much memory", at(span))
+            }
+            Ending::Exhausted(Resource::Stack, span) => {
+                format!("stops{}, since its calls nest too deeply", at(span))
+            }
+        }
+    }
+
+    /// The results of the sample commands. One that has not run to its end gets a warning.
+    fn sample_results(
+        &self,
+        samples: &Samples,
+        report: &Report,
+        summary: &mut Summary,
+    ) -> Vec<SampleResult> {
+        let is_cut_off =
+            |ending: &Ending| matches!(ending, Ending::Unsupported(..) | Ending::Exhausted(..));
+        let mut results = Vec::new();
+        for (command, run) in samples.commands.iter().zip(&report.samples) {
+            if is_cut_off(&run.ending) {
+                summary
+                    .warnings
+                    .push(format!("the sample {command:?} {}", self.phrase(&run.ending)));
+            }
+            let (exit_code, ending) = match &run.ending {
+                Ending::Exit(status) => (Some(*status), None),
+                other => (None, Some(self.phrase(other))),
+            };
+            let output = String::from_utf8_lossy(&run.output).into_owned();
+            results.push(SampleResult { command: command.clone(), exit_code, ending, output });
+        }
+        let of_corpus = report.samples.iter().skip(samples.commands.len());
+        if let cut_off @ [first, ..] =
+            &Vec::from_iter(of_corpus.filter(|run| is_cut_off(&run.ending)))[..]
+        {
+            let (count, phrase) = (cut_off.len(), self.phrase(&first.ending));
+            summary.warnings.push(format!("{count} of the files of the corpus cannot be run to the end; on the first, the program {phrase}"));
+        }
+        if let left @ 1.. = samples.cases.len() - report.samples.len() {
+            summary.warnings.push(format!("{left} of the samples have not been run"));
+        }
+        results
+    }
+
+    /// The lines of the user's functions at which an operation starts, and whether a run has reached each.
+    fn lines(&self, report: &Report) -> BTreeMap<String, BTreeMap<u32, bool>> {
+        let (sources, mut lines) =
+            (SourceMap::new(self.checked), BTreeMap::<_, BTreeMap<_, _>>::new());
+        for &(span, is_reached) in &report.coverage {
+            if self.checked.is_users(span) && sources.function_at(span).is_some() {
+                let at = self.checked.location(span);
+                *lines.entry(at.file).or_default().entry(at.line).or_default() |= is_reached;
+            }
+        }
+        lines.retain(|file, _| file != HARNESS_FILE);
+        lines
+    }
+
+    /// Warns of the findings that should not exist.
+    fn warn_of_findings(&self, summary: &mut Summary) {
+        let campaign = &self.ledger.campaign;
+        for check in
+            self.ledger.checks.iter().filter(|check| campaign.contradicted.contains(&check.id))
+        {
+            summary.warnings.push(format!(
+                "the check at {} has both a proof and a test case that fails it; unless the test case breaks an \
+                 assumption of the proof, please report this as a bug",
+                self.checked.location(check.span)
+            ));
+        }
+        for finding in &campaign.unlisted {
+            summary.warnings.push(format!(
+                "a test case shows {} at {}, where no check is listed: {}",
+                findings::description(&finding.failure),
+                self.checked.location(finding.failure.span),
+                findings::commands(finding, self.caller).join("; ")
+            ));
+        }
+    }
+
+    /// Writes the test case of each violation into a folder, which is named after the place of the violation.
+    fn write_reproducers(&self, summary: &mut Summary) -> Result<(), Failure> {
+        let in_output = || Some(self.args.output_path.as_ref()?.join("reproducers"));
+        let Some(parent) = self.args.tests.reproducers.clone().or_else(in_output) else {
+            return Ok(());
+        };
+        for check in &mut summary.checks {
+            let Some(finding) = self.ledger.campaign.findings.get(&check.id) else { continue };
+            let at = &check.source.location;
+            let file = Path::new(&at.file).file_name().unwrap_or_default().to_string_lossy();
+            let stem = format!("{file}-{}-{}", at.line, at.column);
+            // No folder is ever overwritten: a run of the program may have left files in it.
+            let names =
+                std::iter::once(stem.clone()).chain((2..).map(|number| format!("{stem}.{number}")));
+            let folder = names.map(|name| parent.join(name)).find(|folder| !folder.exists());
+            let folder = folder.expect("there is no end of names");
+            create_directory(&folder)?;
+            write_finding(&folder, finding, self.caller)
+                .map_err(|error| format!("cannot write {}: {error}", folder.display()))?;
+            if let Status::Violated(violation) = &mut check.status
+                && let Some(reproducer) = &mut violation.reproducer
+            {
+                reproducer.folder = Some(folder.display().to_string());
+            }
+        }
+        Ok(())
+    }
+
+    /// Runs the test case of each violation on a build with sanitizers.
+    pub(crate) fn confirm_test_cases(&self, summary: &mut Summary) {
+        let (mut build, start) = (None, Instant::now());
+        for check in &mut summary.checks {
+            let (Some(finding), Status::Violated(violation)) =
+                (self.ledger.campaign.findings.get(&check.id), &mut check.status)
+            else {
+                continue;
+            };
+            violation.confirmation = Some(
+                if self.limits.has_time(Duration::ZERO) && start.elapsed() < CONFIRMATION_TIME {
+                    let build = build.get_or_insert_with(|| SanitizerBuild::new(self));
+                    build
+                        .as_ref()
+                        .map_err(String::clone)
+                        .and_then(|build| build.confirm(self.checked, finding))
+                } else {
+                    Err(Stop::Timeout.to_string())
+                },
+            );
+        }
+    }
+}
+
+/// Writes the files of a test case, and the code that lets its call fail.
+fn write_finding(folder: &Path, finding: &Finding, caller: Caller) -> io::Result<()> {
+    if caller == Caller::Fuzzer {
+        fs::write(folder.join(test_case::INPUT_FILE), &*finding.case.input)?;
+    } else {
+        finding.case.write_to(folder)?;
+    }
+    match finding.case.failure.as_ref().and_then(FailureShim::of) {
+        Some(shim) => fs::write(folder.join("failing-call.c"), shim.source),
+        None => Ok(()),
+    }
+}
+
+/// Adds the inputs that the campaign has kept to a corpus, each named after its digest. Returns how many are new.
+fn extend_corpus(folder: &Path, samples: &Samples, report: &Report) -> io::Result<usize> {
+    let part = &samples.template.1;
+    let mut known =
+        HashSet::<_>::from_iter(samples.cases.iter().filter_map(|case| case.part(part)));
+    let before = known.len();
+    for case in &report.corpus {
+        // A test case that comes from another sample has its data elsewhere.
+        let others = case.files.values().map(|entry| &entry.contents).chain([&case.input]);
+        let Some(input) = case.part(part).or(others.max_by_key(|bytes| bytes.len())) else {
+            continue;
+        };
+        if !input.is_empty() && known.insert(input) {
+            fs::write(folder.join(&project::digest([&**input])[..40]), &**input)?;
+        }
+    }
+    Ok(known.len() - before)
+}

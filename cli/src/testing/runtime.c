@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What is linked with a program whose test case is confirmed. */
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/syscall.h>
+
+const char *__asan_default_options(void) {
+  return "detect_stack_use_after_return=1:detect_leaks=0:allocator_may_return_null=1:"
+         "max_allocation_size_mb=16384:handle_sigill=1:symbolize=0";
+}
+
+/* Landlock does not restrict changes of the attributes of a file, so these functions do nothing. */
+#define WITHOUT_EFFECT(name) \
+  __attribute__((weak)) int without_effect_##name(void) __asm__(#name); \
+  int without_effect_##name(void) { return 0; }
+WITHOUT_EFFECT(chmod)
+WITHOUT_EFFECT(fchmod)
+WITHOUT_EFFECT(fchmodat)
+WITHOUT_EFFECT(chown)
+WITHOUT_EFFECT(fchown)
+WITHOUT_EFFECT(lchown)
+WITHOUT_EFFECT(fchownat)
+WITHOUT_EFFECT(utime)
+WITHOUT_EFFECT(utimes)
+WITHOUT_EFFECT(lutimes)
+WITHOUT_EFFECT(futimes)
+WITHOUT_EFFECT(futimens)
+WITHOUT_EFFECT(utimensat)
+
+typedef int fuzz_target(const unsigned char *data, size_t size);
+
+/* The functions of the sanitizer and of the system, whose calls do not count as those of the program. */
+void *__interceptor_malloc(size_t size);
+long syscall(long number, ...);
+
+/* Calls a fuzz target once, on the contents of standard input. */
+__attribute__((weak)) int LLVMFuzzerRunDriver(int *argc, char ***argv, fuzz_target *target) {
+  size_t size = syscall(SYS_lseek, 0, 0L, SEEK_END);
+  /* AddressSanitizer lets a program use one byte of an empty block, so the data lie at the end of a longer one. */
+  size_t padding = size == 0 ? 8 : 0;
+  unsigned char *block = __interceptor_malloc(padding + size);
+  if (syscall(SYS_pread64, 0, block + padding, size, 0L) != size) abort();
+  target(block + padding, size);
+  exit(0);
+}
+
+#ifdef IS_FUZZ_TARGET
+fuzz_target LLVMFuzzerTestOneInput;
+int LLVMFuzzerInitialize(int *argc, char ***argv) __attribute__((weak));
+
+int main(int argc, char **argv) {
+  if (LLVMFuzzerInitialize) LLVMFuzzerInitialize(&argc, &argv);
+  return LLVMFuzzerRunDriver(&argc, &argv, LLVMFuzzerTestOneInput);
+}
+#endif

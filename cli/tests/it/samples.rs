@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Samples and corpora that go in, and the reproducers and the coverage that come out.
+
+use std::fs;
+use std::process::Command;
+
+use serde_json::Value;
+
+use crate::folder::Folder;
+
+const COMMON: [&str; 3] = ["--json", "--steplimit", "600M"];
+
+/// Only the text with one hash gets to the fault in line 9. No search finds that text.
+const HIDDEN_FAULT: &str = r#"#include <stdio.h>
+#include <stdlib.h>
+int main(int argc, char **argv) {
+  unsigned long hash = 5381, length = 0;
+  char *block = malloc(4);
+  FILE *file = argc > 1 ? fopen(argv[1], "r") : stdin;
+  if (!file || !block) return 2;
+  for (int c; (c = getc(file)) != EOF; length++) hash = (hash * hash + c) * 0x9e3779b97f4a7c15 + (hash >> 29);
+  if (length == 12 && hash == HASH) block[length] = 0;
+  printf("%lu bytes, %s\n", length, getenv("WHO") ? getenv("WHO") : "nobody");
+  return 7;
+}
+"#;
+const SECRET: &str = "open, sesame";
+
+fn hidden_fault() -> Folder {
+    let step = |hash: u64, byte: u8| {
+        let mixed = hash.wrapping_mul(hash).wrapping_add(byte.into());
+        mixed.wrapping_mul(0x9e37_79b9_7f4a_7c15).wrapping_add(hash >> 29)
+    };
+    let hash = SECRET.bytes().fold(5381, step);
+    let folder = Folder::with_program(&HIDDEN_FAULT.replace("HASH", &format!("{hash}ul")));
+    folder.file("secret", SECRET);
+    folder
+}
+
+fn result(folder: &Folder, arguments: &[&str]) -> Value {
+    let output = folder.run(&COMMON, arguments);
+    let errors = String::from_utf8_lossy(&output.stderr);
+    serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{errors}"))
+}
+
+fn error(folder: &Folder, arguments: &[&str]) -> String {
+    let output = folder.run(&[], arguments);
+    assert_eq!(output.status.code(), Some(1));
+    String::from_utf8(output.stderr).unwrap()
+}
+
+fn violations(result: &Value) -> Vec<&Value> {
+    result["checks"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .filter(|check| check["status"] == "violated")
+        .collect()
+}
+
+/// Confirmation needs Landlock, which not every kernel has.
+fn assert_confirmed(check: &Value) {
+    assert!(
+        check["confirmed"] == true || check["confirmation"].to_string().contains("lacks Landlock"),
+        "{check}"
+    );
+}
+
+#[test]
+fn samples_give_their_output_and_their_violations() {
+    let folder = hidden_fault();
+    let result =
+        result(&folder, &["--sample", "WHO=me p < p.c", "--sample", "p secret", "--confirm"]);
+    let length = folder.read("p.c").len();
+    let samples = &result["runs"]["samples"];
+    assert_eq!(samples[0]["output"], format!("{length} bytes, me\n"));
+    assert_eq!(samples[0]["exit_code"], 7);
+    assert_eq!(samples[1]["ending"], "fails a check");
+    let [violation] = violations(&result)[..] else { panic!("{result}") };
+    assert_eq!(violation["line"], 9);
+    assert_eq!(
+        violation["counterexample"]["reproducer"]["commands"][0],
+        "printf 'open, sesame' > secret"
+    );
+    assert_confirmed(violation);
+}
+
+#[test]
+fn a_reproducer_runs_on_the_users_own_build() {
+    let folder = hidden_fault();
+    result(&folder, &["--sample", "p < secret", "--reproducers", "found"]);
+    let script = "cc -g -no-pie -fsanitize=address p.c -o p && found/p.c-9-*/run.sh p";
+    let output = Command::new("sh").args(["-c", script]).current_dir(&*folder).output().unwrap();
+    assert!(String::from_utf8_lossy(&output.stderr).contains("heap-buffer-overflow"), "{output:?}");
+}
+
+#[test]
+fn the_cache_keeps_the_corpus_for_an_edited_program() {
+    let folder = hidden_fault();
+    assert_eq!(result(&folder, &["--cache", "cache", "--sample", "p secret"])["verdict"], "false");
+    folder.file("p.c", folder.read("p.c").replace("malloc(4)", "malloc(5)"));
+    assert_eq!(result(&folder, &["--cache", "cache"])["verdict"], "false");
+}
+
+#[test]
+fn open_lines_that_no_run_reaches_are_named() {
+    let folder = hidden_fault();
+    folder.file("p.c", folder.read("p.c").replace(") block[length]", ")\n    block[length]"));
+    let result = result(&folder, &["--lcov", "lines.info"]);
+    assert_eq!(
+        result["runs"]["unreached_open_lines"],
+        serde_json::json!([{"file": "p.c", "line": 10}])
+    );
+    let coverage = folder.read("lines.info");
+    assert!(coverage.contains("SF:p.c\n") && coverage.contains("DA:9,1\nDA:10,0\n"), "{coverage}");
+}
+
+#[test]
+fn a_corpus_fills_the_placeholder_of_a_sample() {
+    let folder = hidden_fault();
+    fs::create_dir_all(folder.join("corpus/queue")).unwrap();
+    folder.file("corpus/queue/one", SECRET);
+    let result = result(&folder, &["--sample", "p @@", "--corpus", "corpus"]);
+    assert_eq!(
+        violations(&result)[0]["counterexample"]["reproducer"]["commands"][1],
+        "p file1 < /dev/null"
+    );
+}
+
+#[test]
+fn a_fuzz_target_exchanges_corpus_and_dictionary() {
+    let folder = Folder::with_program(
+        r#"#include <string.h>
+        int LLVMFuzzerTestOneInput(const unsigned char *data, unsigned long size) {
+          if (size < 100 || memcmp(data, "MAGIC", 5) != 0) return 0;
+          return data[data[5]];
+        }"#,
+    );
+    fs::create_dir(folder.join("corpus")).unwrap();
+    folder.file("corpus/long", [0; 120]);
+    folder.file("tokens", "\"unused\"\n");
+    let files = [
+        "--corpus",
+        "corpus",
+        "--dictionary",
+        "tokens",
+        "--write-dictionary",
+        "learnt",
+        "--crash-file",
+        "crash",
+    ];
+    let result = result(&folder, &[&files[..], &["--max-len", "64", "--confirm"]].concat());
+    // The bound holds for the proof only.
+    assert_confirmed(violations(&result)[0]);
+    assert_eq!(result["warnings"], serde_json::json!([]));
+    assert!(fs::read(folder.join("crash")).unwrap().starts_with(b"MAGIC"));
+    assert!(folder.read("learnt").contains("\"MAGIC\""));
+    assert!(fs::read_dir(folder.join("corpus")).unwrap().count() > 1);
+}
+
+#[test]
+fn a_failing_call_is_confirmed_and_listed_after_memory_errors() {
+    let folder = Folder::with_program(
+        r#"#include <stdlib.h>
+        #include <string.h>
+        int main(int argc, char **argv) {
+          char name[4], *first = malloc(1), *second = malloc(1);
+          if (argc < 2 || !first) return 0;
+          *second = atoi(argv[1]) + 1;
+          return *strcpy(name, argv[1]);
+        }"#,
+    );
+    let result = result(&folder, &["--confirm"]);
+    violations(&result).into_iter().for_each(assert_confirmed);
+    let text = String::from_utf8(folder.run(&COMMON[1..], &[]).stdout).unwrap();
+    let position = |part| text.find(part).unwrap_or_else(|| panic!("{text}"));
+    assert!(
+        position("error[out-of-bounds-write]") < position("let call number 2 of `malloc` fail")
+    );
+    assert!(position("let call number 2 of `malloc` fail") < position("error[signed-overflow]"));
+    assert!(text.contains("violation (out-of-bounds-write)"), "{text}");
+}
+
+#[test]
+fn neither_a_run_nor_its_confirmation_changes_a_real_file() {
+    let outside = Folder::new();
+    let kept = outside.file("kept", "text");
+    let folder = Folder::with_program(&format!(
+        r#"#include <stdio.h>
+        int main(int argc, char **argv) {{
+          FILE *file = fopen({kept:?}, "w");
+          if (file) fclose(file);
+          remove({kept:?});
+          remove("p.c");
+          return 1 / (argc - 1) + getchar();
+        }}"#
+    ));
+    assert_confirmed(violations(&result(&folder, &["--sample", "p", "--confirm"]))[0]);
+    assert_eq!(outside.read("kept"), "text");
+    assert!(folder.join("p.c").exists());
+}
+
+#[test]
+fn a_sample_gets_the_files_that_it_opens() {
+    let (system, folder) = (Folder::new(), hidden_fault());
+    let absolute = format!("{:?}", system.file("table", "four"));
+    let text = folder.read("p.c");
+    for (path, output) in [("\"p.c\"", None), (&absolute, Some("4 bytes, nobody\n"))] {
+        folder.file("p.c", text.replace("argv[1]", path));
+        let expected =
+            output.map_or(format!("{} bytes, nobody\n", folder.read("p.c").len()), String::from);
+        assert_eq!(result(&folder, &["--sample", "p x"])["runs"]["samples"][0]["output"], expected);
+    }
+}
+
+#[test]
+fn a_confirmation_ends_with_the_report() {
+    let folder = Folder::with_program(
+        "#include <unistd.h>\nint main(int argc, char **argv) { argc += 2147483646; for (;;) pause(); return argc; }",
+    );
+    assert_confirmed(violations(&result(&folder, &["--confirm"]))[0]);
+}
+
+#[test]
+fn a_sample_that_cannot_run_is_named_with_the_place() {
+    let folder = Folder::with_program(
+        "int remote(void);\nint main(int argc, char **argv) {\n  return remote() / argc;\n}\n",
+    );
+    let warnings = result(&folder, &["--sample", "p x"])["warnings"].to_string();
+    assert!(warnings.contains("the sample \\\"p x\\\" stops at p.c:3:10"), "{warnings}");
+}
+
+#[test]
+fn options_that_cannot_apply_are_errors() {
+    let folder = hidden_fault();
+    assert!(error(&folder, &["--sample", "p | less"]).contains("needs a shell"));
+    assert!(error(&folder, &["--sample", "p @@"]).contains("add --corpus DIR"));
+    assert!(
+        error(&folder, &["--sample", "p", "--nondet-static"])
+            .contains("--sample needs runs of the program")
+    );
+    assert!(error(&folder, &["--dictionary", "secret"]).contains("secret:1:1: expected"));
+}

@@ -1,0 +1,569 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The main loop, and what it does with each run.
+//!
+//! Mutants run on code without the guards that are proved. One that is kept, or that fails a check, runs
+//! again with all guards, so no finding rests on a proof.
+
+use std::cell::RefCell;
+use std::collections::VecDeque;
+use std::path::Path;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use algo_concolic::{Explorer, Targets};
+use cfa::{Fault, Span};
+use cfa_vm::{Code, Failure, FailureKind};
+use concrete_libc::{Ending, Entry, Options, Process, RealFiles};
+use cpa_core::Cx;
+use indexmap::IndexMap;
+use rand::prelude::*;
+use rand_pcg::Pcg64Mcg;
+use rustc_hash::{FxHashMap, FxHashSet};
+use steps::{Cost, Deadline, Steps, Stopwatch};
+use test_case::{Bytes, Part, TestCase};
+
+use crate::Plan;
+use crate::comparisons::{Recorder, Replacement};
+use crate::corpus::{Corpus, Novelty, Probe, Seed, SeedId, cost};
+use crate::dictionary::Dictionary;
+use crate::guidance::Guidance;
+use crate::minimisation::{Verdict, minimise};
+use crate::mutation::Mutator;
+use crate::probes::{Prober, with_variable};
+use crate::report::{Finding, Report, SampleRun};
+
+// All amounts of work are in instructions.
+/// The most work of a sample, and of any other test case that is no mutant.
+const SAMPLE_WORK: u64 = 10_000_000_000;
+const FIRST_WORK: u64 = 100_000_000;
+/// A mutant may take so many times the work of its seed, and some more for each of its bytes.
+const MUTANT_FACTOR: u64 = 4;
+const MUTANT_WORK: u64 = 200_000;
+const MUTANT_WORK_PER_BYTE: u64 = 400;
+/// The work that a seed gets in one turn.
+const BATCH_WORK: u64 = 400_000;
+/// The most work of a run whose comparisons are recorded, and how much slower it is.
+const TRACED_WORK: u64 = 4_000_000;
+const TRACING_SLOWDOWN: u64 = 4;
+/// The most changes that the comparisons of one seed suggest.
+const MAX_PROBES: usize = 400;
+/// The work around a run, apart from that for its bytes and its counters.
+const RUN_WORK: u64 = 700;
+/// The steps for making the test case of a failure small, and the same if the failure is survived.
+const MINIMISATION_STEPS: Steps = Steps::mega(120);
+const SHORT_MINIMISATION_STEPS: Steps = Steps::mega(20);
+/// Copying more bytes of a test case than these costs no more, since the unchanged files are shared.
+const MAX_CHARGED_BYTES: usize = 1 << 20;
+/// The variables that a shell usually has.
+const USUAL_VARIABLES: [&str; 10] =
+    ["DISPLAY", "EDITOR", "HOME", "LANG", "LOGNAME", "PATH", "PWD", "SHELL", "TERM", "USER"];
+/// The solver gets one of so many steps.
+const SOLVER_SHARE: u32 = 8;
+/// The same for the changes of the setting of seeds that have contents, which no snapshot speeds up.
+const SETTING_SHARE: u32 = 5;
+/// The number of turns after which the weights of the seeds are computed anew.
+const TURNS_PER_WEIGHING: u64 = 64;
+
+/// Where a test case comes from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Origin {
+    /// The sample at a position.
+    Sample(usize),
+    /// It is the first test case, which is kept whatever it does.
+    Start,
+    /// The corpus of an earlier campaign.
+    Earlier,
+    /// A mutant whose run has taken some work without the guards that are proved.
+    Mutant { work: u64 },
+}
+
+/// What tells failures apart: the operation, the kind, and whether the run has survived.
+type Symptom = (Span, FailureKind, bool);
+
+fn symptom(failure: &Failure) -> Symptom {
+    (failure.span, failure.kind, failure.is_survived)
+}
+
+/// A search for the test cases that fail checks.
+pub struct Campaign {
+    /// The limits of the whole search. Unlike those of a turn, they also end a run.
+    limits: Cx,
+    options: Options,
+    read_entry: Option<fn(&Path) -> Option<test_case::Entry>>,
+    takes_input: bool,
+    /// The program with all guards, and without those that are proved.
+    complete: Process,
+    focused: Process,
+    corpus: Corpus,
+    /// The test cases of an earlier campaign that have not been run yet.
+    earlier_corpus: VecDeque<TestCase>,
+    guidance: Guidance,
+    importance: Vec<f32>,
+    dictionary: Dictionary,
+    prober: Prober,
+    explorer: Explorer,
+    random: Pcg64Mcg,
+    /// The checks that have failed, each with whether it has needed a failing call.
+    failed: FxHashMap<Symptom, bool>,
+    findings: Vec<Finding>,
+    samples: Vec<SampleRun>,
+    /// How many runs have ended at each construct that cannot be executed.
+    obstacles: IndexMap<(Arc<str>, Option<Span>), u64>,
+    runs: u64,
+    turns: u64,
+    /// Its own steps so far, those of the solver and of settings among them, and its steps when it last covered a new block.
+    steps: Steps,
+    solver_steps: Steps,
+    setting_steps: Steps,
+    steps_at_progress: Steps,
+    has_progressed: bool,
+}
+
+fn new_process(cx: &Cx, code: Arc<Code>, options: Options) -> Result<Process, Ending> {
+    let (mut process, allowance) = (Process::new(code, options)?, cx.allowance_probe());
+    process.stop_when(move || allowance() == Steps::ZERO);
+    Ok(process)
+}
+
+/// Runs a test case, and charges its work.
+fn run(process: &mut Process, case: &Rc<TestCase>, max_work: u64) -> Ending {
+    let ending = process.run(case, max_work);
+    charge(process, case);
+    ending
+}
+
+/// Charges the work of the latest run.
+fn charge(process: &Process, case: &TestCase) {
+    let overhead = RUN_WORK + (process.machine().counts().len() / 16 + case.input.len() / 8) as u64;
+    steps::charge(Cost::CONCRETE_INSTRUCTION, (process.work() + overhead) as usize);
+}
+
+impl Campaign {
+    /// Compiles the program and runs the samples. `cx` has the limits of the whole search.
+    ///
+    /// # Errors
+    /// If the program cannot be started.
+    pub fn new(cx: &Cx, plan: &Plan) -> Result<Self, Ending> {
+        let watch = Stopwatch::start();
+        let code = Arc::new(Code::new(Arc::clone(&plan.executable), &|_, _| false));
+        let (guidance, mut complete) =
+            (Guidance::new(&code), new_process(cx, Arc::clone(&code), plan.options)?);
+        complete.observe(true);
+        let mut prober = Prober::default();
+        prober.fails_allocations = plan.options.may_allocation_fail;
+        let mut campaign = Self {
+            limits: cx.share(Steps::MAX),
+            options: plan.options,
+            read_entry: plan.read_entry,
+            takes_input: plan.takes_input(),
+            focused: new_process(cx, code, plan.options)?,
+            corpus: Corpus::new(complete.machine().counts().len()),
+            earlier_corpus: plan.earlier_corpus.iter().cloned().collect(),
+            importance: guidance.importance(),
+            guidance,
+            dictionary: Dictionary::new(&plan.dictionary, complete.machine().literals()),
+            complete,
+            prober,
+            explorer: Explorer::default(),
+            random: Pcg64Mcg::seed_from_u64(0),
+            failed: FxHashMap::default(),
+            findings: Vec::new(),
+            samples: Vec::new(),
+            obstacles: IndexMap::new(),
+            runs: 0,
+            turns: 0,
+            steps: Steps::ZERO,
+            solver_steps: Steps::ZERO,
+            setting_steps: Steps::ZERO,
+            steps_at_progress: Steps::ZERO,
+            has_progressed: false,
+        };
+        for (position, sample) in plan.samples.iter().enumerate().take_while(|_| cx.check().is_ok())
+        {
+            campaign.examine(Rc::new(sample.clone()), SAMPLE_WORK, Origin::Sample(position));
+        }
+        // The search starts from nothing too, under the name that the samples use.
+        let name = plan.samples.first().map(|sample| sample.arguments[..1].to_vec());
+        let empty = TestCase {
+            arguments: name.unwrap_or(TestCase::default().arguments),
+            ..TestCase::default()
+        };
+        campaign.examine(Rc::new(empty), FIRST_WORK, Origin::Start);
+        campaign.steps = watch.elapsed();
+        campaign.steps_at_progress = campaign.steps;
+        Ok(campaign)
+    }
+
+    /// Leaves out the guards that `is_skipped` accepts from now on, and aims at the operations with `open` checks.
+    pub fn focus(&mut self, is_skipped: &dyn Fn(Span, Fault) -> bool, open: FxHashSet<Span>) {
+        let code = Code::new(Arc::clone(self.complete.machine().code().executable()), is_skipped);
+        if let Ok(process) = new_process(&self.limits, code.into(), self.options) {
+            self.focused = process;
+        }
+        self.guidance.set_open(open);
+    }
+
+    /// Searches until it has a finding, until `cx` ends, or until it has made no progress for `patience` steps
+    /// and has stalled.
+    pub fn fuzz(&mut self, cx: &Cx, patience: Steps) {
+        let start = self.steps;
+        while cx.check().is_ok()
+            && !(self.has_stalled() && self.steps >= self.steps_at_progress.max(start) + patience)
+        {
+            let watch = Stopwatch::start();
+            let has_work = self.take_turn();
+            self.steps += watch.elapsed();
+            if std::mem::take(&mut self.has_progressed) {
+                self.steps_at_progress = self.steps;
+            }
+            if !has_work || !self.findings.is_empty() {
+                return;
+            }
+        }
+    }
+
+    /// Whether two thirds of its steps have passed since it last covered a new block or failed a new check.
+    pub fn has_stalled(&self) -> bool {
+        self.steps >= self.steps_at_progress * 3
+    }
+
+    /// Its work so far.
+    pub fn steps(&self) -> Steps {
+        self.steps
+    }
+
+    /// Removes the findings since the last call. A check has a second one if that needs no failing call.
+    pub fn take_findings(&mut self) -> Vec<Finding> {
+        std::mem::take(&mut self.findings)
+    }
+
+    /// What has been done so far.
+    pub fn report(&self) -> Report {
+        let obstacle = self.obstacles.iter().max_by_key(|&(_, runs)| runs);
+        let is_covered = &self.guidance.is_covered;
+        Report {
+            samples: self.samples.clone(),
+            coverage: self.guidance.coverage(),
+            corpus: self
+                .corpus
+                .owners()
+                .into_iter()
+                .chain(self.earlier_corpus.iter().cloned())
+                .collect(),
+            tokens: self.dictionary.tokens.iter().cloned().collect(),
+            obstacle: obstacle
+                .map(|((what, span), &runs)| (Ending::Unsupported(what.clone(), *span), runs)),
+            runs: self.runs,
+            queries: self.explorer.queries,
+            blocks: (is_covered.iter().filter(|&&is_covered| is_covered).count(), is_covered.len()),
+        }
+    }
+
+    /// Does a little work. Returns whether there is more.
+    fn take_turn(&mut self) -> bool {
+        if let Some(case) = self.earlier_corpus.pop_front() {
+            self.examine(Rc::new(case), FIRST_WORK, Origin::Earlier);
+            return true;
+        }
+        self.turns += 1;
+        if self.turns.is_multiple_of(TURNS_PER_WEIGHING) {
+            self.importance = self.guidance.importance();
+            self.corpus.reweigh(&self.importance);
+            steps::charge(Cost::CONCRETE_INSTRUCTION, 10 * self.importance.len());
+        }
+        if self.solver_steps * SOLVER_SHARE < self.steps
+            && let Some(id) = self.corpus.next_unexplored()
+        {
+            let watch = Stopwatch::start();
+            self.explore(id);
+            self.solver_steps += watch.elapsed();
+            return true;
+        }
+        steps::charge(Cost::CONCRETE_INSTRUCTION, 2 * self.corpus.len());
+        let Some(id) = self.corpus.next(BATCH_WORK) else { return false };
+        let watch = Stopwatch::start();
+        let has_work = self.mutate(id);
+        self.corpus[id].spent += watch.elapsed().count() / Cost::CONCRETE_INSTRUCTION.of(1).count();
+        has_work
+    }
+
+    /// Lets the solver explore the path of a seed.
+    fn explore(&mut self, id: SeedId) {
+        self.corpus[id].is_explored = true;
+        let (case, is_covered) =
+            (Rc::clone(&self.corpus[id].case), self.guidance.is_covered.clone());
+        let targets = Targets {
+            is_open: self.guidance.is_open(),
+            is_covered: Box::new(move |block| is_covered[block.index()]),
+        };
+        let candidates = self.explorer.explore(&mut self.focused, &case, targets);
+        // The candidates of a slow seed wait for its turns.
+        let deadline = Deadline::after(Cost::CONCRETE_INSTRUCTION.of(20 * BATCH_WORK as usize));
+        for candidate in candidates {
+            if deadline.is_over() || self.corpus[id].work > 20 * BATCH_WORK {
+                self.corpus[id].probes.push_back(Probe::Case(candidate));
+            } else {
+                self.try_mutant(candidate, self.corpus[id].work);
+            }
+        }
+    }
+
+    /// Gives a seed its turn: first its probes, and then random mutants. Returns whether it can have another.
+    fn mutate(&mut self, id: SeedId) -> bool {
+        let deadline = Deadline::after(Cost::CONCRETE_INSTRUCTION.of(BATCH_WORK as usize));
+        let (case, work) = (Rc::clone(&self.corpus[id].case), self.corpus[id].work);
+        if self.corpus[id].replacements.is_none() && self.takes_input {
+            if work > TRACED_WORK / 2 {
+                self.take_snapshot(id);
+            }
+            self.record_comparisons(id);
+        }
+        // A seed with many probes gets random mutants in between.
+        if !self.corpus[id].probes.is_empty()
+            && (!self.takes_input || self.random.random_ratio(3, 4))
+        {
+            while let Some(probe) = self.corpus[id].probes.pop_front() {
+                if probe.changes_contents() {
+                    self.take_snapshot(id);
+                }
+                self.try_mutant(probe.apply(&case), work);
+                if deadline.is_over() {
+                    return true;
+                }
+            }
+        }
+        if !self.takes_input {
+            return false;
+        }
+        let has_contents = self.corpus[id].calls_before_contents.is_some();
+        let is_setting_due = self.setting_steps * SETTING_SHARE < self.steps;
+        if is_setting_due && let Some(call) = self.corpus[id].failing_calls.pop() {
+            let watch = Stopwatch::start();
+            self.try_mutant(TestCase { failure: Some(call), ..TestCase::clone(&case) }, work);
+            self.setting_steps += watch.elapsed();
+        }
+        if self.options.entry == Entry::FuzzTarget || has_contents && !is_setting_due {
+            self.take_snapshot(id);
+            self.try_random_mutants(id, |mutator| mutator.mutate_contents());
+        } else {
+            let watch = Stopwatch::start();
+            self.try_random_mutants(id, |mutator| mutator.mutate_setting());
+            if has_contents {
+                self.setting_steps += watch.elapsed();
+            }
+        }
+        true
+    }
+
+    /// Lets the mutants of the contents of a seed skip its start-up.
+    fn take_snapshot(&mut self, id: SeedId) {
+        let seed = &self.corpus[id];
+        if let Some(calls) = seed.calls_before_contents.filter(|_| !seed.has_short_start) {
+            let has_snapshot = self.focused.prepare(&seed.case, calls, seed.work);
+            steps::charge(Cost::CONCRETE_INSTRUCTION, self.focused.work() as usize);
+            self.corpus[id].has_short_start = !has_snapshot;
+        }
+    }
+
+    /// Runs one batch of mutants of a seed.
+    fn try_random_mutants(&mut self, id: SeedId, change: fn(&mut Mutator<'_>) -> TestCase) {
+        let deadline = Deadline::after(Cost::CONCRETE_INSTRUCTION.of(BATCH_WORK as usize));
+        while !deadline.is_over() {
+            let other = self.corpus.at(self.random.random_range(0..self.corpus.len()));
+            let (dictionary, seed) = (&self.dictionary, &self.corpus[id]);
+            let mutant = change(&mut Mutator { random: &mut self.random, dictionary, seed, other });
+            self.try_mutant(mutant, self.corpus[id].work);
+        }
+    }
+
+    /// Runs a seed with a record of its comparisons, and adds what they suggest to its probes.
+    fn record_comparisons(&mut self, id: SeedId) {
+        let seed = &mut self.corpus[id];
+        let recorder = Rc::new(RefCell::new(Recorder::new(self.guidance.is_covered.clone())));
+        self.focused.trace(Some(recorder.clone()));
+        self.focused.run(&seed.case, TRACED_WORK);
+        self.focused.trace(None);
+        steps::charge(
+            Cost::CONCRETE_INSTRUCTION,
+            (TRACING_SLOWDOWN * self.focused.work()) as usize,
+        );
+
+        let (recorder, parts) = (recorder.borrow(), &self.focused.observations().inputs);
+        recorder.sizes.iter().for_each(|&size| self.dictionary.add_size(size));
+        let mut probes = Vec::new();
+        for &(input, end) in &recorder.requests {
+            self.dictionary.add_size(end);
+            probes.extend(Probe::padding(&seed.case, &parts[input.index()], end));
+        }
+        // The latest comparisons are those that have ended the run.
+        let promising =
+            recorder.replacements.iter().rev().filter(|(_, is_promising)| *is_promising);
+        for (replacement, _) in promising {
+            if probes.len() > MAX_PROBES {
+                break;
+            }
+            steps::charge(Cost::CONCRETE_INSTRUCTION, 200 + 2 * seed.case.size().min(1 << 14));
+            let found = replacement.probes(&seed.case, parts);
+            if let (Replacement::Text { wanted, .. }, false) = (replacement, found.is_empty()) {
+                self.dictionary.add_token(wanted);
+            }
+            probes.extend(found);
+        }
+        seed.probes.extend(probes);
+        let all = recorder.replacements.iter().map(|(replacement, _)| replacement.clone());
+        seed.replacements = Some(all.sample(&mut self.random, MAX_PROBES));
+    }
+
+    /// Runs a mutant of a seed whose own run takes some work, and keeps it if it does anything new.
+    fn try_mutant(&mut self, mutant: TestCase, work_of_seed: u64) {
+        let (size, case) = (mutant.size(), Rc::new(mutant));
+        steps::charge(Cost::CONCRETE_INSTRUCTION, size.min(MAX_CHARGED_BYTES) / 4);
+        let max_work =
+            MUTANT_FACTOR * work_of_seed + MUTANT_WORK + MUTANT_WORK_PER_BYTE * size as u64;
+        let ending = run(&mut self.focused, &case, max_work);
+        self.runs += 1;
+        let machine = self.focused.machine();
+        let is_interesting = match ending {
+            _ if machine.failures().iter().any(|failure| self.is_new(failure, &case)) => true,
+            // A run with a failing call is no seed, but it reaches lines.
+            _ if case.failure.is_some() => {
+                self.guidance.cover(machine.counts());
+                false
+            }
+            Ending::Exit(_) | Ending::Signal(_) | Ending::Unsupported(..) => {
+                self.corpus.observe(machine.counts(), cost(machine.work(), size)) > Novelty::None
+            }
+            Ending::Failed | Ending::Exhausted(..) => false,
+        };
+        if let Ending::Unsupported(what, span) = ending {
+            *self.obstacles.entry((what, span)).or_default() += 1;
+        }
+        if is_interesting {
+            let work = machine.work();
+            // All guards take more work.
+            self.examine(case, 3 * work + MUTANT_WORK, Origin::Mutant { work });
+        }
+    }
+
+    fn is_new(&self, failure: &Failure, case: &TestCase) -> bool {
+        self.failed
+            .get(&symptom(failure))
+            .is_none_or(|&has_needed_call| has_needed_call && case.failure.is_none())
+    }
+
+    /// Runs a test case with all guards, adds it to the corpus unless it ends badly, and reports its failures.
+    fn examine(&mut self, case: Rc<TestCase>, max_work: u64, origin: Origin) {
+        let has_working_directory = matches!(origin, Origin::Sample(_));
+        let real_files = self.read_entry.map(|read| RealFiles { read, has_working_directory });
+        let (ending, case) = self.complete.run_with_real_files(&case, max_work, real_files);
+        charge(&self.complete, &case);
+        self.runs += 1;
+        let (machine, observations) = (self.complete.machine(), self.complete.observations());
+        self.has_progressed |= self.guidance.cover(machine.counts());
+        let is_sample = matches!(origin, Origin::Sample(_));
+        let ends_well = !matches!(ending, Ending::Failed | Ending::Exhausted(..));
+        if is_sample {
+            self.samples
+                .push(SampleRun { ending: ending.clone(), output: observations.output[..].into() });
+        }
+        let (failures, work) = (machine.failures().to_vec(), self.complete.work());
+        if case.failure.is_none() && (ends_well || is_sample || origin == Origin::Start) {
+            let variants =
+                self.prober.variants(&case, observations, &mut self.dictionary, is_sample);
+            let failing_calls =
+                self.prober.failing_calls(observations).map(|(_, call)| call.clone()).collect();
+            let is_contents = |part: &&Part| matches!(part, Part::Input | Part::File(_));
+            let seed = Seed {
+                case: Rc::clone(&case),
+                work,
+                is_sample,
+                contents: observations.inputs.iter().filter(is_contents).cloned().collect(),
+                calls_before_contents: self.complete.calls_before_contents(),
+                missing_paths: observations.missing_paths.clone(),
+                listed_directories: observations.listed_directories.clone(),
+                probes: variants.into_iter().map(Probe::Case).collect(),
+                failing_calls: if is_sample { Vec::new() } else { failing_calls },
+                has_short_start: false,
+                replacements: None,
+                is_explored: !self.takes_input,
+                spent: 0,
+            };
+            let compared_work =
+                if let Origin::Mutant { work } = origin { work } else { machine.work() };
+            self.corpus.add(
+                seed,
+                cost(compared_work, case.size()),
+                machine.counts(),
+                &self.importance,
+            );
+        }
+        let failed_call = observations.failed_call;
+        for (position, failure) in failures.iter().enumerate() {
+            if self.is_new(failure, &case) {
+                let sample =
+                    if let Origin::Sample(position) = origin { Some(position) } else { None };
+                let earlier_failure = failures[..position].first().cloned();
+                let case = TestCase::clone(&case);
+                self.report_failure(
+                    Finding {
+                        case,
+                        failure: failure.clone(),
+                        earlier_failure,
+                        failed_call,
+                        sample,
+                        unset_variables: Vec::new(),
+                    },
+                    work,
+                );
+            }
+        }
+    }
+
+    /// Minimises the test case of a new failure, whose run has taken some work.
+    fn report_failure(&mut self, mut finding: Finding, work: u64) {
+        let key = symptom(&finding.failure);
+        let steps =
+            if finding.failure.is_survived { SHORT_MINIMISATION_STEPS } else { MINIMISATION_STEPS };
+        let (deadline, process) = (Deadline::after(steps), &mut self.complete);
+        let is_worthwhile = Cost::CONCRETE_INSTRUCTION.of(work as usize) < steps;
+        finding.case = minimise(finding.case.clone(), |case| {
+            if !is_worthwhile || deadline.is_over() || self.limits.check().is_err() {
+                return Verdict::GiveUp;
+            }
+            steps::charge(Cost::CONCRETE_INSTRUCTION, case.size().min(MAX_CHARGED_BYTES));
+            run(process, &Rc::new(case.clone()), 2 * work + MUTANT_WORK);
+            let failures = process.machine().failures();
+            let Some(position) = failures.iter().position(|failure| symptom(failure) == key) else {
+                return Verdict::Lost;
+            };
+            if position > 0 && finding.earlier_failure.is_none() {
+                return Verdict::Lost;
+            }
+            finding.failure = failures[position].clone();
+            finding.earlier_failure = failures[..position].first().cloned();
+            finding.failed_call = process.observations().failed_call;
+            Verdict::Kept
+        });
+        finding.unset_variables = self.variables_that_matter(&finding, work);
+        self.failed.insert(key, finding.case.failure.is_some());
+        self.has_progressed = true;
+        self.findings.push(finding);
+    }
+
+    /// The missing variables that a finding needs to be missing. A user's shell may have them.
+    fn variables_that_matter(&mut self, finding: &Finding, work: u64) -> Vec<Bytes> {
+        if Cost::CONCRETE_INSTRUCTION.of(work as usize) > SHORT_MINIMISATION_STEPS {
+            return Vec::new();
+        }
+        let mut shows_failure = |case: TestCase| {
+            run(&mut self.complete, &case.into(), 2 * work + MUTANT_WORK);
+            let mut failures = self.complete.machine().failures().iter();
+            let is_shown = failures.any(|failure| symptom(failure) == symptom(&finding.failure));
+            (is_shown, self.complete.observations().missing_variables.clone())
+        };
+        let (_, mut missing) = shows_failure(finding.case.clone());
+        missing.retain(|name| USUAL_VARIABLES.iter().any(|usual| usual.as_bytes() == &**name));
+        missing.retain(|name| !shows_failure(with_variable(&finding.case, name, b"/")).0);
+        missing
+    }
+}

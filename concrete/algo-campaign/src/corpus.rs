@@ -1,0 +1,281 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The test cases that are kept, and which of them is mutated next.
+//!
+//! A *feature* is a basic block with the class of the number of times that a run enters it, as in AFL. Each
+//! feature has an *owner*: the cheapest known test case that has it. A run is kept if it has a new feature, or
+//! a known one at a much lower cost. Seeds get work in proportion to their weights, which favour rare features
+//! (Böhme, Manès and Cha, Entropic, 2020) and important blocks.
+
+use std::collections::VecDeque;
+use std::rc::Rc;
+
+use test_case::{Bytes, EntryKind, FailingCall, Part, TestCase};
+
+use crate::comparisons::Replacement;
+
+/// The number of classes of counts.
+const CLASSES: usize = 8;
+/// A run takes a feature from its owner if it costs less than this percentage.
+const CHEAPER: u64 = 60;
+/// The work that a byte of a test case counts as, and that any run counts as, in instructions.
+const WORK_PER_BYTE: u64 = 20;
+const WORK_PER_RUN: u64 = 1_000;
+/// The weight of a sample, in addition to that of its features.
+const SAMPLE_WEIGHT: f32 = 0.5;
+
+/// The position of a seed in the corpus.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) struct SeedId(usize);
+
+/// A test case in the corpus, with what its run has asked for.
+pub(crate) struct Seed {
+    pub(crate) case: Rc<TestCase>,
+    /// The work of its run, in instructions.
+    pub(crate) work: u64,
+    pub(crate) is_sample: bool,
+    /// The input and the files that it has read.
+    pub(crate) contents: Vec<Part>,
+    pub(crate) calls_before_contents: Option<u64>,
+    /// Whether so little precedes those calls that a snapshot is of no use.
+    pub(crate) has_short_start: bool,
+    /// The calls that have yet to fail in its run. What follows a failure depends on the rest of the test case.
+    pub(crate) failing_calls: Vec<FailingCall>,
+    pub(crate) missing_paths: Vec<(Bytes, EntryKind)>,
+    pub(crate) listed_directories: Vec<Bytes>,
+    /// The changes that are tried before any random ones.
+    pub(crate) probes: VecDeque<Probe>,
+    /// What it has compared; `None` until it has been traced.
+    pub(crate) replacements: Option<Vec<Replacement>>,
+    /// Whether the solver has explored its path.
+    pub(crate) is_explored: bool,
+    /// The work of all runs of its mutants.
+    pub(crate) spent: u64,
+}
+
+/// A change that is worth a run.
+pub(crate) enum Probe {
+    /// Replaces `length` bytes at an offset.
+    Splice {
+        part: Part,
+        offset: usize,
+        length: usize,
+        bytes: Bytes,
+    },
+    Case(TestCase),
+}
+
+impl Probe {
+    /// The change that pads a part to the length that the program has asked for, if it is shorter.
+    pub(crate) fn padding(case: &TestCase, part: &Part, wanted: u64) -> Option<Self> {
+        const MAX_PADDING: u64 = 1 << 12;
+        let offset = case.part(part)?.len();
+        if !(1..=MAX_PADDING).contains(&wanted.saturating_sub(offset as u64)) {
+            return None;
+        }
+        // Bytes that differ can be told apart in comparisons.
+        let bytes =
+            Vec::from_iter((offset as u64..wanted).map(|position| (position.pow(2) % 251) as u8));
+        Some(Self::Splice { part: part.clone(), offset, length: 0, bytes: bytes.into() })
+    }
+
+    /// Whether it is known to change only the input or a file.
+    pub(crate) fn changes_contents(&self) -> bool {
+        matches!(self, Self::Splice { part: Part::Input | Part::File(_), .. })
+    }
+
+    /// The changed test case.
+    pub(crate) fn apply(self, case: &TestCase) -> TestCase {
+        match self {
+            Self::Case(changed) => changed,
+            Self::Splice { part, offset, length, bytes } => {
+                let old = case.part(&part).expect("the probe is made for this test case");
+                case.with_part(&part, &[&old[..offset], &bytes, &old[offset + length..]].concat())
+            }
+        }
+    }
+}
+
+#[derive(Clone, Copy, Default)]
+struct Feature {
+    /// The cost below which a run takes it.
+    price: u32,
+    /// The position of its owner, from 1; 0 if no run has had it.
+    owner: u32,
+    /// The number of runs that have had it.
+    runs: u32,
+}
+
+pub(crate) struct Corpus {
+    seeds: Vec<Seed>,
+    weights: Vec<f32>,
+    features: Vec<Feature>,
+    /// The positions of the features with owners.
+    known: Vec<u32>,
+}
+
+/// What a run adds to the corpus.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Novelty {
+    None,
+    Cheaper,
+    New,
+}
+
+/// The cost of a run of a test case with so many bytes.
+pub(crate) fn cost(work: u64, size: usize) -> u32 {
+    u32::try_from(work + WORK_PER_RUN + WORK_PER_BYTE * size as u64).unwrap_or(u32::MAX)
+}
+
+/// Calls `visit` with the position of each feature of a run.
+#[inline]
+fn for_each_feature(counts: &[u8], mut visit: impl FnMut(usize)) {
+    for (chunk, counts) in counts.as_chunks::<8>().0.iter().enumerate() {
+        let mut rest = u64::from_le_bytes(*counts);
+        while rest != 0 {
+            let position = rest.trailing_zeros() as usize / 8;
+            rest &= !(0xff << (8 * position));
+            visit(
+                (8 * chunk + position) * CLASSES
+                    + usize::from(CLASS_OF_COUNT[usize::from(counts[position])]),
+            );
+        }
+    }
+}
+
+static CLASS_OF_COUNT: [u8; 256] = {
+    let (mut classes, mut count) = ([0; 256], 0);
+    while count < 256 {
+        classes[count] = match count {
+            0..=1 => 0,
+            2 => 1,
+            3 => 2,
+            4..=7 => 3,
+            8..=15 => 4,
+            16..=31 => 5,
+            32..=127 => 6,
+            _ => 7,
+        };
+        count += 1;
+    }
+    classes
+};
+
+impl Corpus {
+    pub(crate) fn new(counters: usize) -> Self {
+        let features = vec![Feature::default(); counters * CLASSES];
+        Self { seeds: Vec::new(), weights: Vec::new(), features, known: Vec::new() }
+    }
+
+    pub(crate) fn len(&self) -> usize {
+        self.seeds.len()
+    }
+
+    /// Counts the features of a run, and tells what the run would add.
+    pub(crate) fn observe(&mut self, counts: &[u8], cost: u32) -> Novelty {
+        let (mut is_new, mut is_cheaper) = (false, false);
+        for_each_feature(counts, |position| {
+            let feature = &mut self.features[position];
+            feature.runs = feature.runs.saturating_add(1);
+            is_new |= feature.owner == 0;
+            is_cheaper |= cost < feature.price;
+        });
+        match (is_new, is_cheaper) {
+            (true, _) => Novelty::New,
+            (false, true) => Novelty::Cheaper,
+            (false, false) => Novelty::None,
+        }
+    }
+
+    /// Adds a seed, given the cost and the counts of its run, and the importance of the blocks.
+    pub(crate) fn add(&mut self, seed: Seed, cost: u32, counts: &[u8], importance: &[f32]) {
+        let (owner, mut merit) = (self.seeds.len() as u32 + 1, 0.0);
+        let price = (u64::from(cost) * CHEAPER / 100) as u32;
+        for_each_feature(counts, |position| {
+            let feature = &mut self.features[position];
+            if feature.owner == 0 {
+                self.known.push(position as u32);
+            } else if price >= feature.price {
+                return;
+            }
+            *feature = Feature { price, owner, ..*feature };
+            merit += feature.merit(importance[position / CLASSES]);
+        });
+        self.weights.push(weight(&seed, merit));
+        self.seeds.push(seed);
+    }
+
+    /// Computes all weights anew.
+    pub(crate) fn reweigh(&mut self, importance: &[f32]) {
+        let mut merits = vec![0.0; self.seeds.len()];
+        for position in self.known.iter().map(|&position| position as usize) {
+            let feature = &self.features[position];
+            merits[feature.owner as usize - 1] += feature.merit(importance[position / CLASSES]);
+        }
+        self.weights =
+            self.seeds.iter().zip(merits).map(|(seed, merit)| weight(seed, merit)).collect();
+    }
+
+    /// The seed that is furthest behind its share after `batch` more work, or after one run if that is more.
+    pub(crate) fn next(&self, batch: u64) -> Option<SeedId> {
+        self.least_by(|seed, weight| Some((seed.spent + seed.work.max(batch)) as f32 / weight))
+    }
+
+    /// The seed that the solver should explore next.
+    pub(crate) fn next_unexplored(&self) -> Option<SeedId> {
+        self.least_by(|seed, weight| {
+            (!seed.is_explored).then_some(if seed.is_sample { f32::MIN } else { -weight })
+        })
+    }
+
+    fn least_by(&self, key: impl Fn(&Seed, f32) -> Option<f32>) -> Option<SeedId> {
+        let seeds = self
+            .seeds
+            .iter()
+            .zip(&self.weights)
+            .enumerate()
+            .filter(|(_, (_, weight))| **weight > 0.0);
+        let keys =
+            seeds.filter_map(|(position, (seed, &weight))| Some((position, key(seed, weight)?)));
+        keys.min_by(|(_, one), (_, other)| one.total_cmp(other))
+            .map(|(position, _)| SeedId(position))
+    }
+
+    /// The seed at a position.
+    pub(crate) fn at(&self, position: usize) -> &Seed {
+        &self.seeds[position]
+    }
+
+    /// The test cases that own a feature.
+    pub(crate) fn owners(&self) -> Vec<TestCase> {
+        let mut is_owner = vec![false; self.seeds.len()];
+        for &position in &self.known {
+            is_owner[self.features[position as usize].owner as usize - 1] = true;
+        }
+        let owners = self.seeds.iter().zip(is_owner).filter(|&(_, is_owner)| is_owner);
+        owners.map(|(seed, _)| TestCase::clone(&seed.case)).collect()
+    }
+}
+
+impl Feature {
+    fn merit(&self, importance: f32) -> f32 {
+        importance / (1.0 + self.runs as f32).sqrt()
+    }
+}
+
+fn weight(seed: &Seed, merit: f32) -> f32 {
+    merit.sqrt() + if seed.is_sample { SAMPLE_WEIGHT } else { 0.0 }
+}
+
+impl std::ops::Index<SeedId> for Corpus {
+    type Output = Seed;
+
+    fn index(&self, id: SeedId) -> &Seed {
+        &self.seeds[id.0]
+    }
+}
+
+impl std::ops::IndexMut<SeedId> for Corpus {
+    fn index_mut(&mut self, id: SeedId) -> &mut Seed {
+        &mut self.seeds[id.0]
+    }
+}

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The tokens, options and sizes that mutations draw from.
+
+use concrete_libc::{CommandOption, Observations};
+use indexmap::IndexSet;
+use test_case::Bytes;
+
+/// The longest literal that is a token, and the most tokens and sizes of one kind.
+const MAX_LENGTH: usize = 32;
+const MAX_ITEMS: usize = 4096;
+/// The sizes that a part of a test case is grown to.
+const SIZES: std::ops::RangeInclusive<u64> = 4..=1 << 18;
+
+/// The prefixes of variables by which the real C library or a sanitizer would act differently.
+const RESERVED_VARIABLES: [&str; 12] = [
+    "LANG", "LC_", "LD_", "LOCPATH", "NLSPATH", "TZ", "GCONV_", "GLIBC_", "MALLOC_", "ASAN_",
+    "UBSAN_", "LSAN_",
+];
+
+#[derive(Default)]
+pub(crate) struct Dictionary {
+    /// The user's tokens, and the strings with which the program has compared.
+    pub(crate) tokens: IndexSet<Bytes>,
+    /// The short string literals of the program.
+    pub(crate) literals: IndexSet<Bytes>,
+    pub(crate) options: IndexSet<CommandOption>,
+    /// The names of the environment variables that the program has asked for.
+    pub(crate) variables: IndexSet<Bytes>,
+    /// Capacities: bounds that values are compared with, and sizes of blocks and of reads.
+    pub(crate) sizes: IndexSet<usize>,
+}
+
+impl Dictionary {
+    pub(crate) fn new<'a>(tokens: &[Bytes], literals: impl Iterator<Item = &'a [u8]>) -> Self {
+        let mut dictionary = Self { tokens: tokens.iter().cloned().collect(), ..Self::default() };
+        for literal in literals.map(|literal| literal.strip_suffix(&[0]).unwrap_or(literal)) {
+            // Messages have blanks and conversions, and keywords seldom do.
+            let is_message =
+                literal.contains(&b'%') || literal.iter().filter(|&&byte| byte == b' ').count() > 1;
+            if (1..=MAX_LENGTH).contains(&literal.len()) && !is_message {
+                dictionary.literals.insert(literal.into());
+            }
+        }
+        dictionary
+    }
+
+    pub(crate) fn add_token(&mut self, token: &[u8]) {
+        if (2..=MAX_LENGTH).contains(&token.len()) && self.tokens.len() < MAX_ITEMS {
+            self.tokens.insert(token.into());
+        }
+    }
+
+    pub(crate) fn add_size(&mut self, size: u64) {
+        if SIZES.contains(&size) && self.sizes.len() < MAX_ITEMS {
+            self.sizes.insert(size as usize);
+        }
+    }
+
+    /// Adds the options and the variables of a run. Returns those that are new.
+    pub(crate) fn learn(
+        &mut self,
+        observations: &Observations,
+    ) -> (Vec<CommandOption>, Vec<Bytes>) {
+        let options =
+            observations.options.iter().filter(|&option| self.options.insert(option.clone()));
+        let is_usable = |name: &&Bytes| {
+            let is_word = name.iter().all(|&byte| byte.is_ascii_alphanumeric() || byte == b'_');
+            is_word
+                && name.first().is_some_and(|first| !first.is_ascii_digit())
+                && !RESERVED_VARIABLES.iter().any(|prefix| name.starts_with(prefix.as_bytes()))
+        };
+        let names = observations.missing_variables.iter().filter(is_usable);
+        (
+            options.cloned().collect(),
+            names.filter(|&name| self.variables.insert(name.clone())).cloned().collect(),
+        )
+    }
+}

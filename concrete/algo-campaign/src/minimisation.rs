@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Makes a test case small while it keeps a property, by delta debugging (Zeller and Hildebrandt, 2002).
+//!
+//! It removes the failing call, then entries, arguments and variables, and then lines and bytes. At last it
+//! replaces the bytes that do not matter by one letter, so that they can be shown as a run.
+
+use test_case::{Bytes, EntryKind, Part, TestCase};
+
+/// The bytes that stand for any others, in the order of preference.
+const FILLERS: [u8; 2] = [b'a', 0];
+
+/// The longest name of a file that is kept if it does not matter.
+const READABLE_NAME: usize = 20;
+
+/// The answer about a smaller test case.
+pub(crate) enum Verdict {
+    Kept,
+    Lost,
+    /// There is no time for more attempts.
+    GiveUp,
+}
+
+struct Minimiser<F> {
+    case: TestCase,
+    judge: F,
+    has_given_up: bool,
+}
+
+/// A test case that `judge` has accepted, or else the given one.
+pub(crate) fn minimise(case: TestCase, judge: impl FnMut(&TestCase) -> Verdict) -> TestCase {
+    let mut minimiser = Minimiser { case, judge, has_given_up: false };
+    if minimiser.case.failure.is_some() {
+        minimiser.attempt(TestCase { failure: None, ..minimiser.case.clone() });
+    }
+    minimiser.shorten_names();
+    minimiser.avoid_outside_paths();
+    loop {
+        let size = minimiser.case.size();
+        minimiser.shrink();
+        if minimiser.has_given_up || minimiser.case.size() == size {
+            break;
+        }
+    }
+    for part in minimiser.parts() {
+        minimiser.simplify(&part);
+    }
+    minimiser.case
+}
+
+impl<F: FnMut(&TestCase) -> Verdict> Minimiser<F> {
+    fn attempt(&mut self, candidate: TestCase) -> bool {
+        match (self.judge)(&candidate) {
+            Verdict::Kept => {
+                self.case = candidate;
+                return true;
+            }
+            Verdict::Lost => {}
+            Verdict::GiveUp => self.has_given_up = true,
+        }
+        false
+    }
+
+    fn parts(&self) -> Vec<Part> {
+        let files = self
+            .case
+            .files
+            .iter()
+            .filter(|(_, entry)| entry.kind == EntryKind::File && !entry.contents.is_empty());
+        let mut parts = vec![Part::Input];
+        parts.extend(files.map(|(path, _)| Part::File(path.clone())));
+        parts.extend((1..self.case.arguments.len()).map(Part::Argument));
+        parts.extend((0..self.case.environment.len()).map(Part::Variable));
+        parts
+    }
+
+    /// Gives short names to the files that arguments name, unless those are short or readable already.
+    fn shorten_names(&mut self) {
+        for position in 1..self.case.arguments.len() {
+            let name = self.case.arguments[position].clone();
+            let is_readable = name.len() <= READABLE_NAME
+                && name.iter().all(|&it| it.is_ascii_alphanumeric() || b"./_-".contains(&it));
+            let file = self.case.files.get(&name).filter(|entry| entry.kind == EntryKind::File);
+            if let Some(entry) = file.filter(|_| !is_readable).cloned() {
+                let (mut case, short) = (self.case.clone(), format!("file{position}"));
+                case.add_entry(short.as_bytes(), entry);
+                case.arguments[position] = short.as_bytes().into();
+                self.attempt(case);
+            }
+        }
+    }
+
+    /// Takes the slashes and dots out of the strings that name a path outside the working directory, since a real
+    /// run would act on that path.
+    fn avoid_outside_paths(&mut self) {
+        for part in self.case.outside_paths() {
+            let (whole, prefix, bytes) = self.split(&part);
+            let harmless =
+                bytes.iter().map(|byte| if b"/.".contains(byte) { &FILLERS[0] } else { byte });
+            self.attempt(
+                whole.with_part(&part, &Vec::from_iter(prefix.iter().chain(harmless).copied())),
+            );
+        }
+    }
+
+    fn shrink(&mut self) {
+        let whole = self.case.clone();
+        self.reduce(Vec::from_iter(whole.files.keys().cloned()), |kept: &[Bytes]| {
+            let mut case = TestCase { files: Default::default(), ..whole.clone() };
+            kept.iter().for_each(|path| case.add_entry(path, whole.files[path].clone()));
+            case
+        });
+        let whole = self.case.clone();
+        self.reduce(whole.arguments[1..].to_vec(), |kept| TestCase {
+            arguments: [&whole.arguments[..1], kept].concat(),
+            ..whole.clone()
+        });
+        let whole = self.case.clone();
+        self.reduce(whole.environment.clone(), |kept| TestCase {
+            environment: kept.to_vec(),
+            ..whole.clone()
+        });
+
+        for part in self.parts() {
+            let (whole, prefix, bytes) = self.split(&part);
+            let lines = Vec::from_iter(bytes.split_inclusive(|&byte| byte == b'\n'));
+            if lines.len() > 1 {
+                self.reduce(lines, |kept| {
+                    whole.with_part(&part, &[&prefix[..], &kept.concat()].concat())
+                });
+            }
+            let (whole, prefix, bytes) = self.split(&part);
+            self.reduce(bytes, |kept| whole.with_part(&part, &[&prefix, kept].concat()));
+        }
+    }
+
+    /// The current test case, the fixed bytes of a part, and its other bytes.
+    fn split(&self, part: &Part) -> (TestCase, Vec<u8>, Vec<u8>) {
+        let all = self.case.part(part).map_or(&[][..], |bytes| bytes);
+        // A long option is easier to read in full, although glibc accepts any unique prefix of it, even the empty one.
+        let fixed = match all.iter().position(|&byte| byte == b'=') {
+            Some(end)
+                if matches!(part, Part::Argument(_))
+                    && all.starts_with(b"--")
+                    && end <= READABLE_NAME =>
+            {
+                end + 1
+            }
+            _ => self.case.fixed_prefix(part),
+        };
+        let (prefix, bytes) = all.split_at(fixed);
+        (self.case.clone(), prefix.to_vec(), bytes.to_vec())
+    }
+
+    /// Removes ever smaller chunks of some items, from the end. `build` makes the test case for the rest.
+    fn reduce<T: Clone + PartialEq>(
+        &mut self,
+        mut items: Vec<T>,
+        build: impl Fn(&[T]) -> TestCase,
+    ) {
+        let mut size = items.len();
+        while size > 0 {
+            let mut end = items.len();
+            while end > 0 && !self.has_given_up {
+                let start = end.saturating_sub(size);
+                // In a run of equal chunks, removing the next one has just been tried.
+                let is_repeated = items[end..].starts_with(&items[start..end]);
+                if !is_repeated {
+                    let rest = [&items[..start], &items[end..]].concat();
+                    if self.attempt(build(&rest)) {
+                        items = rest;
+                    }
+                }
+                end = start;
+            }
+            size = if size == 1 { 0 } else { size.div_ceil(2) };
+        }
+    }
+
+    fn simplify(&mut self, part: &Part) {
+        let (whole, prefix, mut bytes) = self.split(part);
+        let fillers =
+            if bytes.contains(&0) { &[FILLERS[1], FILLERS[0]][..] } else { &FILLERS[..1] };
+        // Short words stay as they are, since they tell the reader more than a letter.
+        let is_readable = |chunk: &[u8]| {
+            chunk.len() < 4
+                && chunk.iter().all(|byte| byte.is_ascii_graphic() || b" \n".contains(byte))
+        };
+        let mut ranges = vec![(0, bytes.len())];
+        while let Some((start, end)) = ranges.pop().filter(|_| !self.has_given_up) {
+            let chunk = &bytes[start..end];
+            if is_readable(chunk)
+                || fillers.iter().any(|filler| chunk.iter().all(|byte| byte == filler))
+            {
+                continue;
+            }
+            let filled = |&filler: &u8| {
+                [&bytes[..start], &vec![filler; end - start], &bytes[end..]].concat()
+            };
+            let is_kept =
+                |new: &Vec<u8>| self.attempt(whole.with_part(part, &[&prefix[..], new].concat()));
+            match Vec::from_iter(fillers.iter().map(filled)).into_iter().find(is_kept) {
+                Some(new) => bytes = new,
+                None if end - start > 1 => {
+                    ranges.extend([(start, start.midpoint(end)), (start.midpoint(end), end)])
+                }
+                None => {}
+            }
+        }
+    }
+}

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The changes that the requests of a run suggest: give it each file, variable and option that it has asked
+//! for, and let each call fail once.
+
+use concrete_libc::{CallSite, CommandOption, Observations};
+use rustc_hash::FxHashSet;
+use test_case::{Bytes, Entry, EntryKind, FailingCall, TestCase};
+
+use crate::dictionary::Dictionary;
+
+/// The most missing paths of one run that are created.
+const MAX_PATHS: usize = 4;
+/// The value of a new option or variable, and the contents of a new file.
+const VALUE: &[u8] = b"1";
+const CONTENTS: &[u8] = b"a\n";
+
+/// Remembers what has been tried.
+#[derive(Default)]
+pub(crate) struct Prober {
+    failed_sites: FxHashSet<CallSite>,
+    /// Whether an allocation may fail.
+    pub(crate) fails_allocations: bool,
+}
+
+impl Prober {
+    /// The variants of a test case that its run suggests.
+    pub(crate) fn variants(
+        &mut self,
+        case: &TestCase,
+        observations: &Observations,
+        dictionary: &mut Dictionary,
+        is_sample: bool,
+    ) -> Vec<TestCase> {
+        let mut variants = Vec::new();
+        for (path, kind) in observations.missing_paths.iter().take(MAX_PATHS) {
+            variants.push(with_entry(case, path, *kind));
+        }
+        let (options, variables) = dictionary.learn(observations);
+        variants.extend(options.iter().map(|option| with_option(case, option, VALUE)));
+        variants.extend(variables.iter().map(|name| with_variable(case, name, VALUE)));
+        for (site, call) in self.failing_calls(observations) {
+            if self.failed_sites.insert(*site) || is_sample {
+                variants.push(TestCase { failure: Some(call.clone()), ..case.clone() });
+            }
+        }
+        variants
+    }
+
+    /// The calls of a run that may fail: the first at each site.
+    pub(crate) fn failing_calls<'o>(
+        &self,
+        observations: &'o Observations,
+    ) -> impl Iterator<Item = &'o (CallSite, FailingCall)> + use<'o> {
+        let fails_allocations = self.fails_allocations;
+        let calls = observations.fallible_calls.iter();
+        calls.filter(move |(_, call)| {
+            fails_allocations || !concrete_libc::is_allocation(&call.function)
+        })
+    }
+}
+
+/// A new file has the bytes of the input, since many programs read either.
+pub(crate) fn with_entry(case: &TestCase, path: &[u8], kind: EntryKind) -> TestCase {
+    let contents = match kind {
+        EntryKind::Directory => Bytes::default(),
+        _ if case.input.is_empty() => CONTENTS.into(),
+        _ => case.input.clone(),
+    };
+    let mut variant = case.clone();
+    variant.add_entry(path, Entry::new(kind, contents));
+    variant
+}
+
+/// The option comes first, where it is no value of another one and no operand.
+pub(crate) fn with_option(
+    case: &TestCase,
+    CommandOption { name, takes_value }: &CommandOption,
+    value: &[u8],
+) -> TestCase {
+    let word = match (takes_value, name.starts_with(b"--")) {
+        (false, _) => name.to_vec(),
+        (true, true) => [name, &b"="[..], value].concat(),
+        (true, false) => [name, value].concat(),
+    };
+    let mut variant = case.clone();
+    variant.arguments.insert(1, word.into());
+    variant
+}
+
+pub(crate) fn with_variable(case: &TestCase, name: &[u8], value: &[u8]) -> TestCase {
+    let (mut variant, prefix) = (case.clone(), [name, b"="].concat());
+    variant.environment.retain(|variable| !variable.starts_with(&prefix));
+    variant.environment.push([&prefix, value].concat().into());
+    variant
+}

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The results of a campaign.
+
+use cfa::Span;
+use cfa_vm::Failure;
+use concrete_libc::Ending;
+use test_case::{Bytes, TestCase};
+
+/// A test case that fails a check.
+#[derive(Clone, Debug)]
+pub struct Finding {
+    /// The test case, after minimisation.
+    pub case: TestCase,
+    /// The check, and what goes wrong there.
+    pub failure: Failure,
+    /// The first check that the run has failed before, and survived.
+    pub earlier_failure: Option<Failure>,
+    /// The call that the test case lets fail.
+    pub failed_call: Option<Span>,
+    /// The variables of a usual shell with which the run would not fail.
+    pub unset_variables: Vec<Bytes>,
+    /// The position of the sample that has failed the check as it is.
+    pub sample: Option<usize>,
+}
+
+/// How much a finding matters to a user. The most important comes first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Severity {
+    /// Input alone leads to a fault that ends the run, such as a memory error.
+    FromInput,
+    /// Such a fault follows a call of the library that has failed.
+    AfterFailedCall,
+    /// The machine survives the undefined behaviour, such as a signed overflow.
+    Survived,
+}
+
+impl Finding {
+    /// How much it matters.
+    pub fn severity(&self) -> Severity {
+        if self.failure.is_survived {
+            Severity::Survived
+        } else if self.case.failure.is_some() {
+            Severity::AfterFailedCall
+        } else {
+            Severity::FromInput
+        }
+    }
+}
+
+/// The run of a sample.
+#[derive(Clone, Debug)]
+pub struct SampleRun {
+    /// How it has ended.
+    pub ending: Ending,
+    /// Its standard output.
+    pub output: Bytes,
+}
+
+/// What a campaign has done so far.
+#[derive(Clone, Debug, Default)]
+pub struct Report {
+    /// One for each sample that has been run, in their order.
+    pub samples: Vec<SampleRun>,
+    /// The operations of the program, each with whether a run has reached it.
+    pub coverage: Vec<(Span, bool)>,
+    /// The test cases that together cover all that has been covered without a failing call.
+    pub corpus: Vec<TestCase>,
+    /// The strings that the program has compared its input with.
+    pub tokens: Vec<Bytes>,
+    /// The construct at which most runs have ended that could not go on, with the number of those runs.
+    pub obstacle: Option<(Ending, u64)>,
+    /// The number of runs.
+    pub runs: u64,
+    /// The number of queries of the solver.
+    pub queries: u64,
+    /// The basic blocks that some run has entered, and all of them.
+    pub blocks: (usize, usize),
+}

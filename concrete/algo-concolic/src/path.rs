@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The symbolic values of a run, its path condition, and the goals along it.
+
+use std::rc::Rc;
+
+use cfa::Span;
+use cfa_vm::{Counter, InputId};
+use rustc_hash::FxHashMap;
+use sat_circuit::{Answer, Circuit, Op, Solver, Word};
+
+/// A value that depends on more bytes of the input is taken as a constant.
+const MAX_BYTES: usize = 12;
+/// The same for all further values once the circuit has so many words.
+const MAX_WORDS: usize = 100_000;
+/// The same for a value that results from a longer chain of operations.
+const MAX_DEPTH: u32 = 40;
+/// The most conditions that are kept for one byte.
+const MAX_CONDITIONS: usize = 24;
+/// How often one aim becomes a goal on one path.
+const MAX_GOALS_PER_AIM: u32 = 2;
+const MAX_CONFLICTS: i32 = 300;
+
+/// A word that depends on the input.
+#[derive(Clone)]
+pub(crate) struct Symbol {
+    pub(crate) word: Word,
+    /// The numbers of the variables on which it depends, in ascending order.
+    variables: Rc<[usize]>,
+    depth: u32,
+}
+
+/// A byte of the input.
+struct Variable {
+    word: Word,
+    input: InputId,
+    offset: usize,
+    value: u8,
+    /// The positions of the conditions that mention it.
+    conditions: Vec<usize>,
+}
+
+/// What a goal is for.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) enum Aim {
+    /// To fail a check of the operation.
+    Fail(Span),
+    /// To enter a block.
+    Enter(Counter),
+}
+
+/// A bit that is 0 on the path, and is to be 1.
+pub(crate) struct Goal {
+    pub(crate) aim: Aim,
+    bit: Symbol,
+    /// The number of conditions before it.
+    conditions: usize,
+}
+
+#[derive(Default)]
+pub(crate) struct Path {
+    pub(crate) circuit: Circuit,
+    variables: Vec<Variable>,
+    numbers: FxHashMap<(InputId, usize), usize>,
+    /// The bits that are 1 on the path, in their order.
+    conditions: Vec<Symbol>,
+    pub(crate) goals: Vec<Goal>,
+    goal_counts: FxHashMap<Aim, u32>,
+}
+
+impl Path {
+    /// The word of 8 bits for a byte of an input, which has a value in this run.
+    pub(crate) fn input(&mut self, input: InputId, offset: usize, value: u8) -> Symbol {
+        let number = *self.numbers.entry((input, offset)).or_insert(self.variables.len());
+        if number == self.variables.len() {
+            let word = self.circuit.input(number as u32, 8);
+            self.variables.push(Variable { word, input, offset, value, conditions: Vec::new() });
+        }
+        Symbol { word: self.variables[number].word, variables: [number].into(), depth: 0 }
+    }
+
+    /// A word that `build` computes from some operands. `None` if it is to be taken as a constant.
+    pub(crate) fn derive<'s>(
+        &mut self,
+        operands: impl IntoIterator<Item = &'s Symbol>,
+        build: impl FnOnce(&mut Circuit) -> Word,
+    ) -> Option<Symbol> {
+        let mut operands = operands.into_iter();
+        let mut result = operands.next()?.clone();
+        for operand in operands {
+            let mut variables = [&result.variables[..], &operand.variables].concat();
+            variables.sort_unstable();
+            variables.dedup();
+            (result.variables, result.depth) = (variables.into(), result.depth.max(operand.depth));
+        }
+        result.depth += 1;
+        if result.variables.len() > MAX_BYTES
+            || result.depth > MAX_DEPTH
+            || self.circuit.size() > MAX_WORDS
+        {
+            return None;
+        }
+        result.word = build(&mut self.circuit);
+        self.circuit.value(result.word).is_none().then_some(result)
+    }
+
+    /// The same symbol with another word, which has no other variables.
+    pub(crate) fn rewrite(
+        &mut self,
+        symbol: &Symbol,
+        build: impl FnOnce(&mut Circuit, Word) -> Word,
+    ) -> Symbol {
+        Symbol { word: build(&mut self.circuit, symbol.word), ..symbol.clone() }
+    }
+
+    /// Records that a bit is 1 on the path.
+    pub(crate) fn assume(&mut self, bit: Symbol) {
+        for &variable in bit.variables.iter() {
+            let known = &mut self.variables[variable].conditions;
+            if known.len() < MAX_CONDITIONS
+                && known.iter().all(|&it| self.conditions[it].word != bit.word)
+            {
+                known.push(self.conditions.len());
+            }
+        }
+        self.conditions.push(bit);
+    }
+
+    /// Whether an aim may get another goal.
+    pub(crate) fn wants(&self, aim: Aim) -> bool {
+        self.goal_counts.get(&aim).is_none_or(|&count| count < MAX_GOALS_PER_AIM)
+    }
+
+    /// Records that an aim is reached if a bit is 1 here.
+    pub(crate) fn aim_at(&mut self, aim: Aim, bit: Symbol) {
+        if self.wants(aim) {
+            *self.goal_counts.entry(aim).or_default() += 1;
+            self.goals.push(Goal { aim, bit, conditions: self.conditions.len() });
+        }
+    }
+
+    /// The changes of bytes that reach a goal. Only the bytes of the goal may change, so the conditions on
+    /// the other bytes hold by themselves.
+    pub(crate) fn solve(
+        &mut self,
+        solver: &mut Solver,
+        goal: &Goal,
+    ) -> Option<Vec<(InputId, usize, u8)>> {
+        let free = &goal.bit.variables;
+        let related = free.iter().flat_map(|&variable| &self.variables[variable].conditions);
+        let related =
+            related.filter(|&&position| position < goal.conditions).map(|&it| &self.conditions[it]);
+        let mut bits = Vec::new();
+        for condition in related {
+            bits.push(condition.word);
+            for &fixed in condition.variables.iter().filter(|variable| !free.contains(variable)) {
+                let Variable { word, value, .. } = self.variables[fixed];
+                bits.push(self.circuit.apply_constant(Op::Eq, word, value.into()));
+            }
+        }
+        bits.sort_unstable();
+        bits.dedup();
+        bits.push(goal.bit.word);
+        let Answer::Sat(model) = solver.check(&self.circuit, &bits, Some(MAX_CONFLICTS)) else {
+            return None;
+        };
+        let change = |&number: &usize| {
+            let Variable { word, input, offset, value, .. } = self.variables[number];
+            Some((input, offset, model.input(word) as u8)).filter(|&(.., new)| new != value)
+        };
+        Some(free.iter().filter_map(change).collect())
+    }
+}

@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The bytecode of a program, with the tables that relate it to the source.
+
+use std::sync::Arc;
+
+use cfa::{Fault, FuncId, Operands, Span, VarId};
+use cfa_passes::Executable;
+use rustc_hash::FxHashMap;
+
+use crate::instruction::{Arguments, Counter, Global, Instruction, Pc, Register};
+use crate::memory::Address;
+
+cfa::entity!(/** The position of a name in [`Code::imports`]. */ LibraryFunction, "lib");
+
+/// A compiled program.
+///
+/// All codes of one executable have the same counters, whichever guards they leave out.
+pub struct Code {
+    pub(crate) executable: Arc<Executable>,
+    pub(crate) instructions: Vec<Instruction>,
+    /// The source of each instruction.
+    pub(crate) spans: Vec<Span>,
+    /// One for each function of the module; `None` if that has no body.
+    pub(crate) functions: Vec<Option<Function>>,
+    pub(crate) arguments: Vec<Register>,
+    pub(crate) switches: Vec<Switch>,
+    /// What the instructions `Require...` test.
+    pub(crate) guards: FxHashMap<Pc, Guard>,
+    /// What each instruction `Unsupported` stands for, as a noun phrase.
+    pub(crate) unsupported: FxHashMap<Pc, Arc<str>>,
+    pub(crate) imports: Vec<Arc<str>>,
+    pub(crate) globals: FxHashMap<VarId, Global>,
+    /// The address of each declared object with static storage duration.
+    pub(crate) addresses: Vec<Address>,
+    pub(crate) counters: usize,
+}
+
+/// A compiled function. Its parameters are in the registers from 1 on.
+pub(crate) struct Function {
+    pub(crate) entry: Pc,
+    pub(crate) counter: Counter,
+    /// The number of its registers.
+    pub(crate) frame_size: usize,
+    /// The registers for the addresses of its declared objects. They start as 0.
+    pub(crate) slots: Vec<Register>,
+    pub(crate) variables: FxHashMap<VarId, Register>,
+}
+
+/// A test for a fault.
+#[derive(Clone, Copy)]
+pub(crate) struct Guard {
+    pub(crate) fault: Fault,
+    pub(crate) operands: Operands,
+}
+
+/// Where a switch goes on.
+#[derive(Clone, Copy)]
+pub(crate) struct Arm {
+    pub(crate) target: Pc,
+    pub(crate) counter: Counter,
+}
+
+/// A jump by a value.
+pub(crate) struct Switch {
+    /// In ascending order of their values.
+    pub(crate) cases: Vec<(u64, Arm)>,
+    pub(crate) default: Arm,
+    /// The arms for the values from 0 on, as far as a table is worthwhile.
+    pub(crate) table: Vec<Arm>,
+}
+
+impl Switch {
+    #[inline(always)]
+    pub(crate) fn arm(&self, value: u64) -> Arm {
+        match self.table.get(value as usize) {
+            Some(&arm) => arm,
+            None => self.search(value),
+        }
+    }
+
+    pub(crate) fn search(&self, value: u64) -> Arm {
+        match self.cases.binary_search_by_key(&value, |&(case, _)| case) {
+            Ok(position) => self.cases[position].1,
+            Err(_) => self.default,
+        }
+    }
+
+    fn arms(&self) -> impl Iterator<Item = Arm> {
+        self.cases.iter().map(|&(_, arm)| arm).chain([self.default])
+    }
+}
+
+/// The instructions that follow the increment of a counter, up to the next branch or call.
+#[derive(Clone, Default)]
+pub struct Block {
+    /// Their source.
+    pub spans: Vec<Span>,
+    /// The blocks that may follow, also in a called function.
+    pub successors: Vec<Counter>,
+}
+
+impl Code {
+    /// The program.
+    pub fn executable(&self) -> &Arc<Executable> {
+        &self.executable
+    }
+
+    /// The functions of the library that the program calls.
+    pub fn imports(&self) -> &[Arc<str>] {
+        &self.imports
+    }
+
+    /// The source of an instruction.
+    pub fn span(&self, pc: Pc) -> Span {
+        self.spans[pc.index()]
+    }
+
+    /// The registers that a call passes.
+    pub fn arguments(&self, arguments: Arguments) -> &[Register] {
+        &self.arguments[arguments.first as usize..][..arguments.count as usize]
+    }
+
+    /// The values that the cases of a switch have, each with the counter of its block.
+    pub fn cases(&self, switch: u32) -> impl Iterator<Item = (u64, Counter)> {
+        self.switches[switch as usize].cases.iter().map(|&(value, arm)| (value, arm.counter))
+    }
+
+    pub(crate) fn function(&self, function: FuncId) -> &Function {
+        self.functions[function.index()].as_ref().expect("only functions with a body are entered")
+    }
+
+    /// The block of each counter.
+    pub fn blocks(&self) -> Vec<Block> {
+        let mut blocks = vec![Block::default(); self.counters];
+        let functions = self.functions.iter().flatten();
+        let entries = functions.map(|it| Arm { target: it.entry, counter: it.counter });
+        let others = (0..self.instructions.len()).flat_map(|pc| self.arms_after(pc));
+        for Arm { target, counter } in entries.chain(others) {
+            blocks[counter.index()] = self.block_at(target);
+        }
+        blocks
+    }
+
+    fn block_at(&self, start: Pc) -> Block {
+        let (mut block, mut pc, mut jumps) = (Block::default(), start.index(), Vec::new());
+        loop {
+            block.spans.push(self.spans[pc]);
+            block.successors = self.arms_after(pc).iter().map(|arm| arm.counter).collect();
+            match self.instructions[pc] {
+                Instruction::Jump { target } if !jumps.contains(&target) => {
+                    jumps.push(target);
+                    pc = target.index();
+                }
+                Instruction::Call { function, .. } => {
+                    block.successors.push(self.function(function).counter);
+                    break;
+                }
+                Instruction::Jump { .. }
+                | Instruction::Return { .. }
+                | Instruction::Unsupported => break,
+                _ if block.successors.is_empty() => pc += 1,
+                _ => break,
+            }
+        }
+        block.spans.dedup();
+        block
+    }
+
+    /// The blocks of the same function that begin after an instruction.
+    fn arms_after(&self, pc: usize) -> Vec<Arm> {
+        let next = Pc::new(pc + 1);
+        match self.instructions[pc] {
+            Instruction::Branch { target, counter, .. }
+            | Instruction::BranchIfIn { target, counter, .. } => {
+                let jumped = Counter::new(counter.index() + 1);
+                vec![Arm { target: next, counter }, Arm { target, counter: jumped }]
+            }
+            Instruction::Switch { switch, .. } => self.switches[switch as usize].arms().collect(),
+            Instruction::Call { counter, .. } | Instruction::CallLibrary { counter, .. } => {
+                vec![Arm { target: next, counter }]
+            }
+            _ => Vec::new(),
+        }
+    }
+}

@@ -1,0 +1,504 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The loop over instructions.
+//!
+//! The inner loop executes the common instructions of one activation, as long as nothing unusual
+//! happens. It leaves everything else to the outer loop, which may use the whole machine.
+
+use std::sync::Arc;
+
+use cfa::{ExprId, Exprs, IntTy};
+
+use crate::code::Code;
+use crate::failure::Stop;
+use crate::instruction::{Binary, Counter, Instruction, Pc, Place, Register};
+use crate::machine::{Jump, Library, Machine};
+use crate::memory::{Address, Kind, Memory};
+use crate::tracer::Step;
+
+/// The work of a call and its return, and of leaving the inner loop otherwise, in instructions.
+const CALL_WORK: u64 = 6;
+/// The same for an operator without an instruction of its own.
+const APPLY_WORK: u64 = 6;
+
+/// The registers of an activation, and whatever follows them.
+struct Registers<'a>(&'a mut [u64; Register::LIMIT]);
+
+impl<'a> Registers<'a> {
+    #[inline(always)]
+    fn at(all: &'a mut [u64], first: usize) -> Self {
+        Self(all[first..].first_chunk_mut().expect("there is room after each activation"))
+    }
+
+    #[inline(always)]
+    fn get(&self, register: Register) -> u64 {
+        self.0[register.index()]
+    }
+
+    #[inline(always)]
+    fn set(&mut self, register: Register, value: u64) {
+        self.0[register.index()] = value;
+    }
+
+    /// Applies an operator whose result always fits its type.
+    #[inline(always)]
+    fn apply(&mut self, operands: &Binary, operator: impl FnOnce(u64, u64) -> u64) {
+        let right = self.get(operands.right).wrapping_add(operands.constant);
+        self.set(operands.result, operator(self.get(operands.left), right));
+    }
+
+    #[inline(always)]
+    fn apply_wrapping(&mut self, operands: &Binary, operator: impl FnOnce(u64, u64) -> u64) {
+        self.apply(operands, |left, right| operands.width.wrap(operator(left, right)));
+    }
+
+    /// The pointer that a place is derived from, and its address.
+    #[inline(always)]
+    fn locate(&self, place: &Place) -> (Address, Address) {
+        let pointer = self.get(place.base).wrapping_add(place.displacement);
+        (
+            pointer,
+            pointer.wrapping_add(self.get(place.index).wrapping_mul(i64::from(place.scale) as u64)),
+        )
+    }
+
+    #[inline(always)]
+    fn load<const N: usize>(&self, memory: &Memory, place: &Place) -> Option<[u8; N]> {
+        let (pointer, address) = self.locate(place);
+        memory.load_quickly(pointer, address)
+    }
+
+    #[inline(always)]
+    fn store<const N: usize>(
+        &self,
+        memory: &mut Memory,
+        place: &Place,
+        value: Register,
+    ) -> Option<()> {
+        let (pointer, address) = self.locate(place);
+        *memory.store_quickly::<N>(pointer, address)? =
+            *self.get(value).to_le_bytes().first_chunk()?;
+        Some(())
+    }
+}
+
+#[inline(always)]
+fn count(counts: &mut [u8], counter: usize) {
+    counts[counter] = counts[counter].saturating_add(1);
+}
+
+/// The number that a register of some type holds.
+pub(crate) fn number(bits: u64, ty: IntTy) -> i128 {
+    if ty.signed { (bits as i64).into() } else { bits.into() }
+}
+
+/// The result of the operator of an expression. A conversion that is out of range gives the least value, as
+/// on x86.
+fn apply(exprs: &Exprs, expr: ExprId, registers: [u64; 2]) -> u64 {
+    let mut operands = [0; 2];
+    for (position, operand) in exprs.operands(expr).enumerate() {
+        operands[position] = number(registers[position], exprs.ty(operand));
+    }
+    cfa::eval::apply(exprs.get(expr), operands).unwrap_or(exprs.ty(expr).min()) as u64
+}
+
+impl Machine {
+    /// Executes instructions until only `depth` activations are left, and returns the last result.
+    pub(crate) fn run<const IS_TRACED: bool>(
+        &mut self,
+        library: &mut dyn Library,
+        depth: usize,
+    ) -> Result<u64, Stop> {
+        let code = Arc::clone(&self.code);
+        let mut arguments = Vec::new();
+        loop {
+            if self.state.work > self.next_poll {
+                self.poll()?;
+            }
+            let (pc, is_poll_due) = self.run_quickly::<IS_TRACED>(&code);
+            self.state.pc = Some(pc);
+            if is_poll_due {
+                continue;
+            }
+            self.state.work += CALL_WORK;
+            let first = self.frame().first_register;
+            let next = match code.instructions[pc.index()] {
+                Instruction::Call { function, arguments, .. } => {
+                    let callee = self.push_frame(&code, function, Some(pc))?;
+                    for (position, argument) in code.arguments(arguments).iter().enumerate() {
+                        self.registers[callee + 1 + position] =
+                            self.registers[first + argument.index()];
+                    }
+                    code.function(function).entry
+                }
+                Instruction::Return { value } => {
+                    let (value, frame) = (self.registers[first + value.index()], self.pop_frame());
+                    if self.state.frames.len() == depth {
+                        return Ok(value);
+                    }
+                    self.finish_call(&code, frame.call.expect("the frame is not the first"), value)
+                }
+                Instruction::CallLibrary { function, arguments: registers, .. } => {
+                    let registers = code.arguments(registers).iter();
+                    arguments.clear();
+                    arguments
+                        .extend(registers.map(|register| self.registers[first + register.index()]));
+                    self.memory.site = Some(pc);
+                    let result = library.call(self, function, &arguments);
+                    self.settle_work();
+                    match result {
+                        Ok(value) => self.finish_call(&code, pc, value),
+                        Err(Stop::Jump) => self.land(&code, depth)?,
+                        Err(stop) => return Err(self.explain(stop)),
+                    }
+                }
+                ref instruction => {
+                    self.memory.site = Some(pc);
+                    let result = self.execute_slowly(&code, instruction);
+                    self.settle_work();
+                    result.map_err(|stop| self.explain(stop))?;
+                    Pc::new(pc.index() + 1)
+                }
+            };
+            self.state.pc = Some(next);
+        }
+    }
+
+    /// Lets a call of the innermost activation return a value. Returns the next instruction.
+    #[inline(always)]
+    fn finish_call(&mut self, code: &Code, call: Pc, value: u64) -> Pc {
+        let (result, value, counter): (Register, u64, Counter) =
+            match code.instructions[call.index()] {
+                Instruction::Call { result, counter, .. } => (result, value, counter),
+                Instruction::CallLibrary { result, width, counter, .. } => {
+                    (result, width.wrap(value), counter)
+                }
+                _ => unreachable!("only calls return"),
+            };
+        let first = self.frame().first_register;
+        self.registers[first + result.index()] = value;
+        count(&mut self.state.counts, counter.index());
+        Pc::new(call.index() + 1)
+    }
+
+    /// Completes the long jump, unless it also leaves the activations of this loop.
+    fn land(&mut self, code: &Code, depth_of_caller: usize) -> Result<Pc, Stop> {
+        let is_here = |jump: &mut Jump| jump.depth > depth_of_caller;
+        let Jump { depth, call, value } = self.jump.take_if(is_here).ok_or(Stop::Jump)?;
+        while self.state.frames.len() > depth {
+            self.pop_frame();
+        }
+        Ok(self.finish_call(code, call, value))
+    }
+
+    /// The inner loop. Returns the first instruction that it has not executed, and whether that is only because
+    /// a poll is due.
+    #[inline(always)]
+    fn run_quickly<const IS_TRACED: bool>(&mut self, code: &Code) -> (Pc, bool) {
+        let (first, mut pc) = (self.frame().first_register, self.pc().index());
+        let Self { memory, registers, state, next_poll, tracer, .. } = self;
+        let mut registers = Registers::at(registers, first);
+        let (instructions, counts, globals) =
+            (&code.instructions[..], &mut state.counts[..], &mut state.globals[..]);
+        let (mut work, next_poll) = (state.work, *next_poll);
+
+        // Each loop of the program has a jump, where the work is compared with its limit.
+        macro_rules! jump {
+            ($target:expr) => {{
+                pc = $target.index();
+                if work > next_poll {
+                    state.work = work;
+                    return (Pc::new(pc), true);
+                }
+                continue;
+            }};
+        }
+        macro_rules! branch {
+            ($condition:expr, $target:expr, $counter:expr) => {{
+                if $condition {
+                    count(counts, $counter.index() + 1);
+                    jump!($target);
+                }
+                count(counts, $counter.index());
+            }};
+        }
+        macro_rules! load {
+            ($result:expr, $place:expr, $is_signed:expr, $signed:ty, $unsigned:ty) => {{
+                let Some(bytes) = registers.load(memory, $place) else { break };
+                let value = <$unsigned>::from_le_bytes(bytes);
+                registers.set(
+                    $result,
+                    if $is_signed { value as $signed as u64 } else { u64::from(value) },
+                );
+            }};
+        }
+        macro_rules! leave_unless {
+            ($condition:expr) => {
+                if !$condition {
+                    break;
+                }
+            };
+        }
+
+        loop {
+            let instruction = &instructions[pc];
+            work += 1;
+            if IS_TRACED && let Some(tracer) = tracer {
+                let (pc, depth) = (Pc::new(pc), state.frames.len());
+                tracer.borrow_mut().step(&Step {
+                    code,
+                    pc,
+                    instruction,
+                    depth,
+                    memory,
+                    registers: registers.0,
+                });
+            }
+            match *instruction {
+                Instruction::Add(ref operands) => {
+                    registers.apply_wrapping(operands, u64::wrapping_add)
+                }
+                Instruction::Subtract(ref operands) => {
+                    registers.apply_wrapping(operands, u64::wrapping_sub)
+                }
+                Instruction::Multiply(ref operands) => {
+                    registers.apply_wrapping(operands, u64::wrapping_mul)
+                }
+                Instruction::Divide(ref operands) => {
+                    registers.apply_wrapping(operands, |left, right| {
+                        match (right, operands.width.is_signed()) {
+                            (0, _) => 0,
+                            (_, true) => (left as i64).wrapping_div(right as i64) as u64,
+                            (_, false) => left / right,
+                        }
+                    })
+                }
+                Instruction::Remainder(ref operands) => registers.apply(operands, |left, right| {
+                    match (right, operands.width.is_signed()) {
+                        (0, _) => 0,
+                        (_, true) => (left as i64).wrapping_rem(right as i64) as u64,
+                        (_, false) => left % right,
+                    }
+                }),
+                Instruction::And(ref operands) => {
+                    registers.apply(operands, |left, right| left & right)
+                }
+                Instruction::Or(ref operands) => {
+                    registers.apply(operands, |left, right| left | right)
+                }
+                Instruction::Xor(ref operands) => {
+                    registers.apply(operands, |left, right| left ^ right)
+                }
+                Instruction::ShiftLeft(ref operands) => {
+                    registers.apply_wrapping(operands, |left, right| {
+                        left << operands.width.shift_count(right)
+                    });
+                }
+                Instruction::ShiftRight(ref operands) => {
+                    registers.apply(operands, |left, right| {
+                        let count = operands.width.shift_count(right);
+                        if operands.width.is_signed() {
+                            (left as i64 >> count) as u64
+                        } else {
+                            left >> count
+                        }
+                    })
+                }
+                Instruction::Offset { result, ref place } => {
+                    registers.set(result, registers.locate(place).1)
+                }
+                Instruction::Compare { result, left, right, relation } => {
+                    registers.set(
+                        result,
+                        relation.holds(registers.get(left), registers.get(right)).into(),
+                    );
+                }
+                Instruction::IsIn { result, value, interval } => {
+                    registers.set(result, interval.contains(registers.get(value)).into());
+                }
+                Instruction::Select { result, condition, yes, no } => {
+                    registers.set(
+                        result,
+                        registers.get(if registers.get(condition) != 0 { yes } else { no }),
+                    );
+                }
+                Instruction::Apply { result, left, right, expr } => {
+                    let operands = [registers.get(left), registers.get(right)];
+                    registers.set(result, apply(&code.executable.module.exprs, expr, operands));
+                    work += APPLY_WORK;
+                }
+                Instruction::LoadGlobal { result, global } => {
+                    registers.set(result, globals[global.index()])
+                }
+                Instruction::StoreGlobal { global, value } => {
+                    globals[global.index()] = registers.get(value)
+                }
+                Instruction::Load8 { result, ref place, is_signed } => {
+                    load!(result, place, is_signed, i8, u8)
+                }
+                Instruction::Load16 { result, ref place, is_signed } => {
+                    load!(result, place, is_signed, i16, u16)
+                }
+                Instruction::Load32 { result, ref place, is_signed } => {
+                    load!(result, place, is_signed, i32, u32)
+                }
+                Instruction::Load64 { result, ref place } => {
+                    let Some(bytes) = registers.load(memory, place) else { break };
+                    registers.set(result, u64::from_le_bytes(bytes));
+                }
+                Instruction::Store8 { ref place, value } => {
+                    leave_unless!(registers.store::<1>(memory, place, value).is_some());
+                }
+                Instruction::Store16 { ref place, value } => {
+                    leave_unless!(registers.store::<2>(memory, place, value).is_some());
+                }
+                Instruction::Store32 { ref place, value } => {
+                    leave_unless!(registers.store::<4>(memory, place, value).is_some());
+                }
+                Instruction::Store64 { ref place, value } => {
+                    leave_unless!(registers.store::<8>(memory, place, value).is_some());
+                }
+                Instruction::Local { slot, .. } => leave_unless!(registers.get(slot) != 0),
+                Instruction::EndLocal { slot, is_declared } => {
+                    leave_unless!(is_declared && registers.get(slot) == 0)
+                }
+                Instruction::Require { value, interval } => {
+                    leave_unless!(interval.contains(registers.get(value)))
+                }
+                Instruction::RequireSum { left, right, is_difference } => {
+                    let (left, right) = (registers.get(left) as i64, registers.get(right) as i64);
+                    let result = if is_difference {
+                        left.checked_sub(right)
+                    } else {
+                        left.checked_add(right)
+                    };
+                    leave_unless!(result.is_some());
+                }
+                Instruction::RequireSameObject { left, right } => {
+                    leave_unless!(
+                        memory.may_have_same_object(registers.get(left), registers.get(right))
+                    );
+                }
+                Instruction::RequireRealDistance { left, right } => {
+                    leave_unless!(
+                        !memory.are_different_locals(registers.get(left), registers.get(right))
+                    );
+                }
+                Instruction::RequireInBounds { pointer } => {
+                    leave_unless!(memory.is_near(registers.get(pointer), 0));
+                }
+                Instruction::Jump { target } => jump!(target),
+                Instruction::Branch { left, right, relation, target, counter } => {
+                    branch!(
+                        relation.holds(registers.get(left), registers.get(right)),
+                        target,
+                        counter
+                    );
+                }
+                Instruction::BranchIfIn { value, interval, target, counter } => {
+                    branch!(interval.contains(registers.get(value)), target, counter);
+                }
+                Instruction::Switch { value, switch } => {
+                    let arm = code.switches[switch as usize].arm(registers.get(value));
+                    count(counts, arm.counter.index());
+                    jump!(arm.target);
+                }
+                Instruction::Copy { .. }
+                | Instruction::Fill { .. }
+                | Instruction::Allocate { .. }
+                | Instruction::RequireAccess { .. }
+                | Instruction::Call { .. }
+                | Instruction::CallLibrary { .. }
+                | Instruction::Return { .. }
+                | Instruction::Unsupported => break,
+            }
+            pc += 1;
+        }
+        state.work = work;
+        (Pc::new(pc), false)
+    }
+
+    /// Executes an instruction that the inner loop has left, other than a call or a return.
+    #[inline(never)]
+    fn execute_slowly(&mut self, code: &Code, instruction: &Instruction) -> Result<(), Stop> {
+        let first = self.frame().first_register;
+        let registers = Registers::at(&mut self.registers, first);
+        let get = |register| registers.get(register);
+        match *instruction {
+            Instruction::Load8 { result, place, is_signed } => {
+                self.load(result, place, 1, is_signed)?
+            }
+            Instruction::Load16 { result, place, is_signed } => {
+                self.load(result, place, 2, is_signed)?
+            }
+            Instruction::Load32 { result, place, is_signed } => {
+                self.load(result, place, 4, is_signed)?
+            }
+            Instruction::Load64 { result, place } => self.load(result, place, 8, false)?,
+            Instruction::Store8 { place, value } => self.store(place, value, 1)?,
+            Instruction::Store16 { place, value } => self.store(place, value, 2)?,
+            Instruction::Store32 { place, value } => self.store(place, value, 4)?,
+            Instruction::Store64 { place, value } => self.store(place, value, 8)?,
+            Instruction::Copy { to, from, size } => {
+                self.memory.copy(get(to), get(from), get(size))?
+            }
+            Instruction::Fill { to, byte, size } => {
+                self.memory.fill(get(to), get(byte) as u8, get(size))?
+            }
+            Instruction::RequireAccess { pointer, size, is_write } => {
+                if get(size) > 0 {
+                    self.memory.check(get(pointer), get(pointer), get(size), is_write)?;
+                }
+            }
+            Instruction::Local { slot, object } => {
+                let cfa::Object { size, align, .. } =
+                    code.executable.module.objects[object.index()];
+                self.registers[first + slot.index()] =
+                    self.create_local(slot, size, align, Kind::Stack(Some(object)))?;
+            }
+            Instruction::Allocate { slot, size, align } => {
+                let size = get(size);
+                self.registers[first + slot.index()] =
+                    self.create_local(slot, size, align.into(), Kind::Stack(None))?;
+            }
+            Instruction::EndLocal { slot, is_declared } => {
+                self.end_locals(slot);
+                if is_declared {
+                    self.registers[first + slot.index()] = 0;
+                }
+            }
+            Instruction::Unsupported => {
+                return Err(Stop::Unsupported(code.unsupported[&self.pc()].clone()));
+            }
+            Instruction::RequireRealDistance { .. } => {
+                return Err(Stop::unsupported("the distance of two objects on the stack"));
+            }
+            _ => self.fail_guard(code)?,
+        }
+        Ok(())
+    }
+
+    fn load(
+        &mut self,
+        result: Register,
+        place: Place,
+        size: usize,
+        is_signed: bool,
+    ) -> Result<(), Stop> {
+        let first = self.frame().first_register;
+        let mut registers = Registers::at(&mut self.registers, first);
+        let ((pointer, address), mut bytes) = (registers.locate(&place), [0; 8]);
+        bytes[..size].copy_from_slice(self.memory.range(pointer, address, size as u64)?);
+        let ty = IntTy { bits: 8 * size as u32, signed: is_signed };
+        registers.set(result, ty.wrap(u64::from_le_bytes(bytes).into()) as u64);
+        Ok(())
+    }
+
+    fn store(&mut self, place: Place, value: Register, size: usize) -> Result<(), Stop> {
+        let first = self.frame().first_register;
+        let registers = Registers::at(&mut self.registers, first);
+        let ((pointer, address), bytes) =
+            (registers.locate(&place), registers.get(value).to_le_bytes());
+        self.memory.range_mut(pointer, address, size as u64)?.copy_from_slice(&bytes[..size]);
+        Ok(())
+    }
+}

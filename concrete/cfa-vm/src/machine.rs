@@ -1,0 +1,483 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The state of an execution: its stack, its variables and its memory.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use cfa::{Fault, FuncId, Role, Span};
+use cfa_passes::Storage;
+
+use crate::code::{Code, LibraryFunction};
+use crate::failure::{Failure, FailureKind, Resource, Stop};
+use crate::instruction::{Instruction, Pc, Register, Width};
+use crate::memory::{Address, Contents, Kind, Memory, MemoryCheckpoint};
+use crate::tracer::{Event, Tracer};
+
+/// The most active calls, and the most registers of all of them.
+const MAX_DEPTH: usize = 20_000;
+const MAX_REGISTERS: usize = 1 << 21;
+/// The most calls by the library that are active at once. Each uses the stack of the host.
+const MAX_NESTING: usize = 200;
+/// A larger local would overflow the usual stack of 8 MiB.
+const MAX_LOCAL_SIZE: u64 = 8 << 20;
+/// The most calls that a failure lists.
+const MAX_CALLERS: usize = 16;
+/// The work between two polls, in instructions.
+const POLL_INTERVAL: u64 = 1 << 22;
+/// Copying so many bytes counts as much as an instruction.
+const BYTES_PER_INSTRUCTION: u64 = 24;
+
+/// The functions that a program calls but does not define.
+pub trait Library {
+    /// Executes a call. An argument is extended to 64 bits as its type says; a floating-point number is
+    /// passed as the bits of a `double`, and returned as the bits of its own type.
+    ///
+    /// # Errors
+    /// If the call does not return.
+    fn call(
+        &mut self,
+        machine: &mut Machine,
+        function: LibraryFunction,
+        arguments: &[u64],
+    ) -> Result<u64, Stop>;
+}
+
+/// An activation of a function.
+#[derive(Clone, Copy)]
+pub(crate) struct Frame {
+    pub(crate) function: FuncId,
+    /// Its registers among those of all activations.
+    pub(crate) first_register: usize,
+    pub(crate) end_of_registers: usize,
+    /// The call that has started it; `None` for the first one.
+    pub(crate) call: Option<Pc>,
+    /// The position of its first object among the locals.
+    pub(crate) first_local: usize,
+    /// The number of activations before it in this execution.
+    serial: u64,
+}
+
+/// A live object on the stack.
+#[derive(Clone, Copy)]
+pub(crate) struct Local {
+    address: Address,
+    slot: Register,
+}
+
+/// What a checkpoint copies.
+#[derive(Clone, Default)]
+pub(crate) struct State {
+    /// The values of the global variables that are no objects.
+    pub(crate) globals: Vec<u64>,
+    pub(crate) frames: Vec<Frame>,
+    pub(crate) locals: Vec<Local>,
+    /// The current instruction; only up to date outside the loop of the interpreter.
+    pub(crate) pc: Option<Pc>,
+    pub(crate) counts: Vec<u8>,
+    pub(crate) work: u64,
+    activations: u64,
+    failures: Vec<Failure>,
+    /// The instructions of those failures.
+    failed_at: Vec<Pc>,
+}
+
+/// A state to which a machine can go back.
+pub struct Checkpoint {
+    state: State,
+    registers: Vec<u64>,
+    memory: MemoryCheckpoint,
+}
+
+/// A long jump on its way.
+#[derive(Clone, Copy)]
+pub(crate) struct Jump {
+    /// The number of activations that stay.
+    pub(crate) depth: usize,
+    /// The call of `setjmp`.
+    pub(crate) call: Pc,
+    pub(crate) value: u64,
+}
+
+/// Executes the functions of a program.
+pub struct Machine {
+    pub(crate) code: Arc<Code>,
+    /// The objects.
+    pub memory: Memory,
+    pub(crate) registers: Vec<u64>,
+    pub(crate) state: State,
+    work_limit: u64,
+    /// The work after which the interpreter looks at that limit and at `should_stop`.
+    pub(crate) next_poll: u64,
+    should_stop: Box<dyn Fn() -> bool>,
+    pub(crate) tracer: Option<Rc<RefCell<dyn Tracer>>>,
+    pub(crate) jump: Option<Jump>,
+    /// The number of active calls of [`Machine::call`].
+    nesting: usize,
+}
+
+impl Machine {
+    /// A machine whose objects with static storage duration are not initialised yet.
+    pub fn new(code: Arc<Code>) -> Self {
+        let state = State {
+            globals: vec![0; code.globals.len()],
+            counts: vec![0; code.counters.next_multiple_of(8)],
+            ..State::default()
+        };
+        Self {
+            memory: Memory::new(&code),
+            code,
+            // The system provides these zeros only when they are touched.
+            registers: vec![0; MAX_REGISTERS + Register::LIMIT],
+            state,
+            work_limit: u64::MAX,
+            next_poll: 0,
+            should_stop: Box::new(|| false),
+            tracer: None,
+            jump: None,
+            nesting: 0,
+        }
+    }
+
+    /// Runs the static initialisers.
+    ///
+    /// # Errors
+    /// If one of them cannot be executed.
+    pub fn initialise(&mut self, library: &mut dyn Library) -> Result<(), Stop> {
+        self.call(library, self.code.executable.module.main, &[])?;
+        self.memory.seal(&self.code);
+        Ok(())
+    }
+
+    /// The program.
+    pub fn code(&self) -> &Arc<Code> {
+        &self.code
+    }
+
+    /// Calls a function with a body, and returns its result. Missing arguments are 0.
+    ///
+    /// # Errors
+    /// If it does not return. The stack then stays as it is.
+    pub fn call(
+        &mut self,
+        library: &mut dyn Library,
+        function: FuncId,
+        arguments: &[u64],
+    ) -> Result<u64, Stop> {
+        // The accesses of a callback are not those of the call that was given the members.
+        self.memory.members.clear();
+        if self.nesting == MAX_NESTING {
+            return Err(Stop::Exhausted(Resource::Stack));
+        }
+        let (code, caller, depth) =
+            (Arc::clone(&self.code), self.state.pc, self.state.frames.len());
+        let first = self.push_frame(&code, function, caller)?;
+        let module = &code.executable.module;
+        for (position, param) in module.funcs[function.index()].params.iter().enumerate() {
+            let value = arguments.get(position).copied().unwrap_or(0);
+            self.registers[first + 1 + position] =
+                Width::of(module.vars[param.index()].ty).wrap(value);
+        }
+        self.state.pc = Some(code.function(function).entry);
+        let result = self.run_nested(library, depth)?;
+        (self.state.pc, self.memory.site) = (caller, caller);
+        Ok(result)
+    }
+
+    /// Goes on with the outermost call after [`Stop::Paused`].
+    ///
+    /// # Errors
+    /// Those of [`Self::call`].
+    pub fn resume(&mut self, library: &mut dyn Library) -> Result<u64, Stop> {
+        let result = self.run_nested(library, 0)?;
+        self.state.pc = None;
+        Ok(result)
+    }
+
+    fn run_nested(&mut self, library: &mut dyn Library, depth: usize) -> Result<u64, Stop> {
+        self.nesting += 1;
+        let result = match self.tracer {
+            Some(_) => self.run::<true>(library, depth),
+            None => self.run::<false>(library, depth),
+        };
+        self.nesting -= 1;
+        result
+    }
+
+    /// Whether the library may pause the current call: no call of the library encloses it.
+    pub fn may_pause(&self) -> bool {
+        self.nesting == 1
+    }
+
+    /// The string literals of the program, with their terminators.
+    pub fn literals(&self) -> impl Iterator<Item = &[u8]> {
+        let objects = self.code.executable.module.objects.iter().zip(&self.code.addresses);
+        let literals = objects.filter(|(object, _)| object.role == Role::StringLiteral);
+        literals.map(|(_, &address)| self.memory.stored(address))
+    }
+
+    /// The function with a body to which a pointer points.
+    pub fn function_at(&self, pointer: Address) -> Option<FuncId> {
+        let (address, _, Kind::Static(object)) = self.memory.extent(pointer)? else { return None };
+        let function = *self.code.executable.functions.get(&object)?;
+        (address == pointer && self.code.functions[function.index()].is_some()).then_some(function)
+    }
+
+    /// The name of the function to which a pointer points.
+    pub fn function_name(&self, pointer: Address) -> Option<&str> {
+        let (_, _, Kind::Static(object)) = self.memory.extent(pointer)? else { return None };
+        let executable = &self.code.executable;
+        Some(&executable.module.funcs[executable.functions.get(&object)?.index()].name)
+    }
+
+    /// Starts an activation, and returns the position of its first register.
+    #[inline(always)]
+    pub(crate) fn push_frame(
+        &mut self,
+        code: &Code,
+        function: FuncId,
+        call: Option<Pc>,
+    ) -> Result<usize, Stop> {
+        let (compiled, state) = (code.function(function), &mut self.state);
+        let first_register = state.frames.last().map_or(0, |frame| frame.end_of_registers);
+        if state.frames.len() == MAX_DEPTH || first_register > MAX_REGISTERS {
+            return Err(Stop::Exhausted(Resource::Stack));
+        }
+        state.activations += 1;
+        state.frames.push(Frame {
+            function,
+            first_register,
+            end_of_registers: first_register + compiled.frame_size,
+            call,
+            first_local: state.locals.len(),
+            serial: state.activations,
+        });
+        self.registers[first_register] = 0;
+        for slot in &compiled.slots {
+            self.registers[first_register + slot.index()] = 0;
+        }
+        let count = &mut state.counts[compiled.counter.index()];
+        *count = count.saturating_add(1);
+        Ok(first_register)
+    }
+
+    /// Ends the innermost activation.
+    #[inline(always)]
+    pub(crate) fn pop_frame(&mut self) -> Frame {
+        let frame = self.state.frames.pop().expect("a function is active");
+        if self.state.locals.len() > frame.first_local {
+            self.memory.site = self.state.pc;
+            for local in self.state.locals.drain(frame.first_local..) {
+                self.memory.release(local.address);
+            }
+        }
+        frame
+    }
+
+    pub(crate) fn frame(&self) -> &Frame {
+        self.state.frames.last().expect("a function is active")
+    }
+
+    /// Creates an object of the innermost activation.
+    pub(crate) fn create_local(
+        &mut self,
+        slot: Register,
+        size: u64,
+        align: u64,
+        kind: Kind,
+    ) -> Result<Address, Stop> {
+        if size > MAX_LOCAL_SIZE {
+            return Err(Stop::Exhausted(Resource::Stack));
+        }
+        let address = self.memory.allocate(size, align, kind, Contents::Uninitialised)?;
+        self.state.locals.push(Local { address, slot });
+        Ok(address)
+    }
+
+    /// Ends the objects that the innermost activation has created for a slot.
+    pub(crate) fn end_locals(&mut self, slot: Register) {
+        let first = self.frame().first_local;
+        for local in self.state.locals.extract_if(first.., |local| local.slot == slot) {
+            self.memory.release(local.address);
+        }
+    }
+
+    /// What `setjmp` stores for the current call of the library.
+    pub fn jump_target(&self) -> [u64; 3] {
+        [self.state.frames.len() as u64, self.frame().serial, self.pc().index() as u64]
+    }
+
+    /// Starts a long jump to a [target](Self::jump_target), where the call returns `value`. The library
+    /// must return the result. `None` if the activation has ended, or if the target is none.
+    pub fn jump(&mut self, [depth, serial, call]: [u64; 3], value: u64) -> Option<Stop> {
+        let frame = self.state.frames.get((depth as usize).checked_sub(1)?)?;
+        let instruction = self.code.instructions.get(call as usize)?;
+        if frame.serial != serial || !matches!(instruction, Instruction::CallLibrary { .. }) {
+            return None;
+        }
+        self.jump = Some(Jump { depth: depth as usize, call: Pc::new(call as usize), value });
+        Some(Stop::Jump)
+    }
+
+    /// The current instruction: within the library, its call.
+    pub fn pc(&self) -> Pc {
+        self.state.pc.expect("a function is active")
+    }
+
+    /// The current instruction and the calls that lead to it, from the inside out.
+    pub fn call_stack(&self) -> impl Iterator<Item = Pc> {
+        self.state
+            .pc
+            .into_iter()
+            .chain(self.state.frames.iter().rev().filter_map(|frame| frame.call))
+    }
+
+    /// The source of the instruction at which the machine is, or has stopped.
+    pub fn span(&self) -> Option<Span> {
+        self.state.pc.map(|pc| self.code.span(pc))
+    }
+
+    /// The value of a scalar variable of the library, which has `size` bytes.
+    pub fn read_variable(&mut self, storage: Storage, size: u64) -> Result<u64, Stop> {
+        match storage {
+            Storage::Variable(var) => Ok(self.state.globals[self.code.globals[&var].index()]),
+            Storage::Object(object) => {
+                let address = self.code.addresses[object.index()];
+                let mut bytes = [0; 8];
+                bytes[..size as usize].copy_from_slice(self.memory.read(address, size)?);
+                Ok(u64::from_le_bytes(bytes))
+            }
+        }
+    }
+
+    /// Gives such a variable a value.
+    pub fn write_variable(&mut self, storage: Storage, size: u64, value: u64) -> Result<(), Stop> {
+        let module = &self.code.executable.module;
+        match storage {
+            Storage::Variable(var) => {
+                let width = Width::of(module.vars[var.index()].ty);
+                self.state.globals[self.code.globals[&var].index()] = width.wrap(value);
+                Ok(())
+            }
+            Storage::Object(object) => self
+                .memory
+                .write(self.code.addresses[object.index()], &value.to_le_bytes()[..size as usize]),
+        }
+    }
+
+    /// The checks that have failed, in their order. Each instruction has at most one that is survived.
+    pub fn failures(&self) -> &[Failure] {
+        &self.state.failures
+    }
+
+    /// Records that the current instruction fails a check, and that the execution ends.
+    pub fn fail(&mut self, kind: FailureKind, detail: impl Into<String>) -> Stop {
+        self.record(kind, false, detail.into(), Vec::new());
+        Stop::Failed
+    }
+
+    /// Records that it fails a check, but goes on.
+    pub fn survive(&mut self, fault: Fault, detail: impl FnOnce(&Self) -> String) {
+        if !self.state.failed_at.contains(&self.pc()) {
+            self.record(FailureKind::Fault(fault), true, detail(self), Vec::new());
+        }
+    }
+
+    pub(crate) fn record(
+        &mut self,
+        kind: FailureKind,
+        is_survived: bool,
+        detail: String,
+        related: Vec<(Span, &'static str)>,
+    ) {
+        let callers =
+            self.call_stack().skip(1).take(MAX_CALLERS).map(|call| self.code.span(call)).collect();
+        let span = self.code.span(self.pc());
+        self.state.failures.push(Failure { kind, span, is_survived, detail, related, callers });
+        self.state.failed_at.push(self.pc());
+    }
+
+    /// How often each block has been entered, by its counter; at most 255. Zeros make the length a multiple
+    /// of 8.
+    pub fn counts(&self) -> &[u8] {
+        &self.state.counts
+    }
+
+    /// The work so far, in instructions.
+    pub fn work(&self) -> u64 {
+        self.state.work + self.memory.moved_bytes / BYTES_PER_INSTRUCTION
+    }
+
+    /// Counts work of the library, in instructions.
+    pub fn charge(&mut self, instructions: u64) {
+        self.state.work += instructions;
+    }
+
+    /// Adds the work of memory to that of the instructions.
+    pub(crate) fn settle_work(&mut self) {
+        self.state.work = self.work();
+        self.memory.moved_bytes = 0;
+    }
+
+    /// Lets executions stop soon after their [work](Self::work) exceeds a limit.
+    pub fn limit_work(&mut self, instructions: u64) {
+        self.work_limit = instructions;
+        self.next_poll = instructions.min(self.work() + POLL_INTERVAL);
+    }
+
+    /// Lets long executions ask `should_stop` now and then. If it agrees, their work is exhausted.
+    pub fn stop_when(&mut self, should_stop: impl Fn() -> bool + 'static) {
+        self.should_stop = Box::new(should_stop);
+    }
+
+    /// Decides whether the execution goes on.
+    #[cold]
+    pub(crate) fn poll(&mut self) -> Result<(), Stop> {
+        if self.state.work > self.work_limit || (self.should_stop)() {
+            return Err(Stop::Exhausted(Resource::Work));
+        }
+        self.limit_work(self.work_limit);
+        Ok(())
+    }
+
+    /// Sets or removes the observer.
+    pub fn set_tracer(&mut self, tracer: Option<Rc<RefCell<dyn Tracer>>>) {
+        self.tracer = tracer;
+    }
+
+    /// Whether there is an observer.
+    pub fn is_traced(&self) -> bool {
+        self.tracer.is_some()
+    }
+
+    /// Tells the observer, if there is one, what the library does.
+    pub fn notify(&self, event: Event<'_>) {
+        if let Some(tracer) = &self.tracer {
+            tracer.borrow_mut().event(event);
+        }
+    }
+
+    /// Saves the state, which must be that before a call or after a pause.
+    pub fn checkpoint(&mut self) -> Checkpoint {
+        let memory = self.memory.checkpoint();
+        self.settle_work();
+        let used = self.state.frames.last().map_or(0, |frame| frame.end_of_registers);
+        Checkpoint { state: self.state.clone(), registers: self.registers[..used].to_vec(), memory }
+    }
+
+    /// Goes back to a checkpoint, which makes all later ones invalid.
+    pub fn roll_back(&mut self, checkpoint: &Checkpoint) {
+        self.memory.roll_back(checkpoint.memory);
+        self.memory.moved_bytes = 0;
+        self.registers[..checkpoint.registers.len()].copy_from_slice(&checkpoint.registers);
+        let (state, saved) = (&mut self.state, &checkpoint.state);
+        state.globals.clone_from(&saved.globals);
+        state.frames.clone_from(&saved.frames);
+        state.locals.clone_from(&saved.locals);
+        state.counts.clone_from(&saved.counts);
+        state.failures.clone_from(&saved.failures);
+        state.failed_at.clone_from(&saved.failed_at);
+        (state.pc, state.work, state.activations) = (saved.pc, saved.work, saved.activations);
+        self.jump = None;
+    }
+}

@@ -1,0 +1,665 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The objects of an execution.
+//!
+//! The address space is divided into *windows* of 128 MiB, and each object has one of its own. So the high
+//! bits of a pointer name its object, however the program copies or computes it, and no shadow memory
+//! is needed. An access checks one entry of a table. As under AddressSanitizer, the window of a dead
+//! object waits in a quarantine before it is used again.
+//!
+//! An object lies at a pseudo-random offset in its window. A pointer that strays into another window
+//! therefore misses the object there, unless that is very large. All addresses have 47 bits, as on x86-64.
+//!
+//! An object has storage only for the prefix that has been accessed, so a large buffer costs what the
+//! program uses of it. An undo log takes memory back to a checkpoint.
+
+use std::collections::VecDeque;
+use std::ops::Range;
+
+use cfa::{Fault, Module, ObjectId, Scope};
+use cfa_passes::{Executable, Storage};
+
+use crate::code::Code;
+use crate::failure::{Resource, Stop};
+use crate::instruction::Pc;
+
+/// The value of a pointer.
+pub type Address = u64;
+
+const WINDOW_BITS: u32 = 27;
+const WINDOW: u64 = 1 << WINDOW_BITS;
+const MAX_WINDOWS: usize = 1 << 20;
+/// The most bytes of one object that have storage, and of all objects.
+const MAX_STORED_BYTES: u64 = 64 << 20;
+const MAX_TOTAL_BYTES: usize = 512 << 20;
+/// How many dead objects of the stack and of the heap keep their windows.
+const STACK_QUARANTINE: usize = 512;
+const HEAP_QUARANTINE: usize = 1 << 17;
+/// A dead object keeps a buffer up to this size for the next object in its window.
+const MAX_KEPT_BUFFER: usize = 1024;
+/// The bytes of storage with which an object starts, unless it is smaller.
+const INITIAL_BYTES: u64 = 256;
+
+/// The uninitialised bytes of locals, as with gcc's `-ftrivial-auto-var-init=pattern`.
+pub(crate) const STACK_PATTERN: u8 = 0xfe;
+/// AddressSanitizer fills so many bytes of a new block with this pattern. The others are 0 here.
+const HEAP_PATTERN: u8 = 0xbe;
+const HEAP_PATTERN_BYTES: u64 = 4096;
+
+/// Where an object comes from.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub enum Kind {
+    /// The window has no object.
+    #[default]
+    None,
+    /// It has static storage duration.
+    Static(ObjectId),
+    /// It is a variable that no file defines, so its contents are unknown.
+    Undefined(ObjectId),
+    /// It is a local; the module may declare it.
+    Stack(Option<ObjectId>),
+    /// It comes from `malloc` or a relative.
+    Heap,
+    /// It belongs to the library. The noun phrase says what it is, such as "a stream".
+    Library(&'static str),
+    /// The window continues the large object in the window with this number.
+    Continuation(u32),
+}
+
+/// What a new object holds.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Contents {
+    /// Zeros.
+    Zeroed,
+    /// A pattern.
+    Uninitialised,
+}
+
+#[derive(Clone, Default)]
+pub(crate) struct Object {
+    /// The prefix that has storage; empty if the object is dead.
+    bytes: Vec<u8>,
+    pub(crate) address: Address,
+    /// Whether it may be written, and the undo log has no need of it.
+    is_ready_for_writes: bool,
+    is_constant: bool,
+    pub(crate) is_live: bool,
+    /// The value of the bytes without storage.
+    padding: u8,
+    pub(crate) size: u64,
+    pub(crate) kind: Kind,
+    /// The instructions that have started and ended its lifetime.
+    pub(crate) created_at: Option<Pc>,
+    pub(crate) ended_at: Option<Pc>,
+}
+
+/// An access or a deallocation that fails a check.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct InvalidAccess {
+    pub(crate) fault: Fault,
+    pub(crate) address: Address,
+    /// The number of bytes; 0 for a deallocation.
+    pub(crate) size: u64,
+    /// The window of the object that the pointer is derived from, if that is known.
+    pub(crate) window: Option<usize>,
+}
+
+/// A state to which memory can go back.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct MemoryCheckpoint {
+    windows: usize,
+    log_length: usize,
+    stored_bytes: usize,
+}
+
+/// All objects.
+pub struct Memory {
+    /// By window. Those from `windows` on are unused, and only keep their buffers.
+    objects: Vec<Object>,
+    windows: usize,
+    dead_locals: VecDeque<u32>,
+    dead_blocks: VecDeque<u32>,
+    /// The earlier states of the objects that have changed since a checkpoint.
+    undo_log: Vec<(usize, Object)>,
+    /// The number of windows at the latest checkpoint.
+    old_windows: usize,
+    stored_bytes: usize,
+    /// The instruction on whose behalf objects are created and ended.
+    pub(crate) site: Option<Pc>,
+    /// The bytes that have been filled or copied in bulk since this was last reset.
+    pub(crate) moved_bytes: u64,
+    /// The member arrays that the current call of the library has been given.
+    pub(crate) members: Vec<Range<Address>>,
+    /// Its first access that has left one of them, but not the object.
+    pub(crate) overrun: Option<Overrun>,
+}
+
+/// An access that starts in a member array, and ends behind it.
+#[derive(Clone, Copy)]
+pub(crate) struct Overrun {
+    pub(crate) fault: Fault,
+    /// The bytes that are left in the member from the argument on, and those that would be needed.
+    pub(crate) room: u64,
+    pub(crate) needed: u64,
+}
+
+#[inline(always)]
+fn window_of(address: Address) -> usize {
+    (address >> WINDOW_BITS) as usize
+}
+
+/// Where the object in a window starts: between 16 and 48 MiB into it.
+fn start_in(window: usize, align: u64) -> Address {
+    let scattered = (window as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 39;
+    let offset = (WINDOW / 8 + scattered) & !(align.clamp(64, WINDOW / 8).next_power_of_two() - 1);
+    ((window as u64) << WINDOW_BITS) + offset
+}
+
+/// The first window for declared objects. Their addresses thus do not fit into 32 bits.
+const FIRST_WINDOW: usize = 64;
+
+/// The number of windows for an object of so many bytes.
+fn windows_for(size: u64) -> usize {
+    (size.min(Memory::MAX_OBJECT_SIZE) + WINDOW / 2).div_ceil(WINDOW) as usize
+}
+
+/// The address of each declared object. Those of locals are not used.
+pub(crate) fn place_declared(module: &Module) -> Vec<Address> {
+    let (mut addresses, mut window) = (Vec::new(), FIRST_WINDOW);
+    for object in &module.objects {
+        addresses.push(start_in(window, object.align));
+        window += windows_for(object.size);
+    }
+    addresses
+}
+
+impl Memory {
+    /// The size in bytes of the largest object. Only the start of so large an object can be accessed.
+    pub const MAX_OBJECT_SIZE: u64 = 16 << 30;
+
+    /// The objects with static storage duration. They are all writable until they are [sealed](Self::seal).
+    pub(crate) fn new(code: &Code) -> Self {
+        let Executable { module, symbols, .. } = &*code.executable;
+        let mut objects = vec![Object::default(); FIRST_WINDOW];
+        for (index, declared) in module.objects.iter().enumerate() {
+            let (id, storage) = (ObjectId::new(index), Storage::Object(ObjectId::new(index)));
+            let is_undefined = symbols.undefined.contains(&storage)
+                && !symbols.library_variables.values().any(|&own| own == storage);
+            objects.push(Object {
+                bytes: declared.table.as_ref().map_or(Vec::new(), |table| table.bytes.clone()),
+                address: code.addresses[index],
+                is_ready_for_writes: true,
+                is_live: true,
+                size: declared.size,
+                kind: match declared.scope {
+                    Scope::Local(_) => Kind::None,
+                    Scope::Global if is_undefined => Kind::Undefined(id),
+                    Scope::Global => Kind::Static(id),
+                },
+                ..Object::default()
+            });
+            let kind = Kind::Continuation(objects.len() as u32 - 1);
+            objects.resize(
+                objects.len() + windows_for(declared.size) - 1,
+                Object { kind, ..Object::default() },
+            );
+        }
+        Self {
+            windows: objects.len(),
+            stored_bytes: objects.iter().map(|object| object.bytes.len()).sum(),
+            objects,
+            dead_locals: VecDeque::new(),
+            dead_blocks: VecDeque::new(),
+            undo_log: Vec::new(),
+            old_windows: 0,
+            site: None,
+            moved_bytes: 0,
+            members: Vec::new(),
+            overrun: None,
+        }
+    }
+
+    /// Makes the constants among the declared objects read-only.
+    pub(crate) fn seal(&mut self, code: &Code) {
+        for (object, &address) in code.executable.module.objects.iter().zip(&code.addresses) {
+            if object.constant {
+                self.protect(address);
+            }
+        }
+    }
+
+    /// Makes the object that starts at an address read-only.
+    pub fn protect(&mut self, address: Address) {
+        let object = self.object_mut(window_of(address));
+        (object.is_constant, object.is_ready_for_writes) = (true, false);
+    }
+
+    /// Reads from the object of `pointer`, if that needs no more than a check of bounds.
+    #[inline(always)]
+    pub(crate) fn load_quickly<const N: usize>(
+        &self,
+        pointer: Address,
+        address: Address,
+    ) -> Option<[u8; N]> {
+        let object = self.objects.get(window_of(pointer))?;
+        let offset = address.wrapping_sub(object.address) as usize;
+        object.bytes.get(offset..)?.first_chunk().copied()
+    }
+
+    /// The same for a write.
+    #[inline(always)]
+    pub(crate) fn store_quickly<const N: usize>(
+        &mut self,
+        pointer: Address,
+        address: Address,
+    ) -> Option<&mut [u8; N]> {
+        let object =
+            self.objects.get_mut(window_of(pointer)).filter(|it| it.is_ready_for_writes)?;
+        let offset = address.wrapping_sub(object.address) as usize;
+        object.bytes.get_mut(offset..)?.first_chunk_mut()
+    }
+
+    pub(crate) fn object(&self, window: usize) -> &Object {
+        &self.objects[window]
+    }
+
+    /// The window of the object that a pointer is derived from.
+    pub(crate) fn window_of_object(&self, pointer: Address) -> Option<usize> {
+        let window = window_of(pointer);
+        match self.objects[..self.windows].get(window)?.kind {
+            Kind::None => None,
+            Kind::Continuation(first) => Some(first as usize),
+            _ => Some(window),
+        }
+    }
+
+    /// The address, the size in bytes and the kind of the live object that a pointer is derived from.
+    pub fn extent(&self, pointer: Address) -> Option<(Address, u64, Kind)> {
+        let object = &self.objects[self.window_of_object(pointer)?];
+        object.is_live.then_some((object.address, object.size, object.kind))
+    }
+
+    /// Whether a pointer is at most `margin` bytes outside its object. One without an object passes.
+    #[inline(always)]
+    pub(crate) fn is_near(&self, pointer: Address, margin: u64) -> bool {
+        let Some(object) = self.objects.get(window_of(pointer)) else { return true };
+        pointer.wrapping_sub(object.address).wrapping_add(margin) <= object.size + 2 * margin
+            || !matches!(object.kind, Kind::Static(_) | Kind::Stack(_) | Kind::Heap)
+    }
+
+    /// Whether two pointers are not known to have different objects.
+    #[inline(always)]
+    pub(crate) fn may_have_same_object(&self, left: Address, right: Address) -> bool {
+        window_of(left) == window_of(right) || !self.are_unrelated(left, right)
+    }
+
+    #[cold]
+    fn are_unrelated(&self, left: Address, right: Address) -> bool {
+        // A pointer that is outside the object of its window may have strayed there from the other object.
+        // The linker may place a symbol that no file defines within another object.
+        let has_strayed = |pointer: Address| match self.window_of_object(pointer) {
+            Some(window) => {
+                let object = &self.objects[window];
+                pointer.wrapping_sub(object.address) > object.size
+                    || matches!(object.kind, Kind::Undefined(_))
+            }
+            None => pointer != 0,
+        };
+        self.window_of_object(left) != self.window_of_object(right)
+            && !has_strayed(left)
+            && !has_strayed(right)
+    }
+
+    /// Whether two addresses lie in different objects on the stack. They are much further apart than real ones.
+    pub(crate) fn are_different_locals(&self, left: Address, right: Address) -> bool {
+        let is_local = |address| {
+            self.objects.get(window_of(address)).is_some_and(|it| matches!(it.kind, Kind::Stack(_)))
+        };
+        window_of(left) != window_of(right) && is_local(left) && is_local(right)
+    }
+
+    /// Checks an access through a pointer. Returns the window and the offset.
+    pub(crate) fn check(
+        &self,
+        pointer: Address,
+        address: Address,
+        size: u64,
+        is_write: bool,
+    ) -> Result<(usize, u64), Stop> {
+        let invalid = |fault, window| Stop::Access(InvalidAccess { fault, address, size, window });
+        let outside = if is_write { Fault::OutOfBoundsWrite } else { Fault::OutOfBoundsRead };
+        let Some(window) = self.window_of_object(pointer) else {
+            let is_null = (pointer as i64).unsigned_abs() < WINDOW / 8;
+            return Err(invalid(
+                if is_null { Fault::NullDereference } else { Fault::InvalidPointer },
+                None,
+            ));
+        };
+        let object = &self.objects[window];
+        let offset = address.wrapping_sub(object.address);
+        let fault = match object.kind {
+            Kind::Undefined(_) => return Err(Stop::unsupported("a variable that no file defines")),
+            _ if !self.is_near(pointer, WINDOW / 16) => return Err(invalid(outside, None)),
+            Kind::Stack(_) if !object.is_live => Fault::UseAfterScope,
+            _ if !object.is_live => Fault::UseAfterFree,
+            _ if offset > object.size || size > object.size - offset => outside,
+            _ if is_write && object.is_constant => Fault::WriteToConstant,
+            _ => return Ok((window, offset)),
+        };
+        Err(invalid(fault, Some(window)))
+    }
+
+    /// An object that is about to change.
+    fn object_mut(&mut self, window: usize) -> &mut Object {
+        let object = &mut self.objects[window];
+        if window < self.old_windows && !object.is_ready_for_writes {
+            self.moved_bytes += object.bytes.len() as u64;
+            self.undo_log.push((window, object.clone()));
+            object.is_ready_for_writes = !object.is_constant;
+        }
+        object
+    }
+
+    /// Gives storage to the first `length` bytes of an object.
+    fn store_prefix(&mut self, window: usize, length: u64) -> Result<(), Stop> {
+        let object = &mut self.objects[window];
+        let old_length = object.bytes.len();
+        if length <= old_length as u64 {
+            return Ok(());
+        }
+        if length > MAX_STORED_BYTES || self.stored_bytes > MAX_TOTAL_BYTES {
+            return Err(Stop::Exhausted(Resource::Memory));
+        }
+        let wanted = length.max(2 * old_length as u64).max(INITIAL_BYTES);
+        // The contents stay the same, so the undo log has no need of the object.
+        object.bytes.resize(wanted.min(object.size).min(MAX_STORED_BYTES) as usize, object.padding);
+        self.stored_bytes += object.bytes.len() - old_length;
+        self.moved_bytes += (object.bytes.len() - old_length) as u64;
+        Ok(())
+    }
+
+    /// The bytes of a range in the object of `pointer`.
+    pub(crate) fn range(
+        &mut self,
+        pointer: Address,
+        address: Address,
+        size: u64,
+    ) -> Result<&[u8], Stop> {
+        let (window, offset) = self.check(pointer, address, size, false)?;
+        self.store_prefix(window, offset + size)?;
+        Ok(&self.objects[window].bytes[offset as usize..][..size as usize])
+    }
+
+    /// The same for writing.
+    pub(crate) fn range_mut(
+        &mut self,
+        pointer: Address,
+        address: Address,
+        size: u64,
+    ) -> Result<&mut [u8], Stop> {
+        let (window, offset) = self.check(pointer, address, size, true)?;
+        self.object_mut(window);
+        self.store_prefix(window, offset + size)?;
+        Ok(&mut self.objects[window].bytes[offset as usize..][..size as usize])
+    }
+
+    /// Takes the member arrays that the arguments of the current call of the library point into. The library
+    /// must then call [`Machine::check_members`](crate::Machine::check_members).
+    pub fn watch_members(&mut self, members: &mut Vec<Range<Address>>) {
+        self.members.append(members);
+    }
+
+    /// Records an access that leaves the watched member in which it starts. A string is read up to its terminator
+    /// wherever that is, so only a read from the argument itself counts.
+    #[inline]
+    fn note_overrun(&mut self, address: Address, size: u64, fault: Fault) {
+        let starts_in = |member: &&Range<Address>| {
+            member.start == address || fault == Fault::OutOfBoundsWrite && member.contains(&address)
+        };
+        let end = address.saturating_add(size);
+        if let Some(member) = self.members.iter().filter(starts_in).max_by_key(|member| member.end)
+            && end > member.end
+        {
+            let (room, needed) = (member.end - member.start, end - member.start);
+            self.overrun.get_or_insert(Overrun { fault, room, needed });
+        }
+    }
+
+    /// The bytes at an address. An empty range is valid anywhere.
+    ///
+    /// # Errors
+    /// If the access is invalid, or memory is exhausted. So it is with all accesses below.
+    pub fn read(&mut self, address: Address, size: u64) -> Result<&[u8], Stop> {
+        if size == 0 {
+            return Ok(&[]);
+        }
+        self.moved_bytes += size.min(MAX_STORED_BYTES);
+        self.note_overrun(address, size, Fault::OutOfBoundsRead);
+        self.range(address, address, size)
+    }
+
+    /// The bytes at an address, for writing.
+    pub fn bytes_mut(&mut self, address: Address, size: u64) -> Result<&mut [u8], Stop> {
+        if size == 0 {
+            return Ok(&mut []);
+        }
+        self.moved_bytes += size.min(MAX_STORED_BYTES);
+        self.note_overrun(address, size, Fault::OutOfBoundsWrite);
+        self.range_mut(address, address, size)
+    }
+
+    /// Stores bytes.
+    pub fn write(&mut self, address: Address, bytes: &[u8]) -> Result<(), Stop> {
+        self.bytes_mut(address, bytes.len() as u64)?.copy_from_slice(bytes);
+        Ok(())
+    }
+
+    /// The bytes from an address on, as far as they are valid and have storage.
+    pub fn stored(&self, address: Address) -> &[u8] {
+        let Some(object) = self.objects.get(window_of(address)) else { return &[] };
+        object.bytes.get(address.wrapping_sub(object.address) as usize..).unwrap_or_default()
+    }
+
+    /// The bytes from an address up to the first that `is_end` accepts, but at most `limit`. The access
+    /// includes that byte, and the result does not.
+    pub fn scan(
+        &mut self,
+        address: Address,
+        limit: u64,
+        is_end: impl Fn(u8) -> bool,
+    ) -> Result<&[u8], Stop> {
+        if limit == 0 {
+            return Ok(&[]);
+        }
+        let (window, start) = self.check(address, address, 1, false)?;
+        let mut length = 0;
+        while length < limit {
+            self.check(address, address, length + 1, false)?;
+            self.store_prefix(window, start + length + 1)?;
+            let stored = &self.objects[window].bytes[(start + length) as usize..];
+            let part = &stored[..stored.len().min((limit - length) as usize)];
+            if let Some(position) = part.iter().position(|&byte| is_end(byte)) {
+                length += position as u64;
+                break;
+            }
+            length += part.len() as u64;
+        }
+        // A scan is slower than a copy.
+        self.moved_bytes += 8 * length;
+        Ok(&self.objects[window].bytes[start as usize..][..length as usize])
+    }
+
+    /// Copies bytes, as `memmove` does.
+    pub fn copy(&mut self, to: Address, from: Address, size: u64) -> Result<(), Stop> {
+        if size == 0 {
+            return Ok(());
+        }
+        let (source, from_offset) = self.check(from, from, size, false)?;
+        let (target, to_offset) = self.check(to, to, size, true)?;
+        self.note_overrun(to, size, Fault::OutOfBoundsWrite);
+        self.note_overrun(from, size, Fault::OutOfBoundsRead);
+        self.object_mut(target);
+        self.store_prefix(source, from_offset + size)?;
+        self.store_prefix(target, to_offset + size)?;
+        self.moved_bytes += size;
+        let (to, from, size) = (to_offset as usize, from_offset as usize, size as usize);
+        match self.objects.get_disjoint_mut([target, source]) {
+            Ok([target, source]) => {
+                target.bytes[to..][..size].copy_from_slice(&source.bytes[from..][..size])
+            }
+            Err(_) => self.objects[target].bytes.copy_within(from..from + size, to),
+        }
+        Ok(())
+    }
+
+    /// Stores a byte `size` times.
+    pub fn fill(&mut self, to: Address, byte: u8, size: u64) -> Result<(), Stop> {
+        if size == 0 {
+            return Ok(());
+        }
+        let (window, offset) = self.check(to, to, size, true)?;
+        self.note_overrun(to, size, Fault::OutOfBoundsWrite);
+        let object = self.object_mut(window);
+        let stored = object.bytes.len() as u64;
+        if offset <= stored && offset + size == object.size {
+            object.padding = byte;
+        }
+        let end = if object.padding == byte { stored.min(offset + size) } else { offset + size };
+        self.bytes_mut(to, end.saturating_sub(offset))?.fill(byte);
+        Ok(())
+    }
+
+    /// Creates an object of at most [`Self::MAX_OBJECT_SIZE`] bytes.
+    ///
+    /// # Errors
+    /// If memory is exhausted.
+    pub fn allocate(
+        &mut self,
+        size: u64,
+        align: u64,
+        kind: Kind,
+        contents: Contents,
+    ) -> Result<Address, Stop> {
+        if size > Self::MAX_OBJECT_SIZE || self.stored_bytes > MAX_TOTAL_BYTES {
+            return Err(Stop::Exhausted(Resource::Memory));
+        }
+        let is_local = matches!(kind, Kind::Stack(_));
+        let window = self.free_window(size, is_local)?;
+        let (pattern, padding, stored) = match contents {
+            Contents::Zeroed => (0, 0, INITIAL_BYTES),
+            Contents::Uninitialised if is_local => (STACK_PATTERN, STACK_PATTERN, INITIAL_BYTES),
+            Contents::Uninitialised => (HEAP_PATTERN, 0, HEAP_PATTERN_BYTES),
+        };
+        let object = &mut self.objects[window];
+        let mut bytes = std::mem::take(&mut object.bytes);
+        bytes.resize(size.min(stored) as usize, pattern);
+        self.stored_bytes += bytes.len();
+        self.moved_bytes += bytes.len() as u64;
+        *object = Object {
+            bytes,
+            address: start_in(window, align),
+            is_ready_for_writes: true,
+            is_constant: false,
+            is_live: true,
+            padding,
+            size,
+            kind,
+            created_at: self.site,
+            ended_at: None,
+        };
+        Ok(object.address)
+    }
+
+    /// The first of the windows for a new object.
+    fn free_window(&mut self, size: u64, is_local: bool) -> Result<usize, Stop> {
+        let (quarantine, length) = match is_local {
+            true => (&mut self.dead_locals, STACK_QUARANTINE),
+            false => (&mut self.dead_blocks, HEAP_QUARANTINE),
+        };
+        let count = windows_for(size);
+        if count == 1 && quarantine.len() > length {
+            return Ok(quarantine.pop_front().expect("it is not empty") as usize);
+        }
+        let first = self.windows;
+        if first + count > MAX_WINDOWS {
+            return Err(Stop::Exhausted(Resource::Memory));
+        }
+        self.windows += count;
+        if self.objects.len() < self.windows {
+            self.objects.resize(self.windows, Object::default());
+        }
+        for object in &mut self.objects[first + 1..self.windows] {
+            object.kind = Kind::Continuation(first as u32);
+        }
+        Ok(first)
+    }
+
+    /// Checks that a pointer is the start of a live object of some kind. Returns its size in bytes.
+    ///
+    /// # Errors
+    /// If releasing the object would be an invalid or a double free.
+    pub fn check_release(&self, pointer: Address, kind: Kind) -> Result<u64, Stop> {
+        let window = self.window_of_object(pointer);
+        let fault = match window.map(|window| &self.objects[window]) {
+            Some(object) if object.kind == kind && !object.is_live => Fault::DoubleFree,
+            Some(object) if object.kind == kind && object.address == pointer => {
+                return Ok(object.size);
+            }
+            _ => Fault::InvalidFree,
+        };
+        Err(Stop::Access(InvalidAccess { fault, address: pointer, size: 0, window }))
+    }
+
+    /// Ends the lifetime of the live object that starts at an address.
+    pub fn release(&mut self, address: Address) {
+        let (window, site) = (window_of(address), self.site);
+        let object = self.object_mut(window);
+        let (length, is_local) = (object.bytes.len(), matches!(object.kind, Kind::Stack(_)));
+        (object.is_live, object.ended_at) = (false, site);
+        object.drop_storage();
+        self.stored_bytes = self.stored_bytes.saturating_sub(length);
+        if window >= self.old_windows {
+            let quarantine = if is_local { &mut self.dead_locals } else { &mut self.dead_blocks };
+            quarantine.push_back(window as u32);
+        }
+    }
+
+    /// Starts to record changes.
+    pub(crate) fn checkpoint(&mut self) -> MemoryCheckpoint {
+        for object in &mut self.objects[..self.windows] {
+            object.is_ready_for_writes = false;
+        }
+        self.dead_locals.clear();
+        self.dead_blocks.clear();
+        self.old_windows = self.windows;
+        self.moved_bytes += 16 * self.windows as u64;
+        MemoryCheckpoint {
+            windows: self.windows,
+            log_length: self.undo_log.len(),
+            stored_bytes: self.stored_bytes,
+        }
+    }
+
+    /// Goes back to a checkpoint, which makes all later ones invalid.
+    pub(crate) fn roll_back(&mut self, checkpoint: MemoryCheckpoint) {
+        for (window, object) in self.undo_log.drain(checkpoint.log_length..).rev() {
+            self.objects[window] = object;
+        }
+        for object in &mut self.objects[checkpoint.windows..self.windows] {
+            object.drop_storage();
+            object.kind = Kind::None;
+        }
+        self.dead_locals.clear();
+        self.dead_blocks.clear();
+        (self.windows, self.old_windows) = (checkpoint.windows, checkpoint.windows);
+        self.stored_bytes = checkpoint.stored_bytes;
+    }
+}
+
+impl Object {
+    fn drop_storage(&mut self) {
+        if self.bytes.capacity() > MAX_KEPT_BUFFER {
+            self.bytes = Vec::new();
+        }
+        self.bytes.clear();
+    }
+}

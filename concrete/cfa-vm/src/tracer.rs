@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+//! An observer of single instructions, for the analyses that follow the input through an execution.
+
+use crate::code::Code;
+use crate::instruction::{Instruction, Pc, Place, Register};
+use crate::memory::{Address, Memory};
+
+cfa::entity!(/** A sequence of bytes that a test case gives to the program; the library numbers them. */ InputId, "in");
+
+/// Watches an execution.
+pub trait Tracer {
+    /// An instruction is about to be executed.
+    fn step(&mut self, step: &Step<'_>);
+
+    /// The library has done something within the call of the last step.
+    fn event(&mut self, event: Event<'_>);
+}
+
+/// The state before an instruction.
+pub struct Step<'a> {
+    /// The program.
+    pub code: &'a Code,
+    /// The position of the instruction.
+    pub pc: Pc,
+    /// The instruction.
+    pub instruction: &'a Instruction,
+    /// The number of active calls.
+    pub depth: usize,
+    /// The objects.
+    pub memory: &'a Memory,
+    pub(crate) registers: &'a [u64],
+}
+
+impl Step<'_> {
+    /// The value of a register.
+    pub fn value(&self, register: Register) -> u64 {
+        self.registers[register.index()]
+    }
+
+    /// The pointer that a place is derived from.
+    pub fn pointer(&self, place: Place) -> Address {
+        self.value(place.base).wrapping_add(place.displacement)
+    }
+
+    /// The address of a place.
+    pub fn address(&self, place: Place) -> Address {
+        self.pointer(place)
+            .wrapping_add(self.value(place.index).wrapping_mul(i64::from(place.scale) as u64))
+    }
+}
+
+/// What the library does with data.
+#[derive(Clone, Copy)]
+pub enum Event<'a> {
+    /// It compares two sequences of bytes, or looks for the second in the first.
+    Compared([&'a [u8]; 2]),
+    /// It has stored bytes of an input in memory.
+    Read {
+        /// The input.
+        input: InputId,
+        /// The position of the first byte in it.
+        offset: usize,
+        /// The bytes.
+        bytes: &'a [u8],
+        /// Where they are.
+        to: Address,
+    },
+    /// Its result is the byte at `offset` in an input.
+    ReturnsByte {
+        /// The input.
+        input: InputId,
+        /// The position of the byte.
+        offset: usize,
+        /// The byte.
+        byte: u8,
+    },
+    /// The program has asked for the bytes of an input up to `end`, which it may not have.
+    Requested {
+        /// The input.
+        input: InputId,
+        /// The position after the last byte.
+        end: u64,
+    },
+    /// It has copied bytes.
+    Copied {
+        /// The destination.
+        to: Address,
+        /// The source.
+        from: Address,
+        /// Their number.
+        size: u64,
+    },
+    /// It has allocated an object whose size in bytes is the product of some of its arguments.
+    Allocated {
+        /// The object.
+        address: Address,
+        /// Its size.
+        size: u64,
+        /// The positions of the factors.
+        factors: &'a [usize],
+    },
+    /// It is about to access as many bytes as one of its arguments says.
+    Accesses {
+        /// The position of the pointer.
+        pointer: usize,
+        /// The position of the number of bytes.
+        size: usize,
+    },
+}

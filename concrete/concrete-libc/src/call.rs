@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What a function of the library gets: its arguments, and checked access to the program's memory.
+
+use cfa::Fault;
+use cfa_vm::{Address, Contents, FailureKind, Kind, Machine, Stop};
+
+use crate::library::Libc;
+
+/// A value of `errno`.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Errno(pub(crate) i32);
+
+/// Why a function has no ordinary result.
+pub(crate) enum Error {
+    /// It sets `errno`, and returns its result for errors.
+    Errno(Errno),
+    /// It does not return.
+    Stop(Stop),
+}
+
+impl From<Errno> for Error {
+    fn from(errno: Errno) -> Self {
+        Self::Errno(errno)
+    }
+}
+
+impl From<Stop> for Error {
+    fn from(stop: Stop) -> Self {
+        Self::Stop(stop)
+    }
+}
+
+/// The result of a function.
+pub(crate) type Outcome<T = u64> = Result<T, Error>;
+
+/// Fails with a value of `errno`.
+pub(crate) fn error<T>(errno: i32) -> Outcome<T> {
+    Err(Errno(errno).into())
+}
+
+/// Ends the run at something that the world does not have, which a noun phrase names.
+pub(crate) fn unsupported<T>(what: &str) -> Outcome<T> {
+    Err(Stop::unsupported(what).into())
+}
+
+/// -1 as a result.
+pub(crate) const MINUS_ONE: u64 = u64::MAX;
+
+/// A call of the library.
+pub(crate) struct Call<'a> {
+    pub(crate) machine: &'a mut Machine,
+    pub(crate) libc: &'a mut Libc,
+    pub(crate) arguments: &'a [u64],
+}
+
+impl Call<'_> {
+    /// A pointer or a number of 64 bits. A missing argument is 0.
+    pub(crate) fn argument(&self, position: usize) -> u64 {
+        self.arguments.get(position).copied().unwrap_or(0)
+    }
+
+    /// The first arguments.
+    pub(crate) fn arguments<const N: usize>(&self) -> [u64; N] {
+        std::array::from_fn(|position| self.argument(position))
+    }
+
+    pub(crate) fn int(&self, position: usize) -> i32 {
+        self.argument(position) as i32
+    }
+
+    pub(crate) fn double(&self, position: usize) -> f64 {
+        f64::from_bits(self.argument(position))
+    }
+
+    /// A copy of the string that an argument points to, without its terminator.
+    pub(crate) fn string_argument(&mut self, position: usize) -> Result<Vec<u8>, Stop> {
+        Ok(self.string(self.argument(position))?.to_vec())
+    }
+
+    /// The string at an address, without its terminator.
+    pub(crate) fn string(&mut self, address: Address) -> Result<&[u8], Stop> {
+        self.bounded_string(address, u64::MAX)
+    }
+
+    /// The same, of at most `limit` bytes.
+    pub(crate) fn bounded_string(&mut self, address: Address, limit: u64) -> Result<&[u8], Stop> {
+        self.machine.memory.scan(address, limit, |byte| byte == 0)
+    }
+
+    /// Stores a string and its terminator.
+    pub(crate) fn write_string(&mut self, address: Address, text: &[u8]) -> Result<(), Stop> {
+        let bytes = self.machine.memory.bytes_mut(address, text.len() as u64 + 1)?;
+        bytes[..text.len()].copy_from_slice(text);
+        bytes[text.len()] = 0;
+        Ok(())
+    }
+
+    /// Loads an unsigned number of `size` bytes.
+    pub(crate) fn load(&mut self, address: Address, size: usize) -> Result<u64, Stop> {
+        let mut bytes = [0; 8];
+        bytes[..size].copy_from_slice(self.machine.memory.read(address, size as u64)?);
+        Ok(u64::from_le_bytes(bytes))
+    }
+
+    /// Stores the low `size` bytes of a number.
+    pub(crate) fn store(&mut self, address: Address, size: usize, value: u64) -> Result<(), Stop> {
+        self.machine.memory.write(address, &value.to_le_bytes()[..size])
+    }
+
+    /// The same unless the address is null.
+    pub(crate) fn store_if_wanted(
+        &mut self,
+        address: Address,
+        size: usize,
+        value: u64,
+    ) -> Result<(), Stop> {
+        if address == 0 { Ok(()) } else { self.store(address, size, value) }
+    }
+
+    /// Stores consecutive numbers of 64 bits.
+    pub(crate) fn store_words(&mut self, address: Address, words: &[u64]) -> Result<(), Stop> {
+        self.machine
+            .memory
+            .write(address, &Vec::from_iter(words.iter().flat_map(|word| word.to_le_bytes())))
+    }
+
+    pub(crate) fn errno(&mut self) -> Result<Errno, Stop> {
+        Ok(Errno(self.load(self.libc.errno, 4)? as i32))
+    }
+
+    pub(crate) fn set_errno(&mut self, Errno(value): Errno) -> Result<(), Stop> {
+        self.store(self.libc.errno, 4, value as u64)
+    }
+
+    /// Creates a zeroed object of the library. `what` describes it to the user.
+    pub(crate) fn create(&mut self, what: &'static str, size: u64) -> Result<Address, Stop> {
+        self.machine.memory.allocate(size, 16, Kind::Library(what), Contents::Zeroed)
+    }
+
+    /// The same for a string.
+    pub(crate) fn create_string(
+        &mut self,
+        what: &'static str,
+        text: &[u8],
+    ) -> Result<Address, Stop> {
+        let address = self.create(what, text.len() as u64 + 1)?;
+        self.machine.memory.write(address, text)?;
+        Ok(address)
+    }
+
+    /// The same for a string that the program must not change.
+    pub(crate) fn constant_string(&mut self, text: &[u8]) -> Result<Address, Stop> {
+        let address = self.create_string("a string of the library", text)?;
+        self.machine.memory.protect(address);
+        Ok(address)
+    }
+
+    /// The one object of the library that `what` describes. It is created at its first use.
+    pub(crate) fn static_object(&mut self, what: &'static str, size: u64) -> Result<Address, Stop> {
+        if let Some(&(_, address)) = self.libc.statics.iter().find(|(own, _)| *own == what) {
+            return Ok(address);
+        }
+        let address = self.create(what, size)?;
+        self.libc.statics.push((what, address));
+        Ok(address)
+    }
+
+    /// The value of a variable of the library with `size` bytes, if the program declares it.
+    pub(crate) fn variable(&mut self, name: &str, size: u64) -> Result<Option<u64>, Stop> {
+        let storage = self.machine.code().executable().symbols.library_variables.get(name).copied();
+        storage.map(|storage| self.machine.read_variable(storage, size)).transpose()
+    }
+
+    /// Gives such a variable a value, if the program declares it.
+    pub(crate) fn set_variable(&mut self, name: &str, size: u64, value: u64) -> Result<(), Stop> {
+        let storage = self.machine.code().executable().symbols.library_variables.get(name).copied();
+        storage.map_or(Ok(()), |storage| self.machine.write_variable(storage, size, value))
+    }
+
+    /// Calls the function that a pointer points to.
+    pub(crate) fn call_back(&mut self, pointer: Address, arguments: &[u64]) -> Outcome {
+        if let Some(function) = self.machine.function_at(pointer) {
+            return Ok(self.machine.call(self.libc, function, arguments)?);
+        }
+        match self.machine.function_name(pointer).and_then(crate::library::definition) {
+            Some(definition) => {
+                definition.call(&mut Call { machine: self.machine, libc: self.libc, arguments })
+            }
+            None if pointer == 0 => {
+                self.violate(Fault::NullDereference, "the pointer to the function is null")
+            }
+            None => unsupported("a call by the library of a function without a body"),
+        }
+    }
+
+    /// Ends the run at a fault of this call.
+    pub(crate) fn violate<T>(&mut self, fault: Fault, detail: &str) -> Outcome<T> {
+        Err(self.machine.fail(FailureKind::Fault(fault), detail).into())
+    }
+
+    /// Records a null pointer that C forbids although nothing is accessed through it.
+    pub(crate) fn forbid_null(&mut self, pointers: &[Address]) {
+        if pointers.contains(&0) {
+            let detail = "the pointer is null, which C forbids even if no byte is accessed";
+            self.machine.survive(Fault::NullDereference, |_| detail.into());
+        }
+    }
+}

@@ -1,0 +1,429 @@
+// SPDX-License-Identifier: Apache-2.0
+//! File descriptors, and the POSIX functions on them.
+
+use std::rc::Rc;
+
+use cfa_vm::{Address, Contents, Event, InputId, Kind, Resource, Stop};
+use libc::{EACCES, EBADF, EEXIST, EINVAL, EIO, EISDIR, ELOOP, EMFILE, ENOSPC, ENOTDIR, ENOTTY};
+use test_case::EntryKind;
+
+use crate::call::{Call, Errno, MINUS_ONE, Outcome, error, unsupported};
+use crate::file_system::{Node, NodeId, NodeKind, Path};
+use crate::library::{Definition, Libc, function};
+
+/// The flags of `open` on x86-64.
+pub(crate) mod flags {
+    pub(crate) const READ_ONLY: i32 = 0;
+    pub(crate) const WRITE_ONLY: i32 = 1;
+    pub(crate) const READ_WRITE: i32 = 2;
+    pub(crate) const ACCESS_MODE: i32 = 3;
+    pub(crate) const CREATE: i32 = 0o100;
+    pub(crate) const EXCLUSIVE: i32 = 0o200;
+    pub(crate) const TRUNCATE: i32 = 0o1000;
+    pub(crate) const APPEND: i32 = 0o2000;
+    pub(crate) const NON_BLOCKING: i32 = 0o4000;
+    pub(crate) const CLOSE_ON_EXEC: i32 = 0o2_000_000;
+    pub(crate) const DIRECTORY: i32 = 0o200_000;
+    pub(crate) const NO_FOLLOW: i32 = 0o400_000;
+}
+
+/// Where a `struct termios` has the speed.
+const CONTROL_FLAGS: u64 = 8;
+const SPEED_BITS: u64 = 0o10_017;
+const MAX_DESCRIPTORS: usize = 1024;
+/// The largest file that a process may write, in bytes.
+const MAX_FILE_SIZE: usize = 64 << 20;
+pub(crate) const PAGE_SIZE: u64 = 4096;
+/// `AT_FDCWD`.
+pub(crate) const WORKING_DIRECTORY: i32 = -100;
+const MAPPING: Kind = Kind::Library("a mapping");
+
+pub(crate) const FUNCTIONS: &[Definition] = &[
+    function("open", |call| open(call, WORKING_DIRECTORY, 0)).may_fail(EMFILE),
+    function("openat", |call| open(call, call.int(0), 1)).may_fail(EMFILE),
+    function("creat", |call| {
+        let (name, mode) =
+            (call.string_argument(0)?, flags::WRITE_ONLY | flags::CREATE | flags::TRUNCATE);
+        Ok(call.libc.open(WORKING_DIRECTORY, &name, mode, call.argument(1) as u32)? as u64)
+    })
+    .may_fail(EMFILE),
+    function("close", |call| Ok(call.libc.descriptors.close(call.int(0)).map(|()| 0)?)),
+    function("read", |call| call.read(call.int(0), call.argument(1), call.argument(2)))
+        .may_fail(EIO),
+    function("write", |call| call.write_from(call.int(0), call.argument(1), call.argument(2)))
+        .may_fail(ENOSPC),
+    function("pread", |call| at_offset(call, Call::read)).may_fail(EIO),
+    function("pwrite", |call| at_offset(call, Call::write_from)).may_fail(ENOSPC),
+    function("writev", writev),
+    function("lseek", |call| {
+        Ok(call.libc.seek(call.int(0), call.argument(1) as i64, call.int(2))?)
+    }),
+    function("ftruncate", ftruncate),
+    function("dup", |call| duplicate(call, 0)),
+    function("dup2 dup3", |call| {
+        let (file, target) = (call.libc.descriptors.index_of(call.int(0))?, call.int(1));
+        call.libc.descriptors.bind(target, file)?;
+        Ok(target as u64)
+    }),
+    function("fcntl", fcntl),
+    function("isatty", not_a_terminal).null_on_error(),
+    function("ttyname", not_a_terminal).null_on_error(),
+    function(
+        "ioctl tcgetattr tcsetattr tcgetpgrp tcsetpgrp tcflush tcdrain tcflow",
+        not_a_terminal,
+    ),
+    function("cfgetispeed cfgetospeed", |call| {
+        Ok(call.load(call.argument(0) + CONTROL_FLAGS, 4)? & SPEED_BITS)
+    }),
+    function("sync", |_| Ok(0)),
+    function("fsync fdatasync flock lockf fchown posix_fadvise", |call| {
+        Ok(call.libc.descriptors.file(call.int(0)).map(|_| 0)?)
+    }),
+    function("mmap", mmap),
+    function("munmap", munmap),
+    function("posix_madvise", |_| Ok(0)),
+    function("madvise", |call| match call.int(2) {
+        libc::MADV_DONTNEED => unsupported("advice that discards memory"),
+        _ => Ok(0),
+    }),
+];
+
+/// What `open` creates, and `dup` shares.
+#[derive(Clone)]
+pub(crate) struct OpenFile {
+    pub(crate) node: NodeId,
+    pub(crate) position: usize,
+    pub(crate) flags: i32,
+    /// Where it is, if it is a directory.
+    pub(crate) directory: Option<Rc<Path>>,
+}
+
+/// The open files of a process.
+#[derive(Clone, Default)]
+pub(crate) struct Descriptors {
+    files: Vec<OpenFile>,
+    /// For each descriptor, the position of its file.
+    table: Vec<Option<usize>>,
+    /// The device behind standard output at the start.
+    pub(crate) standard_output: Option<NodeId>,
+}
+
+impl Descriptors {
+    fn index_of(&self, descriptor: i32) -> Result<usize, Errno> {
+        self.table.get(descriptor as usize).copied().flatten().ok_or(Errno(EBADF))
+    }
+
+    pub(crate) fn file(&mut self, descriptor: i32) -> Result<&mut OpenFile, Errno> {
+        let index = self.index_of(descriptor)?;
+        Ok(&mut self.files[index])
+    }
+
+    pub(crate) fn node_of(&self, descriptor: i32) -> Option<NodeId> {
+        Some(self.files[self.index_of(descriptor).ok()?].node)
+    }
+
+    /// Opens a node on the first free descriptor.
+    pub(crate) fn add(
+        &mut self,
+        node: NodeId,
+        flags: i32,
+        directory: Option<Path>,
+    ) -> Result<i32, Errno> {
+        self.files.push(OpenFile { node, position: 0, flags, directory: directory.map(Rc::new) });
+        self.bind_first_free(0, self.files.len() - 1)
+    }
+
+    fn bind_first_free(&mut self, least: i32, file: usize) -> Result<i32, Errno> {
+        let is_free = |&descriptor: &i32| self.index_of(descriptor).is_err();
+        let descriptor = (least..MAX_DESCRIPTORS as i32).find(is_free).ok_or(Errno(EMFILE))?;
+        self.bind(descriptor, file).map(|()| descriptor)
+    }
+
+    fn bind(&mut self, descriptor: i32, file: usize) -> Result<(), Errno> {
+        let descriptor = usize::try_from(descriptor)
+            .ok()
+            .filter(|&it| it < MAX_DESCRIPTORS)
+            .ok_or(Errno(EBADF))?;
+        self.table.resize(self.table.len().max(descriptor + 1), None);
+        self.table[descriptor] = Some(file);
+        Ok(())
+    }
+
+    pub(crate) fn close(&mut self, descriptor: i32) -> Result<(), Errno> {
+        self.index_of(descriptor)?;
+        self.table[descriptor as usize] = None;
+        Ok(())
+    }
+
+    /// Moves a file to another descriptor.
+    pub(crate) fn renumber(&mut self, old: i32, new: i32) -> Result<(), Errno> {
+        let file = self.index_of(old)?;
+        self.close(old)?;
+        self.bind(new, file)
+    }
+}
+
+/// The bytes of a file from its position on.
+pub(crate) struct Unread<'a> {
+    pub(crate) bytes: &'a [u8],
+    /// Which input they are a part of, and their position in it.
+    pub(crate) input: Option<(InputId, usize)>,
+}
+
+impl Libc {
+    /// Resolves a name from the directory of a descriptor on.
+    pub(crate) fn resolve_at(
+        &mut self,
+        directory: i32,
+        name: &[u8],
+        follows_link: bool,
+    ) -> Result<Path, Errno> {
+        let start = if directory == WORKING_DIRECTORY || name.starts_with(b"/") {
+            self.files.working_directory().to_vec()
+        } else {
+            self.descriptors.file(directory)?.directory.as_ref().ok_or(Errno(ENOTDIR))?.to_vec()
+        };
+        self.resolve(&start, name, follows_link)
+    }
+
+    /// `openat`.
+    pub(crate) fn open(
+        &mut self,
+        directory: i32,
+        name: &[u8],
+        mode: i32,
+        permissions: u32,
+    ) -> Result<i32, Errno> {
+        let has = |flag: i32| mode & flag != 0;
+        let path = self.resolve_at(directory, name, !has(flags::NO_FOLLOW))?;
+        let is_written = mode & flags::ACCESS_MODE != flags::READ_ONLY;
+        let id = match self.lookup(&path) {
+            Some(_) if has(flags::CREATE) && has(flags::EXCLUSIVE) => return Err(Errno(EEXIST)),
+            None if has(flags::CREATE) && name.ends_with(b"/") => return Err(Errno(EISDIR)),
+            None if has(flags::CREATE) => {
+                let id = self.create_node(path, Node::new(NodeKind::File, &[], permissions))?;
+                return self.descriptors.add(id, mode, None);
+            }
+            _ if has(flags::DIRECTORY) => self.existing(&path, EntryKind::Directory)?,
+            _ => self.existing(&path, EntryKind::File)?,
+        };
+        let node = self.files.node(id);
+        match node.kind {
+            NodeKind::Link => return Err(Errno(ELOOP)),
+            NodeKind::Directory if is_written => return Err(Errno(EISDIR)),
+            NodeKind::Directory => return self.descriptors.add(id, mode, Some(path)),
+            _ if has(flags::DIRECTORY) => return Err(Errno(ENOTDIR)),
+            _ if is_written && node.permissions & 0o200 == 0 => return Err(Errno(EACCES)),
+            NodeKind::File if is_written && has(flags::TRUNCATE) => self.clear(id),
+            NodeKind::File | NodeKind::Device => {}
+        }
+        self.descriptors.add(id, mode, None)
+    }
+
+    #[inline]
+    pub(crate) fn unread(&mut self, descriptor: i32) -> Result<Unread<'_>, Errno> {
+        let file = self.descriptors.file(descriptor)?;
+        if file.flags & flags::ACCESS_MODE == flags::WRITE_ONLY {
+            return Err(Errno(EBADF));
+        } else if file.directory.is_some() {
+            return Err(Errno(EISDIR));
+        }
+        let (node, position) = (file.node, file.position);
+        let (bytes, input) = self.contents(node);
+        Ok(Unread {
+            bytes: bytes.get(position..).unwrap_or_default(),
+            input: input.map(|input| (input, position)),
+        })
+    }
+
+    /// Writes bytes at the position of a descriptor.
+    pub(crate) fn write(&mut self, descriptor: i32, bytes: &[u8]) -> Outcome<()> {
+        let &mut OpenFile { node, mut position, flags: mode, .. } =
+            self.descriptors.file(descriptor)?;
+        if mode & flags::ACCESS_MODE == flags::READ_ONLY {
+            return error(EBADF);
+        } else if self.files.node(node).kind == NodeKind::Device {
+            let observations = &mut self.observations;
+            if observations.is_detailed
+                && self.descriptors.standard_output == Some(node)
+                && observations.output.len() < MAX_FILE_SIZE
+            {
+                observations.output.extend_from_slice(bytes);
+            }
+            return Ok(());
+        }
+        let contents = self.contents_mut(node);
+        if mode & flags::APPEND != 0 {
+            position = contents.len();
+        }
+        let end = position + bytes.len();
+        if end > MAX_FILE_SIZE {
+            return Err(Stop::Exhausted(Resource::Memory).into());
+        }
+        contents.resize(contents.len().max(end), 0);
+        contents[position..end].copy_from_slice(bytes);
+        self.descriptors.file(descriptor)?.position = end;
+        Ok(())
+    }
+
+    /// `lseek`.
+    pub(crate) fn seek(&mut self, descriptor: i32, offset: i64, origin: i32) -> Result<u64, Errno> {
+        let &mut OpenFile { node, position, .. } = self.descriptors.file(descriptor)?;
+        let start = match origin {
+            libc::SEEK_SET => 0,
+            libc::SEEK_CUR => position,
+            libc::SEEK_END => self.contents(node).0.len(),
+            _ => return Err(Errno(EINVAL)),
+        };
+        // File systems refuse an offset beyond their largest file, which is 16 TiB on ext4.
+        let target =
+            offset.checked_add(start as i64).filter(|target| (0..1 << 44).contains(target));
+        let target = target.ok_or(Errno(EINVAL))?;
+        self.descriptors.file(descriptor)?.position = target as usize;
+        Ok(target as u64)
+    }
+}
+
+impl Call<'_> {
+    /// Reads at most `size` bytes into memory, and returns their number.
+    pub(crate) fn read(&mut self, descriptor: i32, to: Address, size: u64) -> Outcome {
+        let unread = self.libc.unread(descriptor)?;
+        let bytes = &unread.bytes[..unread.bytes.len().min(size as usize)];
+        self.machine.memory.write(to, bytes)?;
+        if let Some((input, offset)) = unread.input {
+            self.machine.notify(Event::Read { input, offset, bytes, to });
+            self.machine
+                .notify(Event::Requested { input, end: size.saturating_add(offset as u64) });
+        }
+        let count = bytes.len();
+        self.libc.descriptors.file(descriptor)?.position += count;
+        Ok(count as u64)
+    }
+
+    pub(crate) fn write_from(&mut self, descriptor: i32, from: Address, size: u64) -> Outcome {
+        self.libc.write(descriptor, self.machine.memory.read(from, size)?)?;
+        Ok(size)
+    }
+}
+
+/// `open` or `openat`, whose name is the argument at a position.
+fn open(call: &mut Call<'_>, directory: i32, position: usize) -> Outcome {
+    let name = call.path_argument(position)?;
+    let (mode, permissions) = (call.int(position + 1), call.argument(position + 2) as u32);
+    Ok(call.libc.open(directory, &name, mode, permissions)? as u64)
+}
+
+/// Transfers bytes at the offset in the last argument, and keeps the position.
+fn at_offset<'a>(
+    call: &mut Call<'a>,
+    transfer: fn(&mut Call<'a>, i32, Address, u64) -> Outcome,
+) -> Outcome {
+    let ([_, buffer, size, offset], descriptor) = (call.arguments(), call.int(0));
+    let position = call.libc.descriptors.file(descriptor)?.position;
+    call.libc.seek(descriptor, offset as i64, libc::SEEK_SET)?;
+    let result = transfer(call, descriptor, buffer, size);
+    call.libc.descriptors.file(descriptor)?.position = position;
+    result
+}
+
+fn writev(call: &mut Call<'_>) -> Outcome {
+    let mut total = 0;
+    for position in 0..call.int(2).max(0) as u64 {
+        let vector = call.argument(1) + 16 * position;
+        let (from, size) = (call.load(vector, 8)?, call.load(vector + 8, 8)?);
+        total += call.write_from(call.int(0), from, size)?;
+    }
+    Ok(total)
+}
+
+fn ftruncate(call: &mut Call<'_>) -> Outcome {
+    let (length, file) = (call.argument(1) as i64, call.libc.descriptors.file(call.int(0))?);
+    let node = file.node;
+    if length < 0
+        || file.flags & flags::ACCESS_MODE == flags::READ_ONLY
+        || call.libc.files.node(node).kind != NodeKind::File
+    {
+        return error(EINVAL);
+    } else if length as usize > MAX_FILE_SIZE {
+        return Err(Stop::Exhausted(Resource::Memory).into());
+    }
+    call.machine.charge(length as u64 / 16);
+    call.libc.contents_mut(node).resize(length as usize, 0);
+    Ok(0)
+}
+
+fn duplicate(call: &mut Call<'_>, least: i32) -> Outcome {
+    let file = call.libc.descriptors.index_of(call.int(0))?;
+    Ok(call.libc.descriptors.bind_first_free(least, file)? as u64)
+}
+
+fn fcntl(call: &mut Call<'_>) -> Outcome {
+    const STATUS_FLAGS: i32 = flags::APPEND | flags::NON_BLOCKING;
+    let (command, value) = (call.int(1), call.int(2));
+    let file = call.libc.descriptors.file(call.int(0))?;
+    match command {
+        libc::F_DUPFD | libc::F_DUPFD_CLOEXEC => duplicate(call, value),
+        libc::F_GETFL => Ok((file.flags & (flags::ACCESS_MODE | STATUS_FLAGS)) as u64),
+        libc::F_SETFL => {
+            file.flags = file.flags & !STATUS_FLAGS | value & STATUS_FLAGS;
+            Ok(0)
+        }
+        libc::F_GETFD => Ok((file.flags & flags::CLOSE_ON_EXEC != 0).into()),
+        libc::F_SETFD => {
+            file.flags = file.flags & !flags::CLOSE_ON_EXEC | ((value & 1) * flags::CLOSE_ON_EXEC);
+            Ok(0)
+        }
+        libc::F_SETLK | libc::F_SETLKW => Ok(0),
+        _ => unsupported("this command of 'fcntl'"),
+    }
+}
+
+fn not_a_terminal(call: &mut Call<'_>) -> Outcome {
+    call.libc.descriptors.file(call.int(0))?;
+    error(ENOTTY)
+}
+
+fn mmap(call: &mut Call<'_>) -> Outcome {
+    let ([hint, length, _, _, _, offset], protection, mode) =
+        (call.arguments(), call.int(2), call.int(3));
+    let (is_anonymous, is_writable) =
+        (mode & libc::MAP_ANONYMOUS != 0, protection & libc::PROT_WRITE != 0);
+    if length == 0 || !offset.is_multiple_of(PAGE_SIZE) {
+        return error(EINVAL);
+    } else if hint != 0
+        || protection == libc::PROT_NONE
+        || mode & libc::MAP_SHARED != 0 && is_writable && !is_anonymous
+    {
+        return unsupported("a mapping that is placed, inaccessible or written to its file");
+    }
+    let node =
+        if is_anonymous { None } else { Some(call.libc.descriptors.file(call.int(4))?.node) };
+    if node.is_some_and(|node| call.libc.files.node(node).kind != NodeKind::File) {
+        return error(libc::ENODEV);
+    }
+    let size = length.checked_next_multiple_of(PAGE_SIZE).unwrap_or(MINUS_ONE);
+    let to = call.machine.memory.allocate(size, PAGE_SIZE, MAPPING, Contents::Zeroed)?;
+    if let Some(node) = node {
+        let (contents, input) = call.libc.contents(node);
+        let rest = contents.get(offset as usize..).unwrap_or_default();
+        let bytes = &rest[..rest.len().min(size as usize)];
+        call.machine.memory.write(to, bytes)?;
+        if let Some(input) = input {
+            call.machine.notify(Event::Read { input, offset: offset as usize, bytes, to });
+        }
+    }
+    if !is_writable {
+        call.machine.memory.protect(to);
+    }
+    Ok(to)
+}
+
+fn munmap(call: &mut Call<'_>) -> Outcome {
+    let [address, length] = call.arguments();
+    let size = length.checked_next_multiple_of(PAGE_SIZE).unwrap_or(0);
+    if call.machine.memory.extent(address) != Some((address, size, MAPPING)) {
+        return unsupported("'munmap' of anything but a whole mapping");
+    }
+    call.machine.memory.release(address);
+    Ok(0)
+}

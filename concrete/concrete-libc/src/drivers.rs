@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The ways in which fuzzers give a program its data.
+//!
+//! libFuzzer calls `LLVMFuzzerTestOneInput`, or the function that `LLVMFuzzerRunDriver` is given. The macros
+//! of AFL++ read standard input when the fuzzer is absent, and their loop then runs once.
+
+use cfa::FuncId;
+use cfa_vm::{Contents, Event, Kind, Stop};
+use test_case::Part;
+
+use crate::call::{Call, Outcome, unsupported};
+use crate::library::{Definition, function};
+
+pub(crate) const FUZZ_TARGET: &str = "LLVMFuzzerTestOneInput";
+pub(crate) const FUZZ_INITIALISER: &str = "LLVMFuzzerInitialize";
+
+pub(crate) const FUNCTIONS: &[Definition] = &[
+    function("LLVMFuzzerRunDriver", run_driver),
+    function("__afl_manual_init", |_| Ok(0)),
+    function("__afl_persistent_loop", |call| {
+        let iterations = call.static_object("the state of the loop of AFL++", 1)?;
+        let is_first = call.load(iterations, 1)? == 0;
+        call.store(iterations, 1, 1)?;
+        Ok(is_first.into())
+    }),
+];
+
+fn run_driver(call: &mut Call<'_>) -> Outcome {
+    let Some(target) = call.machine.function_at(call.argument(2)) else {
+        return unsupported("a fuzz target without a body");
+    };
+    call.run_fuzz_target(target)?;
+    call.exit(0)
+}
+
+impl Call<'_> {
+    /// Calls a fuzz target on a block of the heap with the input.
+    pub(crate) fn run_fuzz_target(&mut self, target: FuncId) -> Result<(), Stop> {
+        let bytes = self.libc.case.input.clone();
+        let input = self.libc.note_contents(Part::Input);
+        let to =
+            self.machine.memory.allocate(bytes.len() as u64, 16, Kind::Heap, Contents::Zeroed)?;
+        self.machine.memory.write(to, &bytes)?;
+        self.machine.notify(Event::Read { input, offset: 0, bytes: &bytes, to });
+        self.machine.call(self.libc, target, &[to, bytes.len() as u64]).map(drop)
+    }
+}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Implements the C library and the system on a test case.
+//!
+//! A proof needs a library that stands for all environments, and a bug needs one real environment. This
+//! library is the second kind: it has no choices. It behaves like glibc on x86-64 Linux in the locale "C"
+//! and the time zone UTC. Its files are in memory, and it has neither a network nor other processes, so the
+//! program can change nothing real. Each access to the program's memory is checked.
+//!
+//! ```
+//! use concrete_libc::{Ending, Options, Process};
+//! use test_case::TestCase;
+//!
+//! let text = r#"int getchar(void); int printf(const char *, ...);
+//!     int main(int argc, char **argv) { return printf("%s %c\n", argv[0], getchar()); }"#;
+//! let executable = cfa_c::load_executable(text, concrete_libc::provides)?;
+//! let code = cfa_vm::Code::new(executable.into(), &|_, _| false);
+//! let mut process = Process::new(code.into(), Options::default()).unwrap();
+//! process.observe(true);
+//!
+//! let case = TestCase { input: b"xyz"[..].into(), ..TestCase::default() };
+//! assert_eq!(process.run(&case.into(), 10_000), Ending::Exit(12));
+//! assert_eq!(process.observations().output, b"./program x\n");
+//! # Ok::<(), cfa_c::LoadError>(())
+//! ```
+//!
+//! | Modules | Contents |
+//! |---|---|
+//! | `process` | start-up, exit, and the snapshot at the first input |
+//! | `library`, `call` | the table of functions; what a function gets |
+//! | `observations`, `failures` | what a run has asked of its test case; calls that fail, also in a real build |
+//! | `file_system`, `descriptors`, `paths`, `directories` | files in memory, and the POSIX functions on them |
+//! | `streams`, `printf`, `scanf`, `messages` | `<stdio.h>`, and the functions that print errors |
+//! | `heap`, `strings`, `numbers`, `characters`, `math`, `sorting`, `patterns`, `zlib` | computations |
+//! | `options`, `environment`, `system`, `time`, `signals`, `drivers` | the process and its surroundings |
+//! | `host` | the pure functions that are taken from the C library of this machine |
+
+mod call;
+mod characters;
+mod descriptors;
+mod directories;
+mod drivers;
+mod environment;
+mod failures;
+mod file_system;
+mod heap;
+mod host;
+mod library;
+mod math;
+mod messages;
+mod numbers;
+mod observations;
+mod options;
+mod paths;
+mod patterns;
+mod printf;
+mod process;
+mod scanf;
+mod signals;
+mod sorting;
+mod streams;
+mod strings;
+mod system;
+mod time;
+mod zlib;
+
+pub use failures::{FailureShim, is_allocation};
+pub use file_system::RealFiles;
+pub use library::{provides, supports, takes_input};
+pub use observations::{CallSite, CommandOption, Observations};
+pub use process::{Ending, Entry, Options, Process};

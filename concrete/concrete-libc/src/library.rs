@@ -1,0 +1,240 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The table of all functions, and the state that they share.
+
+use std::ops::Range;
+use std::rc::Rc;
+use std::sync::LazyLock;
+
+use cfa::{Architecture, MachineModel, Op};
+use cfa_passes::Executable;
+use cfa_vm::{Address, Code, Library, LibraryFunction, Machine, Stop};
+use rustc_hash::FxHashMap;
+use test_case::TestCase;
+
+use crate::call::{Call, Errno, Error, Outcome};
+use crate::descriptors::Descriptors;
+use crate::directories::Directory;
+use crate::file_system::{FileSystem, RealFiles};
+use crate::observations::Observations;
+use crate::options::Scanner;
+use crate::patterns::Patterns;
+use crate::process::{Entry, Options};
+use crate::signals::Signals;
+use crate::streams::Streams;
+use crate::zlib::Inflation;
+use crate::{
+    characters, descriptors, directories, drivers, environment, heap, math, messages, numbers,
+    options, paths, patterns, printf, process, scanf, signals, sorting, streams, strings, system,
+    time, zlib,
+};
+
+/// The work of a call, in instructions, apart from the bytes that it moves.
+const CALL_WORK: u64 = 12;
+
+/// A function of the library.
+#[derive(Clone, Copy)]
+pub(crate) struct Definition {
+    /// Its names, separated by spaces.
+    names: &'static str,
+    run: fn(&mut Call<'_>) -> Outcome,
+    /// What it returns when it sets `errno`.
+    pub(crate) result_on_error: i64,
+    /// The `errno` with which a test case may let it fail.
+    pub(crate) injected_error: Option<Errno>,
+    /// The position of the stream whose error indicator it then sets.
+    pub(crate) failing_stream: Option<usize>,
+}
+
+/// A function that returns -1 for an error, if it has errors.
+pub(crate) const fn function(names: &'static str, run: fn(&mut Call<'_>) -> Outcome) -> Definition {
+    Definition { names, run, result_on_error: -1, injected_error: None, failing_stream: None }
+}
+
+impl Definition {
+    pub(crate) fn call(&self, call: &mut Call<'_>) -> Outcome {
+        (self.run)(call)
+    }
+
+    /// It returns 0 or a null pointer for an error.
+    pub(crate) const fn null_on_error(self) -> Self {
+        Self { result_on_error: 0, ..self }
+    }
+
+    /// A test case may let it fail with an error.
+    pub(crate) const fn may_fail(self, error: i32) -> Self {
+        Self { injected_error: Some(Errno(error)), ..self }
+    }
+
+    /// It then sets the error indicator of the stream at a position.
+    pub(crate) const fn on_stream(self, position: usize) -> Self {
+        Self { failing_stream: Some(position), ..self }
+    }
+}
+
+const MEMBER: Definition = function(Executable::MEMBER_BOUNDS, |call| {
+    let [start, room] = call.arguments();
+    call.libc.members.push(start..start.wrapping_add(room));
+    Ok(0)
+});
+
+static DEFINITIONS: LazyLock<FxHashMap<&str, &Definition>> = LazyLock::new(|| {
+    let tables = [
+        characters::FUNCTIONS,
+        descriptors::FUNCTIONS,
+        directories::FUNCTIONS,
+        drivers::FUNCTIONS,
+        environment::FUNCTIONS,
+        heap::FUNCTIONS,
+        math::FUNCTIONS,
+        messages::FUNCTIONS,
+        numbers::FUNCTIONS,
+        options::FUNCTIONS,
+        paths::FUNCTIONS,
+        patterns::FUNCTIONS,
+        printf::FUNCTIONS,
+        process::FUNCTIONS,
+        scanf::FUNCTIONS,
+        signals::FUNCTIONS,
+        sorting::FUNCTIONS,
+        streams::FUNCTIONS,
+        strings::FUNCTIONS,
+        system::FUNCTIONS,
+        time::FUNCTIONS,
+        zlib::FUNCTIONS,
+        &[MEMBER],
+    ];
+    let all = tables.into_iter().flatten();
+    all.flat_map(|definition| definition.names.split(' ').map(move |name| (name, definition)))
+        .collect()
+});
+
+/// The function behind a symbol. The variants for large files and without locks are the same function.
+pub(crate) fn definition(symbol: &str) -> Option<&'static Definition> {
+    let variants = [Some(symbol), symbol.strip_suffix("64"), symbol.strip_suffix("_unlocked")];
+    variants.into_iter().flatten().find_map(|name| DEFINITIONS.get(name).copied())
+}
+
+/// Whether the library has a function, given its symbol without a prefix such as `__builtin_`.
+pub fn provides(symbol: &str) -> bool {
+    definition(symbol).is_some()
+}
+
+/// Whether a program may depend on more of a test case than its failing call.
+pub fn takes_input(executable: &Executable, entry: Entry) -> bool {
+    const READING: &str = "read pread fread fgetc getc getchar fgets gets getline getdelim scanf fscanf \
+        vscanf vfscanf mmap open openat fopen freopen access stat lstat opendir scandir getenv secure_getenv LLVMFuzzerRunDriver";
+    let is_reading = |symbol: &str| {
+        let is_same = |name| {
+            definition(name).zip(definition(symbol)).is_some_and(|(a, b)| std::ptr::eq(a, b))
+        };
+        READING.split(' ').any(is_same)
+    };
+    let module = &executable.module;
+    let main = executable.symbols.definitions.get("main").map(|main| &module.funcs[main.index()]);
+    let parameters = main.map_or(&[][..], |main| &main.params);
+    let uses_parameter = |op: &Op| {
+        op.operands()
+            .into_iter()
+            .any(|expr| module.exprs.vars(expr).iter().any(|var| parameters.contains(var)))
+    };
+    entry == Entry::FuzzTarget
+        || module.graph.edges.iter().any(|edge| match edge.op {
+            Op::Call { callee, .. } if module.funcs[callee.index()].body.is_none() => {
+                is_reading(&module.funcs[callee.index()].name) || uses_parameter(&edge.op)
+            }
+            _ => uses_parameter(&edge.op),
+        })
+}
+
+/// Whether the library can stand for that of a target.
+pub fn supports(machine: MachineModel) -> bool {
+    machine.has_glibc()
+        && machine.architecture == Architecture::X86
+        && (machine.pointer_bits, machine.long_bits, machine.wchar.bits) == (64, 64, 32)
+}
+
+/// The state of the library and of the system in one process.
+#[derive(Clone, Default)]
+pub(crate) struct Libc {
+    pub(crate) options: Options,
+    /// The definition of each import of the program.
+    pub(crate) imports: Rc<[&'static Definition]>,
+    pub(crate) case: Rc<TestCase>,
+    pub(crate) observations: Observations,
+    /// The number of calls so far, and the one before which the process is to pause.
+    pub(crate) calls: u64,
+    pub(crate) pause_before: Option<u64>,
+    /// How often the program has called each import that may fail.
+    pub(crate) occurrences: Vec<u32>,
+    /// The objects that the library keeps, by what they are for.
+    pub(crate) statics: Vec<(&'static str, Address)>,
+    pub(crate) errno: Address,
+    /// The value of `environ`, unless the program declares that variable.
+    pub(crate) environment: Address,
+    pub(crate) program_name: Address,
+    pub(crate) exit_handlers: Vec<Address>,
+    pub(crate) files: FileSystem,
+    pub(crate) real_files: Option<RealFiles>,
+    pub(crate) descriptors: Descriptors,
+    pub(crate) streams: Streams,
+    pub(crate) directories: Vec<Directory>,
+    pub(crate) patterns: Patterns,
+    pub(crate) inflations: Vec<Inflation>,
+    /// The member arrays that the arguments of the next call point into.
+    pub(crate) members: Vec<Range<Address>>,
+    pub(crate) scanner: Scanner,
+    pub(crate) signals: Signals,
+    /// Where `strtok` goes on.
+    pub(crate) next_token: Address,
+    pub(crate) random: numbers::Random,
+    /// The time since the start, in nanoseconds.
+    pub(crate) clock: u64,
+    /// The part of it that the process has slept, and the time at which its alarm is due.
+    pub(crate) slept: u64,
+    pub(crate) alarm: Option<u64>,
+}
+
+impl Libc {
+    /// The state before anything is created.
+    pub(crate) fn new(code: &Code, options: Options) -> Self {
+        let find =
+            |symbol| definition(symbol).expect("a program imports only what the library provides");
+        let imports: Rc<[_]> = code.imports().iter().map(|symbol| find(symbol)).collect();
+        Self { options, occurrences: vec![0; imports.len()], imports, ..Self::default() }
+    }
+}
+
+impl Library for Libc {
+    fn call(
+        &mut self,
+        machine: &mut Machine,
+        function: LibraryFunction,
+        arguments: &[u64],
+    ) -> Result<u64, Stop> {
+        if self.pause_before == Some(self.calls) && machine.may_pause() {
+            self.pause_before = None;
+            return Err(Stop::Paused);
+        }
+        self.calls += 1;
+        machine.charge(CALL_WORK);
+        let definition = self.imports[function.index()];
+        let has_members = !self.members.is_empty() && definition.names != MEMBER.names;
+        if has_members {
+            machine.memory.watch_members(&mut self.members);
+        }
+        let mut call = Call { machine, libc: self, arguments };
+        let result =
+            call.inject_failure(function, definition).and_then(|()| definition.call(&mut call));
+        if has_members {
+            call.machine.check_members(result.is_ok());
+        }
+        match result {
+            Ok(value) => Ok(value),
+            Err(Error::Stop(stop)) => Err(stop),
+            Err(Error::Errno(errno)) => {
+                call.set_errno(errno)?;
+                Ok(definition.result_on_error as u64)
+            }
+        }
+    }
+}

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The functions of `<math.h>` that the lowering does not expand, and the builtins that count bits.
+
+use libc::{EDOM, ERANGE};
+
+use crate::call::{Call, Errno, Outcome};
+use crate::host;
+use crate::library::{Definition, function};
+
+/// The work of one of these functions, in instructions.
+const WORK: u64 = 15;
+
+/// The table of the functions of numbers, each for `double` and for `float`, and then of some others.
+macro_rules! table {
+    (unary { $($unary:literal => $f:expr,)* } binary { $($binary:literal => $g:expr,)* } $($other:expr,)*) => {
+        &[
+            $(function($unary, |call| double(call, $unary, 1, $f(call.double(0)))),
+              function(concat!($unary, "f"), |call| float(call, $unary, 1, $f(call.double(0)))),)*
+            $(function($binary, |call| double(call, $binary, 2, $g(call.double(0), call.double(1)))),
+              function(concat!($binary, "f"), |call| float(call, $binary, 2, $g(call.double(0), call.double(1)))),)*
+            $($other,)*
+        ]
+    };
+}
+
+pub(crate) const FUNCTIONS: &[Definition] = table! {
+    unary {
+        "sin" => f64::sin, "cos" => f64::cos, "tan" => f64::tan,
+        "asin" => f64::asin, "acos" => f64::acos, "atan" => f64::atan,
+        "sinh" => f64::sinh, "cosh" => f64::cosh, "tanh" => f64::tanh,
+        "asinh" => f64::asinh, "acosh" => f64::acosh, "atanh" => f64::atanh,
+        "sqrt" => f64::sqrt, "exp" => f64::exp, "exp2" => f64::exp2, "expm1" => f64::exp_m1, "cbrt" => f64::cbrt,
+        "log" => f64::ln, "log2" => f64::log2, "log10" => f64::log10, "log1p" => f64::ln_1p,
+        "logb" => host::logb, "erf" => host::erf, "erfc" => host::erfc, "tgamma" => host::tgamma,
+    }
+    binary {
+        "pow" => f64::powf, "atan2" => f64::atan2, "hypot" => f64::hypot,
+        "fmod" => std::ops::Rem::rem, "remainder" => host::remainder,
+    }
+    function("nextafter", |call| Ok(host::nextafter(call.double(0), call.double(1)).to_bits())),
+    function("ldexp scalbn", |call| double(call, "ldexp", 1, host::ldexp(call.double(0), call.int(1)))),
+    function("ldexpf scalbnf", |call| float(call, "ldexp", 1, host::ldexp(call.double(0), call.int(1)))),
+    function("frexp", |call| {
+        let (fraction, exponent) = host::split_exponent(call.double(0));
+        call.store(call.argument(1), 4, exponent as u64)?;
+        Ok(fraction.to_bits())
+    }),
+    function("modf", |call| {
+        let value = call.double(0);
+        call.store(call.argument(1), 8, value.trunc().to_bits())?;
+        Ok(if value.is_infinite() { 0.0 } else { value.fract() }.copysign(value).to_bits())
+    }),
+    function("bswap16", |call| Ok((call.argument(0) as u16).swap_bytes().into())),
+    function("bswap32", |call| Ok((call.argument(0) as u32).swap_bytes().into())),
+    function("bswap64", |call| Ok(call.argument(0).swap_bytes())),
+    function("htons ntohs", |call| Ok((call.argument(0) as u16).swap_bytes().into())),
+    function("htonl ntohl", |call| Ok((call.argument(0) as u32).swap_bytes().into())),
+    function("popcount", |call| Ok((call.argument(0) as u32).count_ones().into())),
+    function("popcountl popcountll", |call| Ok(call.argument(0).count_ones().into())),
+    function("parity", |call| Ok(((call.argument(0) as u32).count_ones() % 2).into())),
+    function("parityl parityll", |call| Ok((call.argument(0).count_ones() % 2).into())),
+    function("ffs", |call| Ok(first_set((call.argument(0) as u32).into()))),
+    function("ffsl ffsll", |call| Ok(first_set(call.argument(0)))),
+    function("clz", |call| count_zeros(call, (call.argument(0) as u32).into(), |bits| bits.leading_zeros() - 32)),
+    function("clzl clzll", |call| count_zeros(call, call.argument(0), u64::leading_zeros)),
+    function("ctz", |call| count_zeros(call, (call.argument(0) as u32).into(), u64::trailing_zeros)),
+    function("ctzl ctzll", |call| count_zeros(call, call.argument(0), u64::trailing_zeros)),
+};
+
+/// Returns the result of a function of `count` numbers, and sets `errno` if it is an error (C17 7.12.1).
+fn double(call: &mut Call<'_>, name: &str, count: usize, result: f64) -> Outcome {
+    call.machine.charge(WORK);
+    let is_never_zero = matches!(name, "exp" | "exp2" | "erfc" | "tgamma" | "pow" | "ldexp")
+        && call.double(0) != 0.0;
+    let is_error = !result.is_finite() || result == 0.0 && is_never_zero;
+    if is_error && (0..count).all(|position| call.double(position).is_finite()) {
+        call.set_errno(Errno(if result.is_nan() { EDOM } else { ERANGE }))?;
+    }
+    Ok(result.to_bits())
+}
+
+fn float(call: &mut Call<'_>, name: &str, count: usize, result: f64) -> Outcome {
+    double(call, name, count, (result as f32).into())?;
+    Ok((result as f32).to_bits().into())
+}
+
+fn first_set(bits: u64) -> u64 {
+    if bits == 0 { 0 } else { u64::from(bits.trailing_zeros()) + 1 }
+}
+
+fn count_zeros(call: &mut Call<'_>, bits: u64, count: fn(u64) -> u32) -> Outcome {
+    if bits == 0 {
+        return call.violate(cfa::Fault::Precondition, "the operand is 0");
+    }
+    Ok(count(bits).into())
+}

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What a run has asked of its test case. A fuzzer learns from that which changes may matter.
+
+use std::collections::BTreeSet;
+
+use cfa::Span;
+use cfa_vm::InputId;
+use test_case::{Bytes, EntryKind, FailingCall, Part};
+
+/// The most things of one kind that are recorded.
+const MAX_ITEMS: usize = 256;
+
+/// The record of one run.
+#[derive(Clone, Default)]
+pub struct Observations {
+    /// The parts whose bytes or sizes the process has got. An [`InputId`] is a position in this list.
+    pub inputs: Vec<Part>,
+    /// The number of calls of the library before the first that has looked at the contents of a file.
+    pub(crate) calls_before_contents: Option<u64>,
+    /// Whether the following fields are filled.
+    pub(crate) is_detailed: bool,
+    /// Standard output.
+    pub output: Vec<u8>,
+    /// The relative paths at which it has found nothing, each with what it has expected there.
+    pub missing_paths: Vec<(Bytes, EntryKind)>,
+    /// The relative paths of the directories that it has listed; the working directory is the empty path.
+    pub listed_directories: Vec<Bytes>,
+    /// The environment variables that it has looked for in vain.
+    pub missing_variables: Vec<Bytes>,
+    /// The options that it has told `getopt` or `getopt_long` about.
+    pub options: Vec<CommandOption>,
+    /// The first call that could have failed, for each calling context.
+    pub fallible_calls: Vec<(CallSite, FailingCall)>,
+    pub(crate) call_sites: BTreeSet<CallSite>,
+    /// The call that the test case has let fail.
+    pub failed_call: Option<Span>,
+}
+
+/// A call with its two innermost callers, so that the users of a wrapper such as `xmalloc` count apart.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug)]
+pub struct CallSite(pub(crate) [Span; 3]);
+
+/// An option that a program accepts.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub struct CommandOption {
+    /// Such as `-o` or `--output`.
+    pub name: Bytes,
+    /// Whether a value may follow.
+    pub takes_value: bool,
+}
+
+impl Observations {
+    /// Records that the process gets a part, and returns its number.
+    pub(crate) fn add_input(&mut self, part: Part) -> InputId {
+        self.inputs.push(part);
+        InputId::new(self.inputs.len() - 1)
+    }
+
+    /// Adds an item to one of the lists, if the record is detailed.
+    pub(crate) fn note<T: PartialEq>(
+        &mut self,
+        list: fn(&mut Self) -> &mut Vec<T>,
+        item: impl FnOnce() -> T,
+    ) {
+        if self.is_detailed && list(self).len() < MAX_ITEMS {
+            let item = item();
+            if !list(self).contains(&item) {
+                list(self).push(item);
+            }
+        }
+    }
+}

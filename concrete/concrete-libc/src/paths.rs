@@ -1,0 +1,301 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The POSIX functions that inspect and change the entries of directories.
+
+use cfa_vm::Address;
+use libc::{EACCES, EEXIST, EINVAL, EIO, EISDIR, ENOMEM, ENOTDIR, ENOTEMPTY, EPERM, ERANGE};
+use test_case::EntryKind;
+
+use crate::call::{Call, Errno, Outcome, error, unsupported};
+use crate::descriptors::{PAGE_SIZE, WORKING_DIRECTORY, flags};
+use crate::file_system::{Node, NodeId, NodeKind, Path, require_writable};
+use crate::library::{Definition, function};
+use crate::system::USER_ID;
+
+/// The work of resolving a path, in instructions.
+const LOOKUP_WORK: u64 = 250;
+
+/// The starts of the paths that every real system has, and that the concrete world lacks.
+const SYSTEM_STATE: [&[u8]; 5] = [b"/proc/", b"/sys/", b"/dev/zero", b"/dev/full", b"/dev/fd/"];
+
+pub(crate) const FUNCTIONS: &[Definition] = &[
+    function("stat", |call| stat(call, WORKING_DIRECTORY, 0, true)).may_fail(EIO),
+    function("lstat", |call| stat(call, WORKING_DIRECTORY, 0, false)).may_fail(EIO),
+    function("fstatat", |call| {
+        stat(call, call.int(0), 1, call.int(3) & libc::AT_SYMLINK_NOFOLLOW == 0)
+    })
+    .may_fail(EIO),
+    function("fstat", |call| {
+        let node = call.libc.descriptors.file(call.int(0))?.node;
+        call.describe(node, call.argument(1))
+    })
+    .may_fail(EIO),
+    function("access eaccess euidaccess", |call| access(call, WORKING_DIRECTORY, 0)),
+    function("faccessat", |call| access(call, call.int(0), 1)),
+    function("chmod", |call| {
+        let (path, node) = call.named_node(WORKING_DIRECTORY, 0, true)?;
+        require_writable(&path)?;
+        call.libc.files.node(node).permissions = call.argument(1) as u32 & 0o7777;
+        Ok(0)
+    }),
+    function("fchmod", |call| {
+        let node = call.libc.descriptors.file(call.int(0))?.node;
+        call.libc.files.node(node).permissions = call.argument(1) as u32 & 0o7777;
+        Ok(0)
+    }),
+    function("chown lchown", |call| call.named_node(WORKING_DIRECTORY, 0, true).map(|_| 0)),
+    function("fchownat", |call| call.named_node(call.int(0), 1, true).map(|_| 0)),
+    function("utime", |call| {
+        let (_, node) = call.named_node(WORKING_DIRECTORY, 0, true)?;
+        call.set_time(node, call.argument(1), 8)
+    }),
+    function("utimes", |call| {
+        let (_, node) = call.named_node(WORKING_DIRECTORY, 0, true)?;
+        call.set_time(node, call.argument(1), 16)
+    }),
+    function("utimensat", |call| {
+        let (_, node) = call.named_node(call.int(0), 1, call.int(3) == 0)?;
+        call.set_time(node, call.argument(2), 16)
+    }),
+    function("futimens futimes", |call| {
+        let node = call.libc.descriptors.file(call.int(0))?.node;
+        call.set_time(node, call.argument(1), 16)
+    }),
+    function("umask", |call| {
+        let mask = call.argument(0) as u32 & 0o777;
+        Ok(std::mem::replace(&mut call.libc.files.creation_mask, mask).into())
+    }),
+    function("unlink", |call| remove(call, WORKING_DIRECTORY, 0, Some(false))),
+    function("rmdir", |call| remove(call, WORKING_DIRECTORY, 0, Some(true))),
+    function("remove", |call| remove(call, WORKING_DIRECTORY, 0, None)),
+    function("unlinkat", |call| {
+        remove(call, call.int(0), 1, Some(call.int(2) & libc::AT_REMOVEDIR != 0))
+    }),
+    function("mkdir", |call| {
+        create(call, 0, Node::new(NodeKind::Directory, &[], call.argument(1) as u32))
+    }),
+    function("symlink", |call| {
+        let target = call.string_argument(0)?;
+        create(call, 1, Node::new(NodeKind::Link, &target, 0o777))
+    }),
+    function("link", link),
+    function("rename", rename),
+    function("readlink", readlink),
+    function("realpath", realpath).null_on_error(),
+    function("getcwd", getcwd).null_on_error(),
+    function("chdir", |call| {
+        let name = call.path_argument(0)?;
+        let path = call.libc.resolve_at(WORKING_DIRECTORY, &name, true)?;
+        let node = call.libc.existing(&path, EntryKind::Directory)?;
+        if call.libc.files.node(node).kind != NodeKind::Directory {
+            return error(ENOTDIR);
+        }
+        call.libc.files.change_directory(path);
+        Ok(0)
+    }),
+    function("fchdir", |call| {
+        let path =
+            call.libc.descriptors.file(call.int(0))?.directory.clone().ok_or(Errno(ENOTDIR))?;
+        call.libc.files.change_directory(path.to_vec());
+        Ok(0)
+    }),
+    function("mkstemp mkostemp", |call| {
+        let (name, mode) =
+            (unique_name(call)?, flags::READ_WRITE | flags::CREATE | flags::EXCLUSIVE);
+        Ok(call.libc.open(WORKING_DIRECTORY, &name, mode, 0o600)? as u64)
+    })
+    .may_fail(libc::EMFILE),
+    function("mktemp", |call| unique_name(call).map(|_| call.argument(0))).null_on_error(),
+    function("mkdtemp", |call| {
+        unique_name(call)?;
+        create(call, 0, Node::new(NodeKind::Directory, &[], 0o700)).map(|_| call.argument(0))
+    })
+    .null_on_error(),
+];
+
+impl Call<'_> {
+    /// The name of a file that an argument points to.
+    pub(crate) fn path_argument(&mut self, position: usize) -> Outcome<Vec<u8>> {
+        if self.argument(position) == 0 {
+            self.forbid_null(&[0]);
+            return error(libc::EFAULT);
+        }
+        let name = self.string_argument(position)?;
+        if SYSTEM_STATE.iter().any(|prefix| name.starts_with(prefix)) {
+            return unsupported("a file that shows the state of the system");
+        }
+        self.machine.charge(LOOKUP_WORK + 8 * name.len() as u64);
+        Ok(name)
+    }
+
+    /// The existing entry that an argument names.
+    fn named_node(
+        &mut self,
+        directory: i32,
+        position: usize,
+        follows_link: bool,
+    ) -> Outcome<(Path, NodeId)> {
+        let name = self.path_argument(position)?;
+        let path = self.libc.resolve_at(directory, &name, follows_link)?;
+        let node = self.libc.existing(&path, EntryKind::File)?;
+        Ok((path, node))
+    }
+
+    /// Gives a node the second of two times, each of `size` bytes. Null stands for the present.
+    fn set_time(&mut self, node: NodeId, times: Address, size: u64) -> Outcome {
+        let fraction =
+            if times != 0 && size > 8 { self.load(times + size + 8, 8)? as i64 } else { 0 };
+        if fraction != libc::UTIME_OMIT {
+            let is_now = times == 0 || fraction == libc::UTIME_NOW;
+            let seconds =
+                if is_now { test_case::START_TIME } else { self.load(times + size, 8)? as i64 };
+            self.libc.files.node(node).modified = seconds;
+        }
+        Ok(0)
+    }
+
+    /// Fills a `struct stat`.
+    fn describe(&mut self, id: NodeId, address: Address) -> Outcome {
+        let Node { kind, permissions, modified, .. } = *self.libc.files.node(id);
+        let (format, size, links) = match kind {
+            NodeKind::File => (libc::S_IFREG, self.libc.contents(id).0.len() as u64, 1),
+            NodeKind::Link => (libc::S_IFLNK, self.libc.contents(id).0.len() as u64, 1),
+            NodeKind::Directory => (libc::S_IFDIR, PAGE_SIZE, 2),
+            NodeKind::Device => (libc::S_IFCHR, 0, 1),
+        };
+        let (device, inode, blocks, time) =
+            (1, inode_of(id), size.div_ceil(PAGE_SIZE) * 8, modified as u64);
+        let mode_and_user = u64::from(format | permissions) | USER_ID << 32;
+        let head = [device, inode, links, mode_and_user, USER_ID, 0, size, PAGE_SIZE, blocks];
+        self.store_words(address, &[&head[..], &[time, 0, time, 0, time, 0], &[0; 3]].concat())?;
+        Ok(0)
+    }
+}
+
+pub(crate) fn inode_of(id: NodeId) -> u64 {
+    1_000 + id.0 as u64
+}
+
+fn stat(call: &mut Call<'_>, directory: i32, position: usize, follows_link: bool) -> Outcome {
+    let (_, node) = call.named_node(directory, position, follows_link)?;
+    call.describe(node, call.argument(position + 1))
+}
+
+fn access(call: &mut Call<'_>, directory: i32, position: usize) -> Outcome {
+    let (_, node) = call.named_node(directory, position, true)?;
+    let wanted = call.argument(position + 1) as u32 & 7;
+    if call.libc.files.node(node).permissions >> 6 & wanted == wanted {
+        Ok(0)
+    } else {
+        error(EACCES)
+    }
+}
+
+/// Removes an entry. `must_be_directory` is `None` if it may be anything.
+fn remove(
+    call: &mut Call<'_>,
+    directory: i32,
+    position: usize,
+    must_be_directory: Option<bool>,
+) -> Outcome {
+    let (path, node) = call.named_node(directory, position, false)?;
+    require_writable(&path)?;
+    match (call.libc.files.node(node).kind == NodeKind::Directory, must_be_directory) {
+        (true, Some(false)) => return error(EISDIR),
+        (false, Some(true)) => return error(ENOTDIR),
+        (true, _) if !call.libc.list(&path).is_empty() => return error(ENOTEMPTY),
+        _ => call.libc.files.bind(path, None),
+    }
+    Ok(0)
+}
+
+fn create(call: &mut Call<'_>, position: usize, node: Node) -> Outcome {
+    let name = call.path_argument(position)?;
+    let path = call.libc.resolve_at(WORKING_DIRECTORY, &name, false)?;
+    call.libc.create_node(path, node)?;
+    Ok(0)
+}
+
+/// The entry that the first argument names, and the path that the second gives it.
+fn source_and_target(call: &mut Call<'_>) -> Outcome<(Path, NodeId, Path)> {
+    let (source, node) = call.named_node(WORKING_DIRECTORY, 0, false)?;
+    let name = call.path_argument(1)?;
+    let target = call.libc.resolve_at(WORKING_DIRECTORY, &name, false)?;
+    require_writable(&source)?;
+    require_writable(&target)?;
+    Ok((source, node, target))
+}
+
+fn link(call: &mut Call<'_>) -> Outcome {
+    let (_, node, target) = source_and_target(call)?;
+    if call.libc.lookup(&target).is_some() {
+        return error(EEXIST);
+    } else if call.libc.files.node(node).kind == NodeKind::Directory {
+        return error(EPERM);
+    }
+    call.libc.files.bind(target, Some(node));
+    Ok(0)
+}
+
+fn rename(call: &mut Call<'_>) -> Outcome {
+    let (source, node, target) = source_and_target(call)?;
+    if call.libc.files.node(node).kind == NodeKind::Directory {
+        return unsupported("'rename' of a directory");
+    } else if call
+        .libc
+        .lookup(&target)
+        .is_some_and(|it| call.libc.files.node(it).kind == NodeKind::Directory)
+    {
+        return error(EISDIR);
+    }
+    call.libc.files.bind(source, None);
+    call.libc.files.bind(target, Some(node));
+    Ok(0)
+}
+
+fn readlink(call: &mut Call<'_>) -> Outcome {
+    let ([_, buffer, size], (_, node)) =
+        (call.arguments(), call.named_node(WORKING_DIRECTORY, 0, false)?);
+    if call.libc.files.node(node).kind != NodeKind::Link {
+        return error(EINVAL);
+    }
+    let target = call.libc.contents(node).0;
+    let length = target.len().min(size as usize);
+    call.machine.memory.write(buffer, &target[..length])?;
+    Ok(length as u64)
+}
+
+/// A path as a process sees it.
+fn text_of(path: &[u8]) -> &[u8] {
+    if path.is_empty() { b"/" } else { path }
+}
+
+fn realpath(call: &mut Call<'_>) -> Outcome {
+    let (path, _) = call.named_node(WORKING_DIRECTORY, 0, true)?;
+    match call.argument(1) {
+        0 => call.allocate_string(text_of(&path)),
+        buffer => Ok(call.write_string(buffer, text_of(&path)).map(|()| buffer)?),
+    }
+}
+
+fn getcwd(call: &mut Call<'_>) -> Outcome {
+    let ([mut buffer, size], path) =
+        (call.arguments(), text_of(call.libc.files.working_directory()).to_vec());
+    match (buffer, size) {
+        (0, 0) => return call.allocate_string(&path),
+        (_, 0) => return error(EINVAL),
+        _ if size <= path.len() as u64 => return error(ERANGE),
+        (0, _) => buffer = call.allocate(size).or(error(ENOMEM))?,
+        _ => {}
+    }
+    call.write_string(buffer, &path)?;
+    Ok(buffer)
+}
+
+/// Replaces the `XXXXXX` at the end of the first argument, and returns the new name.
+fn unique_name(call: &mut Call<'_>) -> Outcome<Vec<u8>> {
+    let template = call.path_argument(0)?;
+    let stem = template.strip_suffix(b"XXXXXX").ok_or(Errno(EINVAL))?;
+    let name = [stem, format!("t{:05}", call.libc.calls % 100_000).as_bytes()].concat();
+    call.write_string(call.argument(0), &name)?;
+    Ok(name)
+}

@@ -1,0 +1,386 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Runs a program on test cases: its start, its end, and the snapshots in between.
+//!
+//! Each run starts from the state after the static initialisers. A series of runs that differ only in
+//! the contents of their files starts later still, before the first call that looks at any contents.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use cfa::{FuncId, Span};
+use cfa_vm::{Address, Checkpoint, Code, Event, FailureKind, Machine, Resource, Stop, Tracer};
+use test_case::{Bytes, EntryKind, Part, TestCase};
+
+use crate::call::{Call, Error, Outcome};
+use crate::drivers::{FUZZ_INITIALISER, FUZZ_TARGET};
+use crate::file_system::RealFiles;
+use crate::library::{Definition, Libc, function};
+use crate::observations::Observations;
+
+/// The least work, in instructions, that is worth a snapshot.
+const WORK_FOR_SNAPSHOT: u64 = 2_000;
+/// The most work of the static initialisers.
+const INITIALISATION_WORK: u64 = 1 << 30;
+
+pub(crate) const FUNCTIONS: &[Definition] = &[
+    function("exit", |call| call.exit(call.int(0))),
+    function("_exit _Exit", |call| Err(Stop::Exit(call.int(0)).into())),
+    function("abort trap", |_| Err(Stop::Signal(libc::SIGABRT).into())),
+    function("atexit", |call| {
+        call.libc.exit_handlers.push(call.argument(0));
+        Ok(0)
+    }),
+    function("__assert_fail __assert_perror_fail __assert", |call| {
+        Err(call.machine.fail(FailureKind::Assertion, "").into())
+    }),
+    function("__errno_location", |call| Ok(call.libc.errno)),
+];
+
+/// How a program gets its test case.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub enum Entry {
+    /// It starts at `main`.
+    #[default]
+    Main,
+    /// `LLVMFuzzerTestOneInput` is called once, with the input as its data.
+    FuzzTarget,
+}
+
+/// What is the same in all runs.
+#[derive(Clone, Copy, Default, Debug)]
+pub struct Options {
+    /// Where they start.
+    pub entry: Entry,
+    /// Whether an allocation may fail although it fits into the address space.
+    pub may_allocation_fail: bool,
+}
+
+/// How a run has ended.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Ending {
+    /// With an exit status from 0 to 255.
+    Exit(u8),
+    /// By a signal, as after `abort`.
+    Signal(i32),
+    /// At a failed check.
+    Failed,
+    /// At a construct that cannot be executed, which a noun phrase names.
+    Unsupported(Arc<str>, Option<Span>),
+    /// It has needed more than it may use.
+    Exhausted(Resource, Option<Span>),
+}
+
+/// A state from which runs start.
+struct Snapshot {
+    machine: Checkpoint,
+    libc: Libc,
+}
+
+/// A state within a run.
+struct Paused {
+    snapshot: Snapshot,
+    /// The work that it has taken to get there, in instructions.
+    work: u64,
+}
+
+/// Runs a program again and again.
+pub struct Process {
+    machine: Machine,
+    libc: Libc,
+    entry: FuncId,
+    initial: Snapshot,
+    /// The state before the first look at the contents of a file, for the test case in that state.
+    paused: Option<Paused>,
+    is_observed: bool,
+    /// The work that the latest run has skipped.
+    skipped_work: u64,
+}
+
+impl Process {
+    /// Initialises a program whose imports the library [provides](crate::provides).
+    ///
+    /// # Errors
+    /// If it lacks its entry function, or a static initialiser cannot be executed.
+    pub fn new(code: Arc<Code>, options: Options) -> Result<Self, Ending> {
+        let name = match options.entry {
+            Entry::Main => "main",
+            Entry::FuzzTarget => FUZZ_TARGET,
+        };
+        let entry = code.executable().symbols.definitions.get(name).copied();
+        let entry = entry.ok_or_else(|| {
+            Ending::Unsupported(format!("a program without '{name}'").into(), None)
+        })?;
+        let mut libc = Libc::new(&code, options);
+        let mut machine = Machine::new(code);
+        machine.limit_work(INITIALISATION_WORK);
+        let initialised = machine.initialise(&mut libc).and_then(|()| {
+            Call { machine: &mut machine, libc: &mut libc, arguments: &[] }.initialise()
+        });
+        initialised.map_err(|stop| ending(&machine, stop))?;
+        let initial = Snapshot { machine: machine.checkpoint(), libc: libc.clone() };
+        Ok(Self {
+            machine,
+            libc,
+            entry,
+            initial,
+            paused: None,
+            is_observed: false,
+            skipped_work: 0,
+        })
+    }
+
+    /// The state at the end of the latest run: its failures and its coverage.
+    pub fn machine(&self) -> &Machine {
+        &self.machine
+    }
+
+    /// What the latest run has asked for.
+    pub fn observations(&self) -> &Observations {
+        &self.libc.observations
+    }
+
+    /// The work of the latest run, in instructions, without what a snapshot has spared it.
+    pub fn work(&self) -> u64 {
+        self.machine.work() - self.skipped_work
+    }
+
+    /// Decides whether the following runs fill all of their [`Observations`], which makes them slower.
+    pub fn observe(&mut self, is_observed: bool) {
+        self.is_observed = is_observed;
+    }
+
+    /// Sets or removes the observer of the following runs.
+    pub fn trace(&mut self, tracer: Option<Rc<RefCell<dyn Tracer>>>) {
+        self.machine.set_tracer(tracer);
+    }
+
+    /// Lets the following runs ask `should_stop` now and then. If it agrees, their work is exhausted.
+    pub fn stop_when(&mut self, should_stop: impl Fn() -> bool + 'static) {
+        self.machine.stop_when(should_stop);
+    }
+
+    /// Runs a test case, with a limit on its work in instructions.
+    pub fn run(&mut self, case: &Rc<TestCase>, max_work: u64) -> Ending {
+        // A tracer is to see the arguments too, unless it would not get beyond the start-up.
+        let may_skip = |paused: &Paused| {
+            !self.is_observed && (!self.machine.is_traced() || paused.work > max_work / 2)
+        };
+        let result = match &self.paused {
+            Some(paused @ Paused { snapshot, .. })
+                if may_skip(paused) && differ_only_in_contents(&snapshot.libc.case, case) =>
+            {
+                self.machine.roll_back(&snapshot.machine);
+                self.libc = Libc { case: Rc::clone(case), ..snapshot.libc.clone() };
+                self.limit(max_work);
+                let status = self.machine.resume(&mut self.libc);
+                self.finish(status)
+            }
+            _ => {
+                let status = self.start(case, max_work, None);
+                self.finish(status)
+            }
+        };
+        ending(&self.machine, result)
+    }
+
+    /// Runs a test case, and copies each real file that it asks for into the test case, which is returned.
+    pub fn run_with_real_files(
+        &mut self,
+        case: &Rc<TestCase>,
+        max_work: u64,
+        real_files: Option<RealFiles>,
+    ) -> (Ending, Rc<TestCase>) {
+        (self.paused, self.initial.libc.real_files) = (None, real_files);
+        let ending = self.run(case, max_work);
+        self.initial.libc.real_files = None;
+        (ending, Rc::clone(&self.libc.case))
+    }
+
+    /// Takes a snapshot for the runs that differ from a test case only in the contents of their files and
+    /// of their input. It lasts until another run comes. `calls` is [`Self::calls_before_contents`] for the
+    /// test case. Returns whether there is a snapshot; a short start-up gets none.
+    pub fn prepare(&mut self, case: &Rc<TestCase>, calls: u64, max_work: u64) -> bool {
+        if self
+            .paused
+            .as_ref()
+            .is_some_and(|paused| differ_only_in_contents(&paused.snapshot.libc.case, case))
+        {
+            self.skipped_work = self.machine.work();
+            return true;
+        }
+        if self.start(case, max_work, Some(calls)) == Err(Stop::Paused)
+            && self.libc.observations.calls_before_contents.is_none()
+            && self.work() > WORK_FOR_SNAPSHOT
+        {
+            let work = self.work();
+            let snapshot = Snapshot { machine: self.machine.checkpoint(), libc: self.libc.clone() };
+            self.paused = Some(Paused { snapshot, work });
+        }
+        self.paused.is_some()
+    }
+
+    /// The number of calls of the library before the latest run has first looked at contents; `None` if it
+    /// has not, or cannot pause there.
+    pub fn calls_before_contents(&self) -> Option<u64> {
+        self.libc
+            .observations
+            .calls_before_contents
+            .filter(|_| self.libc.options.entry == Entry::Main)
+    }
+
+    fn limit(&mut self, max_work: u64) {
+        self.skipped_work = self.machine.work();
+        self.machine.limit_work(self.skipped_work.saturating_add(max_work));
+    }
+
+    /// Runs the constructors and the entry function.
+    fn start(
+        &mut self,
+        case: &Rc<TestCase>,
+        max_work: u64,
+        pause_before: Option<u64>,
+    ) -> Result<u64, Stop> {
+        self.paused = None;
+        self.machine.roll_back(&self.initial.machine);
+        self.libc = Libc { case: Rc::clone(case), ..self.initial.libc.clone() };
+        self.libc.observations.is_detailed = self.is_observed;
+        self.limit(max_work);
+
+        let code = Arc::clone(self.machine.code());
+        let symbols = &code.executable().symbols;
+        let mut call = Call { machine: &mut self.machine, libc: &mut self.libc, arguments: &[] };
+        let arguments = call.create_arguments()?;
+        for &constructor in &symbols.constructors {
+            call.machine.call(call.libc, constructor, &arguments)?;
+        }
+        if call.libc.options.entry == Entry::Main {
+            call.libc.pause_before = pause_before;
+            return call.machine.call(call.libc, self.entry, &arguments);
+        }
+        if let Some(&initialiser) = symbols.definitions.get(FUZZ_INITIALISER) {
+            let pair = call.create("the arguments of the fuzzer", 16)?;
+            call.store_words(pair, &arguments[..2])?;
+            call.machine.call(call.libc, initialiser, &[pair, pair + 8])?;
+        }
+        call.run_fuzz_target(self.entry)?;
+        Err(Stop::Exit(0))
+    }
+
+    /// A return from `main` is a call of `exit`.
+    fn finish(&mut self, status: Result<u64, Stop>) -> Stop {
+        self.libc.pause_before = None;
+        let mut call = Call { machine: &mut self.machine, libc: &mut self.libc, arguments: &[] };
+        match status.map(|status| call.exit(status as i32)) {
+            Err(stop) | Ok(Err(Error::Stop(stop))) => stop,
+            Ok(Ok(_) | Err(Error::Errno(_))) => {
+                Stop::unsupported("an exit handler of the library that fails")
+            }
+        }
+    }
+}
+
+fn ending(machine: &Machine, stop: Stop) -> Ending {
+    match stop {
+        Stop::Exit(status) => Ending::Exit(status as u8),
+        Stop::Signal(signal) => Ending::Signal(signal),
+        Stop::Failed => Ending::Failed,
+        Stop::Unsupported(what) => Ending::Unsupported(what, machine.span()),
+        Stop::Exhausted(resource) => Ending::Exhausted(resource, machine.span()),
+        Stop::Paused | Stop::Jump | Stop::Access(_) => {
+            Ending::Unsupported("an invalid access or jump outside 'main'".into(), machine.span())
+        }
+    }
+}
+
+fn differ_only_in_contents(one: &TestCase, other: &TestCase) -> bool {
+    let have_same_entries = || {
+        one.files.len() == other.files.len()
+            && one.files.iter().zip(other.files.iter()).all(
+                |((path, entry), (other_path, other))| {
+                    path == other_path
+                        && (entry.kind, entry.permissions, entry.modified)
+                            == (other.kind, other.permissions, other.modified)
+                        && (entry.kind == EntryKind::File || entry.contents == other.contents)
+                },
+            )
+    };
+    (&one.arguments, &one.environment, &one.failure)
+        == (&other.arguments, &other.environment, &other.failure)
+        && (one.input_modified, one.directory_modified)
+            == (other.input_modified, other.directory_modified)
+        && Arc::ptr_eq(&one.system_files, &other.system_files)
+        && (Arc::ptr_eq(&one.files, &other.files) || have_same_entries())
+}
+
+impl Call<'_> {
+    /// Creates what each process has from its start.
+    fn initialise(&mut self) -> Result<(), Stop> {
+        self.libc.errno = self.create("`errno`", 4)?;
+        self.open_standard_streams()?;
+        self.create_character_tables()?;
+        for (name, value) in [("optind", 1), ("opterr", 1), ("optopt", b'?')] {
+            // A program that defines such a variable also gives it its first value.
+            let symbols = &self.machine.code().executable().symbols;
+            if symbols.library_variables.get(name).is_some_and(|it| symbols.undefined.contains(it))
+            {
+                self.set_variable(name, 4, value.into())?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns `argc`, `argv` and `envp`.
+    fn create_arguments(&mut self) -> Result<[u64; 3], Stop> {
+        let case = Rc::clone(&self.libc.case);
+        if let Some(input) = self.libc.descriptors.node_of(0) {
+            self.libc.files.node(input).modified = case.input_modified;
+        }
+        let vector = self.create_vector("the argument vector", &case.arguments, Part::Argument)?;
+        let environment =
+            self.create_vector("the environment", &case.environment, Part::Variable)?;
+        self.set_environment(environment)?;
+        let name = self.load(vector, 8)?;
+        let slash =
+            case.arguments.first().and_then(|name| name.iter().rposition(|&byte| byte == b'/'));
+        self.libc.program_name = name;
+        self.set_variable("program_invocation_name", 8, name)?;
+        self.set_variable(
+            "program_invocation_short_name",
+            8,
+            name + slash.map_or(0, |at| at as u64 + 1),
+        )?;
+        Ok([case.arguments.len() as u64, vector, environment])
+    }
+
+    /// Creates a null-terminated array of strings.
+    fn create_vector(
+        &mut self,
+        what: &'static str,
+        strings: &[Bytes],
+        part: fn(usize) -> Part,
+    ) -> Result<Address, Stop> {
+        let vector = self.create(what, 8 * (strings.len() as u64 + 1))?;
+        for (position, bytes) in strings.iter().enumerate() {
+            let to = self.create_string("a string from the environment", bytes)?;
+            self.store(vector + 8 * position as u64, 8, to)?;
+            if part(position) != Part::Argument(0) {
+                let input = self.libc.observations.add_input(part(position));
+                self.machine.notify(Event::Read { input, offset: 0, bytes, to });
+            }
+        }
+        Ok(vector)
+    }
+
+    /// Runs the exit handlers and the destructors, and ends the process.
+    pub(crate) fn exit(&mut self, status: i32) -> Outcome {
+        while let Some(handler) = self.libc.exit_handlers.pop() {
+            self.call_back(handler, &[])?;
+        }
+        let code = Arc::clone(self.machine.code());
+        for &destructor in &code.executable().symbols.destructors {
+            self.machine.call(self.libc, destructor, &[])?;
+        }
+        Err(Stop::Exit(status).into())
+    }
+}

@@ -1,0 +1,476 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The streams of `<stdio.h>`. They have no buffers: each operation goes to the descriptor at once.
+
+use cfa::Fault;
+use cfa_vm::{Address, Event, Stop};
+use libc::{EBADF, EINVAL, EIO, EMFILE, ENOMEM, ENOSPC};
+
+use crate::call::{Call, Errno, Error, MINUS_ONE, Outcome, error};
+use crate::descriptors::{WORKING_DIRECTORY, flags};
+use crate::file_system::{Node, NodeKind};
+use crate::library::{Definition, function};
+
+/// The size of glibc's `FILE`.
+const STREAM_SIZE: u64 = 216;
+const EOF: u64 = MINUS_ONE;
+/// The size of the first buffer of `getline`.
+const FIRST_LINE_BUFFER: u64 = 120;
+
+/// The positions of the standard streams.
+#[derive(Clone, Copy)]
+pub(crate) enum Standard {
+    Input,
+    Output,
+}
+
+pub(crate) const FUNCTIONS: &[Definition] = &[
+    function("fopen", |call| {
+        let (descriptor, mode) = open_file(call)?;
+        Ok(call.add_stream(descriptor, mode)?)
+    })
+    .null_on_error()
+    .may_fail(EMFILE),
+    function("fdopen", fdopen).null_on_error().may_fail(ENOMEM),
+    function("freopen", freopen).null_on_error(),
+    function("tmpfile", |call| {
+        let node = call.libc.files.add(Node::new(NodeKind::File, &[], 0o600));
+        let descriptor = call.libc.descriptors.add(node, flags::READ_WRITE, None)?;
+        Ok(call.add_stream(descriptor, flags::READ_WRITE)?)
+    })
+    .null_on_error()
+    .may_fail(EMFILE),
+    function("fclose", fclose),
+    // glibc only flushes the streams.
+    function("fcloseall", |_| Ok(0)),
+    function("fflush", |call| {
+        if call.argument(0) == 0 { Ok(0) } else { call.stream(call.argument(0)).map(|_| 0) }
+    }),
+    function(
+        "setvbuf setbuf setbuffer setlinebuf flockfile funlockfile ftrylockfile __fpending __fpurge",
+        |call| call.stream(call.argument(0)).map(|_| 0),
+    ),
+    function("__freadable", |call| Ok(call.stream(call.argument(0))?.may_read().into())),
+    function("__fwritable", |call| Ok(call.stream(call.argument(0))?.may_write().into())),
+    function("__freading", |call| Ok((!call.stream(call.argument(0))?.may_write()).into())),
+    function("__fwriting", |call| Ok((!call.stream(call.argument(0))?.may_read()).into())),
+    function("fileno", |call| Ok(call.stream(call.argument(0))?.descriptor as u64)),
+    function("feof", |call| Ok(call.stream(call.argument(0))?.is_at_end.into())),
+    function("ferror", |call| Ok(call.stream(call.argument(0))?.has_error.into())),
+    function("clearerr", |call| {
+        let stream = call.stream(call.argument(0))?;
+        (stream.is_at_end, stream.has_error) = (false, false);
+        Ok(0)
+    }),
+    function("fgetc getc _IO_getc __uflow", |call| call.get_byte(call.argument(0))),
+    function("getchar", |call| {
+        let stream = call.standard(Standard::Input)?;
+        call.get_byte(stream)
+    }),
+    function("ungetc", ungetc),
+    function("fgets", fgets).null_on_error().may_fail(EIO).on_stream(2),
+    function("gets", gets).null_on_error(),
+    function("getline", |call| read_delimited(call, b'\n', call.argument(2)))
+        .may_fail(EIO)
+        .on_stream(2),
+    function("getdelim __getdelim", |call| {
+        read_delimited(call, call.argument(2) as u8, call.argument(3))
+    }),
+    function("fread", fread).null_on_error().may_fail(EIO).on_stream(3),
+    function("fputc putc _IO_putc", |call| put_byte(call, call.argument(0), call.argument(1))),
+    function("__overflow", |call| put_byte(call, call.argument(1), call.argument(0))),
+    function("putchar", |call| {
+        let stream = call.standard(Standard::Output)?;
+        put_byte(call, call.argument(0), stream)
+    }),
+    function("fputs", |call| {
+        let text = call.string_argument(0)?;
+        call.put(call.argument(1), &text).map(|()| 1)
+    }),
+    function("puts", |call| {
+        let (line, stream) =
+            ([&call.string_argument(0)?[..], b"\n"].concat(), call.standard(Standard::Output)?);
+        call.put(stream, &line).map(|()| line.len() as u64)
+    }),
+    function("fwrite", fwrite).null_on_error().may_fail(ENOSPC).on_stream(3),
+    function("fseek fseeko", |call| call.seek(call.argument(1) as i64, call.int(2))).may_fail(EIO),
+    function("rewind", |call| {
+        call.stream(call.argument(0))?.has_error = false;
+        call.seek(0, libc::SEEK_SET)
+    }),
+    function("ftell ftello", position).may_fail(EIO),
+    function("fgetpos", |call| {
+        let position = position(call)?;
+        Ok(call.store_words(call.argument(1), &[position, 0]).map(|()| 0)?)
+    }),
+    function("fsetpos", |call| {
+        let position = call.load(call.argument(1), 8)?;
+        call.seek(position as i64, libc::SEEK_SET)
+    }),
+];
+
+/// An open `FILE`.
+#[derive(Clone)]
+pub(crate) struct Stream {
+    address: Address,
+    descriptor: i32,
+    /// The access mode of `open`.
+    access: i32,
+    pub(crate) is_at_end: bool,
+    pub(crate) has_error: bool,
+    /// The bytes of `ungetc` that the file does not have there; the next one is the last.
+    pushed: Vec<u8>,
+}
+
+impl Stream {
+    fn new(address: Address, descriptor: i32, mode: i32) -> Self {
+        let access = mode & flags::ACCESS_MODE;
+        Self { address, descriptor, access, is_at_end: false, has_error: false, pushed: Vec::new() }
+    }
+
+    fn may_read(&self) -> bool {
+        self.access != flags::WRITE_ONLY
+    }
+
+    fn may_write(&self) -> bool {
+        self.access != flags::READ_ONLY
+    }
+}
+
+/// The streams of a process.
+#[derive(Clone, Default)]
+pub(crate) struct Streams {
+    open: Vec<Stream>,
+    /// The first values of `stdin`, `stdout` and `stderr`.
+    standard: [Address; 3],
+}
+
+const STANDARD_NAMES: [&str; 3] = ["stdin", "stdout", "stderr"];
+
+impl Call<'_> {
+    pub(crate) fn open_standard_streams(&mut self) -> Result<(), Stop> {
+        let sink = || Node::new(NodeKind::Device, &[], 0o666);
+        let nodes = [
+            (Node::input(), flags::READ_ONLY),
+            (sink(), flags::WRITE_ONLY),
+            (sink(), flags::WRITE_ONLY),
+        ];
+        for (position, (node, mode)) in nodes.into_iter().enumerate() {
+            let node = self.libc.files.add(node);
+            let descriptor = self
+                .libc
+                .descriptors
+                .add(node, mode, None)
+                .expect("the first descriptors are free");
+            let address = self.add_stream(descriptor, mode)?;
+            self.libc.streams.standard[position] = address;
+            self.set_variable(STANDARD_NAMES[position], 8, address)?;
+        }
+        self.libc.descriptors.standard_output = self.libc.descriptors.node_of(1);
+        Ok(())
+    }
+
+    /// The current value of `stdin` or `stdout`.
+    pub(crate) fn standard(&mut self, which: Standard) -> Result<Address, Stop> {
+        Ok(self
+            .variable(STANDARD_NAMES[which as usize], 8)?
+            .unwrap_or(self.libc.streams.standard[which as usize]))
+    }
+
+    fn add_stream(&mut self, descriptor: i32, mode: i32) -> Result<Address, Stop> {
+        let address = self.create("a stream", STREAM_SIZE)?;
+        self.libc.streams.open.push(Stream::new(address, descriptor, mode));
+        Ok(address)
+    }
+
+    /// The stream that a pointer must point to.
+    #[inline]
+    pub(crate) fn stream(&mut self, address: Address) -> Outcome<&mut Stream> {
+        match self.libc.streams.open.iter().position(|stream| stream.address == address) {
+            Some(position) => Ok(&mut self.libc.streams.open[position]),
+            None => {
+                self.load(address, 1)?;
+                self.violate(Fault::Precondition, "the pointer is no stream")
+            }
+        }
+    }
+
+    /// Sets the error indicator of a stream if an operation on it has failed.
+    fn noting_error<T>(&mut self, address: Address, result: Outcome<T>) -> Outcome<T> {
+        if let Err(Error::Errno(_)) = result {
+            self.stream(address)?.has_error = true;
+        }
+        result
+    }
+
+    /// The descriptor of a stream, unless it has been opened with the `forbidden` access mode.
+    fn descriptor_for(&mut self, address: Address, forbidden: i32) -> Outcome<i32> {
+        let stream = self.stream(address)?;
+        if stream.access == forbidden {
+            stream.has_error = true;
+            return error(EBADF);
+        }
+        Ok(stream.descriptor)
+    }
+
+    /// Writes bytes to a stream.
+    pub(crate) fn put(&mut self, address: Address, bytes: &[u8]) -> Outcome<()> {
+        let descriptor = self.descriptor_for(address, flags::READ_ONLY)?;
+        let result = self.libc.write(descriptor, bytes);
+        self.noting_error(address, result)
+    }
+
+    fn get_byte(&mut self, address: Address) -> Outcome {
+        let descriptor = self.descriptor_for(address, flags::WRITE_ONLY)?;
+        if let Some(byte) = self.stream(address)?.pushed.pop() {
+            return Ok(byte.into());
+        }
+        let next = self
+            .libc
+            .unread(descriptor)
+            .map(|unread| (unread.bytes.first().copied(), unread.input));
+        let (Some(byte), input) = self.noting_error(address, next.map_err(Error::from))? else {
+            self.stream(address)?.is_at_end = true;
+            return Ok(EOF);
+        };
+        self.libc.descriptors.file(descriptor)?.position += 1;
+        if let Some((input, offset)) = input {
+            self.machine.notify(Event::ReturnsByte { input, offset, byte });
+        }
+        Ok(byte.into())
+    }
+
+    /// What `inspect` makes of the bytes that a stream still has.
+    pub(crate) fn peek<T>(
+        &mut self,
+        address: Address,
+        inspect: impl FnOnce(&[u8]) -> T,
+    ) -> Outcome<T> {
+        let descriptor = self.descriptor_for(address, flags::WRITE_ONLY)?;
+        let pushed = Vec::from_iter(self.stream(address)?.pushed.iter().rev().copied());
+        let result = self.libc.unread(descriptor).map(|unread| match pushed.is_empty() {
+            true => inspect(unread.bytes),
+            false => inspect(&[&pushed, unread.bytes].concat()),
+        });
+        self.noting_error(address, result.map_err(Error::from))
+    }
+
+    /// Skips bytes that [`Self::peek`] has seen.
+    pub(crate) fn skip(&mut self, address: Address, count: usize) -> Outcome<()> {
+        let stream = self.stream(address)?;
+        let (descriptor, pushed) = (stream.descriptor, stream.pushed.len().min(count));
+        stream.pushed.truncate(stream.pushed.len() - pushed);
+        self.libc.descriptors.file(descriptor)?.position += count - pushed;
+        Ok(())
+    }
+
+    /// Reads at most `size` bytes of a stream into memory, and returns their number.
+    fn take(&mut self, address: Address, to: Address, size: u64) -> Outcome {
+        let (descriptor, mut count) = (self.descriptor_for(address, flags::WRITE_ONLY)?, 0);
+        while count < size
+            && let Some(byte) = self.stream(address)?.pushed.pop()
+        {
+            self.store(to + count, 1, byte.into())?;
+            count += 1;
+        }
+        let result = self.read(descriptor, to + count, size - count);
+        Ok(count + self.noting_error(address, result)?)
+    }
+
+    /// The length of the next line with its delimiter, but at most `limit`. Notes if it reaches the end.
+    fn line_length(&mut self, address: Address, delimiter: u8, limit: usize) -> Outcome {
+        let (length, is_at_end) = self.peek(address, |bytes| {
+            match bytes.iter().take(limit).position(|&byte| byte == delimiter) {
+                Some(position) => (position + 1, false),
+                None => (bytes.len().min(limit), bytes.len() < limit),
+            }
+        })?;
+        self.machine.charge(length as u64 / 4);
+        self.stream(address)?.is_at_end |= is_at_end;
+        Ok(length as u64)
+    }
+
+    /// Moves the stream that is the first argument.
+    fn seek(&mut self, mut offset: i64, origin: i32) -> Outcome {
+        let stream = self.stream(self.argument(0))?;
+        if origin == libc::SEEK_CUR {
+            offset = offset.wrapping_sub(stream.pushed.len() as i64);
+        }
+        let descriptor = stream.descriptor;
+        self.libc.seek(descriptor, offset, origin)?;
+        let stream = self.stream(self.argument(0))?;
+        stream.pushed.clear();
+        stream.is_at_end = false;
+        Ok(0)
+    }
+}
+
+/// The flags of `open` for the mode in the second argument.
+fn mode_argument(call: &mut Call<'_>) -> Outcome<i32> {
+    let text = call.string_argument(1)?;
+    let mut mode = match text.first() {
+        Some(b'r') => flags::READ_ONLY,
+        Some(b'w') => flags::WRITE_ONLY | flags::CREATE | flags::TRUNCATE,
+        Some(b'a') => flags::WRITE_ONLY | flags::CREATE | flags::APPEND,
+        _ => return error(EINVAL),
+    };
+    if text.contains(&b'+') {
+        mode = mode & !flags::ACCESS_MODE | flags::READ_WRITE;
+    }
+    Ok(if text.contains(&b'x') { mode | flags::EXCLUSIVE } else { mode })
+}
+
+/// Opens the file that the first two arguments describe. Returns the descriptor and its flags.
+fn open_file(call: &mut Call<'_>) -> Outcome<(i32, i32)> {
+    let (name, mode) = (call.path_argument(0)?, mode_argument(call)?);
+    let descriptor = call.libc.open(WORKING_DIRECTORY, &name, mode, 0o666)?;
+    if mode & flags::APPEND != 0 && mode & flags::ACCESS_MODE == flags::WRITE_ONLY {
+        call.libc.seek(descriptor, 0, libc::SEEK_END)?;
+    }
+    Ok((descriptor, mode))
+}
+
+fn fdopen(call: &mut Call<'_>) -> Outcome {
+    let (descriptor, mode) = (call.int(0), mode_argument(call)?);
+    let file = call.libc.descriptors.file(descriptor)?;
+    if ![flags::READ_WRITE, mode & flags::ACCESS_MODE].contains(&(file.flags & flags::ACCESS_MODE))
+    {
+        return error(EINVAL);
+    }
+    file.flags |= mode & flags::APPEND;
+    Ok(call.add_stream(descriptor, mode)?)
+}
+
+fn freopen(call: &mut Call<'_>) -> Outcome {
+    let address = call.argument(2);
+    let descriptor = call.stream(address)?.descriptor;
+    if call.argument(0) == 0 {
+        return Ok(address);
+    }
+    let opened = open_file(call);
+    let _ = call.libc.descriptors.close(descriptor);
+    let (new, mode) = opened?;
+    call.libc.descriptors.renumber(new, descriptor)?;
+    *call.stream(address)? = Stream::new(address, descriptor, mode);
+    Ok(address)
+}
+
+fn fclose(call: &mut Call<'_>) -> Outcome {
+    let address = call.argument(0);
+    let descriptor = call.stream(address)?.descriptor;
+    if call.libc.streams.standard.contains(&address) {
+        // glibc keeps these objects, and later operations on them fail.
+        call.stream(address)?.descriptor = -1;
+    } else {
+        call.libc.streams.open.retain(|stream| stream.address != address);
+        call.machine.memory.release(address);
+    }
+    call.libc.descriptors.close(descriptor)?;
+    Ok(0)
+}
+
+fn ungetc(call: &mut Call<'_>) -> Outcome {
+    let (byte, address) = (call.argument(0) as u8, call.argument(1));
+    let stream = call.stream(address)?;
+    let (descriptor, has_pushed) = (stream.descriptor, !stream.pushed.is_empty());
+    if call.int(0) == -1 {
+        return Ok(EOF);
+    }
+    call.stream(address)?.is_at_end = false;
+    let file = call.libc.descriptors.file(descriptor)?;
+    let (node, previous) = (file.node, file.position.wrapping_sub(1));
+    if !has_pushed && call.libc.contents(node).0.get(previous) == Some(&byte) {
+        call.libc.descriptors.file(descriptor)?.position = previous;
+    } else {
+        call.stream(address)?.pushed.push(byte);
+    }
+    Ok(byte.into())
+}
+
+fn fgets(call: &mut Call<'_>) -> Outcome {
+    let (buffer, size, address) = (call.argument(0), call.int(1), call.argument(2));
+    if size <= 0 {
+        return call.stream(address).map(|_| 0);
+    }
+    let length = call.line_length(address, b'\n', size as usize - 1)?;
+    if length == 0 && size > 1 {
+        return Ok(0);
+    }
+    call.machine.memory.bytes_mut(buffer, length + 1)?[length as usize] = 0;
+    call.take(address, buffer, length)?;
+    Ok(buffer)
+}
+
+fn gets(call: &mut Call<'_>) -> Outcome {
+    let (buffer, address) = (call.argument(0), call.standard(Standard::Input)?);
+    let length = call.line_length(address, b'\n', usize::MAX)?;
+    if length == 0 {
+        return Ok(0);
+    }
+    call.take(address, buffer, length)?;
+    let has_newline = call.load(buffer + length - 1, 1)? == u64::from(b'\n');
+    call.store(buffer + length - u64::from(has_newline), 1, 0)?;
+    Ok(buffer)
+}
+
+fn read_delimited(call: &mut Call<'_>, delimiter: u8, address: Address) -> Outcome {
+    let [buffer_pointer, size_pointer] = call.arguments();
+    let (mut buffer, mut size) = (call.load(buffer_pointer, 8)?, call.load(size_pointer, 8)?);
+    if buffer == 0 || size == 0 {
+        (buffer, size) = (call.allocate(FIRST_LINE_BUFFER)?, FIRST_LINE_BUFFER);
+    }
+    let length = call.line_length(address, delimiter, usize::MAX);
+    if let Ok(length) = length
+        && length >= size
+    {
+        size = (length + 1).max(2 * size);
+        buffer = call.reallocate(buffer, size)?;
+    }
+    call.store(buffer_pointer, 8, buffer)?;
+    call.store(size_pointer, 8, size)?;
+    match length? {
+        0 => Ok(EOF),
+        length => {
+            call.take(address, buffer, length)?;
+            call.store(buffer + length, 1, 0)?;
+            Ok(length)
+        }
+    }
+}
+
+fn fread(call: &mut Call<'_>) -> Outcome {
+    let [buffer, size, count, address] = call.arguments();
+    call.stream(address)?;
+    let wanted = size.wrapping_mul(count);
+    if wanted == 0 {
+        return Ok(0);
+    }
+    let taken = call.take(address, buffer, wanted)?;
+    if taken == wanted {
+        return Ok(count);
+    }
+    call.stream(address)?.is_at_end = true;
+    Ok(taken / size)
+}
+
+fn fwrite(call: &mut Call<'_>) -> Outcome {
+    let [buffer, size, count, address] = call.arguments();
+    call.stream(address)?;
+    let total = size.wrapping_mul(count);
+    if total == 0 {
+        return Ok(0);
+    }
+    let descriptor = call.descriptor_for(address, flags::READ_ONLY)?;
+    let result = call.write_from(descriptor, buffer, total);
+    call.noting_error(address, result).map(|_| count)
+}
+
+fn put_byte(call: &mut Call<'_>, character: u64, address: Address) -> Outcome {
+    call.put(address, &[character as u8]).map(|()| character & 0xff)
+}
+
+fn position(call: &mut Call<'_>) -> Outcome {
+    let stream = call.stream(call.argument(0))?;
+    let (descriptor, pushed) = (stream.descriptor, stream.pushed.len());
+    let position = call.libc.descriptors.file(descriptor)?.position;
+    Ok(position.checked_sub(pushed).ok_or(Errno(EIO))? as u64)
+}

@@ -1,0 +1,191 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The clock and the calendar. The time zone is UTC. The clock starts when the input or the working directory was last changed, and
+//! advances by a millisecond whenever it is read, and by the time that the process sleeps.
+
+use std::ffi::CStr;
+
+use cfa_vm::{Address, Resource, Stop};
+use libc::EOVERFLOW;
+use test_case::{START_TIME, TestCase};
+
+use crate::call::{Call, Errno, Outcome, error, unsupported};
+use crate::host::{self, CalendarTime};
+use crate::library::{Definition, function};
+
+const SECOND: u64 = 1_000_000_000;
+/// In seconds since 1970. The nanoseconds of a later time might not fit into 64 bits.
+const LATEST_START: i64 = 1 << 33;
+const MAX_SLEEP: u64 = 60 * SECOND;
+const TICK: u64 = 1_000_000;
+/// The layout of `struct tm`.
+const CALENDAR_TIME_SIZE: u64 = 56;
+const OFFSET_FROM_UTC: u64 = 40;
+/// The longest text of `strftime`, in bytes.
+const MAX_TEXT: u64 = 1 << 16;
+/// The work of a conversion, in instructions.
+const WORK: u64 = 100;
+
+pub(crate) const FUNCTIONS: &[Definition] = &[
+    function("time", |call| {
+        let seconds = now(call) / SECOND;
+        Ok(call.store_if_wanted(call.argument(0), 8, seconds).map(|()| seconds)?)
+    }),
+    function("gettimeofday", |call| match (call.argument(0), now(call)) {
+        (0, _) => Ok(0),
+        (address, now) => {
+            Ok(call.store_words(address, &[now / SECOND, now % SECOND / 1000]).map(|()| 0)?)
+        }
+    }),
+    function("clock_gettime", |call| {
+        let now = now(call);
+        Ok(call.store_words(call.argument(1), &[now / SECOND, now % SECOND]).map(|()| 0)?)
+    }),
+    function("clock", |call| Ok(elapsed(call) / 1000)),
+    function("times", |call| {
+        let ticks = elapsed(call) / (SECOND / 100);
+        Ok(call.store_words(call.argument(0), &[ticks, 0, 0, 0]).map(|()| ticks)?)
+    }),
+    function("sleep", |call| sleep(call, u64::from(call.argument(0) as u32) * SECOND)),
+    function("usleep", |call| sleep(call, u64::from(call.argument(0) as u32) * 1000)),
+    function("nanosleep", |call| {
+        let (seconds, nanoseconds) =
+            (call.load(call.argument(0), 8)?, call.load(call.argument(0) + 8, 8)?);
+        sleep(call, seconds.saturating_mul(SECOND).saturating_add(nanoseconds))
+    }),
+    function("difftime", |call| {
+        Ok((call.argument(0) as i64 as f64 - call.argument(1) as i64 as f64).to_bits())
+    }),
+    function("alarm", alarm),
+    function("tzset", |call| require_utc(call).map(|()| 0)),
+    function("gmtime", |call| break_down(call, None, c"GMT")).null_on_error(),
+    function("gmtime_r", |call| break_down(call, Some(call.argument(1)), c"GMT")).null_on_error(),
+    function("localtime", |call| break_down(call, None, c"UTC")).null_on_error(),
+    function("localtime_r", |call| break_down(call, Some(call.argument(1)), c"UTC"))
+        .null_on_error(),
+    function("mktime timegm timelocal", |call| {
+        let mut time = load_calendar_time(call, call.argument(0))?;
+        let seconds = host::seconds_of(&mut time);
+        store_calendar_time(call, call.argument(0), time, c"UTC").map(|_| seconds as u64)
+    }),
+    function("strftime", strftime),
+    function("asctime", |call| {
+        load_calendar_time(call, call.argument(0)).and_then(|time| date(call, time, None))
+    })
+    .null_on_error(),
+    function("ctime", |call| time_argument(call).and_then(|time| date(call, time, None)))
+        .null_on_error(),
+    function("ctime_r", |call| {
+        time_argument(call).and_then(|time| date(call, time, Some(call.argument(1))))
+    })
+    .null_on_error(),
+];
+
+/// The nanoseconds since the start of the process.
+fn elapsed(call: &mut Call<'_>) -> u64 {
+    call.libc.clock += TICK;
+    call.libc.clock
+}
+
+/// The nanoseconds since 1970.
+fn now(call: &mut Call<'_>) -> u64 {
+    let TestCase { input_modified, directory_modified, .. } = *call.libc.case;
+    let start = input_modified.max(directory_modified).clamp(START_TIME, LATEST_START);
+    start as u64 * SECOND + elapsed(call)
+}
+
+/// Sleeping takes no time here, but a real run has to wait for it.
+fn sleep(call: &mut Call<'_>, nanoseconds: u64) -> Outcome {
+    call.libc.slept = call.libc.slept.saturating_add(nanoseconds);
+    if call.libc.slept > MAX_SLEEP {
+        return Err(Stop::Exhausted(Resource::Work).into());
+    }
+    call.libc.clock += nanoseconds;
+    if call.libc.alarm.is_some_and(|due| due <= call.libc.clock) {
+        return unsupported("an alarm that goes off");
+    }
+    Ok(0)
+}
+
+fn alarm(call: &mut Call<'_>) -> Outcome {
+    let (now, seconds) = (call.libc.clock, u64::from(call.argument(0) as u32));
+    let earlier =
+        std::mem::replace(&mut call.libc.alarm, (seconds > 0).then_some(now + seconds * SECOND));
+    Ok(earlier.map_or(0, |due| due.saturating_sub(now).div_ceil(SECOND)))
+}
+
+/// Ends the run if the program has a time zone of its own.
+fn require_utc(call: &mut Call<'_>) -> Outcome<()> {
+    let Some(variable) = call.find_variable(b"TZ")? else { return Ok(()) };
+    match call.string(variable)? {
+        b"TZ=UTC" | b"TZ=UTC0" => Ok(()),
+        _ => unsupported("a time zone other than UTC"),
+    }
+}
+
+/// The calendar time of the `time_t` that the first argument points to.
+fn time_argument(call: &mut Call<'_>) -> Outcome<CalendarTime> {
+    call.machine.charge(WORK);
+    require_utc(call)?;
+    Ok(host::calendar_time(call.load(call.argument(0), 8)? as i64).ok_or(Errno(EOVERFLOW))?)
+}
+
+fn break_down(call: &mut Call<'_>, result: Option<Address>, zone: &CStr) -> Outcome {
+    let time = time_argument(call)?;
+    let address = match result {
+        Some(address) => address,
+        None => call.static_object("the result of `gmtime` and `localtime`", CALENDAR_TIME_SIZE)?,
+    };
+    store_calendar_time(call, address, time, zone)
+}
+
+fn load_calendar_time(call: &mut Call<'_>, address: Address) -> Outcome<CalendarTime> {
+    call.machine.charge(WORK);
+    require_utc(call)?;
+    let members = call.machine.memory.read(address, 36)?.as_chunks().0;
+    Ok(std::array::from_fn(|position| i32::from_le_bytes(members[position])))
+}
+
+fn store_calendar_time(
+    call: &mut Call<'_>,
+    address: Address,
+    time: CalendarTime,
+    zone: &CStr,
+) -> Outcome {
+    call.machine
+        .memory
+        .write(address, &Vec::from_iter(time.iter().flat_map(|member| member.to_le_bytes())))?;
+    let zone = call.constant_string(zone.to_bytes())?;
+    call.store_words(address + OFFSET_FROM_UTC, &[0, zone])?;
+    Ok(address)
+}
+
+fn strftime(call: &mut Call<'_>) -> Outcome {
+    let [buffer, size, _, address] = call.arguments();
+    let (format, time) = (call.string_argument(2)?, load_calendar_time(call, address)?);
+    if format.windows(2).any(|it| it == b"%z") && call.load(address + OFFSET_FROM_UTC, 8)? != 0 {
+        return unsupported("a time zone other than UTC");
+    }
+    let text = host::print_time(&format, time, c"UTC", size.min(MAX_TEXT) as usize);
+    call.machine.charge(size.min(MAX_TEXT) / 16 + 8 * format.len() as u64);
+    if size > 0 {
+        call.write_string(buffer, &text)?;
+    }
+    Ok(text.len() as u64)
+}
+
+/// The text of `asctime`, in a buffer or else in static storage.
+fn date(call: &mut Call<'_>, time: CalendarTime, buffer: Option<Address>) -> Outcome {
+    const STATIC_SIZE: usize = 114;
+    const BUFFER_SIZE: usize = 26;
+    let capacity = if buffer.is_some() { BUFFER_SIZE } else { STATIC_SIZE };
+    let text = host::print_time(b"%a %b %e %H:%M:%S %Y\n", time, c"UTC", capacity);
+    if text.is_empty() {
+        return error(EOVERFLOW);
+    }
+    let address = match buffer {
+        Some(address) => address,
+        None => call.static_object("the result of `asctime` and `ctime`", STATIC_SIZE as u64)?,
+    };
+    call.write_string(address, &text)?;
+    Ok(address)
+}

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Compares the concrete world with glibc. Each program in `programs` is run in both, on the same test case,
+//! and must write the same output and end in the same way.
+
+use std::fs::File;
+use std::path::Path;
+use std::process::Command;
+
+use concrete_libc::{Ending, Options, Process};
+use test_case::{Entry, EntryKind, INPUT_FILE, TestCase, WORKING_DIRECTORY};
+
+fn case() -> TestCase {
+    let mut case = TestCase::of_sample(
+        "HOME=/home/user EMPTY= tool -ab one --size=12 file -- -c",
+        ".".as_ref(),
+    )
+    .unwrap();
+    case.input = b"12 0x1f -7 3.5e2 word\nsecond line\n\nno newline"[..].into();
+    case.add_entry(b"docs/a.txt", Entry::new(EntryKind::File, b"alpha\nbeta\n"[..].into()));
+    case.add_entry(b"docs/link", Entry::new(EntryKind::Link, b"a.txt"[..].into()));
+    case
+}
+
+fn compile(arguments: &[&str], source: &Path, output: &Path) {
+    let mut command = Command::new("gcc");
+    let status = command
+        .args(["-w", "-D_GNU_SOURCE"])
+        .arg(source)
+        .args(arguments)
+        .arg("-o")
+        .arg(output)
+        .status();
+    assert!(status.unwrap().success());
+}
+
+fn run_natively(source: &Path, folder: &Path) -> (Ending, String) {
+    let (case, program) = (case(), folder.join("native"));
+    compile(&["-fno-builtin", "-lm", "-lz"], source, &program);
+    case.write_to(folder).unwrap();
+    let text = |bytes: &test_case::Bytes| String::from_utf8(bytes.to_vec()).unwrap();
+    let mut command = Command::new(program);
+    command.args(case.arguments[1..].iter().map(text)).env_clear();
+    for variable in case.environment.iter().map(text) {
+        let (name, value) = variable.split_once('=').unwrap();
+        command.env(name, value);
+    }
+    command
+        .current_dir(folder.join(WORKING_DIRECTORY))
+        .stdin(File::open(folder.join(INPUT_FILE)).unwrap());
+    let output = command.output().unwrap();
+    (
+        Ending::Exit(output.status.code().unwrap() as u8),
+        String::from_utf8_lossy(&output.stdout).into_owned(),
+    )
+}
+
+fn run_concretely(source: &Path, folder: &Path) -> (Ending, String) {
+    let preprocessed = folder.join("program.i");
+    compile(&["-E"], source, &preprocessed);
+    let text = std::fs::read_to_string(preprocessed).unwrap();
+    let executable = cfa_c::load_executable(&text, concrete_libc::provides).unwrap();
+    let code = cfa_vm::Code::new(executable.into(), &|_, _| false);
+    let mut process = Process::new(code.into(), Options::default()).unwrap();
+    process.observe(true);
+    // The second run starts from the snapshot, and must not see what the first has changed.
+    process.run(&case().into(), u64::MAX / 2);
+    let ending = process.run(&case().into(), u64::MAX / 2);
+    assert_eq!(process.machine().failures(), []);
+    (ending, String::from_utf8_lossy(&process.observations().output).into_owned())
+}
+
+fn compare(name: &str) {
+    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/it/programs/{name}.c"));
+    let folder = tempfile::tempdir().unwrap();
+    let (native_ending, native) = run_natively(&source, folder.path());
+    let (ending, concrete) = run_concretely(&source, folder.path());
+    for (number, (line, expected)) in (1..).zip(concrete.lines().zip(native.lines())) {
+        assert_eq!(line, expected, "in line {number} of the output");
+    }
+    assert_eq!((ending, concrete), (native_ending, native));
+}
+
+#[test]
+fn formatted_input_and_output() {
+    compare("formats");
+}
+
+#[test]
+fn streams_files_and_directories() {
+    compare("files");
+}
+
+#[test]
+fn strings_numbers_and_patterns() {
+    compare("computations");
+}
+
+#[test]
+fn options_environment_and_control() {
+    compare("process");
+}
+
+#[test]
+fn decompression_and_checksums() {
+    compare("zlib");
+}
+
+#[test]
+fn the_language_itself() {
+    compare("language");
+}

@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Shows a test case as commands for bash, to be run in an empty folder.
+
+use std::fmt::Write;
+
+use crate::folder::INPUT_FILE;
+use crate::{Bytes, Entry, EntryKind, TestCase};
+
+/// A byte that is repeated so often is written by a command of its own.
+const LONG_RUN: usize = 48;
+/// Longer commands are left out.
+const MAX_COMMAND: usize = 600;
+/// The most commands that create entries.
+const MAX_ENTRY_COMMANDS: usize = 10;
+
+impl TestCase {
+    /// The commands that create the files, and then the one that runs the program without some variables. Contents that are too
+    /// long to be typed are replaced by a comment that starts with `#`.
+    pub fn commands(&self, unset_variables: &[Bytes]) -> Vec<String> {
+        let mut commands = self.entry_commands();
+        if commands.len() > MAX_ENTRY_COMMANDS {
+            commands = vec![format!("# {} files and directories", self.files.len())];
+        }
+        let mut words =
+            Vec::from_iter(unset_variables.iter().map(|name| format!("-u {}", word(name))));
+        if !words.is_empty() {
+            words.insert(0, "env".into());
+        }
+        words.extend(self.environment.iter().map(|variable| assignment(variable)));
+        words.extend(self.arguments.iter().map(|argument| word(argument)));
+        if self.input.is_empty() {
+            words.push("< /dev/null".into());
+        } else {
+            let file = format!("../{INPUT_FILE}");
+            commands.push(writing(&self.input, &file));
+            words.push(format!("< {file}"));
+        }
+        commands.push(words.join(" "));
+        commands
+    }
+
+    /// The command that writes the input to a file.
+    pub fn input_command(&self, file: &str) -> String {
+        writing(&self.input, file)
+    }
+
+    fn entry_commands(&self) -> Vec<String> {
+        let name = |path: &[u8]| {
+            if path.starts_with(b"-") { word(&[b"./", path].concat()) } else { word(path) }
+        };
+        let listing = |command: &str, accepts: fn(&Entry) -> bool| {
+            let entries = self.files.iter().filter(|(_, entry)| accepts(entry));
+            let names = Vec::from_iter(entries.map(|(path, _)| name(path)));
+            let line = format!("{command} {}", names.join(" "));
+            match names.len() {
+                0 => None,
+                _ if line.len() <= MAX_COMMAND => Some(line),
+                count => Some(format!("# {command} {} and {} more", names[0], count - 1)),
+            }
+        };
+        let mut commands =
+            Vec::from_iter(listing("mkdir", |entry| entry.kind == EntryKind::Directory));
+        commands.extend(listing("touch", |entry| {
+            entry.kind == EntryKind::File && entry.contents.is_empty()
+        }));
+        for (path, entry) in self.files.iter().filter(|(_, entry)| !entry.contents.is_empty()) {
+            commands.push(match entry.kind {
+                EntryKind::Link => format!("ln -s -- {} {}", word(&entry.contents), name(path)),
+                EntryKind::File | EntryKind::Directory => writing(&entry.contents, &name(path)),
+            });
+        }
+        commands
+    }
+}
+
+/// Some bytes as they are, or one byte that is repeated many times.
+enum Piece<'a> {
+    Literal(&'a [u8]),
+    Run(u8, usize),
+}
+
+fn pieces(bytes: &[u8]) -> Vec<Piece<'_>> {
+    let (mut pieces, mut start, mut end) = (Vec::new(), 0, 0);
+    for run in bytes.chunk_by(|one, other| one == other) {
+        if run.len() >= LONG_RUN {
+            pieces.extend((start < end).then(|| Piece::Literal(&bytes[start..end])));
+            pieces.push(Piece::Run(run[0], run.len()));
+            start = end + run.len();
+        }
+        end += run.len();
+    }
+    pieces.extend((start < end).then(|| Piece::Literal(&bytes[start..end])));
+    pieces
+}
+
+/// The command that prints a piece.
+fn printing(piece: &Piece<'_>) -> String {
+    match *piece {
+        Piece::Literal(bytes) => {
+            let dashes = if bytes.starts_with(b"-") { "-- " } else { "" };
+            format!("printf {dashes}'{}'", escaped(bytes).replace('%', "%%"))
+        }
+        Piece::Run(0, length) => format!("head -c {length} /dev/zero"),
+        Piece::Run(byte, length) => {
+            format!("head -c {length} /dev/zero | tr '\\0' '{}'", escaped(&[byte]))
+        }
+    }
+}
+
+fn writing(bytes: &[u8], file: &str) -> String {
+    let commands = Vec::from_iter(pieces(bytes).iter().map(printing));
+    let command = match &commands[..] {
+        [] => format!(": > {file}"),
+        [only] => format!("{only} > {file}"),
+        _ => format!("{{ {}; }} > {file}", commands.join("; ")),
+    };
+    if command.len() <= MAX_COMMAND {
+        command
+    } else {
+        format!("# {file} has {} bytes", bytes.len())
+    }
+}
+
+/// Bytes with the escapes that `printf`, `tr` and `$'...'` have in common.
+fn escaped(bytes: &[u8]) -> String {
+    let mut text = String::new();
+    for &byte in bytes {
+        match byte {
+            b'\n' => text.push_str("\\n"),
+            b'\t' => text.push_str("\\t"),
+            b'\\' => text.push_str("\\\\"),
+            b' '..=b'~' if byte != b'\'' => text.push(byte.into()),
+            _ => write!(text, "\\{byte:03o}").expect("a string takes any text"),
+        }
+    }
+    text
+}
+
+/// One word of a command.
+pub(crate) fn word(bytes: &[u8]) -> String {
+    let quoted = |piece: &Piece<'_>| match *piece {
+        Piece::Literal(bytes) => literal(bytes),
+        // A substitution would drop these at its end.
+        Piece::Run(b'\n', length) => literal(&vec![b'\n'; length]),
+        Piece::Run(..) => format!("\"$({})\"", printing(piece)),
+    };
+    if bytes.is_empty() { "''".into() } else { pieces(bytes).iter().map(quoted).collect() }
+}
+
+fn literal(bytes: &[u8]) -> String {
+    let text = String::from_utf8_lossy(bytes);
+    if bytes.iter().all(|byte| byte.is_ascii_alphanumeric() || b"%+,-./:=@_".contains(byte)) {
+        text.into()
+    } else if bytes.iter().all(|&byte| (b' '..=b'~').contains(&byte) && byte != b'\'') {
+        format!("'{text}'")
+    } else {
+        format!("$'{}'", escaped(bytes))
+    }
+}
+
+/// `NAME=VALUE` before a command.
+pub(crate) fn assignment(variable: &[u8]) -> String {
+    let end = variable.iter().position(|&byte| byte == b'=').map_or(variable.len(), |at| at + 1);
+    format!("{}{}", String::from_utf8_lossy(&variable[..end]), word(&variable[end..]))
+}

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The dictionaries of libFuzzer and AFL++: one token a line, as `name="value"` or `"value"`.
+//!
+//! ```
+//! use test_case::dictionary;
+//!
+//! let tokens = dictionary::parse(b"# GIF\nmagic@1=\"GIF8\\x39a\"\n\"\\\"\"").unwrap();
+//! assert_eq!(dictionary::print(&tokens), "\"GIF89a\"\n\"\\\"\"\n");
+//! ```
+
+use crate::Bytes;
+
+/// A line that is no token.
+#[derive(Debug, thiserror::Error)]
+#[error("expected name=\"value\" or \"value\", with the escapes \\\\, \\\" and \\xAB")]
+pub struct MalformedLine {
+    /// Its number, from 1.
+    pub line: usize,
+}
+
+/// The tokens of a dictionary.
+///
+/// # Errors
+/// At the first line that is neither a token nor empty nor a comment.
+pub fn parse(text: &[u8]) -> Result<Vec<Bytes>, MalformedLine> {
+    let lines = (1..).zip(text.split(|&byte| byte == b'\n').map(<[u8]>::trim_ascii));
+    let tokens = lines.filter(|(_, text)| !text.is_empty() && !text.starts_with(b"#"));
+    tokens.map(|(line, text)| token(text).ok_or(MalformedLine { line })).collect()
+}
+
+fn token(line: &[u8]) -> Option<Bytes> {
+    let start = line.iter().position(|&byte| byte == b'"')?;
+    let (mut rest, mut token) = (line[start + 1..].strip_suffix(b"\"")?, Vec::new());
+    loop {
+        let (byte, tail) = match rest {
+            [] => return Some(token.into()),
+            [b'\\', escaped @ (b'\\' | b'"'), tail @ ..] => (*escaped, tail),
+            [b'\\', b'x', high, low, tail @ ..] => {
+                let digit = |digit: &u8| char::from(*digit).to_digit(16);
+                ((digit(high)? * 16 + digit(low)?) as u8, tail)
+            }
+            [b'\\', ..] => return None,
+            [byte, tail @ ..] => (*byte, tail),
+        };
+        token.push(byte);
+        rest = tail;
+    }
+}
+
+/// A dictionary with some tokens.
+pub fn print(tokens: &[Bytes]) -> String {
+    let escape = |&byte: &u8| match byte {
+        b'\\' | b'"' => format!("\\{}", char::from(byte)),
+        b' '..=b'~' => char::from(byte).to_string(),
+        _ => format!("\\x{byte:02x}"),
+    };
+    tokens
+        .iter()
+        .map(|token| format!("\"{}\"\n", String::from_iter(token.iter().map(escape))))
+        .collect()
+}

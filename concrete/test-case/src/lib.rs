@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Describes all that a process gets from the world around it.
+//!
+//! A [`TestCase`] has arguments, environment variables, standard input, the files in the working
+//! directory, and the calls of the C library that fail. It is read from a sample command, and is shown as
+//! shell commands.
+//!
+//! ```
+//! use test_case::TestCase;
+//!
+//! let mut case = TestCase::of_sample("LINES=3 pager -n 'two words'", ".".as_ref())?;
+//! case.input = b"text\n"[..].into();
+//! assert_eq!(case.commands(&[]), ["printf 'text\\n' > ../input", "LINES=3 pager -n 'two words' < ../input"]);
+//! # Ok::<(), test_case::SampleError>(())
+//! ```
+//!
+//! | Modules | Contents |
+//! |---|---|
+//! | `sample` | from a command line, and the files that it names, to a test case |
+//! | `commands`, `folder` | from a test case to shell commands, and to real files |
+//! | [`dictionary`] | the dictionaries of libFuzzer and AFL++ |
+
+mod bytes;
+mod commands;
+pub mod dictionary;
+mod folder;
+mod sample;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+pub use bytes::Bytes;
+pub use folder::{INPUT_FILE, WORKING_DIRECTORY};
+pub use sample::{SampleError, read_entry};
+
+/// The earliest time at which a process starts, and at which its files were last changed unless they say
+/// otherwise. It is in November 2023, in seconds since 1970.
+pub const START_TIME: i64 = 1_700_000_000;
+
+/// One real environment of a process. Clones share their contents.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct TestCase {
+    /// The strings of `argv`; the first is the name of the program. None has a null byte.
+    pub arguments: Vec<Bytes>,
+    /// The environment variables, each as `NAME=VALUE`.
+    pub environment: Vec<Bytes>,
+    /// Standard input, which is a regular file. For a fuzz target, its data.
+    pub input: Bytes,
+    /// The contents of the working directory by their relative paths, such as `doc/a.txt`. The directory of
+    /// each entry is listed too.
+    pub files: Arc<BTreeMap<Bytes, Entry>>,
+    /// The entries outside the working directory that a sample has looked at, by their absolute paths. They belong
+    /// to the machine, so they are neither changed nor written to a folder.
+    pub system_files: Arc<BTreeMap<Bytes, Entry>>,
+    /// When standard input was last changed, in seconds since 1970.
+    pub input_modified: i64,
+    /// The same for the working directory itself.
+    pub directory_modified: i64,
+    /// The call of the library that fails although it could succeed, if there is one.
+    pub failure: Option<FailingCall>,
+}
+
+/// A file, a directory or a symbolic link.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Entry {
+    /// Which of them it is.
+    pub kind: EntryKind,
+    /// The bytes of a file, or the target of a link.
+    pub contents: Bytes,
+    /// The permission bits, such as `0o644`.
+    pub permissions: u32,
+    /// When it was last changed, in seconds since 1970.
+    pub modified: i64,
+}
+
+/// The type of an [`Entry`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum EntryKind {
+    /// A regular file.
+    File,
+    /// A directory.
+    Directory,
+    /// A symbolic link.
+    Link,
+}
+
+/// A call that fails, such as the third call of `malloc`.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct FailingCall {
+    /// The symbol that the program calls.
+    pub function: Arc<str>,
+    /// Which of the program's own calls of it fails, counted from 1.
+    pub occurrence: u32,
+}
+
+/// A sequence of bytes in a test case.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub enum Part {
+    /// The argument at a position.
+    Argument(usize),
+    /// The environment variable at a position, with its name.
+    Variable(usize),
+    /// Standard input.
+    Input,
+    /// The contents of the regular file at a path.
+    File(Bytes),
+}
+
+impl Entry {
+    /// An entry with the usual permissions.
+    pub fn new(kind: EntryKind, contents: Bytes) -> Self {
+        let permissions = match kind {
+            EntryKind::File => 0o644,
+            EntryKind::Directory => 0o755,
+            EntryKind::Link => 0o777,
+        };
+        Self { kind, contents, permissions, modified: START_TIME }
+    }
+}
+
+impl Default for TestCase {
+    /// A program that is started without anything.
+    fn default() -> Self {
+        Self {
+            arguments: vec![b"./program"[..].into()],
+            environment: Vec::new(),
+            input: Bytes::default(),
+            files: Arc::default(),
+            system_files: Arc::default(),
+            input_modified: START_TIME,
+            directory_modified: START_TIME,
+            failure: None,
+        }
+    }
+}
+
+impl TestCase {
+    /// The bytes of a part; `None` if the test case has no such part.
+    pub fn part(&self, part: &Part) -> Option<&Bytes> {
+        match part {
+            Part::Argument(position) => self.arguments.get(*position),
+            Part::Variable(position) => self.environment.get(*position),
+            Part::Input => Some(&self.input),
+            Part::File(path) => {
+                self.files.get(path).filter(|it| it.kind == EntryKind::File).map(|it| &it.contents)
+            }
+        }
+    }
+
+    /// A copy with other bytes in one of its parts. A string ends before its first null byte.
+    #[must_use]
+    pub fn with_part(&self, part: &Part, bytes: &[u8]) -> Self {
+        let string = || Bytes::from(bytes.split(|&byte| byte == 0).next().unwrap_or_default());
+        let mut copy = self.clone();
+        match part {
+            Part::Argument(position) => copy.arguments[*position] = string(),
+            Part::Variable(position) => copy.environment[*position] = string(),
+            Part::Input => copy.input = bytes.into(),
+            Part::File(path) => {
+                if let Some(entry) = Arc::make_mut(&mut copy.files).get_mut(path) {
+                    entry.contents = bytes.into();
+                }
+            }
+        }
+        copy
+    }
+
+    /// How many bytes at the start of a part are no data: the `NAME=` of a variable.
+    pub fn fixed_prefix(&self, part: &Part) -> usize {
+        let Part::Variable(position) = part else { return 0 };
+        self.environment[*position].iter().position(|&byte| byte == b'=').map_or(0, |at| at + 1)
+    }
+
+    /// Adds an entry and the directories that lead to it, unless something other than a directory is in
+    /// the way. The path must be relative, and have no `.` or `..`.
+    pub fn add_entry(&mut self, path: &[u8], entry: Entry) {
+        let ends = path.iter().enumerate().filter(|&(_, &byte)| byte == b'/');
+        let parents = Vec::from_iter(ends.map(|(end, _)| &path[..end]));
+        let is_in_the_way = |parent: &&[u8]| {
+            self.files.get(*parent).is_some_and(|it| it.kind != EntryKind::Directory)
+        };
+        if parents.iter().any(is_in_the_way) || self.files.contains_key(path) {
+            return;
+        }
+        let files = Arc::make_mut(&mut self.files);
+        for parent in parents {
+            files
+                .entry(parent.into())
+                .or_insert_with(|| Entry::new(EntryKind::Directory, Bytes::default()));
+        }
+        files.insert(path.into(), entry);
+    }
+
+    /// The arguments and variables that look like paths outside the working directory. A real run may act on them.
+    pub fn outside_paths(&self) -> Vec<Part> {
+        let leaves = |word: &[u8]| {
+            let after_option =
+                if word.starts_with(b"-") { word.get(2..).unwrap_or_default() } else { word };
+            let mut paths = after_option.split(|&byte| byte == b'=');
+            paths.any(|path| {
+                path.starts_with(b"/") || path.split(|&byte| byte == b'/').any(|name| name == b"..")
+            })
+        };
+        let mut parts = Vec::from_iter((1..self.arguments.len()).map(Part::Argument));
+        parts.extend((0..self.environment.len()).map(Part::Variable));
+        parts.retain(|part| self.part(part).is_some_and(|word| leaves(word)));
+        parts
+    }
+
+    /// The number of its bytes, with a few for each argument and entry.
+    pub fn size(&self) -> usize {
+        let strings = self.arguments.iter().chain(&self.environment).map(|string| string.len() + 1);
+        let files = self.files.iter().map(|(path, entry)| path.len() + entry.contents.len() + 1);
+        self.input.len() + strings.chain(files).sum::<usize>()
+    }
+}

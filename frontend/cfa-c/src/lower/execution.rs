@@ -1,0 +1,274 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What differs in a module for [execution](cfa_passes::Executable): the calls of the library, the order
+//! of evaluation, and the start of the program.
+
+use c_libc::names::GLOBALS;
+use cfa::ir::{Function, Linkage, Op, Span};
+use cfa::{Compiler, Construct, ExprId, FuncId, plain_name};
+use cfa_passes::{Executable, LinkedSymbols, Storage};
+use rustc_hash::FxHashMap;
+
+use crate::ast::{Expr, ExprRef, Range};
+use crate::types::Type;
+
+use super::call::Call;
+use super::checks::Use;
+use super::lvalue::{Lvalue, Place};
+use super::{Binding, Lower, Rank, Val};
+
+/// The functions of the library whose names are ordinary words, which standard C leaves to programs. Each has its
+/// parameters: `p` for a pointer, and `n` for a number.
+const ORDINARY_NAMES: [(&str, &str); 11] = [
+    ("random sync getlogin", ""),
+    ("alarm close dup sleep umask", "n"),
+    ("basename dirname times unlink wait warn warnx", "p"),
+    ("kill", "nn"),
+    ("err errx", "np"),
+    ("access bzero creat index inflate mkdir open rindex truncate", "pn"),
+    ("link stat symlink", "pp"),
+    ("error", "nnp"),
+    ("adler32 crc32 read write", "npn"),
+    ("bcmp bcopy", "ppn"),
+    ("getline", "ppp"),
+];
+/// The variables of the library whose values the concrete world lacks.
+const MISSING_VARIABLES: [&str; 2] = ["tzname", "in6addr_loopback"];
+
+/// The state of a lowering for execution.
+pub(super) struct Execution {
+    /// Whether the concrete library has a function of some name.
+    is_provided: fn(&str) -> bool,
+    /// The function without a body that stands for each of those functions.
+    imports: FxHashMap<String, FuncId>,
+}
+
+impl Execution {
+    pub(super) fn new(is_provided: fn(&str) -> bool) -> Self {
+        Self { is_provided, imports: FxHashMap::default() }
+    }
+}
+
+impl<'a> Lower<'a> {
+    /// Lowers a call of a function that the concrete library has; `None` for other functions, and in a
+    /// module for proofs.
+    pub(super) fn call_concrete_library(&mut self, call: &Call<'_, 'a>) -> Option<Val> {
+        let is_provided = self.execution.as_ref()?.is_provided;
+        let Call { name, range, .. } = *call;
+        let symbol = plain_name(self.symbols.label(self.file, name).unwrap_or(name));
+        if !is_provided(symbol) || !self.is_evaluated() || self.is_users_function(call) {
+            return None;
+        }
+        let (params, result_type) = self.type_of_import(call);
+        let values = self.values(call, &params);
+        let mut args = Vec::new();
+        for value in &values {
+            let Some(argument) = self.scalar_argument(value.clone(), range) else {
+                let what = format!("an argument of '{name}' that is a {}", value.ty().describe());
+                return Some(self.unsupported_value(what, range));
+            };
+            args.push(argument);
+        }
+        let result = result_type.storage(self.machine).map(|_| self.typed_temporary(&result_type));
+        if result.is_none() && result_type != Type::Void {
+            return Some(self.unsupported_value(format!("the result of '{name}'"), range));
+        }
+        let mut members = Vec::new();
+        for (&arg, &pointer) in call.args.iter().zip(&args) {
+            members
+                .extend(self.room_in_member(arg, pointer, range).map(|room| vec![pointer, room]));
+        }
+        for args in members {
+            let callee = self.import(Executable::MEMBER_BOUNDS, self.span(range));
+            self.emit(Op::Call { callee, args, result: None }, range);
+        }
+        let callee = self.import(symbol, self.span(range));
+        self.emit(Op::Call { callee, args, result }, range);
+        self.forget_lists(&values, range);
+        Some(result.map_or(Val::Void, |var| self.read(var, &result_type)))
+    }
+
+    /// Whether a function without a body is the user's own although the library has one of that name, as for
+    /// `void error(const char *, int)` in another file. The same holds if the user has specified it.
+    fn is_users_function(&self, call: &Call<'_, 'a>) -> bool {
+        if self.libc.specifications.describes(call.name) {
+            return true;
+        }
+        let has_name = |(names, _): &&(&str, &str)| names.split(' ').any(|name| name == call.name);
+        let (Some((_, expected)), Some(func)) = (ORDINARY_NAMES.iter().find(has_name), call.func)
+        else {
+            return false;
+        };
+        let letter = |ty: &Type| if matches!(ty, Type::Pointer(_)) { 'p' } else { 'n' };
+        let declared = String::from_iter(self.signatures[func.index()].params.iter().map(letter));
+        !declared.is_empty() && declared != *expected
+    }
+
+    /// The types of the parameters and of the result, as far as the program or the compiler declares them.
+    fn type_of_import(&self, call: &Call<'_, 'a>) -> (Vec<Type>, Type) {
+        let counterpart = match self.externals.get(plain_name(call.name)) {
+            Some(Binding::Func(func)) => Some(*func),
+            _ => None,
+        };
+        if let Some(func) = call.func.or(counterpart) {
+            let signature = &self.signatures[func.index()];
+            return (signature.params.clone(), signature.ret.clone());
+        }
+        let builtin = self.unit().builtin_type(call.name, call.args);
+        (Vec::new(), builtin.unwrap_or(Type::int(self.machine)))
+    }
+
+    /// An argument after the default promotions, unless it has several words.
+    fn scalar_argument(&mut self, value: Val, range: Range) -> Option<ExprId> {
+        match value {
+            Val::Int(_, Type::Float(..)) => {
+                Some(self.convert_int(value, &Type::double(self.machine), range))
+            }
+            Val::Int(expr, _) => Some(expr),
+            _ => None,
+        }
+    }
+
+    /// The function that stands for a symbol of the library.
+    fn import(&mut self, symbol: &str, span: Span) -> FuncId {
+        let imports = &mut self.execution.as_mut().expect("the module is for execution").imports;
+        if let Some(&func) = imports.get(symbol) {
+            return func;
+        }
+        let func = FuncId::new(self.funcs.len());
+        imports.insert(symbol.to_owned(), func);
+        self.funcs.push(Function {
+            name: symbol.into(),
+            linkage: Linkage::External,
+            meets_devices: false,
+            params: Vec::new(),
+            ret: None,
+            body: None,
+            span,
+            role: cfa::FunctionRole::Ordinary,
+        });
+        self.signatures.push(super::Signature::unprototyped(Type::Void));
+        func
+    }
+
+    /// Whether a function stands for a symbol of the library. No pointer of the program points to it.
+    pub(super) fn is_import(&self, func: FuncId) -> bool {
+        let name = &*self.funcs[func.index()].name;
+        self.execution.as_ref().is_some_and(|execution| execution.imports.get(name) == Some(&func))
+    }
+
+    /// Lowers a call of a function that has no body, and that the concrete library lacks. Only builtins
+    /// that compute on their operands can be executed.
+    pub(super) fn call_without_library(&mut self, call: &Call<'_, 'a>) -> Val {
+        if call.name == "__builtin_unreachable" || call.name == "__builtin_prefetch" {
+            return self.call_without_values(call, None);
+        }
+        let (mut out, description) = self.library_call(call);
+        if let Some(value) = c_libc::expand_computation(&mut out, &description) {
+            return value;
+        }
+        let construct = match c_libc::names::is_function(call.name) {
+            true => Construct::UnmodelledCall(call.name.into()),
+            false => Construct::UndefinedCall(call.name.into()),
+        };
+        self.values(call, &[]);
+        self.unsupported_value(construct, call.range)
+    }
+
+    /// Whether the last argument of a call is evaluated first, as by gcc on x86.
+    pub(super) fn reverses_arguments(&self) -> bool {
+        self.execution.is_some() && self.options.dialect.compiler != Compiler::Clang
+    }
+
+    /// Whether the compiler evaluates the right side of an assignment to memory first. Clang always
+    /// does. gcc 12 does unless the right side is a call whose result is stored as it is.
+    pub(super) fn evaluates_right_side_first(
+        &self,
+        is_compound: bool,
+        left: ExprRef,
+        mut right: ExprRef,
+    ) -> bool {
+        let storage = |at| self.unit().type_of(at).storage(self.machine);
+        if self.execution.is_none() || storage(left).is_none() {
+            return false;
+        }
+        while let Expr::Cast(_, operand) = *self.ast().expr(right)
+            && storage(operand) == storage(right)
+        {
+            right = operand;
+        }
+        let is_stored_call =
+            matches!(self.ast().expr(right), Expr::Call(..)) && storage(right) == storage(left);
+        self.options.dialect.compiler == Compiler::Clang || is_compound || !is_stored_call
+    }
+
+    /// Evaluates the right side of an assignment, and then its left side.
+    pub(super) fn right_then_left(
+        &mut self,
+        left: ExprRef,
+        right: ExprRef,
+        range: Range,
+    ) -> (Lvalue, Val) {
+        let mut pending = [self.value(right)];
+        let (end_of_right, start_of_left) = (self.cur, self.fresh());
+        let first_edge = self.graph.edges.len();
+        self.cur = start_of_left;
+        self.mark_use(left, Use::Write);
+        let target = self.lvalue(left);
+        let end_of_left = std::mem::replace(&mut self.cur, end_of_right);
+        self.save_changed(&mut pending, first_edge..self.graph.edges.len(), range);
+        self.flow_to(start_of_left, range);
+        self.cur = end_of_left;
+        let [value] = pending;
+        (target, value)
+    }
+
+    /// The executable, once all functions are lowered.
+    pub(super) fn into_executable(mut self, main: FuncId) -> Executable {
+        let symbols = self.linked_symbols();
+        self.inits.retain(|init| init.rank != Rank::Declared);
+        let initialisers = self.static_initialisers(main);
+        let (start, span) = (self.graph.node(main, true), self.funcs[main.index()].span);
+        let annotations = std::mem::take(&mut self.annotations);
+        let mut module = self.take_module(start, main);
+
+        let (func, body) = module.add_function("(start)", span);
+        let mut at = body.entry;
+        for (op, span) in initialisers {
+            at = module.graph.chain(at, vec![op], span);
+        }
+        module.graph.edge(at, body.exit, Op::Skip, span);
+        (module.start, module.main) = (body.entry, func);
+        Executable::new(module, annotations, symbols)
+    }
+
+    fn linked_symbols(&mut self) -> LinkedSymbols {
+        let mut symbols = LinkedSymbols::default();
+        for (&name, binding) in &self.externals {
+            let storage = match binding {
+                Binding::Func(func) => {
+                    if self.funcs[func.index()].body.is_some() {
+                        symbols.definitions.insert(name.into(), *func);
+                    }
+                    continue;
+                }
+                Binding::Place(Place::Memory(address), _) => {
+                    let object = self.exprs.as_address(*address);
+                    Vec::from_iter(object.map(|(object, _)| Storage::Object(object)))
+                }
+                _ => binding.vars().into_iter().map(Storage::Variable).collect(),
+            };
+            if GLOBALS.iter().any(|(global, _)| *global == name)
+                && !MISSING_VARIABLES.contains(&name)
+                && let [storage] = storage[..]
+            {
+                symbols.library_variables.insert(name.into(), storage);
+            }
+            if !self.symbols.defines(name) {
+                symbols.undefined.extend(storage);
+            }
+        }
+        symbols.constructors = self.hooks(false).into_iter().map(|(func, ..)| func).collect();
+        symbols.destructors = self.hooks(true).into_iter().rev().map(|(func, ..)| func).collect();
+        symbols
+    }
+}

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+//! A module for execution: it has one behaviour for each test case, and needs no analysis.
+//!
+//! A module for proofs covers all C libraries and all orders of evaluation. This one calls the library
+//! by name, and evaluates operands in the order of the compiler. Both come from the same syntax trees,
+//! so a span denotes the same operation in both.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use cfa::lvalues::Lvalues;
+use cfa::{FuncId, Module, ObjectId, VarId};
+
+use crate::{Annotations, lifetimes};
+
+/// A program that runs with a concrete C library.
+///
+/// In its module, a call of a function without a body is a call of the library. The arguments of such
+/// a call are scalars, and include the variable ones. The function `main` of the module initialises the
+/// objects with static storage.
+pub struct Executable {
+    /// The functions and the objects.
+    pub module: Module,
+    /// The source text of its accesses.
+    pub lvalues: Lvalues,
+    /// The function that each object stands for, if the address of that function is taken.
+    pub functions: BTreeMap<ObjectId, FuncId>,
+    /// What the linker knows.
+    pub symbols: LinkedSymbols,
+}
+
+/// The symbols through which a program and the library find each other.
+#[derive(Default)]
+pub struct LinkedSymbols {
+    /// The functions with external linkage that the program defines.
+    pub definitions: BTreeMap<Arc<str>, FuncId>,
+    /// The variables of the library that the program declares, such as `optind`.
+    pub library_variables: BTreeMap<Arc<str>, Storage>,
+    /// The storage of all variables that no file defines.
+    pub undefined: BTreeSet<Storage>,
+    /// The constructors, in the order in which they run.
+    pub constructors: Vec<FuncId>,
+    /// The same for the destructors.
+    pub destructors: Vec<FuncId>,
+}
+
+/// Where a variable with static storage duration is.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Storage {
+    /// Its address is never taken.
+    Variable(VarId),
+    /// It is in memory.
+    Object(ObjectId),
+}
+
+impl Executable {
+    /// The function of the library that is told of a member array which an argument of the next call points into.
+    /// It takes that pointer, and the number of bytes from there to the end of the member.
+    pub const MEMBER_BOUNDS: &str = "__cpa_member_bounds";
+
+    /// Completes a module that the front end has lowered for execution.
+    pub fn new(mut module: Module, annotations: Annotations, symbols: LinkedSymbols) -> Self {
+        let edges = 0..module.graph.edges.len();
+        lifetimes::mark_ends(&mut module, &annotations.scopes, edges);
+        let functions = annotations.callbacks.functions.into_iter().collect();
+        Self { module, lvalues: annotations.lvalues, functions, symbols }
+    }
+}

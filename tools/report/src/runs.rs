@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What runs of test cases have shown: the commands that reproduce violations, and the lines that were reached.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use itertools::Itertools;
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use crate::checks::CheckResult;
+use crate::objects::count;
+
+/// Where a violation is listed among the others. The first comes first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Priority {
+    /// A test case alone leads to a fault that ends the run, such as a memory error.
+    FromInput,
+    /// Such a fault follows a call of the library that has failed.
+    AfterFailedCall,
+    /// It has a path, and no test case.
+    #[default]
+    WithoutTestCase,
+    /// The machine survives the undefined behaviour, such as a signed overflow.
+    Survived,
+}
+
+/// A test case that shows a violation.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct Reproducer {
+    /// The shell commands that create its files and run the program. One that starts with `#` stands for contents
+    /// that are too long to be shown.
+    pub commands: Vec<String>,
+    /// The call that has to fail, as a phrase such as "call number 3 of `malloc`".
+    pub failing_call: Option<String>,
+    /// Whether the commands name a path outside the folder in which they are run.
+    pub names_outside_path: bool,
+    /// Where it is listed.
+    pub priority: Priority,
+    /// The folder to which it has been written.
+    pub folder: Option<String>,
+}
+
+impl Reproducer {
+    /// Its lines in a diagnostic.
+    pub(crate) fn lines(&self) -> Vec<String> {
+        let mut lines = vec![match &self.failing_call {
+            Some(call) => {
+                format!("To reproduce it, let {call} fail, and run your build in an empty folder:")
+            }
+            None => "To reproduce it, run your build in an empty folder:".into(),
+        }];
+        lines.extend(self.commands.iter().map(|command| format!("  {command}")));
+        if self.names_outside_path {
+            lines.push("Take care: the program may act on the path outside that folder. --confirm prevents that.".into());
+        }
+        match &self.folder {
+            Some(folder) => lines.push(format!("The test case is in {folder}")),
+            None if self.commands.iter().any(|command| command.starts_with('#')) => {
+                lines.push("--reproducers DIR writes the whole test case.".into());
+            }
+            None => {}
+        }
+        lines
+    }
+}
+
+/// The run of one of the user's sample commands.
+#[derive(Clone, Debug, Serialize)]
+pub struct SampleResult {
+    /// The command.
+    pub command: String,
+    /// The status with which the program has ended, if it has exited.
+    pub exit_code: Option<u8>,
+    /// How the run has ended otherwise, as a phrase such as "fails the check at a.c:3:5".
+    pub ending: Option<String>,
+    /// Its standard output. A byte that is not UTF-8 is replaced.
+    pub output: String,
+}
+
+/// What all runs together have done.
+#[derive(Clone, Debug, Default)]
+pub struct Runs {
+    /// Their number.
+    pub count: u64,
+    /// The runs of the samples, in their order.
+    pub samples: Vec<SampleResult>,
+    /// For each file, its lines with code, and whether a run has reached each.
+    pub lines: BTreeMap<String, BTreeMap<u32, bool>>,
+}
+
+impl Runs {
+    /// The line coverage as a tracefile of lcov. A line that was reached has the count 1.
+    pub fn lcov(&self) -> String {
+        let mut text = String::new();
+        for (file, lines) in &self.lines {
+            text += &format!("TN:\nSF:{file}\n");
+            for (line, &is_reached) in lines {
+                text += &format!("DA:{line},{}\n", u8::from(is_reached));
+            }
+            let reached = lines.values().filter(|&&is_reached| is_reached).count();
+            text += &format!("LF:{}\nLH:{reached}\nend_of_record\n", lines.len());
+        }
+        text
+    }
+
+    /// The numbers of the lines that were reached, and of all lines.
+    fn reached_and_all(&self) -> (usize, usize) {
+        let all = self.lines.values().flat_map(BTreeMap::values);
+        (all.clone().filter(|&&is_reached| is_reached).count(), all.count())
+    }
+
+    /// The lines with an open check that no run has reached.
+    fn unreached<'c>(&self, checks: &'c [CheckResult]) -> BTreeSet<(&'c str, u32)> {
+        let open = checks.iter().filter(|check| check.needs_review());
+        let places = open.map(|check| (&*check.source.location.file, check.source.location.line));
+        places
+            .filter(|&(file, line)| {
+                self.lines.get(file).and_then(|it| it.get(&line)) == Some(&false)
+            })
+            .collect()
+    }
+
+    /// The lines of the printed result. With `lists_open`, they name the open lines that no run has reached.
+    pub(crate) fn text(&self, checks: &[CheckResult], lists_open: bool) -> Vec<String> {
+        let ((reached, all), unreached) = (self.reached_and_all(), self.unreached(checks));
+        let runs = count(self.count.into(), "run");
+        let mut lines = vec![format!("Tested: {runs} reached {reached} of {all} lines with code")];
+        if unreached.is_empty() {
+            return lines;
+        }
+        let open_lines = count(unreached.len() as i128, "open line");
+        if !lists_open {
+            lines.push(format!("Reached by no run: {open_lines}; --list-open names them, and --sample may reach them"));
+            return lines;
+        }
+        lines.push(format!("Reached by no run: {open_lines}"));
+        for (file, places) in &unreached.iter().chunk_by(|(file, _)| *file) {
+            lines.push(format!("  {file}: {}", places.map(|(_, line)| line).join(", ")));
+        }
+        lines
+    }
+
+    pub(crate) fn json(&self, checks: &[CheckResult]) -> Value {
+        let (reached, all) = self.reached_and_all();
+        let unreached = self
+            .unreached(checks)
+            .into_iter()
+            .map(|(file, line)| json!({"file": file, "line": line}));
+        json!({
+            "count": self.count,
+            "samples": self.samples,
+            "lines_with_code": all,
+            "reached_lines": reached,
+            "unreached_open_lines": Value::from_iter(unreached),
+        })
+    }
+}

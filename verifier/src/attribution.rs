@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Finds the check that a failure of a test case belongs to.
+//!
+//! Usually a check has the span and the fault of the failure. Within the library the two may differ: the
+//! specification of `strcpy(a, b)` may have its checks at the arguments, and may leave open what the concrete
+//! library knows exactly, as it does for a pointer of unknown origin.
+
+use cfa::Span;
+use cfa_vm::{Failure, FailureKind};
+use cpa_core::{Check, CheckKind};
+
+/// How well a check describes a failure. The best comes first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Fit {
+    /// It forbids just that.
+    SameKind,
+    /// It stands for faults that the analyses cannot tell apart.
+    Limitation,
+    /// It forbids another fault of the same category.
+    SameCategory,
+}
+
+fn fit(check: &Check, failure: FailureKind) -> Option<Fit> {
+    match (&check.kind, failure) {
+        (CheckKind::Call(_), FailureKind::Assertion) => Some(Fit::SameKind),
+        (CheckKind::Fault(own), FailureKind::Fault(fault)) if *own == fault => Some(Fit::SameKind),
+        (kind, FailureKind::Fault(_)) if kind.limitation().is_some() => Some(Fit::Limitation),
+        (CheckKind::Fault(own), FailureKind::Fault(fault)) => {
+            (own.category() == fault.category()).then_some(Fit::SameCategory)
+        }
+        _ => None,
+    }
+}
+
+/// Whether a check forbids just that failure, so that no proof of the check can hold.
+pub(crate) fn is_exact(check: &Check, failure: &Failure) -> bool {
+    check.span == failure.span && fit(check, failure.kind) == Some(Fit::SameKind)
+}
+
+fn contains(outer: Span, inner: Span) -> bool {
+    outer.file == inner.file && outer.start <= inner.start && inner.end <= outer.end
+}
+
+/// The check at the operation that has failed, or else at the innermost call that leads to it. Of the checks
+/// with the same span, one that `is_proved` is taken only if no other fits.
+pub(crate) fn check_of<'c>(
+    checks: &'c [Check],
+    failure: &Failure,
+    is_proved: impl Fn(&Check) -> bool,
+) -> Option<&'c Check> {
+    let best_at = |span: Span| {
+        let near =
+            checks.iter().filter(|check| contains(span, check.span) || contains(check.span, span));
+        let fitting = near.filter_map(|check| Some((check, fit(check, failure.kind)?)));
+        let rank = |&(check, fit): &(&Check, Fit)| {
+            let distance =
+                check.span.start.abs_diff(span.start) + check.span.end.abs_diff(span.end);
+            let is_open_in_operand =
+                fit == Fit::SameKind && contains(span, check.span) && !is_proved(check);
+            (!is_open_in_operand, check.span != span, is_proved(check), fit, distance)
+        };
+        fitting.min_by_key(rank).map(|(check, _)| check)
+    };
+    std::iter::once(failure.span).chain(failure.callers.iter().copied()).find_map(best_at)
+}
