@@ -29,7 +29,7 @@ const HEAD_START: Steps = Steps::giga(1);
 /// A shorter turn is not taken.
 const SHORTEST_TURN: Steps = Steps::mega(50);
 /// After a stall, it goes on for one of so many steps of its turn, or of all other analyses if those are fewer.
-const PATIENCE_PART: u32 = 4;
+const PATIENCE_PART: u32 = 2;
 /// The same in steps, for its last turn.
 const LAST_PATIENCE: Steps = Steps::mega(300);
 /// A program without input is run only if the other analyses have not decided it in these steps.

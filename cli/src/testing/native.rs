@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use algo_campaign::Finding;
 use c_build::first_error;
-use cfa::{CheckedModule, Span};
+use cfa::{CheckedModule, Fault, Span};
 use cfa_vm::{Failure, FailureKind};
 use concrete_libc::FailureShim;
 use landlock::{
@@ -32,8 +32,8 @@ use crate::results::Results;
 const RUNTIME: &str = include_str!("runtime.c");
 /// Without optimisation and builtins, the program makes the calls that its text has. Older runtimes collide with
 /// position-independent executables under wide randomisation.
-const FLAGS: &str =
-    "-w -O0 -g -fno-builtin -fcommon -fno-pie -fsanitize=address,undefined,float-cast-overflow";
+const FLAGS: &str = "-w -O0 -g -fno-builtin -fno-pie \
+    -fsanitize=address,undefined,float-cast-overflow,pointer-compare,pointer-subtract";
 /// Fills automatic variables as the concrete world does. Not all compilers have it.
 const FILL_VARIABLES: &str = "-ftrivial-auto-var-init=pattern";
 /// The run makes no call of a function that the concrete world lacks, so none need be defined.
@@ -133,10 +133,15 @@ impl SanitizerBuild {
                 sanitizers::reports(&messages).find(|text| text.starts_with("AddressSanitizer"));
             stop.filter(|_| !is_survived).map_or_else(|| sanitizers::report(fault, &messages), Ok)
         };
+        let mut case = finding.case.clone();
+        // AddressSanitizer ends the run at the first such pair, wherever that is.
+        let is_pair =
+            |failure: &Failure| failure.kind == FailureKind::Fault(Fault::UnrelatedPointers);
+        if is_pair(&finding.failure) && !finding.earlier_failure.as_ref().is_some_and(is_pair) {
+            case.environment.push(b"ASAN_OPTIONS=detect_invalid_pointer_pairs=2"[..].into());
+        }
         let (status, messages) =
-            run_confined(&self.link(&finding.case)?, &finding.case, &|messages| {
-                report(messages).is_ok()
-            })?;
+            run_confined(&self.link(&case)?, &case, &|messages| report(messages).is_ok())?;
         let how = format!("{} with sanitizers", self.compiler);
         let ending = match status.map(|status| (status.code(), status.signal())) {
             Some((_, Some(libc::SIGABRT))) if kind == FailureKind::Assertion => {

@@ -28,11 +28,28 @@ WITHOUT_EFFECT(futimes)
 WITHOUT_EFFECT(futimens)
 WITHOUT_EFFECT(utimensat)
 
-typedef int fuzz_target(const unsigned char *data, size_t size);
-
 /* The functions of the sanitizer and of the system, whose calls do not count as those of the program. */
 void *__interceptor_malloc(size_t size);
+FILE *__interceptor_fopen(const char *name, const char *mode);
 long syscall(long number, ...);
+
+/* The process may not write to /tmp, so a temporary file is made in the folder of its test case. */
+static char folder[4096];
+
+__attribute__((constructor(101))) static void find_folder(void) {
+  if (syscall(SYS_getcwd, folder, sizeof folder) < 0) abort();
+}
+
+__attribute__((weak)) FILE *tmpfile(void) {
+  static unsigned count;
+  char name[sizeof folder + 32];
+  snprintf(name, sizeof name, "%s/../temporary-%u", folder, count++);
+  return __interceptor_fopen(name, "w+");
+}
+
+__attribute__((weak)) FILE *tmpfile64(void) { return tmpfile(); }
+
+typedef int fuzz_target(const unsigned char *data, size_t size);
 
 /* Calls a fuzz target once, on the contents of standard input. */
 __attribute__((weak)) int LLVMFuzzerRunDriver(int *argc, char ***argv, fuzz_target *target) {

@@ -214,6 +214,24 @@ fn a_sample_gets_the_files_that_it_opens() {
 }
 
 #[test]
+fn a_confirmation_sees_globals_temporary_files_and_pairs_of_pointers() {
+    let folder = Folder::with_program(
+        r#"#include <stdio.h>
+        #include <string.h>
+        char name[4], other[4];
+        int main(int argc, char **argv) {
+          if (!tmpfile()) return 1;
+          char *end = argc == 3 ? other : name;
+          if (argc == 2) strcpy(name, argv[1]);
+          return end - name;
+        }"#,
+    );
+    let result = result(&folder, &["--confirm"]);
+    assert_eq!(violations(&result).len(), 2);
+    violations(&result).into_iter().for_each(assert_confirmed);
+}
+
+#[test]
 fn a_confirmation_ends_with_the_report() {
     let folder = Folder::with_program(
         "#include <unistd.h>\nint main(int argc, char **argv) { argc += 2147483646; for (;;) pause(); return argc; }",

@@ -47,6 +47,8 @@ const TRACED_WORK: u64 = 4_000_000;
 const TRACING_SLOWDOWN: u64 = 4;
 /// The most changes that the comparisons of one seed suggest.
 const MAX_PROBES: usize = 400;
+/// The most seeds that are grown to a capacity as soon as that is known.
+const MAX_GROWTHS: u32 = 32;
 /// The work around a run, apart from that for its bytes and its counters.
 const RUN_WORK: u64 = 700;
 /// The steps for making the test case of a failure small, and the same if the failure is survived.
@@ -111,6 +113,8 @@ pub struct Campaign {
     obstacles: IndexMap<(Arc<str>, Option<Span>), u64>,
     runs: u64,
     turns: u64,
+    /// The number of seeds that have been grown to a new capacity.
+    growths: u32,
     /// Its own steps so far, those of the solver and of settings among them, and its steps when it last covered a new block.
     steps: Steps,
     solver_steps: Steps,
@@ -172,6 +176,7 @@ impl Campaign {
             obstacles: IndexMap::new(),
             runs: 0,
             turns: 0,
+            growths: 0,
             steps: Steps::ZERO,
             solver_steps: Steps::ZERO,
             setting_steps: Steps::ZERO,
@@ -389,8 +394,15 @@ impl Campaign {
         );
 
         let (recorder, parts) = (recorder.borrow(), &self.focused.observations().inputs);
-        recorder.sizes.iter().for_each(|&size| self.dictionary.add_size(size));
         let mut probes = Vec::new();
+        // Random changes seldom make an input that fills a large buffer.
+        let capacity = recorder.sizes.iter().filter(|&&size| self.dictionary.add_size(size)).max();
+        if let (Some(capacity), Some(part)) = (capacity, seed.contents.first())
+            && self.growths < MAX_GROWTHS
+        {
+            self.growths += 1;
+            probes.extend(Probe::growth(&seed.case, part, capacity + capacity / 8));
+        }
         for &(input, end) in &recorder.requests {
             self.dictionary.add_size(end);
             probes.extend(Probe::padding(&seed.case, &parts[input.index()], end));

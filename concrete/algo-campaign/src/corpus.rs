@@ -68,10 +68,13 @@ impl Probe {
     /// The change that pads a part to the length that the program has asked for, if it is shorter.
     pub(crate) fn padding(case: &TestCase, part: &Part, wanted: u64) -> Option<Self> {
         const MAX_PADDING: u64 = 1 << 12;
-        let offset = case.part(part)?.len();
-        if !(1..=MAX_PADDING).contains(&wanted.saturating_sub(offset as u64)) {
-            return None;
-        }
+        let missing = wanted.saturating_sub(case.part(part)?.len() as u64);
+        if missing <= MAX_PADDING { Self::growth(case, part, wanted) } else { None }
+    }
+
+    /// The same for any length.
+    pub(crate) fn growth(case: &TestCase, part: &Part, wanted: u64) -> Option<Self> {
+        let offset = Some(case.part(part)?.len()).filter(|&length| (length as u64) < wanted)?;
         // Bytes that differ can be told apart in comparisons.
         let bytes =
             Vec::from_iter((offset as u64..wanted).map(|position| (position.pow(2) % 251) as u8));

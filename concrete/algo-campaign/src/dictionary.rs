@@ -50,10 +50,9 @@ impl Dictionary {
         }
     }
 
-    pub(crate) fn add_size(&mut self, size: u64) {
-        if SIZES.contains(&size) && self.sizes.len() < MAX_ITEMS {
-            self.sizes.insert(size as usize);
-        }
+    /// Returns whether the size is new.
+    pub(crate) fn add_size(&mut self, size: u64) -> bool {
+        SIZES.contains(&size) && self.sizes.len() < MAX_ITEMS && self.sizes.insert(size as usize)
     }
 
     /// Adds the options and the variables of a run. Returns those that are new.

@@ -34,6 +34,16 @@ fn run_driver(call: &mut Call<'_>) -> Outcome {
 }
 
 impl Call<'_> {
+    /// Gives the macros of AFL++ a place for the length. Their pointer to shared memory stays null.
+    pub(crate) fn initialise_drivers(&mut self) -> Result<(), Stop> {
+        const LENGTH: &str = "__afl_fuzz_len";
+        if self.variable(LENGTH, 8)?.is_some() {
+            let length = self.create("the length of the input of AFL++", 4)?;
+            self.set_variable(LENGTH, 8, length)?;
+        }
+        Ok(())
+    }
+
     /// Calls a fuzz target on a block of the heap with the input.
     pub(crate) fn run_fuzz_target(&mut self, target: FuncId) -> Result<(), Stop> {
         let bytes = self.libc.case.input.clone();

@@ -319,6 +319,7 @@ impl Call<'_> {
         self.libc.errno = self.create("`errno`", 4)?;
         self.open_standard_streams()?;
         self.create_character_tables()?;
+        self.initialise_drivers()?;
         for (name, value) in [("optind", 1), ("opterr", 1), ("optopt", b'?')] {
             // A program that defines such a variable also gives it its first value.
             let symbols = &self.machine.code().executable().symbols;

@@ -31,6 +31,8 @@ const ORDINARY_NAMES: [(&str, &str); 11] = [
     ("bcmp bcopy", "ppn"),
     ("getline", "ppp"),
 ];
+/// The variables that the macros of AFL++ take from its runtime.
+const DRIVER_VARIABLES: [&str; 2] = ["__afl_fuzz_ptr", "__afl_fuzz_len"];
 /// The variables of the library whose values the concrete world lacks.
 const MISSING_VARIABLES: [&str; 2] = ["tzname", "in6addr_loopback"];
 
@@ -257,7 +259,8 @@ impl<'a> Lower<'a> {
                 }
                 _ => binding.vars().into_iter().map(Storage::Variable).collect(),
             };
-            if GLOBALS.iter().any(|(global, _)| *global == name)
+            if (GLOBALS.iter().any(|(global, _)| *global == name)
+                || DRIVER_VARIABLES.contains(&name))
                 && !MISSING_VARIABLES.contains(&name)
                 && let [storage] = storage[..]
             {
