@@ -1,5 +1,5 @@
 // expect: FALSE
-// run: --max-len 9 --confirm
+// run: --max-len 9 --confirm --no-test-cases
 // output: in 9 calls
 // output: Confirmed:
 // output: --crash-file FILE
