@@ -228,8 +228,13 @@ impl Libc {
         } else if file.directory.is_some() {
             return Err(Errno(EISDIR));
         }
-        let (node, position) = (file.node, file.position);
+        let (node, mut position) = (file.node, file.position);
+        let is_device = self.files.node(node).kind == NodeKind::Device;
         let (bytes, input) = self.contents(node);
+        if is_device && !bytes.is_empty() {
+            // A device has no end. Its bytes repeat, and at least half of them are left for each read.
+            position %= bytes.len() / 2;
+        }
         Ok(Unread {
             bytes: bytes.get(position..).unwrap_or_default(),
             input: input.map(|input| (input, position)),

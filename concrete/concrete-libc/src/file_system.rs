@@ -29,7 +29,7 @@ const MAX_PATH: usize = 4095;
 static RANDOM_BYTES: LazyLock<Bytes> = LazyLock::new(|| {
     let scramble =
         |position: u64| (position.pow(2).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 56) as u8;
-    Vec::from_iter((1..=1 << 16).map(scramble)).into()
+    Vec::from_iter((1..=1 << 22).map(scramble)).into()
 });
 
 /// An absolute path without `.`, `..`, links before its last name, or a slash at its end. The root is empty.

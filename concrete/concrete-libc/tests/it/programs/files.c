@@ -62,6 +62,11 @@ static void descriptors(void) {
   SHOW(utime("new", &(struct utimbuf){5, 6}) || stat("new", &status) ? -1 : status.st_mtime);
   SHOW(fcntl(0, F_SETFL, O_NONBLOCK) || fcntl(0, F_SETFD, FD_CLOEXEC));
   SHOW((fcntl(0, F_GETFL) & O_NONBLOCK) + fcntl(0, F_GETFD));
+  static char noise[100000];
+  FILE *device = fopen("/dev/urandom", "r");
+  long total = 0;
+  for (int i = 0; i < 50; i++) total += fread(noise, 1, sizeof noise, device);
+  SHOW(total + feof(device));
   SHOW(isatty(0));
   SHOW(open("docs", O_WRONLY));
 }
