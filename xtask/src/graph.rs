@@ -57,7 +57,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("cfa-interp", &["cfa", "cfa-analysis", "cpa-core", "cfa-replay", "steps"]),
     ("test-case", &[]),
     ("cfa-vm", &["cfa", "cfa-passes", "steps"]),
-    ("concrete-libc", &["cfa", "cfa-passes", "cfa-vm", "test-case"]),
+    ("concrete-libc", &["c-spec", "cfa", "cfa-passes", "cfa-vm", "test-case"]),
     ("cfa-smt", &["numeric", "smt", "smt-z3", "cfa", "cpa-core", "steps"]),
     (
         "cpa-predicate",

@@ -55,6 +55,15 @@ impl Machine {
         Stop::Failed
     }
 
+    /// Records that the arguments of the current call allow an invalid access, which the library has not made.
+    pub fn survive_access(&mut self, access: InvalidAccess) {
+        self.survive(access.fault, |machine| {
+            let object = access.window.map(|window| machine.memory.object(window));
+            let detail = machine.describe_access(access, object);
+            format!("{detail}; the function may make this access, although it does not in this run")
+        });
+    }
+
     /// Stops [watching](crate::Memory::watch_members) member arrays. If the call `has_returned` and has left one of
     /// them, records that failure.
     pub fn check_members(&mut self, has_returned: bool) {

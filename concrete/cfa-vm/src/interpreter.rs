@@ -6,13 +6,14 @@
 
 use std::sync::Arc;
 
-use cfa::{ExprId, Exprs, IntTy};
+use cfa::IntTy;
 
 use crate::code::Code;
 use crate::failure::Stop;
 use crate::instruction::{Binary, Counter, Instruction, Pc, Place, Register};
 use crate::machine::{Jump, Library, Machine};
 use crate::memory::{Address, Kind, Memory};
+use crate::operators::apply;
 use crate::tracer::Step;
 
 /// The work of a call and its return, and of leaving the inner loop otherwise, in instructions.
@@ -89,16 +90,6 @@ fn count(counts: &mut [u8], counter: usize) {
 /// The number that a register of some type holds.
 pub(crate) fn number(bits: u64, ty: IntTy) -> i128 {
     if ty.signed { (bits as i64).into() } else { bits.into() }
-}
-
-/// The result of the operator of an expression. A conversion that is out of range gives the least value, as
-/// on x86.
-fn apply(exprs: &Exprs, expr: ExprId, registers: [u64; 2]) -> u64 {
-    let mut operands = [0; 2];
-    for (position, operand) in exprs.operands(expr).enumerate() {
-        operands[position] = number(registers[position], exprs.ty(operand));
-    }
-    cfa::eval::apply(exprs.get(expr), operands).unwrap_or(exprs.ty(expr).min()) as u64
 }
 
 impl Machine {
@@ -323,7 +314,9 @@ impl Machine {
                 }
                 Instruction::Apply { result, left, right, expr } => {
                     let operands = [registers.get(left), registers.get(right)];
-                    registers.set(result, apply(&code.executable.module.exprs, expr, operands));
+                    let exprs = &code.executable.module.exprs;
+                    let Some(value) = apply(exprs, expr, operands, false) else { break };
+                    registers.set(result, value);
                     work += APPLY_WORK;
                 }
                 Instruction::LoadGlobal { result, global } => {
@@ -465,6 +458,17 @@ impl Machine {
                 if is_declared {
                     self.registers[first + slot.index()] = 0;
                 }
+            }
+            Instruction::Apply { result, left, right, expr } => {
+                let module = &code.executable.module;
+                let operands = [get(left), get(right)];
+                let is_static = self.frame().function == module.main;
+                let Some(value) = apply(&module.exprs, expr, operands, is_static) else {
+                    return Err(Stop::unsupported(
+                        "a NaN or a conversion that depends on the compiler",
+                    ));
+                };
+                self.registers[first + result.index()] = value;
             }
             Instruction::Unsupported => {
                 return Err(Stop::Unsupported(code.unsupported[&self.pc()].clone()));

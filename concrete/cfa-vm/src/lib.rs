@@ -44,6 +44,7 @@ mod instruction;
 mod interpreter;
 mod machine;
 mod memory;
+mod operators;
 mod tracer;
 
 pub use code::{Block, Code, LibraryFunction};
@@ -52,5 +53,5 @@ pub use instruction::{
     Arguments, Binary, Counter, Global, Instruction, Interval, Pc, Place, Register, Relation, Width,
 };
 pub use machine::{Checkpoint, Library, Machine};
-pub use memory::{Address, Contents, Kind, Memory};
+pub use memory::{Address, Contents, InvalidAccess, Kind, Memory};
 pub use tracer::{Event, InputId, Step, Tracer};

@@ -348,6 +348,19 @@ impl Memory {
         Err(invalid(fault, Some(window)))
     }
 
+    /// What would be wrong with an access, which is not made.
+    #[inline]
+    pub fn probe(&self, address: Address, size: u64, is_write: bool) -> Option<InvalidAccess> {
+        let is_stored = self.stored(address).len() as u64 >= size;
+        if size == 0 || is_stored && !(is_write && self.objects[window_of(address)].is_constant) {
+            return None;
+        }
+        match self.check(address, address, size, is_write) {
+            Err(Stop::Access(access)) => Some(access),
+            Ok(_) | Err(_) => None,
+        }
+    }
+
     /// An object that is about to change.
     fn object_mut(&mut self, window: usize) -> &mut Object {
         let object = &mut self.objects[window];
@@ -454,6 +467,7 @@ impl Memory {
     }
 
     /// The bytes from an address on, as far as they are valid and have storage.
+    #[inline]
     pub fn stored(&self, address: Address) -> &[u8] {
         let Some(object) = self.objects.get(window_of(address)) else { return &[] };
         object.bytes.get(address.wrapping_sub(object.address) as usize..).unwrap_or_default()

@@ -5,6 +5,7 @@ use cfa::Fault;
 use cfa_vm::{Address, Contents, FailureKind, Kind, Machine, Stop};
 
 use crate::library::Libc;
+use crate::requirements::Import;
 
 /// A value of `errno`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -182,9 +183,9 @@ impl Call<'_> {
         if let Some(function) = self.machine.function_at(pointer) {
             return Ok(self.machine.call(self.libc, function, arguments)?);
         }
-        match self.machine.function_name(pointer).and_then(crate::library::definition) {
-            Some(definition) => {
-                definition.call(&mut Call { machine: self.machine, libc: self.libc, arguments })
+        match self.machine.function_name(pointer).and_then(Import::of) {
+            Some(import) => {
+                import.call(&mut Call { machine: self.machine, libc: self.libc, arguments })
             }
             None if pointer == 0 => {
                 self.violate(Fault::NullDereference, "the pointer to the function is null")
@@ -196,13 +197,5 @@ impl Call<'_> {
     /// Ends the run at a fault of this call.
     pub(crate) fn violate<T>(&mut self, fault: Fault, detail: &str) -> Outcome<T> {
         Err(self.machine.fail(FailureKind::Fault(fault), detail).into())
-    }
-
-    /// Records a null pointer that C forbids although nothing is accessed through it.
-    pub(crate) fn forbid_null(&mut self, pointers: &[Address]) {
-        if pointers.contains(&0) {
-            let detail = "the pointer is null, which C forbids even if no byte is accessed";
-            self.machine.survive(Fault::NullDereference, |_| detail.into());
-        }
     }
 }

@@ -292,6 +292,17 @@ impl Libc {
 impl Call<'_> {
     /// Reads at most `size` bytes into memory, and returns their number.
     pub(crate) fn read(&mut self, descriptor: i32, to: Address, size: u64) -> Outcome {
+        let mut count = self.read_available(descriptor, to, size)?;
+        let node = self.libc.descriptors.file(descriptor)?.node;
+        // A device that has any bytes has no end.
+        while 0 < count && count < size && self.libc.files.node(node).kind == NodeKind::Device {
+            count += self.read_available(descriptor, to + count, size - count)?;
+        }
+        Ok(count)
+    }
+
+    /// Reads at most `size` of the [unread](Libc::unread) bytes, and returns their number.
+    fn read_available(&mut self, descriptor: i32, to: Address, size: u64) -> Outcome {
         let unread = self.libc.unread(descriptor)?;
         let bytes = &unread.bytes[..unread.bytes.len().min(size as usize)];
         self.machine.memory.write(to, bytes)?;

@@ -51,6 +51,19 @@ pub(crate) struct Directory {
     position: usize,
 }
 
+impl Call<'_> {
+    /// The names in a directory, including `.` and `..`.
+    pub(crate) fn names_in(&mut self, path: &[u8]) -> Outcome<Rc<[Vec<u8>]>> {
+        if !is_own_directory(path) {
+            return unsupported("the listing of a directory that is no part of the test case");
+        }
+        let names: Rc<[_]> =
+            [b".".to_vec(), b"..".to_vec()].into_iter().chain(self.libc.list(path)).collect();
+        self.machine.charge(ENTRY_WORK * names.len() as u64);
+        Ok(names)
+    }
+}
+
 fn opendir(call: &mut Call<'_>) -> Outcome {
     let name = call.path_argument(0)?;
     let descriptor = call.libc.open(WORKING_DIRECTORY, &name, flags::DIRECTORY, 0)?;
@@ -59,12 +72,7 @@ fn opendir(call: &mut Call<'_>) -> Outcome {
 
 fn open_stream(call: &mut Call<'_>, descriptor: i32) -> Outcome {
     let path = call.libc.descriptors.file(descriptor)?.directory.clone().ok_or(Errno(ENOTDIR))?;
-    if !is_own_directory(&path) {
-        return unsupported("the listing of a directory that is no part of the test case");
-    }
-    let names: Rc<[_]> =
-        [b".".to_vec(), b"..".to_vec()].into_iter().chain(call.libc.list(&path)).collect();
-    call.machine.charge(ENTRY_WORK * names.len() as u64);
+    let names = call.names_in(&path)?;
     let (address, entry) =
         (call.create("a directory stream", 8)?, call.create("a directory entry", ENTRY_SIZE)?);
     call.libc.directories.push(Directory { address, entry, descriptor, path, names, position: 0 });

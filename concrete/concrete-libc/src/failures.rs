@@ -7,6 +7,7 @@ use test_case::FailingCall;
 use crate::call::{Call, Errno, Outcome};
 use crate::library::{Definition, definition};
 use crate::observations::CallSite;
+use crate::streams::ERROR_INDICATOR;
 
 /// Whether a function fails for lack of memory.
 pub fn is_allocation(symbol: &str) -> bool {
@@ -54,7 +55,7 @@ impl Call<'_> {
         }
         observations.failed_call = self.machine.span();
         if let Some(position) = definition.failing_stream {
-            self.stream(self.argument(position))?.has_error = true;
+            self.set_indicator(self.argument(position), ERROR_INDICATOR)?;
         }
         Err(errno.into())
     }

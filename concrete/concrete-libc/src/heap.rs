@@ -25,9 +25,10 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
         call.allocate_aligned(call.argument(1), call.argument(0), Contents::Uninitialised)
     })
     .null_on_error()
-    .may_fail(ENOMEM),
+    .may_fail(ENOMEM)
+    .tolerant(),
     function("posix_memalign", posix_memalign),
-    function("free cfree free_sized", |call| call.free(call.argument(0)).map(|()| 0)),
+    function("free cfree free_sized", |call| call.free(call.argument(0)).map(|()| 0)).tolerant(),
     function("malloc_usable_size", |call| match call.argument(0) {
         0 => Ok(0),
         block => Ok(call.machine.memory.check_release(block, Kind::Heap)?),
@@ -109,7 +110,7 @@ impl Call<'_> {
         Ok(new)
     }
 
-    fn free(&mut self, block: Address) -> Outcome<()> {
+    pub(crate) fn free(&mut self, block: Address) -> Outcome<()> {
         if block != 0 {
             self.machine.memory.check_release(block, Kind::Heap)?;
             self.machine.memory.release(block);

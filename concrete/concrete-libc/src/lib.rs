@@ -27,10 +27,12 @@
 //! |---|---|
 //! | `process` | start-up, exit, and the snapshot at the first input |
 //! | `library`, `call` | the table of functions; what a function gets |
+//! | `requirements` | the checks of arguments, which come from the specifications |
 //! | `observations`, `failures` | what a run has asked of its test case; calls that fail, also in a real build |
-//! | `file_system`, `descriptors`, `paths`, `directories` | files in memory, and the POSIX functions on them |
+//! | `file_system`, `descriptors`, `paths`, `directories`, `glob` | files in memory, and the POSIX functions on them |
 //! | `streams`, `printf`, `scanf`, `messages` | `<stdio.h>`, and the functions that print errors |
 //! | `heap`, `strings`, `numbers`, `characters`, `math`, `sorting`, `patterns`, `zlib` | computations |
+//! | `wide_strings`, `multibyte`, `iconv` | wide characters and encodings |
 //! | `options`, `environment`, `system`, `time`, `signals`, `drivers` | the process and its surroundings |
 //! | `host` | the pure functions that are taken from the C library of this machine |
 
@@ -42,11 +44,14 @@ mod drivers;
 mod environment;
 mod failures;
 mod file_system;
+mod glob;
 mod heap;
 mod host;
+mod iconv;
 mod library;
 mod math;
 mod messages;
+mod multibyte;
 mod numbers;
 mod observations;
 mod options;
@@ -54,6 +59,7 @@ mod paths;
 mod patterns;
 mod printf;
 mod process;
+mod requirements;
 mod scanf;
 mod signals;
 mod sorting;
@@ -61,6 +67,7 @@ mod streams;
 mod strings;
 mod system;
 mod time;
+mod wide_strings;
 mod zlib;
 
 pub use failures::{FailureShim, is_allocation};

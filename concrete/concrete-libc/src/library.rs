@@ -19,24 +19,41 @@ use crate::observations::Observations;
 use crate::options::Scanner;
 use crate::patterns::Patterns;
 use crate::process::{Entry, Options};
+use crate::requirements::Import;
 use crate::signals::Signals;
 use crate::streams::Streams;
 use crate::zlib::Inflation;
 use crate::{
-    characters, descriptors, directories, drivers, environment, heap, math, messages, numbers,
-    options, paths, patterns, printf, process, scanf, signals, sorting, streams, strings, system,
-    time, zlib,
+    characters, descriptors, directories, drivers, environment, glob, heap, iconv, math, messages,
+    multibyte, numbers, options, paths, patterns, printf, process, scanf, signals, sorting,
+    streams, strings, system, time, wide_strings, zlib,
 };
 
 /// The work of a call, in instructions, apart from the bytes that it moves.
 const CALL_WORK: u64 = 12;
+
+/// What the checks of a function's entry must know about the types of the parameters.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Parameters {
+    /// Strings and buffers consist of bytes.
+    Ordinary,
+    /// Strings and buffers consist of wide characters.
+    Wide,
+    /// Only the low 32 bits of an argument count. A call without a prototype may pass more.
+    Int,
+}
 
 /// A function of the library.
 #[derive(Clone, Copy)]
 pub(crate) struct Definition {
     /// Its names, separated by spaces.
     names: &'static str,
-    run: fn(&mut Call<'_>) -> Outcome,
+    pub(crate) run: fn(&mut Call<'_>) -> Outcome,
+    pub(crate) parameters: Parameters,
+    /// Whether glibc's function has a known result even if a `requires` of its entry is false.
+    pub(crate) is_tolerant: bool,
+    /// Whether each call accesses all places that the function's entry names.
+    pub(crate) accesses_all: bool,
     /// What it returns when it sets `errno`.
     pub(crate) result_on_error: i64,
     /// The `errno` with which a test case may let it fail.
@@ -47,12 +64,31 @@ pub(crate) struct Definition {
 
 /// A function that returns -1 for an error, if it has errors.
 pub(crate) const fn function(names: &'static str, run: fn(&mut Call<'_>) -> Outcome) -> Definition {
-    Definition { names, run, result_on_error: -1, injected_error: None, failing_stream: None }
+    Definition {
+        names,
+        run,
+        parameters: Parameters::Ordinary,
+        is_tolerant: false,
+        accesses_all: false,
+        result_on_error: -1,
+        injected_error: None,
+        failing_stream: None,
+    }
 }
 
 impl Definition {
-    pub(crate) fn call(&self, call: &mut Call<'_>) -> Outcome {
-        (self.run)(call)
+    pub(crate) const fn taking(self, parameters: Parameters) -> Self {
+        Self { parameters, ..self }
+    }
+
+    /// A run goes on after a call for which a `requires` of the function's entry is false.
+    pub(crate) const fn tolerant(self) -> Self {
+        Self { is_tolerant: true, ..self }
+    }
+
+    /// Spares a frequent function the checks of bounds that its own accesses would repeat.
+    pub(crate) const fn accessing_all(self) -> Self {
+        Self { accesses_all: true, ..self }
     }
 
     /// It returns 0 or a null pointer for an error.
@@ -84,9 +120,12 @@ static DEFINITIONS: LazyLock<FxHashMap<&str, &Definition>> = LazyLock::new(|| {
         directories::FUNCTIONS,
         drivers::FUNCTIONS,
         environment::FUNCTIONS,
+        glob::FUNCTIONS,
         heap::FUNCTIONS,
+        iconv::FUNCTIONS,
         math::FUNCTIONS,
         messages::FUNCTIONS,
+        multibyte::FUNCTIONS,
         numbers::FUNCTIONS,
         options::FUNCTIONS,
         paths::FUNCTIONS,
@@ -100,6 +139,7 @@ static DEFINITIONS: LazyLock<FxHashMap<&str, &Definition>> = LazyLock::new(|| {
         strings::FUNCTIONS,
         system::FUNCTIONS,
         time::FUNCTIONS,
+        wide_strings::FUNCTIONS,
         zlib::FUNCTIONS,
         &[MEMBER],
     ];
@@ -122,7 +162,7 @@ pub fn provides(symbol: &str) -> bool {
 /// Whether a program may depend on more of a test case than its failing call.
 pub fn takes_input(executable: &Executable, entry: Entry) -> bool {
     const READING: &str = "read pread fread fgetc getc getchar fgets gets getline getdelim scanf fscanf \
-        vscanf vfscanf mmap open openat fopen freopen access stat lstat opendir scandir getenv secure_getenv LLVMFuzzerRunDriver";
+        vscanf vfscanf mmap open openat fopen freopen access stat lstat opendir scandir glob getenv secure_getenv LLVMFuzzerRunDriver";
     let is_reading = |symbol: &str| {
         let is_same = |name| {
             definition(name).zip(definition(symbol)).is_some_and(|(a, b)| std::ptr::eq(a, b))
@@ -157,8 +197,8 @@ pub fn supports(machine: MachineModel) -> bool {
 #[derive(Clone, Default)]
 pub(crate) struct Libc {
     pub(crate) options: Options,
-    /// The definition of each import of the program.
-    pub(crate) imports: Rc<[&'static Definition]>,
+    /// The functions that the program calls.
+    pub(crate) imports: Rc<[Import]>,
     pub(crate) case: Rc<TestCase>,
     pub(crate) observations: Observations,
     /// The number of calls so far, and the one before which the process is to pause.
@@ -198,7 +238,7 @@ impl Libc {
     /// The state before anything is created.
     pub(crate) fn new(code: &Code, options: Options) -> Self {
         let find =
-            |symbol| definition(symbol).expect("a program imports only what the library provides");
+            |symbol| Import::of(symbol).expect("a program imports only what the library provides");
         let imports: Rc<[_]> = code.imports().iter().map(|symbol| find(symbol)).collect();
         Self { options, occurrences: vec![0; imports.len()], imports, ..Self::default() }
     }
@@ -217,14 +257,16 @@ impl Library for Libc {
         }
         self.calls += 1;
         machine.charge(CALL_WORK);
-        let definition = self.imports[function.index()];
+        let imports = Rc::clone(&self.imports);
+        let import = &imports[function.index()];
+        let definition = import.definition;
         let has_members = !self.members.is_empty() && definition.names != MEMBER.names;
         if has_members {
             machine.memory.watch_members(&mut self.members);
         }
         let mut call = Call { machine, libc: self, arguments };
         let result =
-            call.inject_failure(function, definition).and_then(|()| definition.call(&mut call));
+            call.inject_failure(function, definition).and_then(|()| import.call(&mut call));
         if has_members {
             call.machine.check_members(result.is_ok());
         }

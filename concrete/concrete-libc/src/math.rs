@@ -5,7 +5,7 @@ use libc::{EDOM, ERANGE};
 
 use crate::call::{Call, Errno, Outcome};
 use crate::host;
-use crate::library::{Definition, function};
+use crate::library::{Definition, Parameters, function};
 
 /// The work of one of these functions, in instructions.
 const WORK: u64 = 15;
@@ -28,7 +28,7 @@ pub(crate) const FUNCTIONS: &[Definition] = table! {
         "sin" => f64::sin, "cos" => f64::cos, "tan" => f64::tan,
         "asin" => f64::asin, "acos" => f64::acos, "atan" => f64::atan,
         "sinh" => f64::sinh, "cosh" => f64::cosh, "tanh" => f64::tanh,
-        "asinh" => f64::asinh, "acosh" => f64::acosh, "atanh" => f64::atanh,
+        "asinh" => host::asinh, "acosh" => host::acosh, "atanh" => host::atanh,
         "sqrt" => f64::sqrt, "exp" => f64::exp, "exp2" => f64::exp2, "expm1" => f64::exp_m1, "cbrt" => f64::cbrt,
         "log" => f64::ln, "log2" => f64::log2, "log10" => f64::log10, "log1p" => f64::ln_1p,
         "logb" => host::logb, "erf" => host::erf, "erfc" => host::erfc, "tgamma" => host::tgamma,
@@ -61,10 +61,10 @@ pub(crate) const FUNCTIONS: &[Definition] = table! {
     function("parityl parityll", |call| Ok((call.argument(0).count_ones() % 2).into())),
     function("ffs", |call| Ok(first_set((call.argument(0) as u32).into()))),
     function("ffsl ffsll", |call| Ok(first_set(call.argument(0)))),
-    function("clz", |call| count_zeros(call, (call.argument(0) as u32).into(), |bits| bits.leading_zeros() - 32)),
-    function("clzl clzll", |call| count_zeros(call, call.argument(0), u64::leading_zeros)),
-    function("ctz", |call| count_zeros(call, (call.argument(0) as u32).into(), u64::trailing_zeros)),
-    function("ctzl ctzll", |call| count_zeros(call, call.argument(0), u64::trailing_zeros)),
+    function("clz", |call| Ok(call.int(0).leading_zeros().into())).taking(Parameters::Int),
+    function("clzl clzll", |call| Ok(call.argument(0).leading_zeros().into())),
+    function("ctz", |call| Ok(call.int(0).trailing_zeros().into())).taking(Parameters::Int),
+    function("ctzl ctzll", |call| Ok(call.argument(0).trailing_zeros().into())),
 };
 
 /// Returns the result of a function of `count` numbers, and sets `errno` if it is an error (C17 7.12.1).
@@ -86,11 +86,4 @@ fn float(call: &mut Call<'_>, name: &str, count: usize, result: f64) -> Outcome 
 
 fn first_set(bits: u64) -> u64 {
     if bits == 0 { 0 } else { u64::from(bits.trailing_zeros()) + 1 }
-}
-
-fn count_zeros(call: &mut Call<'_>, bits: u64, count: fn(u64) -> u32) -> Outcome {
-    if bits == 0 {
-        return call.violate(cfa::Fault::Precondition, "the operand is 0");
-    }
-    Ok(count(bits).into())
 }

@@ -116,7 +116,6 @@ impl Call<'_> {
     /// The name of a file that an argument points to.
     pub(crate) fn path_argument(&mut self, position: usize) -> Outcome<Vec<u8>> {
         if self.argument(position) == 0 {
-            self.forbid_null(&[0]);
             return error(libc::EFAULT);
         }
         let name = self.string_argument(position)?;

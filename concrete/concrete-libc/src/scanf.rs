@@ -9,7 +9,7 @@ use crate::host;
 use crate::library::{Definition, function};
 use crate::numbers::Integer;
 use crate::printf::{Length, ValueReader, Values, take_number, take_position};
-use crate::streams::Standard;
+use crate::streams::{END_INDICATOR, Standard};
 
 /// The work of a call, in instructions.
 const WORK: u64 = 100;
@@ -253,6 +253,8 @@ fn from_stream(
     let format = call.string_argument(format_position)?;
     let scan = call.peek(stream, |text| Scan::of(text, &format))?;
     call.skip(stream, scan.consumed)?;
-    call.stream(stream)?.is_at_end |= scan.has_seen_end;
+    if scan.has_seen_end {
+        call.set_indicator(stream, END_INDICATOR)?;
+    }
     assign(call, scan, ValueReader::new(values, format_position))
 }

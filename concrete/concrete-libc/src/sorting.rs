@@ -11,7 +11,6 @@ use crate::library::{Definition, function};
 pub(crate) const FUNCTIONS: &[Definition] = &[
     function("qsort qsort_r", |call| {
         let [array, count, size, comparator, context] = call.arguments();
-        call.forbid_null(&[array]);
         call.sort(array, count, size, comparator, context).map(|()| 0)
     }),
     function("bsearch", bsearch),

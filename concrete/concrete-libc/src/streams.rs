@@ -12,6 +12,14 @@ use crate::library::{Definition, function};
 
 /// The size of glibc's `FILE`.
 const STREAM_SIZE: u64 = 216;
+/// The offset of its member `_fileno`.
+const DESCRIPTOR_OFFSET: u64 = 112;
+/// The bits of its first member, `_flags`. Inline functions of glibc and gnulib read and change them.
+const MAGIC_NUMBER: u64 = 0xfbad_0000;
+const NO_READS: u64 = 0x4;
+const NO_WRITES: u64 = 0x8;
+pub(crate) const END_INDICATOR: u64 = 0x10;
+pub(crate) const ERROR_INDICATOR: u64 = 0x20;
 const EOF: u64 = MINUS_ONE;
 /// The size of the first buffer of `getline`.
 const FIRST_LINE_BUFFER: u64 = 120;
@@ -54,12 +62,10 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     function("__freading", |call| Ok((!call.stream(call.argument(0))?.may_write()).into())),
     function("__fwriting", |call| Ok((!call.stream(call.argument(0))?.may_read()).into())),
     function("fileno", |call| Ok(call.stream(call.argument(0))?.descriptor as u64)),
-    function("feof", |call| Ok(call.stream(call.argument(0))?.is_at_end.into())),
-    function("ferror", |call| Ok(call.stream(call.argument(0))?.has_error.into())),
+    function("feof", |call| has_indicator(call, END_INDICATOR)),
+    function("ferror", |call| has_indicator(call, ERROR_INDICATOR)),
     function("clearerr", |call| {
-        let stream = call.stream(call.argument(0))?;
-        (stream.is_at_end, stream.has_error) = (false, false);
-        Ok(0)
+        call.clear_indicator(call.argument(0), END_INDICATOR | ERROR_INDICATOR).map(|()| 0)
     }),
     function("fgetc getc _IO_getc __uflow", |call| call.get_byte(call.argument(0))),
     function("getchar", |call| {
@@ -94,7 +100,7 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     function("fwrite", fwrite).null_on_error().may_fail(ENOSPC).on_stream(3),
     function("fseek fseeko", |call| call.seek(call.argument(1) as i64, call.int(2))).may_fail(EIO),
     function("rewind", |call| {
-        call.stream(call.argument(0))?.has_error = false;
+        call.clear_indicator(call.argument(0), ERROR_INDICATOR)?;
         call.seek(0, libc::SEEK_SET)
     }),
     function("ftell ftello", position).may_fail(EIO),
@@ -115,8 +121,6 @@ pub(crate) struct Stream {
     descriptor: i32,
     /// The access mode of `open`.
     access: i32,
-    pub(crate) is_at_end: bool,
-    pub(crate) has_error: bool,
     /// The bytes of `ungetc` that the file does not have there; the next one is the last.
     pushed: Vec<u8>,
 }
@@ -124,7 +128,7 @@ pub(crate) struct Stream {
 impl Stream {
     fn new(address: Address, descriptor: i32, mode: i32) -> Self {
         let access = mode & flags::ACCESS_MODE;
-        Self { address, descriptor, access, is_at_end: false, has_error: false, pushed: Vec::new() }
+        Self { address, descriptor, access, pushed: Vec::new() }
     }
 
     fn may_read(&self) -> bool {
@@ -179,7 +183,40 @@ impl Call<'_> {
     fn add_stream(&mut self, descriptor: i32, mode: i32) -> Result<Address, Stop> {
         let address = self.create("a stream", STREAM_SIZE)?;
         self.libc.streams.open.push(Stream::new(address, descriptor, mode));
+        self.initialise_members(address, descriptor, mode)?;
         Ok(address)
+    }
+
+    /// Fills the members of a `FILE` that do not describe its buffer.
+    fn initialise_members(
+        &mut self,
+        address: Address,
+        descriptor: i32,
+        mode: i32,
+    ) -> Result<(), Stop> {
+        let restriction = match mode & flags::ACCESS_MODE {
+            flags::READ_ONLY => NO_WRITES,
+            flags::WRITE_ONLY => NO_READS,
+            _ => 0,
+        };
+        self.store(address, 4, MAGIC_NUMBER | restriction)?;
+        self.store(address + DESCRIPTOR_OFFSET, 4, descriptor as u64)
+    }
+
+    /// The member `_flags` of a stream.
+    fn stream_flags(&mut self, address: Address) -> Outcome {
+        self.stream(address)?;
+        Ok(self.load(address, 4)?)
+    }
+
+    pub(crate) fn set_indicator(&mut self, address: Address, indicator: u64) -> Outcome<()> {
+        let flags = self.stream_flags(address)?;
+        Ok(self.store(address, 4, flags | indicator)?)
+    }
+
+    fn clear_indicator(&mut self, address: Address, indicator: u64) -> Outcome<()> {
+        let flags = self.stream_flags(address)?;
+        Ok(self.store(address, 4, flags & !indicator)?)
     }
 
     /// The stream that a pointer must point to.
@@ -197,7 +234,7 @@ impl Call<'_> {
     /// Sets the error indicator of a stream if an operation on it has failed.
     fn noting_error<T>(&mut self, address: Address, result: Outcome<T>) -> Outcome<T> {
         if let Err(Error::Errno(_)) = result {
-            self.stream(address)?.has_error = true;
+            self.set_indicator(address, ERROR_INDICATOR)?;
         }
         result
     }
@@ -206,7 +243,7 @@ impl Call<'_> {
     fn descriptor_for(&mut self, address: Address, forbidden: i32) -> Outcome<i32> {
         let stream = self.stream(address)?;
         if stream.access == forbidden {
-            stream.has_error = true;
+            self.set_indicator(address, ERROR_INDICATOR)?;
             return error(EBADF);
         }
         Ok(stream.descriptor)
@@ -229,7 +266,7 @@ impl Call<'_> {
             .unread(descriptor)
             .map(|unread| (unread.bytes.first().copied(), unread.input));
         let (Some(byte), input) = self.noting_error(address, next.map_err(Error::from))? else {
-            self.stream(address)?.is_at_end = true;
+            self.set_indicator(address, END_INDICATOR)?;
             return Ok(EOF);
         };
         self.libc.descriptors.file(descriptor)?.position += 1;
@@ -285,7 +322,9 @@ impl Call<'_> {
             }
         })?;
         self.machine.charge(length as u64 / 4);
-        self.stream(address)?.is_at_end |= is_at_end;
+        if is_at_end {
+            self.set_indicator(address, END_INDICATOR)?;
+        }
         Ok(length as u64)
     }
 
@@ -297,11 +336,14 @@ impl Call<'_> {
         }
         let descriptor = stream.descriptor;
         self.libc.seek(descriptor, offset, origin)?;
-        let stream = self.stream(self.argument(0))?;
-        stream.pushed.clear();
-        stream.is_at_end = false;
+        self.stream(self.argument(0))?.pushed.clear();
+        self.clear_indicator(self.argument(0), END_INDICATOR)?;
         Ok(0)
     }
+}
+
+fn has_indicator(call: &mut Call<'_>, indicator: u64) -> Outcome {
+    Ok((call.stream_flags(call.argument(0))? & indicator != 0).into())
 }
 
 /// The flags of `open` for the mode in the second argument.
@@ -351,6 +393,7 @@ fn freopen(call: &mut Call<'_>) -> Outcome {
     let (new, mode) = opened?;
     call.libc.descriptors.renumber(new, descriptor)?;
     *call.stream(address)? = Stream::new(address, descriptor, mode);
+    call.initialise_members(address, descriptor, mode)?;
     Ok(address)
 }
 
@@ -375,7 +418,7 @@ fn ungetc(call: &mut Call<'_>) -> Outcome {
     if call.int(0) == -1 {
         return Ok(EOF);
     }
-    call.stream(address)?.is_at_end = false;
+    call.clear_indicator(address, END_INDICATOR)?;
     let file = call.libc.descriptors.file(descriptor)?;
     let (node, previous) = (file.node, file.position.wrapping_sub(1));
     if !has_pushed && call.libc.contents(node).0.get(previous) == Some(&byte) {
@@ -448,7 +491,7 @@ fn fread(call: &mut Call<'_>) -> Outcome {
     if taken == wanted {
         return Ok(count);
     }
-    call.stream(address)?.is_at_end = true;
+    call.set_indicator(address, END_INDICATOR)?;
     Ok(taken / size)
 }
 

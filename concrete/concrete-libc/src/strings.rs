@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! `<string.h>` and `<strings.h>`. A function accesses what glibc's must access, and no more.
 
-use cfa::Fault;
 use cfa_vm::{Address, Event};
 use libc::ENOMEM;
 
@@ -11,23 +10,26 @@ use crate::library::{Definition, function};
 
 /// The most bytes of each operand of a comparison that the tracer is told.
 const MAX_COMPARED: usize = 64;
-const UNBOUNDED: u64 = u64::MAX;
+/// The limit of a function that has no limit.
+pub(crate) const UNBOUNDED: u64 = u64::MAX;
 
 pub(crate) const FUNCTIONS: &[Definition] = &[
-    function("memcpy", |call| copy_disjoint(call).map(|_| call.argument(0))),
-    function("mempcpy __mempcpy", copy_disjoint),
+    function("memcpy", |call| copy_bytes(call).map(|_| call.argument(0))).accessing_all(),
+    function("mempcpy __mempcpy", copy_bytes),
     function("memmove", |call| {
         let [to, from, size] = call.arguments();
         call.copy(to, from, size).map(|()| to)
-    }),
+    })
+    .accessing_all(),
     function("bcopy", |call| {
         let [from, to, size] = call.arguments();
         call.copy(to, from, size).map(|()| 0)
     }),
     function("memccpy", memccpy),
-    function("memset memset_explicit", |call| fill(call, call.argument(1) as u8, 2)),
+    function("memset memset_explicit", |call| fill(call, call.argument(1) as u8, 2))
+        .accessing_all(),
     function("bzero explicit_bzero", |call| fill(call, 0, 1)),
-    function("memcmp bcmp", memcmp),
+    function("memcmp bcmp", memcmp).accessing_all(),
     function("memchr", |call| find_byte(call, call.argument(2))),
     function("rawmemchr", |call| find_byte(call, UNBOUNDED)),
     function("memrchr", |call| {
@@ -41,15 +43,16 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
         let bytes = call.machine.memory.read(text, text_size)?.to_vec();
         Ok(pointer_to(text, call.search(&bytes, &word)))
     }),
-    function("strlen", |call| call.length(call.argument(0), UNBOUNDED)),
+    function("strlen", |call| call.length(call.argument(0), UNBOUNDED)).accessing_all(),
     function("strnlen", |call| call.length(call.argument(0), call.argument(1))),
     function("strcpy", |call| {
         call.copy_string(call.argument(0), call.argument(1)).map(|_| call.argument(0))
-    }),
+    })
+    .accessing_all(),
     function("stpcpy __stpcpy", |call| call.copy_string(call.argument(0), call.argument(1))),
-    function("strncpy", |call| copy_padded(call).map(|_| call.argument(0))),
+    function("strncpy", |call| copy_padded(call).map(|_| call.argument(0))).accessing_all(),
     function("stpncpy", copy_padded),
-    function("strcat", |call| append(call, UNBOUNDED)),
+    function("strcat", |call| append(call, UNBOUNDED)).accessing_all(),
     function("strncat", |call| append(call, call.argument(2))),
     function("strlcpy", |call| copy_truncated(call, 0)),
     function("strlcat", |call| {
@@ -60,7 +63,7 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     function("strndup __strndup", |call| duplicate(call, call.argument(1)))
         .null_on_error()
         .may_fail(ENOMEM),
-    function("strcmp strcoll", |call| compare(call, UNBOUNDED, |byte| byte)),
+    function("strcmp strcoll", |call| compare(call, UNBOUNDED, |byte| byte)).accessing_all(),
     function("strncmp", |call| compare(call, call.argument(2), |byte| byte)),
     function("strcasecmp", |call| compare(call, UNBOUNDED, |byte| byte.to_ascii_lowercase())),
     function("strncasecmp", |call| {
@@ -73,7 +76,8 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     function("strchr index", |call| {
         let end = find_character(call)?;
         Ok(if call.load(end, 1)? as u8 == call.argument(1) as u8 { end } else { 0 })
-    }),
+    })
+    .accessing_all(),
     function("strchrnul", find_character),
     function("strrchr rindex", |call| {
         let [address, byte] = call.arguments();
@@ -134,33 +138,20 @@ fn pointer_to(address: Address, position: Option<usize>) -> Address {
 }
 
 impl Call<'_> {
-    fn length(&mut self, address: Address, limit: u64) -> Outcome {
+    pub(crate) fn length(&mut self, address: Address, limit: u64) -> Outcome {
         Ok(self.bounded_string(address, limit)?.len() as u64)
     }
 
-    fn copy(&mut self, to: Address, from: Address, size: u64) -> Outcome<()> {
+    pub(crate) fn copy(&mut self, to: Address, from: Address, size: u64) -> Outcome<()> {
         self.machine.memory.copy(to, from, size)?;
-        self.forbid_null(&[to, from]);
         self.machine.notify(Event::Copied { to, from, size });
-        Ok(())
-    }
-
-    /// The same for ranges that must not overlap.
-    fn copy_apart(&mut self, to: Address, from: Address, size: u64) -> Outcome<()> {
-        self.copy(to, from, size)?;
-        if to.abs_diff(from) < size {
-            let detail = || {
-                format!("the two ranges of {size} bytes start {} bytes apart", to.abs_diff(from))
-            };
-            self.machine.survive(Fault::OverlappingCopy, |_| detail());
-        }
         Ok(())
     }
 
     /// Returns the address of the terminator of the copy.
     fn copy_string(&mut self, to: Address, from: Address) -> Outcome {
         let length = self.length(from, UNBOUNDED)?;
-        self.copy_apart(to, from, length + 1)?;
+        self.copy(to, from, length + 1)?;
         Ok(to + length)
     }
 
@@ -213,18 +204,18 @@ impl Call<'_> {
 }
 
 /// Returns the end of the copy.
-fn copy_disjoint(call: &mut Call<'_>) -> Outcome {
+fn copy_bytes(call: &mut Call<'_>) -> Outcome {
     let [to, from, size] = call.arguments();
     call.machine.notify(Event::Accesses { pointer: 0, size: 2 });
     call.machine.notify(Event::Accesses { pointer: 1, size: 2 });
-    call.copy_apart(to, from, size)?;
+    call.copy(to, from, size)?;
     Ok(to + size)
 }
 
 fn memccpy(call: &mut Call<'_>) -> Outcome {
     let [to, from, last, size] = call.arguments();
     let before = call.machine.memory.scan(from, size, |byte| byte == last as u8)?.len() as u64;
-    call.copy_apart(to, from, size.min(before + 1))?;
+    call.copy(to, from, size.min(before + 1))?;
     Ok(if before < size { to + before + 1 } else { 0 })
 }
 
@@ -232,7 +223,6 @@ fn fill(call: &mut Call<'_>, byte: u8, position_of_size: usize) -> Outcome {
     let to = call.argument(0);
     call.machine.notify(Event::Accesses { pointer: 0, size: position_of_size });
     call.machine.memory.fill(to, byte, call.argument(position_of_size))?;
-    call.forbid_null(&[to]);
     Ok(to)
 }
 
@@ -240,7 +230,6 @@ fn memcmp(call: &mut Call<'_>) -> Outcome {
     let [left, right, size] = call.arguments();
     call.machine.memory.read(left, size)?;
     call.machine.memory.read(right, size)?;
-    call.forbid_null(&[left, right]);
     call.report_comparison([left, right], size, false);
     let memory = &call.machine.memory;
     let mut pairs = memory.stored(left).iter().zip(memory.stored(right)).take(size as usize);
@@ -251,7 +240,6 @@ fn memcmp(call: &mut Call<'_>) -> Outcome {
 fn find_byte(call: &mut Call<'_>, size: u64) -> Outcome {
     let [address, wanted] = call.arguments();
     let before = call.machine.memory.scan(address, size, |byte| byte == wanted as u8)?.len() as u64;
-    call.forbid_null(&[address]);
     Ok(if before < size { address + before } else { 0 })
 }
 
@@ -275,7 +263,7 @@ fn copy_padded(call: &mut Call<'_>) -> Outcome {
     let length = call.length(from, size)?;
     call.machine.notify(Event::Accesses { pointer: 0, size: 2 });
     call.machine.memory.bytes_mut(to, size)?;
-    call.copy_apart(to, from, length)?;
+    call.copy(to, from, length)?;
     call.machine.memory.fill(to + length, 0, size - length)?;
     Ok(to + length)
 }
@@ -284,7 +272,7 @@ fn append(call: &mut Call<'_>, limit: u64) -> Outcome {
     let [to, from] = call.arguments();
     let (end, length) = (to + call.length(to, UNBOUNDED)?, call.length(from, limit)?);
     call.machine.memory.bytes_mut(end, length + 1)?;
-    call.copy_apart(end, from, length)?;
+    call.copy(end, from, length)?;
     call.store(end + length, 1, 0)?;
     Ok(to)
 }
@@ -324,7 +312,6 @@ fn compare(call: &mut Call<'_>, limit: u64, fold: impl Fn(u8) -> u8) -> Outcome 
             return Ok((i64::from(left) - i64::from(right)) as u64);
         }
     }
-    call.forbid_null(&[left, right]);
     Ok(0)
 }
 

@@ -43,7 +43,10 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     function("clock", |call| Ok(elapsed(call) / 1000)),
     function("times", |call| {
         let ticks = elapsed(call) / (SECOND / 100);
-        Ok(call.store_words(call.argument(0), &[ticks, 0, 0, 0]).map(|()| ticks)?)
+        if call.argument(0) != 0 {
+            call.store_words(call.argument(0), &[ticks, 0, 0, 0])?;
+        }
+        Ok(ticks)
     }),
     function("sleep", |call| sleep(call, u64::from(call.argument(0) as u32) * SECOND)),
     function("usleep", |call| sleep(call, u64::from(call.argument(0) as u32) * 1000)),

@@ -2,10 +2,14 @@
 //! Compares the concrete world with glibc. Each program in `programs` is run in both, on the same test case,
 //! and must write the same output and end in the same way.
 
+mod requirements;
+
 use std::fs::File;
 use std::path::Path;
 use std::process::Command;
 
+use cfa::Fault;
+use cfa_vm::FailureKind;
 use concrete_libc::{Ending, Options, Process};
 use test_case::{Entry, EntryKind, INPUT_FILE, TestCase, WORKING_DIRECTORY};
 
@@ -54,26 +58,37 @@ fn run_natively(source: &Path, folder: &Path) -> (Ending, String) {
     )
 }
 
-fn run_concretely(source: &Path, folder: &Path) -> (Ending, String) {
+fn load(text: &str) -> Process {
+    let executable = cfa_c::load_executable(text, concrete_libc::provides).unwrap();
+    let code = cfa_vm::Code::new(executable.into(), &|_, _| false);
+    Process::new(code.into(), Options::default()).unwrap()
+}
+
+fn run_concretely(source: &Path, folder: &Path, survived: Option<Fault>) -> (Ending, String) {
     let preprocessed = folder.join("program.i");
     compile(&["-E"], source, &preprocessed);
     let text = std::fs::read_to_string(preprocessed).unwrap();
-    let executable = cfa_c::load_executable(&text, concrete_libc::provides).unwrap();
-    let code = cfa_vm::Code::new(executable.into(), &|_, _| false);
-    let mut process = Process::new(code.into(), Options::default()).unwrap();
+    let mut process = load(&text);
     process.observe(true);
     // The second run starts from the snapshot, and must not see what the first has changed.
     process.run(&case().into(), u64::MAX / 2);
     let ending = process.run(&case().into(), u64::MAX / 2);
-    assert_eq!(process.machine().failures(), []);
+    for failure in process.machine().failures() {
+        assert_eq!(Some(failure.kind), survived.map(FailureKind::Fault), "{failure:?}");
+    }
     (ending, String::from_utf8_lossy(&process.observations().output).into_owned())
 }
 
 fn compare(name: &str) {
+    compare_surviving(name, None);
+}
+
+/// Compares the runs of a program that may have faults of one kind.
+fn compare_surviving(name: &str, survived: Option<Fault>) {
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/it/programs/{name}.c"));
     let folder = tempfile::tempdir().unwrap();
     let (native_ending, native) = run_natively(&source, folder.path());
-    let (ending, concrete) = run_concretely(&source, folder.path());
+    let (ending, concrete) = run_concretely(&source, folder.path(), survived);
     for (number, (line, expected)) in (1..).zip(concrete.lines().zip(native.lines())) {
         assert_eq!(line, expected, "in line {number} of the output");
     }
@@ -108,4 +123,48 @@ fn decompression_and_checksums() {
 #[test]
 fn the_language_itself() {
     compare("language");
+}
+
+#[test]
+fn a_random_device_has_no_end() {
+    compare("random-device");
+}
+
+#[test]
+fn the_members_of_a_stream() {
+    compare("stream-members");
+}
+
+#[test]
+fn the_bits_of_nans() {
+    compare("nans");
+}
+
+#[test]
+fn wide_and_multibyte_characters() {
+    compare("wide");
+}
+
+#[test]
+fn conversions_between_encodings() {
+    compare("iconv");
+}
+
+#[test]
+fn patterns_of_paths() {
+    compare("glob");
+}
+
+#[test]
+fn conversions_that_are_out_of_range() {
+    compare_surviving("conversions", Some(Fault::FloatToInteger));
+}
+
+#[test]
+fn a_run_ends_where_compilers_differ() {
+    for value in ["0.0 / 0.0", "(unsigned)-1.0", "(unsigned long)(argc * 1e30)"] {
+        let text = format!("double x; int main(int argc, char **argv) {{ x = {value}; }}");
+        let ending = load(&text).run(&case().into(), 10_000);
+        assert!(matches!(ending, Ending::Unsupported(..)), "{value}: {ending:?}");
+    }
 }

@@ -1,0 +1,15 @@
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+int main(void) {
+  size_t size = 9 << 20;
+  char *buffer = malloc(size);
+  printf("%zd\n", read(open("/dev/urandom", O_RDONLY), buffer, size));
+  printf("%zd\n", read(open("/dev/null", O_RDONLY), buffer, size));
+  FILE *device = fopen("/dev/urandom", "r");
+  getc(device);
+  printf("%zu\n", fread(buffer, 1, size, device));
+  printf("%d\n", feof(device));
+}
