@@ -50,7 +50,7 @@ enum Requirement {
 }
 
 /// What a model that computes on its arguments requires beyond its own accesses and its format; `None`
-/// for other functions.
+/// if the entry of the function states the requirements.
 fn requirements(name: &str) -> Option<&'static [Requirement]> {
     use Requirement::*;
     Some(match name {
@@ -76,9 +76,19 @@ fn requirements(name: &str) -> Option<&'static [Requirement]> {
         }
         "clz" | "clzl" | "clzll" | "ctz" | "ctzl" | "ctzll" => &[NonZero],
         "abs" | "labs" | "llabs" | "imaxabs" => &[Negatable],
-        _ if computes_on_arguments(name) => &[],
+        // The models call `memcpy` and `strcpy`, which have the checks.
+        "mempcpy" | "strcat" => &[],
+        // The entry demands all elements, although the model stops at the first difference.
+        "wmemcmp" => return None,
+        _ if computes_on_arguments(name) && !forbids_overlap(name) => &[],
         _ => return None,
     })
+}
+
+/// Whether the entry of a function forbids overlapping arguments, which no access of a model shows.
+fn forbids_overlap(name: &str) -> bool {
+    let clauses = c_spec::library::entry(name).map(|entry| entry.all_clauses());
+    clauses.into_iter().flatten().any(|clause| matches!(clause, Clause::Disjoint(..)))
 }
 
 /// Whether the preconditions of a model imply that all its accesses are valid.

@@ -17,8 +17,9 @@ use super::{Expansion, Extent};
 use crate::aliases::target_of;
 use crate::caller::fail;
 use crate::conditions::assigns;
+use crate::format::literal_format;
 use crate::intrinsics::choose;
-use crate::{Caller, names};
+use crate::{Caller, Literal, names};
 
 /// The state that a function shares with no other.
 const OWN_STATE: &str = "own";
@@ -47,6 +48,13 @@ const SHARING_DESCRIPTORS: [&str; 9] = [
 
 /// The functions by which a stream may get the descriptor of a channel.
 const ATTACHING: [&str; 6] = ["fdopen", "dup", "dup2", "dup3", "mkfifo", "mkfifoat"];
+
+/// The functions that open a file by its path.
+const OPENING: [&str; 4] = ["open", "openat", "fopen", "freopen"];
+
+/// The devices that satisfy each read in full. The models let any read be short or fail, so a
+/// counterexample that opens such a device may need an environment that cannot occur.
+const ENDLESS_DEVICES: [&str; 3] = ["/dev/random", "/dev/urandom", "/dev/zero"];
 
 /// Which implicit effects a program can observe.
 #[derive(Default)]
@@ -108,6 +116,14 @@ impl Observations {
     }
 }
 
+/// Whether a format contains the conversion `%m`.
+fn prints_error_message(format: &Literal) -> bool {
+    let text = Vec::from_iter(format.units.iter().map(|&unit| unit as u8));
+    text.split(|&byte| byte == b'%').skip(1).any(|specification| {
+        specification.iter().find(|byte| byte.is_ascii_alphabetic()) == Some(&b'm')
+    })
+}
+
 /// Whether a file passes a variable to `fclose`.
 fn closes(ast: &Ast<'_>, variable: &str) -> bool {
     ast.calls_by_name().any(|call| match call {
@@ -133,7 +149,16 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
             return Some(());
         }
         let observed = &self.call.program.observations;
+        if let Some(device) = self.opened_device() {
+            self.over_approximate(&format!("what the program reads from {device}"));
+        }
         for clause in clauses {
+            if let Clause::Prints(format) = clause
+                && self.call.program.changes_locale
+                && self.may_print_error_message(format.operand.parameter().0)
+            {
+                self.possibly_read_state(ENVIRONMENT)?;
+            }
             let Clause::Implicit(effect) = clause else { continue };
             match effect {
                 Implicit::ReadsState(state) => self.read_state(state)?,
@@ -169,6 +194,22 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
             }
         }
         Some(())
+    }
+
+    /// The endless device that the call opens by a literal path, if any.
+    fn opened_device(&self) -> Option<&'static str> {
+        if !OPENING.contains(&target_of(self.name)) {
+            return None;
+        }
+        let path = self.call.args.iter().find_map(|&arg| literal_format(self.call.ast, arg))?;
+        ENDLESS_DEVICES.into_iter().find(|device| device.as_bytes() == path)
+    }
+
+    /// Whether the format at an argument position may contain `%m`, which prints `strerror(errno)`.
+    fn may_print_error_message(&self, position: usize) -> bool {
+        let Some(&format) = self.call.args.get(position) else { return true };
+        let possible = self.out.possible_formats(format);
+        !possible.is_complete || possible.literals.iter().any(prints_error_message)
     }
 
     pub(super) fn has_threads(&self) -> bool {

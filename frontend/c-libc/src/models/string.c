@@ -16,13 +16,10 @@ void *mempcpy(void *dst, const void *src, size_t count) {
 }
 
 void *memccpy(void *dst, const void *src, int last, size_t count) {
-  unsigned char *to = dst;
-  const unsigned char *from = src;
-  for (size_t i = 0; i < count; i++) {
-    to[i] = from[i];
-    if (from[i] == (unsigned char)last) return to + i + 1;
-  }
-  return 0;
+  const char *found = memchr(src, last, count);
+  size_t copied = found ? (size_t)(found - (const char *)src) + 1 : count;
+  memcpy(dst, src, copied);
+  return found ? (char *)dst + copied : 0;
 }
 
 void *memmove(void *dst, const void *src, size_t count) {
