@@ -2,8 +2,11 @@
 //! The turns of the search for test cases, and what its findings mean for the checks.
 //!
 //! The samples run before anything else. After that, the campaign gets a turn before each turn of the
-//! opening and before each epoch. Its steps stay in proportion to those of all other analyses, and it hands a
+//! opening and before each epoch. Its steps stay in proportion to the steps of all other analyses, and it hands a
 //! turn back early if it has stalled.
+//!
+//! A user who gives samples asks for bugs, so the campaign then keeps ahead of the other analyses. Without
+//! samples it delays no pass by more than a short first turn, since a pass proves nothing until it ends.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
@@ -26,6 +29,10 @@ const STAGE: &str = "fuzzing";
 const SHARE_WITHOUT_SAMPLES: f64 = 0.5;
 /// The steps that it gets beyond its share before a search, whose counterexamples are no test cases.
 const HEAD_START: Steps = Steps::giga(1);
+/// The steps that the campaign gets beyond its share if there are samples.
+const HEAD_START_WITH_SAMPLES: Steps = Steps::giga(3);
+/// Without samples, the campaign gets a turn before passes only until it has had these steps.
+const STEPS_BEFORE_PASSES: Steps = Steps::mega(250);
 /// A shorter turn is not taken.
 const SHORTEST_TURN: Steps = Steps::mega(50);
 /// After a stall, it goes on for one of so many steps of its turn, or of all other analyses if those are fewer.
@@ -85,14 +92,14 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// Lets the campaign catch up with its share of the steps.
+    /// Gives the campaign its turn before passes of abstract interpretation.
     pub(crate) fn fuzz_before_passes(&mut self, cx: &Cx) {
-        self.catch_up(cx, Steps::ZERO);
+        self.catch_up(cx, |others| others.mul_f64(SHARE_WITHOUT_SAMPLES).min(STEPS_BEFORE_PASSES));
     }
 
-    /// The same with a head start.
+    /// Gives the campaign its turn before a search.
     pub(crate) fn fuzz_before_search(&mut self, cx: &Cx) {
-        self.catch_up(cx, HEAD_START);
+        self.catch_up(cx, |others| others.mul_f64(SHARE_WITHOUT_SAMPLES) + HEAD_START);
     }
 
     /// Gives the campaign the rest of a share that is too short for the other searches.
@@ -121,12 +128,18 @@ impl<'a> Run<'a> {
             && self.is_campaign_alive()
     }
 
-    fn catch_up(&mut self, cx: &Cx, head_start: Steps) {
+    /// Lets the campaign run until it has had its share. `share_without_samples` computes the share from the
+    /// steps of the other analyses.
+    fn catch_up(&mut self, cx: &Cx, share_without_samples: fn(Steps) -> Steps) {
         let Some(testing) = &self.verifier.testing else { return };
         let own = self.campaign.campaign.as_ref().map_or(Steps::ZERO, Campaign::steps);
         let others = cx.steps().saturating_sub(own);
-        let share = if testing.plan.samples.is_empty() { SHARE_WITHOUT_SAMPLES } else { 1.0 };
-        let steps = (others.mul_f64(share) + head_start).saturating_sub(own);
+        let share = if testing.plan.samples.is_empty() {
+            share_without_samples(others)
+        } else {
+            others + HEAD_START_WITH_SAMPLES
+        };
+        let steps = share.saturating_sub(own);
         let is_due = self.campaign.results.takes_input || others >= DELAY_WITHOUT_INPUT;
         if is_due && steps >= SHORTEST_TURN && self.wants_test_cases() {
             let patience = steps.min(others.max(SHORTEST_TURN)) / PATIENCE_PART;
@@ -143,7 +156,14 @@ impl<'a> Run<'a> {
     fn lacks_test_case(&self, check: &Check) -> bool {
         match self.decisions.outcomes[&check.id].verdict() {
             Verdict::True => false,
-            Verdict::False(run) => self.campaign.results.takes_input && !run.is_test_case,
+            Verdict::False(_) => {
+                // A buffer that is too small for `fgets` is a violation at once, but only a long line shows it.
+                let may_get_worse = |finding: &Arc<Finding>| {
+                    finding.failure.is_survived && !finding.failure.kind.is_survivable()
+                };
+                let CampaignResults { takes_input, findings, .. } = &self.campaign.results;
+                *takes_input && findings.get(&check.id).is_none_or(may_get_worse)
+            }
             Verdict::Unknown(_) => true,
         }
     }

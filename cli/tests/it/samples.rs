@@ -66,6 +66,34 @@ fn assert_confirmed(check: &Value) {
     );
 }
 
+/// A record has a length, 11 further bytes and their hash. Only a loop depends on the length.
+const RECORD_WITH_CHECKSUM: &str = r#"#include <stdio.h>
+int main(void) {
+  struct { unsigned char data[12]; unsigned hash; } record;
+  char name[200];
+  unsigned hash = 5381;
+  if (fread(&record, sizeof record, 1, stdin) != 1) return 1;
+  for (int i = 0; i < 48; i++) hash = hash * hash + record.data[i % 12] + (hash >> 7);
+  if (hash != record.hash) return 1;
+  for (int i = 0; i < record.data[0]; i++) name[i] = 0;
+  return 0;
+}
+"#;
+
+#[test]
+fn a_field_behind_a_checksum_gets_extreme_values() {
+    let data = b"\x03hello world";
+    let step = |hash: u32, byte: u8| {
+        hash.wrapping_mul(hash).wrapping_add(byte.into()).wrapping_add(hash >> 7)
+    };
+    let hash = data.repeat(4).into_iter().fold(5381, step);
+    let folder = Folder::with_program(RECORD_WITH_CHECKSUM);
+    folder.file("record", [&data[..], &hash.to_le_bytes()].concat());
+    let result = result(&folder, &["--stop-on-fail", "--sample", "read < record"]);
+    assert_eq!(violations(&result)[0]["line"], 9);
+    assert_eq!(violations(&result)[0]["counterexample"]["reproducer"]["priority"], "from-input");
+}
+
 #[test]
 fn samples_give_their_output_and_their_violations() {
     let folder = hidden_fault();

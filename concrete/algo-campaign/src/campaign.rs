@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use algo_concolic::{Explorer, Targets};
 use cfa::{Fault, Span};
-use cfa_vm::{Code, Failure, FailureKind};
+use cfa_vm::{Code, Failure, FailureKind, Tracer};
 use concrete_libc::{Ending, Entry, Options, Process, RealFiles};
 use cpa_core::Cx;
 use indexmap::IndexMap;
@@ -23,6 +23,7 @@ use steps::{Cost, Deadline, Steps, Stopwatch};
 use test_case::{Bytes, Part, TestCase};
 
 use crate::Plan;
+use crate::checksums::MismatchFinder;
 use crate::comparisons::{Recorder, Replacement};
 use crate::corpus::{Corpus, Novelty, Probe, Seed, SeedId, cost};
 use crate::dictionary::Dictionary;
@@ -63,6 +64,13 @@ const USUAL_VARIABLES: [&str; 10] =
 const SOLVER_SHARE: u32 = 8;
 /// The same for the changes of the setting of seeds that have contents, which no snapshot speeds up.
 const SETTING_SHARE: u32 = 5;
+/// The repair of checksums gets at most one of so many steps.
+const REPAIR_SHARE: u32 = 3;
+/// The most checksums that are repaired in one mutant.
+const MAX_REPAIRS: usize = 3;
+/// The most work of a run that the solver follows: of a sample, and of any other seed.
+const EXPLORED_SAMPLE_WORK: u64 = 6_000_000;
+const EXPLORED_WORK: u64 = 1_000_000;
 /// The number of turns after which the weights of the seeds are computed anew.
 const TURNS_PER_WEIGHING: u64 = 64;
 
@@ -109,16 +117,20 @@ pub struct Campaign {
     failed: FxHashMap<Symptom, bool>,
     findings: Vec<Finding>,
     samples: Vec<SampleRun>,
+    sample_arguments: FxHashSet<Vec<Bytes>>,
     /// How many runs have ended at each construct that cannot be executed.
     obstacles: IndexMap<(Arc<str>, Option<Span>), u64>,
     runs: u64,
     turns: u64,
     /// The number of seeds that have been grown to a new capacity.
     growths: u32,
-    /// Its own steps so far, those of the solver and of settings among them, and its steps when it last covered a new block.
+    /// All steps of the campaign so far.
     steps: Steps,
+    /// The parts of `steps` that went to the solver, to changes of settings and to checksums.
     solver_steps: Steps,
     setting_steps: Steps,
+    repair_steps: Steps,
+    /// The value of `steps` when a new block was last covered.
     steps_at_progress: Steps,
     has_progressed: bool,
 }
@@ -134,6 +146,14 @@ fn run(process: &mut Process, case: &Rc<TestCase>, max_work: u64) -> Ending {
     let ending = process.run(case, max_work);
     charge(process, case);
     ending
+}
+
+/// Runs the start of a test case under a tracer, and charges its work.
+fn run_traced(process: &mut Process, case: &Rc<TestCase>, tracer: Rc<RefCell<dyn Tracer>>) {
+    process.trace(Some(tracer));
+    process.run(case, TRACED_WORK);
+    process.trace(None);
+    steps::charge(Cost::CONCRETE_INSTRUCTION, (TRACING_SLOWDOWN * process.work()) as usize);
 }
 
 /// Charges the work of the latest run.
@@ -173,6 +193,7 @@ impl Campaign {
             failed: FxHashMap::default(),
             findings: Vec::new(),
             samples: Vec::new(),
+            sample_arguments: plan.samples.iter().map(|sample| sample.arguments.clone()).collect(),
             obstacles: IndexMap::new(),
             runs: 0,
             turns: 0,
@@ -180,6 +201,7 @@ impl Campaign {
             steps: Steps::ZERO,
             solver_steps: Steps::ZERO,
             setting_steps: Steps::ZERO,
+            repair_steps: Steps::ZERO,
             steps_at_progress: Steps::ZERO,
             has_progressed: false,
         };
@@ -295,43 +317,49 @@ impl Campaign {
     /// Lets the solver explore the path of a seed.
     fn explore(&mut self, id: SeedId) {
         self.corpus[id].is_explored = true;
+        self.record_comparisons(id);
         let (case, is_covered) =
             (Rc::clone(&self.corpus[id].case), self.guidance.is_covered.clone());
         let targets = Targets {
             is_open: self.guidance.is_open(),
             is_covered: Box::new(move |block| is_covered[block.index()]),
         };
-        let candidates = self.explorer.explore(&mut self.focused, &case, targets);
+        let max_work = if self.corpus[id].is_sample { EXPLORED_SAMPLE_WORK } else { EXPLORED_WORK };
+        let candidates = self.explorer.explore(&mut self.focused, &case, max_work, targets);
         // The candidates of a slow seed wait for its turns.
         let deadline = Deadline::after(Cost::CONCRETE_INSTRUCTION.of(20 * BATCH_WORK as usize));
+        let mut waiting = VecDeque::new();
         for candidate in candidates {
+            let probe = Probe::Bytes(candidate);
             if deadline.is_over() || self.corpus[id].work > 20 * BATCH_WORK {
-                self.corpus[id].probes.push_back(Probe::Case(candidate));
+                waiting.push_back(probe);
             } else {
-                self.try_mutant(candidate, self.corpus[id].work);
+                self.try_probe(probe, id);
             }
         }
+        // They are better aimed than the other probes.
+        waiting.append(&mut self.corpus[id].probes);
+        self.corpus[id].probes = waiting;
+    }
+
+    fn try_probe(&mut self, probe: Probe, id: SeedId) {
+        if probe.changes_contents() {
+            self.take_snapshot(id);
+        }
+        self.try_and_repair(probe.apply(&self.corpus[id].case), id);
     }
 
     /// Gives a seed its turn: first its probes, and then random mutants. Returns whether it can have another.
     fn mutate(&mut self, id: SeedId) -> bool {
         let deadline = Deadline::after(Cost::CONCRETE_INSTRUCTION.of(BATCH_WORK as usize));
         let (case, work) = (Rc::clone(&self.corpus[id].case), self.corpus[id].work);
-        if self.corpus[id].replacements.is_none() && self.takes_input {
-            if work > TRACED_WORK / 2 {
-                self.take_snapshot(id);
-            }
-            self.record_comparisons(id);
-        }
+        self.record_comparisons(id);
         // A seed with many probes gets random mutants in between.
         if !self.corpus[id].probes.is_empty()
             && (!self.takes_input || self.random.random_ratio(3, 4))
         {
             while let Some(probe) = self.corpus[id].probes.pop_front() {
-                if probe.changes_contents() {
-                    self.take_snapshot(id);
-                }
-                self.try_mutant(probe.apply(&case), work);
+                self.try_probe(probe, id);
                 if deadline.is_over() {
                     return true;
                 }
@@ -344,7 +372,8 @@ impl Campaign {
         let is_setting_due = self.setting_steps * SETTING_SHARE < self.steps;
         if is_setting_due && let Some(call) = self.corpus[id].failing_calls.pop() {
             let watch = Stopwatch::start();
-            self.try_mutant(TestCase { failure: Some(call), ..TestCase::clone(&case) }, work);
+            let failing = TestCase { failure: Some(call), ..TestCase::clone(&case) };
+            self.try_mutant(Rc::new(failing), work);
             self.setting_steps += watch.elapsed();
         }
         if self.options.entry == Entry::FuzzTarget || has_contents && !is_setting_due {
@@ -377,21 +406,22 @@ impl Campaign {
             let other = self.corpus.at(self.random.random_range(0..self.corpus.len()));
             let (dictionary, seed) = (&self.dictionary, &self.corpus[id]);
             let mutant = change(&mut Mutator { random: &mut self.random, dictionary, seed, other });
-            self.try_mutant(mutant, self.corpus[id].work);
+            self.try_and_repair(mutant, id);
         }
     }
 
     /// Runs a seed with a record of its comparisons, and adds what they suggest to its probes.
+    /// Does nothing if the seed has such a record.
     fn record_comparisons(&mut self, id: SeedId) {
+        if self.corpus[id].replacements.is_some() || !self.takes_input {
+            return;
+        }
+        if self.corpus[id].work > TRACED_WORK / 2 {
+            self.take_snapshot(id);
+        }
         let seed = &mut self.corpus[id];
         let recorder = Rc::new(RefCell::new(Recorder::new(self.guidance.is_covered.clone())));
-        self.focused.trace(Some(recorder.clone()));
-        self.focused.run(&seed.case, TRACED_WORK);
-        self.focused.trace(None);
-        steps::charge(
-            Cost::CONCRETE_INSTRUCTION,
-            (TRACING_SLOWDOWN * self.focused.work()) as usize,
-        );
+        run_traced(&mut self.focused, &seed.case, recorder.clone());
 
         let (recorder, parts) = (recorder.borrow(), &self.focused.observations().inputs);
         let mut probes = Vec::new();
@@ -414,7 +444,7 @@ impl Campaign {
             if probes.len() > MAX_PROBES {
                 break;
             }
-            steps::charge(Cost::CONCRETE_INSTRUCTION, 200 + 2 * seed.case.size().min(1 << 14));
+            steps::charge(Cost::CONCRETE_INSTRUCTION, 200 + seed.case.size().min(1 << 14) / 2);
             let found = replacement.probes(&seed.case, parts);
             if let (Replacement::Text { wanted, .. }, false) = (replacement, found.is_empty()) {
                 self.dictionary.add_token(wanted);
@@ -422,13 +452,51 @@ impl Campaign {
             probes.extend(found);
         }
         seed.probes.extend(probes);
+        for &checksum in &recorder.checksums {
+            if !checksum.has_failed(self.focused.machine().counts())
+                && checksum.is_stored_in(&seed.case, &seed.contents)
+            {
+                seed.checksums.push(checksum);
+            }
+        }
         let all = recorder.replacements.iter().map(|(replacement, _)| replacement.clone());
         seed.replacements = Some(all.sample(&mut self.random, MAX_PROBES));
     }
 
+    /// Runs a mutant of a seed, and runs it again after each repair of a checksum that it has broken.
+    fn try_and_repair(&mut self, mutant: TestCase, id: SeedId) {
+        let (mut mutant, work) = (Rc::new(mutant), self.corpus[id].work);
+        self.try_mutant(Rc::clone(&mutant), work);
+        if self.corpus[id].checksums.is_empty() || self.repair_steps * REPAIR_SHARE > self.steps {
+            return;
+        }
+        let watch = Stopwatch::start();
+        for _ in 0..MAX_REPAIRS {
+            let Some(repaired) = self.repair(&mutant, id) else { break };
+            mutant = Rc::new(repaired);
+            self.try_mutant(Rc::clone(&mutant), work);
+        }
+        self.repair_steps += watch.elapsed();
+    }
+
+    /// Repairs the first broken checksum of the mutant that has just been run, if it has one.
+    fn repair(&mut self, mutant: &Rc<TestCase>, id: SeedId) -> Option<TestCase> {
+        let (seed, counts) = (&self.corpus[id], self.focused.machine().counts());
+        let failed = seed.checksums.iter().filter(|checksum| checksum.has_failed(counts));
+        let failed = Vec::from_iter(failed.copied());
+        if failed.is_empty() {
+            return None;
+        }
+        let finder = Rc::new(RefCell::new(MismatchFinder::new(failed)));
+        // A traced run of the other process would discard its snapshot.
+        run_traced(&mut self.complete, mutant, finder.clone());
+        let repairs = finder.borrow().repairs(mutant, &seed.contents);
+        Some(repairs.into_iter().next()?.apply(mutant))
+    }
+
     /// Runs a mutant of a seed whose own run takes some work, and keeps it if it does anything new.
-    fn try_mutant(&mut self, mutant: TestCase, work_of_seed: u64) {
-        let (size, case) = (mutant.size(), Rc::new(mutant));
+    fn try_mutant(&mut self, case: Rc<TestCase>, work_of_seed: u64) {
+        let size = case.size();
         steps::charge(Cost::CONCRETE_INSTRUCTION, size.min(MAX_CHARGED_BYTES) / 4);
         let max_work =
             MUTANT_FACTOR * work_of_seed + MUTANT_WORK + MUTANT_WORK_PER_BYTE * size as u64;
@@ -489,6 +557,8 @@ impl Campaign {
                 case: Rc::clone(&case),
                 work,
                 is_sample,
+                has_arguments_of_sample: self.sample_arguments.contains(&case.arguments),
+                checksums: Vec::new(),
                 contents: observations.inputs.iter().filter(is_contents).cloned().collect(),
                 calls_before_contents: self.complete.calls_before_contents(),
                 missing_paths: observations.missing_paths.clone(),

@@ -7,14 +7,18 @@
 
 use cfa_vm::{Counter, Event, InputId, Instruction, Pc, Step, Tracer};
 use indexmap::IndexSet;
+use memchr::memmem;
 use rustc_hash::{FxBuildHasher, FxHashMap};
 use test_case::{Bytes, Part, TestCase};
 
+use crate::checksums::Checksum;
 use crate::corpus::Probe;
 
 /// The most comparisons that one instruction contributes: of numbers, and of strings.
 const MAX_NUMBERS_PER_SITE: u32 = 6;
 const MAX_STRINGS_PER_SITE: u32 = 128;
+/// The most candidates for checksums in one run.
+const MAX_CHECKSUMS: usize = 64;
 /// The most places at which one replacement is tried.
 const MAX_PLACES: usize = 3;
 /// Only so many bytes of each part are searched.
@@ -35,6 +39,8 @@ pub(crate) struct Recorder {
     /// The replacements, each with whether it leads to a block that no run has entered, or may do so.
     pub(crate) replacements: IndexSet<(Replacement, bool), FxBuildHasher>,
     counts: FxHashMap<Pc, u32>,
+    /// The passed tests for equality that may be checksums.
+    pub(crate) checksums: IndexSet<Checksum, FxBuildHasher>,
     /// Bounds and sizes.
     pub(crate) sizes: IndexSet<u64, FxBuildHasher>,
     /// For each input, the position up to which the program has last asked for it.
@@ -44,8 +50,8 @@ pub(crate) struct Recorder {
 
 impl Recorder {
     pub(crate) fn new(is_covered: Vec<bool>) -> Self {
-        let (replacements, counts, sizes, requests, current) = Default::default();
-        Self { is_covered, replacements, counts, sizes, requests, current }
+        let (replacements, counts, checksums, sizes, requests, current) = Default::default();
+        Self { is_covered, replacements, counts, checksums, sizes, requests, current }
     }
 
     /// Adds the replacement for entering a block.
@@ -69,6 +75,9 @@ impl Tracer for Recorder {
     fn step(&mut self, step: &Step<'_>) {
         match *step.instruction {
             Instruction::Branch { left, right, relation, counter, .. } => {
+                if self.checksums.len() < MAX_CHECKSUMS {
+                    self.checksums.extend(Checksum::accepted_at(step));
+                }
                 let (left, right) = (step.value(left), step.value(right));
                 let jumps = relation.holds(left, right);
                 let block = other_block(counter, jumps);
@@ -143,20 +152,12 @@ impl Tracer for Recorder {
 
 /// The positions at which a word occurs, from the last one. The end of the input is most often what stops a
 /// parser.
-pub(crate) fn occurrences(
-    text: &[u8],
-    word: &[u8],
-    is_folded: bool,
-) -> impl Iterator<Item = usize> {
-    let text = &text[..text.len().min(MAX_SEARCHED)];
-    let is_match = move |part: &[u8]| {
-        if is_folded { part.eq_ignore_ascii_case(word) } else { part[0] == word[0] && part == word }
-    };
-    text.windows(word.len().max(1))
-        .enumerate()
-        .rev()
-        .filter(move |(_, part)| !word.is_empty() && is_match(part))
-        .map(|(at, _)| at)
+pub(crate) fn occurrences<'a>(text: &'a [u8], word: &'a [u8]) -> impl Iterator<Item = usize> {
+    memmem::rfind_iter(searched_prefix(text), word).take_while(|_| !word.is_empty())
+}
+
+fn searched_prefix(text: &[u8]) -> &[u8] {
+    &text[..text.len().min(MAX_SEARCHED)]
 }
 
 impl Replacement {
@@ -201,8 +202,14 @@ impl Replacement {
                     bytes: wanted.clone(),
                 };
                 let start = case.fixed_prefix(part);
-                let places =
-                    occurrences(&text[start..], &found, is_text).map(|offset| start + offset);
+                // Programs often compare keywords without regard to case.
+                let (searched, word) = (searched_prefix(&text[start..]), &found[..]);
+                let folded = is_text.then(|| [searched, word].map(<[u8]>::to_ascii_lowercase));
+                let places = match &folded {
+                    Some([searched, word]) => occurrences(searched, word),
+                    None => occurrences(searched, word),
+                };
+                let places = places.map(|offset| start + offset);
                 for offset in places.take(MAX_PLACES) {
                     probes.push(splice(offset, found.len()));
                     // In a record, what follows must stay in its place.

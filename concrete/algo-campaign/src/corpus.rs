@@ -4,13 +4,16 @@
 //! A *feature* is a basic block with the class of the number of times that a run enters it, as in AFL. Each
 //! feature has an *owner*: the cheapest known test case that has it. A run is kept if it has a new feature, or
 //! a known one at a much lower cost. Seeds get work in proportion to their weights, which favour rare features
-//! (Böhme, Manès and Cha, Entropic, 2020) and important blocks.
+//! (Böhme, Manès and Cha, Entropic, 2020) and important blocks. The seeds with the arguments of a sample get at
+//! least half of the work: the many cheap seeds that end in the parser of options would crowd them out.
 
 use std::collections::VecDeque;
 use std::rc::Rc;
 
+use algo_concolic::Candidate;
 use test_case::{Bytes, EntryKind, FailingCall, Part, TestCase};
 
+use crate::checksums::Checksum;
 use crate::comparisons::Replacement;
 
 /// The number of classes of counts.
@@ -22,6 +25,8 @@ const WORK_PER_BYTE: u64 = 20;
 const WORK_PER_RUN: u64 = 1_000;
 /// The weight of a sample, in addition to that of its features.
 const SAMPLE_WEIGHT: f32 = 0.5;
+/// The additional weight of a sample while it has probes left.
+const PROBED_SAMPLE_WEIGHT: f32 = 100.0;
 
 /// The position of a seed in the corpus.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -33,6 +38,7 @@ pub(crate) struct Seed {
     /// The work of its run, in instructions.
     pub(crate) work: u64,
     pub(crate) is_sample: bool,
+    pub(crate) has_arguments_of_sample: bool,
     /// The input and the files that it has read.
     pub(crate) contents: Vec<Part>,
     pub(crate) calls_before_contents: Option<u64>,
@@ -46,6 +52,8 @@ pub(crate) struct Seed {
     pub(crate) probes: VecDeque<Probe>,
     /// What it has compared; `None` until it has been traced.
     pub(crate) replacements: Option<Vec<Replacement>>,
+    /// The checksums in its contents; empty until the seed has been traced.
+    pub(crate) checksums: Vec<Checksum>,
     /// Whether the solver has explored its path.
     pub(crate) is_explored: bool,
     /// The work of all runs of its mutants.
@@ -61,6 +69,8 @@ pub(crate) enum Probe {
         length: usize,
         bytes: Bytes,
     },
+    /// Overwrites single bytes.
+    Bytes(Candidate),
     Case(TestCase),
 }
 
@@ -83,13 +93,19 @@ impl Probe {
 
     /// Whether it is known to change only the input or a file.
     pub(crate) fn changes_contents(&self) -> bool {
-        matches!(self, Self::Splice { part: Part::Input | Part::File(_), .. })
+        let is_contents = |part: &Part| matches!(part, Part::Input | Part::File(_));
+        match self {
+            Self::Splice { part, .. } => is_contents(part),
+            Self::Bytes(candidate) => candidate.parts().all(is_contents),
+            Self::Case(_) => false,
+        }
     }
 
     /// The changed test case.
     pub(crate) fn apply(self, case: &TestCase) -> TestCase {
         match self {
             Self::Case(changed) => changed,
+            Self::Bytes(candidate) => candidate.apply(case),
             Self::Splice { part, offset, length, bytes } => {
                 let old = case.part(&part).expect("the probe is made for this test case");
                 case.with_part(&part, &[&old[..offset], &bytes, &old[offset + length..]].concat())
@@ -220,27 +236,42 @@ impl Corpus {
 
     /// The seed that is furthest behind its share after `batch` more work, or after one run if that is more.
     pub(crate) fn next(&self, batch: u64) -> Option<SeedId> {
-        self.least_by(|seed, weight| Some((seed.spent + seed.work.max(batch)) as f32 / weight))
+        let are_samples_due = self.are_samples_due(|seed| seed.spent);
+        self.least_by(are_samples_due, |seed, weight| {
+            Some((seed.spent + seed.work.max(batch)) as f32 / weight)
+        })
     }
 
     /// The seed that the solver should explore next.
     pub(crate) fn next_unexplored(&self) -> Option<SeedId> {
-        self.least_by(|seed, weight| {
+        let are_samples_due = self.are_samples_due(|seed| u64::from(seed.is_explored));
+        self.least_by(are_samples_due, |seed, weight| {
             (!seed.is_explored).then_some(if seed.is_sample { f32::MIN } else { -weight })
         })
     }
 
-    fn least_by(&self, key: impl Fn(&Seed, f32) -> Option<f32>) -> Option<SeedId> {
-        let seeds = self
-            .seeds
-            .iter()
-            .zip(&self.weights)
-            .enumerate()
-            .filter(|(_, (_, weight))| **weight > 0.0);
-        let keys =
-            seeds.filter_map(|(position, (seed, &weight))| Some((position, key(seed, weight)?)));
-        keys.min_by(|(_, one), (_, other)| one.total_cmp(other))
-            .map(|(position, _)| SeedId(position))
+    /// Whether the seeds with the arguments of a sample have had at most half of some effort.
+    fn are_samples_due(&self, effort: impl Fn(&Seed) -> u64) -> bool {
+        let like_samples = self.seeds.iter().filter(|seed| seed.has_arguments_of_sample);
+        2 * like_samples.map(&effort).sum::<u64>() <= self.seeds.iter().map(&effort).sum()
+    }
+
+    /// The seed with the least key. If `are_samples_due`, the seeds with the arguments of a sample
+    /// come before all others.
+    fn least_by(
+        &self,
+        are_samples_due: bool,
+        key: impl Fn(&Seed, f32) -> Option<f32>,
+    ) -> Option<SeedId> {
+        let mut best = None;
+        for (position, (seed, &weight)) in self.seeds.iter().zip(&self.weights).enumerate() {
+            let Some(key) = key(seed, weight).filter(|_| weight > 0.0) else { continue };
+            let rank = (are_samples_due && !seed.has_arguments_of_sample, key);
+            if best.is_none_or(|(best_rank, _)| rank < best_rank) {
+                best = Some((rank, SeedId(position)));
+            }
+        }
+        best.map(|(_, id)| id)
     }
 
     /// The seed at a position.
@@ -266,7 +297,13 @@ impl Feature {
 }
 
 fn weight(seed: &Seed, merit: f32) -> f32 {
-    merit.sqrt() + if seed.is_sample { SAMPLE_WEIGHT } else { 0.0 }
+    if !seed.is_sample {
+        merit.sqrt()
+    } else if seed.probes.is_empty() {
+        merit.sqrt() + SAMPLE_WEIGHT
+    } else {
+        merit.sqrt() + PROBED_SAMPLE_WEIGHT
+    }
 }
 
 impl std::ops::Index<SeedId> for Corpus {

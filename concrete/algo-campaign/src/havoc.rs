@@ -275,9 +275,8 @@ impl Havoc<'_> {
         };
         let (start, position) =
             (self.random.random_range(0..=bytes.len()), self.position(bytes.len()));
-        let place = occurrences(&bytes[..start], found, false)
-            .next()
-            .or_else(|| occurrences(bytes, found, false).next());
+        let place =
+            occurrences(&bytes[..start], found).next().or_else(|| occurrences(bytes, found).next());
         match place {
             Some(offset) if self.random.random_ratio(3, 4) => {
                 drop(bytes.splice(offset..offset + found.len(), wanted.iter().copied()))

@@ -27,11 +27,13 @@
 //! | `campaign` | the main loop, and what it does with each run |
 //! | `corpus`, `guidance` | the test cases that are kept and their schedule; the distance to open checks |
 //! | `comparisons`, `probes` | changes that the comparisons and the requests of a run suggest |
+//! | `checksums` | repairs the checksums that a mutation has broken |
 //! | `mutation`, `havoc`, `dictionary` | random changes of test cases and of bytes; tokens and sizes for them |
 //! | `minimisation` | makes the test case of a failure small |
 //! | `report` | what the user is told |
 
 mod campaign;
+mod checksums;
 mod comparisons;
 mod corpus;
 mod dictionary;

@@ -6,6 +6,10 @@
 //! branch whose other side no run has covered, it is asked for bytes that take that side, as in SAGE
 //! (Godefroid, Levin and Molnar, 2008).
 //!
+//! A length that only bounds a loop fails no check on the same path. So the *fields* of the input, the
+//! groups of bytes on which a branch depends, are also set to extreme values without the solver (Ganesh, Leek
+//! and Rinard, BuzzFuzz, 2009, section 3).
+//!
 //! The answers are only candidates, which the caller runs. So the analysis may be imprecise, as QSYM is (Yun
 //! et al., 2018, section 3): it takes the results of most library functions as constants, and a value that
 //! depends on many bytes too. The latter repairs checksums, since the stored sum then has to equal a constant.
@@ -25,8 +29,8 @@
 //! let case = Rc::new(TestCase { input: b"ab"[..].into(), ..TestCase::default() });
 //!
 //! let targets = Targets { is_open: Box::new(|_| true), is_covered: Box::new(|_| true) };
-//! let candidates = Explorer::default().explore(&mut process, &case, targets);
-//! assert!(candidates.into_iter().any(|case| process.run(&case.into(), 1_000) == Ending::Failed));
+//! let candidates = Explorer::default().explore(&mut process, &case, 1_000, targets);
+//! assert!(candidates.into_iter().any(|it| process.run(&it.apply(&case).into(), 1_000) == Ending::Failed));
 //! # Ok::<(), cfa_c::LoadError>(())
 //! ```
 //!
@@ -44,21 +48,23 @@ use std::rc::Rc;
 use cfa::Span;
 use cfa_vm::Counter;
 use concrete_libc::Process;
+use itertools::Itertools;
 use rustc_hash::FxHashMap;
 use sat_circuit::Solver;
 use steps::{Cost, Deadline, Steps};
-use test_case::TestCase;
+use test_case::{Part, TestCase};
 
-use crate::path::Aim;
+use crate::path::{Aim, Change};
 use crate::shadow::Shadow;
 
-/// The most instructions of a run that are followed, and how much slower than others they are.
-const MAX_WORK: u64 = 1_000_000;
+/// How much slower than other instructions the followed ones are.
 const SLOWDOWN: u64 = 15;
 /// The most work of the solver for one path.
 const SOLVING_STEPS: Steps = Steps::mega(60);
 /// How often one aim is tried, on all paths together.
 const MAX_ATTEMPTS: u32 = 6;
+/// How many fields of one branch get extreme values, on all paths together.
+const MAX_FIELDS_PER_BRANCH: u32 = 3;
 /// The queries after which a solver is replaced, since each pays for all its variables.
 const QUERIES_PER_SOLVER: usize = 40;
 
@@ -70,29 +76,58 @@ pub struct Targets {
     pub is_covered: Box<dyn Fn(Counter) -> bool>,
 }
 
+/// New values for a few bytes of a test case.
+pub struct Candidate(Vec<(Part, Change)>);
+
+impl Candidate {
+    /// The part of each changed byte.
+    pub fn parts(&self) -> impl Iterator<Item = &Part> {
+        self.0.iter().map(|(part, _)| part)
+    }
+
+    /// A copy of the explored test case with the new values.
+    pub fn apply(&self, case: &TestCase) -> TestCase {
+        let mut changed = case.clone();
+        for changes in self.0.chunk_by(|(one, _), (other, _)| one == other) {
+            let part = &changes[0].0;
+            let Some(mut bytes) = changed.part(part).map(|bytes| bytes.to_vec()) else { continue };
+            for &(_, Change { offset, byte, .. }) in changes {
+                if (changed.fixed_prefix(part)..bytes.len()).contains(&offset) {
+                    bytes[offset] = byte;
+                }
+            }
+            changed = changed.with_part(part, &bytes);
+        }
+        changed
+    }
+}
+
 /// Explores the neighbourhood of paths, and remembers what it has tried.
 #[derive(Default)]
 pub struct Explorer {
     attempts: FxHashMap<Aim, u32>,
+    /// The number of fields of each branch that have had extreme values.
+    tried_fields: FxHashMap<Counter, u32>,
     /// The number of queries so far.
     pub queries: u64,
 }
 
 impl Explorer {
-    /// Test cases that differ from `case` in a few bytes, and that probably reach a target.
+    /// The changes of `case` that may reach a target. The first `max_work` instructions of its run are followed.
     pub fn explore(
         &mut self,
         process: &mut Process,
         case: &Rc<TestCase>,
+        max_work: u64,
         targets: Targets,
-    ) -> Vec<TestCase> {
+    ) -> Vec<Candidate> {
         let shadow = Rc::new(RefCell::new(Shadow::new(targets)));
         process.trace(Some(shadow.clone()));
-        process.run(case, MAX_WORK);
+        process.run(case, max_work);
         process.trace(None);
         steps::charge(
             Cost::CONCRETE_INSTRUCTION,
-            (process.work().min(MAX_WORK) * SLOWDOWN) as usize,
+            (process.work().min(max_work) * SLOWDOWN) as usize,
         );
 
         let mut path = std::mem::take(&mut shadow.borrow_mut().path);
@@ -107,19 +142,24 @@ impl Explorer {
             for goal in batch.iter().take_while(|_| !deadline.is_over()) {
                 *self.attempts.entry(goal.aim).or_default() += 1;
                 self.queries += 1;
-                let Some(changes) = path.solve(&mut solver, goal) else { continue };
-                let mut candidate = TestCase::clone(case);
-                for (input, offset, byte) in changes {
-                    let part = &process.observations().inputs[input.index()];
-                    let mut bytes = candidate.part(part).map_or(Vec::new(), |bytes| bytes.to_vec());
-                    if offset >= candidate.fixed_prefix(part) && offset < bytes.len() {
-                        bytes[offset] = byte;
-                        candidate = candidate.with_part(part, &bytes);
-                    }
-                }
-                candidates.push(candidate);
+                candidates.extend(path.solve(&mut solver, goal));
             }
         }
-        candidates
+        // A slow program gets to run only the first candidates, and large values fail the most checks.
+        let (mut all_ones, mut others) = (Vec::new(), Vec::new());
+        for field in &path.fields {
+            let tried = self.tried_fields.entry(field.branch).or_default();
+            if *tried < MAX_FIELDS_PER_BRANCH {
+                *tried += 1;
+                all_ones.push(path.all_ones(field));
+                others.extend(path.other_extremes(field));
+            }
+        }
+        let candidates = all_ones.into_iter().interleave(candidates).chain(others);
+
+        let parts = &process.observations().inputs;
+        let with_part = |change: Change| (parts[change.input.index()].clone(), change);
+        let candidates = candidates.filter(|changes| !changes.is_empty());
+        candidates.map(|changes| Candidate(changes.into_iter().map(with_part).collect())).collect()
     }
 }

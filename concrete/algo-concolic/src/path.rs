@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use cfa::Span;
 use cfa_vm::{Counter, InputId};
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 use sat_circuit::{Answer, Circuit, Op, Solver, Word};
 
 /// A value that depends on more bytes of the input is taken as a constant.
@@ -39,6 +39,13 @@ struct Variable {
     conditions: Vec<usize>,
 }
 
+impl Variable {
+    /// The change to a new value; `None` if the byte has that value.
+    fn change(&self, byte: u8) -> Option<Change> {
+        (byte != self.value).then_some(Change { input: self.input, offset: self.offset, byte })
+    }
+}
+
 /// What a goal is for.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Aim {
@@ -56,6 +63,20 @@ pub(crate) struct Goal {
     conditions: usize,
 }
 
+/// The bytes of the input on which a branch depends.
+pub(crate) struct Field {
+    pub(crate) branch: Counter,
+    variables: Rc<[usize]>,
+}
+
+/// A new value for a byte of an input.
+#[derive(Clone, Copy)]
+pub(crate) struct Change {
+    pub(crate) input: InputId,
+    pub(crate) offset: usize,
+    pub(crate) byte: u8,
+}
+
 #[derive(Default)]
 pub(crate) struct Path {
     pub(crate) circuit: Circuit,
@@ -65,6 +86,9 @@ pub(crate) struct Path {
     conditions: Vec<Symbol>,
     pub(crate) goals: Vec<Goal>,
     goal_counts: FxHashMap<Aim, u32>,
+    /// The distinct fields, each with the first branch that depends on it.
+    pub(crate) fields: Vec<Field>,
+    known_fields: FxHashSet<Rc<[usize]>>,
 }
 
 impl Path {
@@ -125,6 +149,31 @@ impl Path {
         self.conditions.push(bit);
     }
 
+    /// Records that a branch depends on the bytes of a symbol.
+    pub(crate) fn note_field(&mut self, branch: Counter, symbol: &Symbol) {
+        if self.known_fields.insert(Rc::clone(&symbol.variables)) {
+            self.fields.push(Field { branch, variables: Rc::clone(&symbol.variables) });
+        }
+    }
+
+    /// The changes that set all bits of a field.
+    pub(crate) fn all_ones(&self, field: &Field) -> Vec<Change> {
+        self.fill(&field.variables, 0xff)
+    }
+
+    /// The sets of changes that make a field zero, and large but positive in either byte order.
+    pub(crate) fn other_extremes(&self, field: &Field) -> Vec<Vec<Change>> {
+        let mut extremes = vec![self.fill(&field.variables, 0)];
+        if let [first, .., last] = *field.variables {
+            extremes.extend([self.fill(&[first], 0x7f), self.fill(&[last], 0x7f)]);
+        }
+        extremes
+    }
+
+    fn fill(&self, variables: &[usize], byte: u8) -> Vec<Change> {
+        variables.iter().filter_map(|&number| self.variables[number].change(byte)).collect()
+    }
+
     /// Whether an aim may get another goal.
     pub(crate) fn wants(&self, aim: Aim) -> bool {
         self.goal_counts.get(&aim).is_none_or(|&count| count < MAX_GOALS_PER_AIM)
@@ -140,11 +189,7 @@ impl Path {
 
     /// The changes of bytes that reach a goal. Only the bytes of the goal may change, so the conditions on
     /// the other bytes hold by themselves.
-    pub(crate) fn solve(
-        &mut self,
-        solver: &mut Solver,
-        goal: &Goal,
-    ) -> Option<Vec<(InputId, usize, u8)>> {
+    pub(crate) fn solve(&mut self, solver: &mut Solver, goal: &Goal) -> Option<Vec<Change>> {
         let free = &goal.bit.variables;
         let related = free.iter().flat_map(|&variable| &self.variables[variable].conditions);
         let related =
@@ -164,8 +209,8 @@ impl Path {
             return None;
         };
         let change = |&number: &usize| {
-            let Variable { word, input, offset, value, .. } = self.variables[number];
-            Some((input, offset, model.input(word) as u8)).filter(|&(.., new)| new != value)
+            let variable = &self.variables[number];
+            variable.change(model.input(variable.word) as u8)
         };
         Some(free.iter().filter_map(change).collect())
     }

@@ -291,6 +291,7 @@ impl Shadow {
 
     fn branch(&mut self, jumps: Option<Symbol>, has_jumped: bool, counter: Counter) {
         let Some(jumps) = jumps else { return };
+        self.path.note_field(counter, &jumps);
         let stays = self.negation(&jumps);
         let (taken, other) = if has_jumped { (jumps, stays) } else { (stays, jumps) };
         let other_block = Counter::new(counter.index() + usize::from(!has_jumped));
