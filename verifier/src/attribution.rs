@@ -37,6 +37,11 @@ pub(crate) fn is_exact(check: &Check, failure: &Failure) -> bool {
     check.span == failure.span && fit(check, failure.kind) == Some(Fit::SameKind)
 }
 
+/// Whether a check forbids that kind of failure in the operation or in one of its operands.
+pub(crate) fn is_within(check: &Check, failure: &Failure) -> bool {
+    contains(failure.span, check.span) && fit(check, failure.kind) == Some(Fit::SameKind)
+}
+
 fn contains(outer: Span, inner: Span) -> bool {
     outer.file == inner.file && outer.start <= inner.start && inner.end <= outer.end
 }

@@ -17,7 +17,7 @@ use cfa_vm::{Failure, FailureKind};
 use cpa_core::{Assurance, Check, CheckId, CheckKind, Counterexample, Cx, Outcome, Verdict};
 use steps::{Steps, Stopwatch};
 
-use crate::attribution::{check_of, is_exact};
+use crate::attribution::{check_of, is_exact, is_within};
 use crate::decisions::under_assumptions;
 use crate::resources::thread_time;
 use crate::search::{Run, is_limitation};
@@ -293,9 +293,12 @@ impl<'a> Run<'a> {
     /// Whether a pass has excluded a failure in code that it finds reachable.
     fn is_excluded(&self, check: &Check, failure: &Failure) -> bool {
         let Some(reachable) = self.reachable() else { return false };
+        // In a program with signal handlers, the argument of a call may have a check of its own. The
+        // check of the call then holds only because the check of the argument fails first.
+        let related = self.decisions.checks.iter().filter(|other| is_within(other, failure));
         is_exact(check, failure)
             && check.tests.iter().any(|&test| reachable.reaches(test))
-            && !check.targets.iter().any(|&target| reachable.reaches(target))
+            && !related.flat_map(|other| &other.targets).any(|&target| reachable.reaches(target))
     }
 
     /// Ends the campaign, and compares its findings with the passes that have ended after them.
