@@ -150,7 +150,8 @@ pub(crate) struct Args {
     /// Sets one option, after preset and file; may be repeated.
     #[arg(long = "option", value_name = "KEY=VALUE", help_heading = "Analysis and limits")]
     pub(crate) options: Vec<String>,
-    /// CPU time limit, such as 900s. It includes reading the program and writing the results.
+    /// CPU time limit, such as 900s; 0 for none. It includes reading the program and writing the results.
+    /// Without this option and --steplimit, the run ends when nothing has improved for a while.
     #[arg(long, value_name = "TIME", help_heading = "Analysis and limits")]
     pub(crate) timelimit: Option<String>,
     /// Limit on the work of the analysis, such as 20G; 1G steps take about a second. Unlike a time limit,
@@ -239,7 +240,7 @@ pub(crate) struct Args {
     /// Print all checks and steps, and progress even if standard error is not a terminal.
     #[arg(long, short, conflicts_with = "quiet", help_heading = "Output")]
     pub(crate) verbose: bool,
-    /// Print all open checks, and the counts of all files and functions, instead of the first few.
+    /// Print all open checks and assumptions, and the counts of all files and functions.
     #[arg(long, conflicts_with_all = ["json", "sarif", "quiet"], help_heading = "Output")]
     pub(crate) list_open: bool,
     /// Print all options with documentation and defaults.

@@ -6,6 +6,8 @@ use cpa_core::{CheckKind, Reason, Stop};
 use report::checks::Cause;
 use verifier::AlarmCause;
 
+use crate::patience::stall;
+
 macro_rules! causes {
     ($($constant:ident: $name:literal, $title:literal, $next_step:literal;)*) => {
         #[allow(non_camel_case_types, clippy::upper_case_acronyms)]
@@ -35,8 +37,8 @@ causes! {
     SMALL_EXCESS: "small-excess", "an access is bounded, but may end a few bytes after its object",
         "look for a size, capacity or bound that is off by one.";
     UNDEFINED_FUNCTION: "undefined-function", "a called function has no definition or model",
-        "add the file that defines it, or describe it with --specifications FILE, for which the \
-         report has a draft if it takes a pointer. --replace-function OLD=NEW puts a stub in its place.";
+        "add the file that defines it, or describe it with --specifications FILE, for which \
+         --list-open prints a draft if it takes a pointer. --replace-function OLD=NEW puts a stub in its place.";
     UNSUPPORTED: "unsupported", "an operation cannot be checked",
         "review it by hand, or replace its function by a stub with --replace-function OLD=NEW.";
     INVALID_CALLEE: "invalid-callee", "a function pointer may be invalid",
@@ -90,8 +92,11 @@ causes! {
     STEP_LIMIT: "step-limit", "the step limit was reached",
         "raise --steplimit, verify a part with --function NAME, or bound the loops with \
          --unwind N. --stats shows where the steps went.";
+    STALLED: "stalled", "the search has stopped making progress",
+        "ask for a longer search with --timelimit 10min, verify a part with --function NAME, or \
+         bound the loops with --unwind N.";
     INTERRUPTED: "interrupted", "the run was interrupted",
-        "let it run longer; with --timelimit it ends by itself.";
+        "let it run until it ends by itself, or give it a --timelimit.";
     BLOCKED: "blocked", "another operation cuts off every execution, or has unknown effects",
         "fix or review the operation at the named place, and verify again.";
     SKIPPED: "skipped", "the run stopped at the violation of another check",
@@ -184,6 +189,7 @@ fn of_stop(stop: &Stop) -> &'static Cause {
         Stop::StepLimit => &STEP_LIMIT,
         Stop::MemoryOut => &MEMORY_LIMIT,
         Stop::Cancelled => &INTERRUPTED,
+        Stop::GaveUp(_) if *stop == stall() => &STALLED,
         Stop::GaveUp(_) | Stop::ShareUsed => &IMPRECISE,
         Stop::Internal(_) => &INTERNAL,
     }

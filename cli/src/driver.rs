@@ -18,7 +18,6 @@ use clap::Parser;
 use clap::error::{ContextKind, ErrorKind};
 use cpa_core::Stop;
 use report::summary::Summary;
-use report::text::Style;
 use report::verdict::VerdictLine;
 use report::verdict::{EXIT_OPEN, EXIT_VIOLATED};
 use signal_hook::consts::{SIGINT, SIGTERM};
@@ -28,7 +27,7 @@ use verifier::{Config, Error};
 
 use crate::args::{Args, Dump, expand_preset};
 use crate::limits::Deadline;
-use crate::output::{print, print_json, write};
+use crate::output::{print, print_json, style, write};
 use crate::session::{Reply, Session};
 use crate::{Failure, VERSION, help, input, limits, since};
 
@@ -204,6 +203,7 @@ fn supervise(session: &Arc<Session>) -> Result<i32, Failure> {
     if let Some(baseline) = &baseline {
         summary.compare_with(baseline);
     }
+    summary.printed = session.monitor.printed().clone();
     print_summary(args, &summary)?;
     if signal() != 0 {
         return Ok(128 + signal());
@@ -256,7 +256,9 @@ fn watch(session: &Arc<Session>, signal: impl Fn() -> i32) -> Result<Reply, Fail
         heartbeat.beat(session);
         let output = session.output_time();
         let limit = session.limits.reached(Deadline::Analysis(output));
-        if cancelled.is_none() && (limit.is_some() || signal() != 0) {
+        if cancelled.is_none()
+            && (limit.is_some() || signal() != 0 || session.cancel.is_cancelled())
+        {
             limit.map(|limit| session.limit_reached.set(limit));
             session.cancel.cancel();
             limits::use_one_processor();
@@ -294,15 +296,10 @@ fn spawn(
 }
 
 fn print_summary(args: &Args, summary: &Summary) -> Result<(), Failure> {
-    let variable = |name| std::env::var_os(name).unwrap_or_default();
-    let colour =
-        io::stdout().is_terminal() && variable("NO_COLOR").is_empty() && variable("TERM") != "dumb";
-    let style =
-        Style { quiet: args.quiet, verbose: args.verbose, list_open: args.list_open, colour };
     match (args.json, args.sarif) {
         (true, _) => print_json(&summary.json()),
         (_, true) => print_json(&summary.sarif()),
-        _ => print(&summary.lines(style).join("\n")),
+        _ => print(&summary.lines(style(args)).join("\n")),
     }
 }
 

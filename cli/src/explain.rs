@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The text of `--explain-unknown`.
+//! The text of `--explain-unknown`, and the advice on how to get more from the next run.
 
 use cpa_core::{Reason, Stop, Verdict};
+use report::summary::Summary;
 use verifier::Outlook;
 
+use crate::entry::Caller;
+use crate::patience::stall;
 use crate::progress::loop_location;
 use crate::results::Results;
 
@@ -47,9 +50,44 @@ pub(crate) fn explain(results: &Results<'_>, reason: &Reason, is_from_checks: bo
     lines
 }
 
+/// Adds to a result with open checks what has not ended, and what another run could do better.
+/// `limit` is the reason for which the run was cancelled, if any.
+pub(crate) fn advise(results: &Results<'_>, limit: Option<&Stop>, summary: &mut Summary) {
+    if summary.checks.iter().all(|check| check.doubt().is_none()) {
+        return;
+    }
+    let Results { ledger, args, caller, .. } = results;
+    if limit == Some(&stall()) {
+        let note =
+            "the run ended since nothing has improved for a while; --timelimit 10min asks for more";
+        summary.notes.push(note.into());
+    } else {
+        summary.notes.extend(more_time(&ledger.outlook));
+    }
+    let has_stopped_on_purpose = args.stop_on_fail && ledger.violations > 0;
+    if let Some(pass) = ledger.efforts.unfinished_pass().filter(|_| !has_stopped_on_purpose) {
+        summary.unfinished = Some(format!(
+            "abstract interpretation did not end (pass '{pass}'), so open lines may be unexamined"
+        ));
+    }
+    let (reached, all) = summary.runs.as_ref().map_or((0, 0), |runs| runs.reached_and_all());
+    let lacks_samples =
+        2 * reached < all && args.tests.samples.is_empty() && args.tests.corpus.is_empty();
+    let suggestion = if lacks_samples && *caller == Caller::Fuzzer {
+        "give the search for bugs some valid inputs to start from, with --corpus DIR."
+    } else if lacks_samples {
+        "give the search for bugs an ordinary command to start from: --sample 'program ARGUMENTS'."
+    } else if summary.unfinished.is_some() {
+        "give it more time with --timelimit, or verify a part with --function NAME."
+    } else {
+        return;
+    };
+    summary.suggestion = Some(suggestion.into());
+}
+
 /// The note on a longer time limit, where the open checks do not name the limit themselves. There is one
 /// only if something was cut short that was making progress.
-pub(crate) fn more_time(outlook: &Outlook) -> Option<String> {
+fn more_time(outlook: &Outlook) -> Option<String> {
     let (ended, wanted) = outlook.passes;
     let mut gains = Vec::new();
     if outlook.are_passes_gaining {
@@ -75,6 +113,7 @@ fn advice(reason: &Reason) -> &'static [&'static str] {
         }
         Reason::Blocked(_) => &["settling the check that blocks it"],
         Reason::Stopped(Stop::Cancelled) => &["running it to completion"],
+        Reason::Stopped(stop) if *stop == stall() => &["a longer search, with --timelimit"],
         Reason::Stopped(Stop::GaveUp(_)) => &["another analysis, see --print-presets"],
         Reason::Stopped(Stop::Internal(_)) => &["reporting this bug in cpa-verify"],
         Reason::Unsupported { construct, .. } if lacks_definition(construct) => &[

@@ -13,20 +13,21 @@ use cpa_core::{
 };
 use itertools::Itertools;
 use report::checks::{Call, Cause, CheckResult, Doubt, Status};
-use report::identity::{Identities, count_masked};
+use report::identity::{Identities, anonymous_finding, count_masked};
 use report::reviewed::Comments;
 use report::source::{Excerpt, SourceMap};
-use report::summary::{CoveredLine, Draft, Summary};
+use report::summary::{CoveredLine, Draft, StatedAssumption, Summary};
 use report::verdict::VerdictLine;
 use report::violation::Violation;
 use verifier::{
-    Alarm, CallStatus, CampaignResults, DeadCode, Outlook, PossibleViolation, Reachable,
+    Alarm, CallStatus, CampaignResults, DeadCode, Outlook, PossibleViolation, Reachable, Work,
 };
 
 use crate::causes::{self, cause};
 use crate::efforts::Efforts;
 use crate::entry::Caller;
 use crate::input::Input;
+use crate::patience::{Patience, stall};
 use crate::stated_assumptions::{self, Assumption};
 use crate::testing::findings;
 
@@ -74,6 +75,15 @@ pub(crate) struct Ledger {
     pub(crate) outlook: Outlook,
     pub(crate) facts: Facts,
     pub(crate) efforts: Efforts,
+    /// Whether the findings will be compared with those of another run. Identifying them takes longer
+    /// than all other output.
+    pub(crate) identifies_findings: bool,
+    /// The total length of the counterexamples, each of which is replayed for the output.
+    pub(crate) path_steps: usize,
+    /// Set if the run is to end when it has stopped improving.
+    pub(crate) patience: Option<Patience>,
+    /// The number of checks that are neither proved nor violated.
+    open_checks: usize,
     /// The number of violated checks.
     pub(crate) violations: usize,
     /// Whether the analysis has ended or was abandoned. Later outcomes are not recorded.
@@ -98,6 +108,10 @@ impl Ledger {
             sites: sites.collect(),
             assumptions: stated_assumptions::list(checked).into(),
             outcomes: checks.iter().map(|check| (check.id, cancelled.clone())).collect(),
+            identifies_findings: true,
+            path_steps: 0,
+            patience: None,
+            open_checks: checks.len(),
             checks: checks.into(),
             dead: BTreeMap::new(),
             reachable: None,
@@ -129,14 +143,32 @@ impl Ledger {
         for (outcome, checks) in &outcomes.chunk_by(|&(_, outcome)| outcome) {
             let shared = Arc::new(outcome.clone());
             for (id, _) in checks {
-                if outcome.is_proof() || outcome.is_violation() {
+                if !is_open(outcome) {
                     self.efforts.credit(id);
                 }
                 let old = self.outcomes.insert(id, shared.clone());
+                if let Verdict::False(run) = outcome.verdict()
+                    && old.as_deref().is_some_and(is_open)
+                {
+                    self.path_steps += run.steps.len();
+                }
+                self.open_checks += usize::from(is_open(outcome));
+                self.open_checks -= usize::from(old.as_deref().is_some_and(is_open));
                 self.violations += usize::from(outcome.is_violation());
                 self.violations -= usize::from(old.is_some_and(|old| old.is_violation()));
             }
         }
+    }
+
+    /// Records some work of a stage. Returns whether the run has now lost its patience.
+    pub(crate) fn add_work(&mut self, work: &Work<'_>) -> bool {
+        let before = self.efforts.steps();
+        self.efforts.add(work);
+        let Some(patience) = &mut self.patience else { return false };
+        // The results of this work are recorded only after it.
+        patience.observe(before, self.open_checks);
+        let awaits_first_pass = self.efforts.unfinished_pass().is_some();
+        !work.ends_pass && patience.is_exhausted(self.efforts.steps(), awaits_first_pass)
     }
 
     /// Names the limit for which the run was cancelled, which the verifier does not know.
@@ -264,12 +296,16 @@ impl Ledger {
         format!("{decided}/{} checks decided, {} violated", checks.count(), self.violations)
     }
 
-    /// The status of each check; violations have details only if `explain` is set. The verdict is
-    /// FALSE if there is one, and otherwise UNKNOWN.
-    pub(crate) fn summary(&self, input: &Input, explain: bool) -> Summary {
-        let (checked, mut summary) = (self.loaded.checked(), input.summary());
-        let sources = SourceMap::new(checked);
-        let results = self.checks.iter().zip(&*self.sites).map(|(check, site)| CheckResult {
+    /// The status of one check. A violation with a path has details only if `explain` is set.
+    pub(crate) fn result(
+        &self,
+        sources: &SourceMap<'_>,
+        check: &Check,
+        explain: bool,
+    ) -> CheckResult {
+        let position = self.checks.partition_point(|other| other.id < check.id);
+        let (checked, site) = (self.loaded.checked(), &self.sites[position]);
+        let mut result = CheckResult {
             id: check.id,
             kind: self.finding(check.id).map_or(check.kind.clone(), |it| findings::kind(check, it)),
             source: site.source.clone(),
@@ -288,48 +324,72 @@ impl Ledger {
                 },
                 Verdict::False(_) if let Some(finding) = self.finding(check.id) => {
                     Status::Violated(
-                        findings::violation(checked, &sources, check, finding, self.caller).into(),
+                        findings::violation(checked, sources, check, finding, self.caller).into(),
                     )
                 }
                 Verdict::False(_) if self.is_confirmed_natively(check.id) => {
-                    Status::Violated(self.describe_possible(&sources, check))
+                    Status::Violated(self.describe_possible(sources, check))
                 }
                 Verdict::Unknown(why) if self.possible.contains_key(&check.id) => {
                     Status::Unknown(Doubt {
                         cause: causes::of_possible_violation(),
-                        possible: Some(self.describe_possible(&sources, check)),
-                        ..self.doubt(&sources, check, why)
+                        possible: Some(self.describe_possible(sources, check)),
+                        ..self.doubt(sources, check, why)
                     })
                 }
                 Verdict::False(run) if explain => Status::Violated(
-                    Violation::new(self.loaded.program(), &sources, check, run).into(),
+                    Violation::new(self.loaded.program(), sources, check, run).into(),
                 ),
                 Verdict::False(_) => Status::Violated(Box::default()),
                 Verdict::Unknown(why @ Reason::Bounded(_)) => {
-                    Status::Bounded(self.doubt(&sources, check, why))
+                    Status::Bounded(self.doubt(sources, check, why))
                 }
                 Verdict::Unknown(why @ Reason::Blocked(_)) => {
-                    Status::Blocked(self.doubt(&sources, check, why))
+                    Status::Blocked(self.doubt(sources, check, why))
                 }
                 Verdict::Unknown(why @ Reason::Unsupported { construct, .. })
                     if construct.may_interfere() && check.kind.limitation().is_none() =>
                 {
-                    Status::Blocked(self.doubt(&sources, check, why))
+                    Status::Blocked(self.doubt(sources, check, why))
                 }
-                Verdict::Unknown(why) => Status::Unknown(self.doubt(&sources, check, why)),
+                Verdict::Unknown(why) => Status::Unknown(self.doubt(sources, check, why)),
             },
-        });
+        };
+        let values = self.alarms.get(&check.id).map(|alarm| alarm.values);
+        result.findings = anonymous_finding(&result, values).map_or_else(Vec::new, |it| vec![it]);
+        if let Status::Violated(violation) = &mut result.status
+            && let calls @ [_, _, ..] = &self.open_calls(check)[..]
+        {
+            let mut others = Vec::from_iter(calls.iter().map(|&span| sources.excerpt(span)));
+            others.retain(|call| violation.related.iter().all(|(known, _)| known != call));
+            let role = "not proved for this call either";
+            violation.related.extend(others.into_iter().map(|call| (call, role.to_owned())));
+        }
+        result
+    }
+
+    /// The status of each check; violations have details only if `explain` is set. The verdict is
+    /// FALSE if there is one, and otherwise UNKNOWN.
+    pub(crate) fn summary(&self, input: &Input, explain: bool) -> Summary {
+        let (checked, mut summary) = (self.loaded.checked(), input.summary());
+        let sources = SourceMap::new(checked);
+        let results = self.checks.iter().map(|check| self.result(&sources, check, explain));
         let mut results = Vec::from_iter(results);
-        let places = self.checks.iter().zip(&*self.sites).map(|(it, site)| (it.span, &site.source));
-        let mut identities = Identities::new(&sources, places);
-        self.identify(&sources, &mut identities, &mut results);
-        summary.stated_assumptions =
-            self.assumptions.iter().map(|it| it.identified(&identities)).collect();
+        let is_identified = self.identifies_findings || !self.assumptions.is_empty();
+        if is_identified {
+            summary.stated_assumptions = self.identify(&sources, &mut results);
+        }
         self.reviews.apply(&mut results, &mut summary);
-        count_masked(&mut results);
+        if is_identified {
+            count_masked(&mut results);
+        }
         summary.set_checks(results);
         summary.drafts = self.drafts(&summary.checks);
-        let distinct = self.outcomes.values().unique_by(|outcome| Arc::as_ptr(outcome));
+        let distinct = self
+            .outcomes
+            .values()
+            .dedup_by(|one, other| Arc::ptr_eq(one, other))
+            .unique_by(|outcome| Arc::as_ptr(outcome));
         let assumptions = distinct.flat_map(|outcome| outcome.assumptions());
         let assumptions = assumptions.chain(&checked.assumptions).unique();
         summary.assumptions = assumptions.sorted().cloned().collect();
@@ -339,26 +399,27 @@ impl Ledger {
         summary
     }
 
-    /// Gives the results of all checks their findings. A violation also gets the calls of its function for
-    /// which the check is not proved, if each was analysed apart.
+    /// Adds to the results of all checks what identifies their findings in other runs. Returns the
+    /// stated assumptions, identified in the same way.
     fn identify(
         &self,
         sources: &SourceMap<'_>,
-        identities: &mut Identities<'_, '_>,
         results: &mut [CheckResult],
-    ) {
+    ) -> Vec<StatedAssumption> {
+        let places = self.checks.iter().zip(&*self.sites).map(|(it, site)| (it.span, &site.source));
+        let mut identities = Identities::new(sources, places);
         for (check, result) in self.checks.iter().zip(results) {
-            let calls = self.alarms.get(&check.id).into_iter().flat_map(|alarm| &alarm.calls);
-            let calls = Vec::from_iter(calls.filter(|it| !it.is_proved).map(|call| call.span));
             let values = self.alarms.get(&check.id).map(|alarm| alarm.values);
-            result.findings = identities.findings(check.span, result, &calls, values);
-            if let (Status::Violated(violation), [_, _, ..]) = (&mut result.status, &calls[..]) {
-                let mut others = Vec::from_iter(calls.iter().map(|&span| sources.excerpt(span)));
-                others.retain(|call| violation.related.iter().all(|(known, _)| known != call));
-                let role = "not proved for this call either";
-                violation.related.extend(others.into_iter().map(|call| (call, role.to_owned())));
-            }
+            result.findings =
+                identities.findings(check.span, result, &self.open_calls(check), values);
         }
+        self.assumptions.iter().map(|assumption| assumption.identified(&identities)).collect()
+    }
+
+    /// The calls of its function for which a check is not proved, if each call was analysed apart.
+    fn open_calls(&self, check: &Check) -> Vec<cfa::Span> {
+        let calls = self.alarms.get(&check.id).into_iter().flat_map(|alarm| &alarm.calls);
+        calls.filter(|call| !call.is_proved).map(|call| call.span).collect()
     }
 
     /// The drafts for the functions without a body that open lines follow, those with the most first.
@@ -444,6 +505,11 @@ impl Ledger {
             reason: if is_alarm_the_reason { ALARM.into() } else { reason.to_string() },
             known,
             origin,
+            blocker: match reason {
+                Reason::Blocked(place) | Reason::Bounded(place) => Some(place.clone()),
+                Reason::Unsupported { place, .. } if alarm.is_none() => Some(place.clone()),
+                _ => None,
+            },
             calls,
             possible: None,
             is_own: alarm.is_some() || check.kind.limitation().is_some(),
@@ -453,7 +519,11 @@ impl Ledger {
 
 /// Whether more time or more steps would have let the search go on.
 fn is_limit(reason: &Reason) -> bool {
-    matches!(reason, Reason::Stopped(stop) if stop.is_lack_of_effort())
+    matches!(reason, Reason::Stopped(stop) if stop.is_lack_of_effort() || *stop == stall())
+}
+
+fn is_open(outcome: &Outcome) -> bool {
+    matches!(outcome.verdict(), Verdict::Unknown(_))
 }
 
 /// Whether a run was cancelled before it had another outcome.

@@ -17,6 +17,7 @@
 //! | `since` | the comparison with a git revision |
 //! | `session` | one invocation, from the input to the summary |
 //! | `monitor`, `progress`, `queries` | the observer: status line, graphs, SMT logs |
+//! | `live`, `patience` | prints violations as they are found; ends a run that has stopped improving |
 //! | `ledger` | the outcomes of the checks so far |
 //! | `stated_assumptions` | the assumptions outside the harness |
 //! | `causes`, `timeline` | why checks are open and what to do next; where the time went |
@@ -39,9 +40,11 @@ mod help;
 mod input;
 mod ledger;
 mod limits;
+mod live;
 mod monitor;
 mod output;
 pub mod patching;
+mod patience;
 mod progress;
 mod queries;
 mod results;

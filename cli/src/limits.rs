@@ -45,9 +45,13 @@ mod cost {
     /// For each resident MiB, which the system frees at the exit.
     pub(super) const EXIT: Duration = Duration::from_micros(300);
     /// For each check in text or JSON, in HTML, and in SARIF.
-    pub(super) const CHECK: Duration = Duration::from_micros(8);
+    pub(super) const CHECK: Duration = Duration::from_micros(20);
     pub(super) const CHECK_IN_HTML: Duration = Duration::from_micros(8);
     pub(super) const CHECK_IN_SARIF: Duration = Duration::from_micros(25);
+    /// For identifying the finding of a check.
+    pub(super) const IDENTITY: Duration = Duration::from_micros(25);
+    /// For each step of a counterexample.
+    pub(super) const PATH_STEP: Duration = Duration::from_micros(4);
     /// For each edge of the CFA in the directory of `--output-path`.
     pub(super) const EDGE: Duration = Duration::from_micros(6);
     /// For the graphs of the HTML report.
@@ -86,6 +90,7 @@ pub(crate) fn output_time(args: &Args, ledger: &Ledger) -> Duration {
     let only_if = |is_wanted: bool, time: Duration| time * u32::from(is_wanted);
     let (has_report, has_directory) = (args.report.is_some(), args.output_path.is_some());
     let per_check = cost::CHECK
+        + only_if(ledger.identifies_findings, cost::IDENTITY)
         + only_if(has_directory, cost::CHECK)
         + only_if(has_report, cost::CHECK_IN_HTML)
         + only_if(args.sarif, cost::CHECK_IN_SARIF);
@@ -95,6 +100,7 @@ pub(crate) fn output_time(args: &Args, ledger: &Ledger) -> Duration {
     let build = cost::CONFIRMATION + cost::CHECK_IN_BUILD * ledger.checks.len() as u32;
     per_check * ledger.checks.len() as u32
         + per_violation * paths as u32
+        + cost::PATH_STEP * ledger.path_steps as u32
         + only_if(args.confirm && test_cases > 0, build + cost::TEST_CASE * test_cases as u32)
         + only_if(has_directory, cost::EDGE) * ledger.loaded.checked().flow.links().len() as u32
         + only_if(has_report, cost::GRAPHS)

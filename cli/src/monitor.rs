@@ -3,12 +3,13 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use cfa::{NodeId, Program};
-use cpa_core::{Arg, ArgId, Check, CheckId, Engine, Facts, Outcome, Progress};
+use cpa_core::{Arg, ArgId, CancelToken, Check, CheckId, Engine, Facts, Outcome, Progress, Stop};
 use report::graph::Graph;
+use report::text::Printed;
 use verifier::{
     Activity, Alarm, CampaignResults, Observer, Outlook, PossibleViolation, QueryLog, Work,
 };
@@ -17,7 +18,7 @@ use crate::args::{Args, Dump, DumpFormat};
 use crate::ledger::Ledger;
 use crate::progress::StageProgress;
 use crate::timeline::{Phase, Timeline};
-use crate::{output, queries};
+use crate::{live, output, patience, queries};
 
 /// The maximum number of ARG nodes in a drawing.
 const MAX_DRAWN: usize = 1500;
@@ -30,6 +31,10 @@ pub(crate) struct Monitor {
     /// `None` until the program is loaded.
     pub(crate) ledger: Mutex<Option<Ledger>>,
     pub(crate) timeline: Mutex<Timeline>,
+    pub(crate) printed: Mutex<Printed>,
+    /// Shared with the session, which sees in them that the run has lost its patience.
+    pub(crate) cancel: CancelToken,
+    pub(crate) limit_reached: Arc<OnceLock<Stop>>,
 }
 
 /// The latest observations, by stage name.
@@ -69,6 +74,10 @@ impl Monitor {
         self.timeline.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    pub(crate) fn printed(&self) -> MutexGuard<'_, Printed> {
+        self.printed.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     /// Updates the ledger, unless it is closed.
     fn record(&self, update: impl FnOnce(&mut Ledger)) {
         self.ledger().as_mut().filter(|ledger| !ledger.is_closed).map(update);
@@ -86,6 +95,13 @@ impl Monitor {
 impl Observer for Monitor {
     fn decided(&self, checks: &[&Check], outcome: &Outcome) {
         self.record(|ledger| ledger.record(checks.iter().map(|check| (check.id, outcome))));
+        if outcome.is_violation() && live::is_wanted(&self.args) {
+            // A copy, since the watchdog must not wait for a slow reader of the output.
+            let ledger = self.ledger().clone().filter(|ledger| !ledger.is_closed);
+            if let Some(ledger) = ledger {
+                live::print_violations(&self.args, &ledger, checks, &mut self.printed());
+            }
+        }
     }
 
     fn interpreted(
@@ -102,7 +118,10 @@ impl Observer for Monitor {
     }
 
     fn possibly_violated(&self, check: &Check, possible: &Arc<PossibleViolation>) {
-        self.record(|ledger| _ = ledger.possible.insert(check.id, Arc::clone(possible)));
+        self.record(|ledger| {
+            ledger.path_steps += possible.run.steps.len();
+            ledger.possible.insert(check.id, Arc::clone(possible));
+        });
     }
 
     fn tested(&self, results: &CampaignResults) {
@@ -118,7 +137,12 @@ impl Observer for Monitor {
     }
 
     fn worked(&self, work: &Work<'_>) {
-        self.record(|ledger| ledger.efforts.add(work));
+        self.record(|ledger| {
+            if ledger.add_work(work) && !self.cancel.is_cancelled() {
+                self.limit_reached.get_or_init(patience::stall);
+                self.cancel.cancel();
+            }
+        });
     }
 
     fn charged(&self, stage: &str, time: Duration) {

@@ -2,7 +2,7 @@
 //! Standard output, dumps of analysis results, and the directory of `--output-path`.
 
 use std::fs;
-use std::io::{self, BufWriter, Write};
+use std::io::{self, BufWriter, IsTerminal, Write};
 use std::path::Path;
 
 use cfa::NodeId;
@@ -66,6 +66,14 @@ fn graph_as_json(graph: &Arg) -> Value {
         })
     });
     json!({ "states": states.collect::<Vec<_>>() })
+}
+
+/// How text is printed on standard output.
+pub(crate) fn style(args: &Args) -> Style {
+    let variable = |name| std::env::var_os(name).unwrap_or_default();
+    let colour =
+        io::stdout().is_terminal() && variable("NO_COLOR").is_empty() && variable("TERM") != "dumb";
+    Style { quiet: args.quiet, verbose: args.verbose, list_open: args.list_open, colour }
 }
 
 /// Prints a line; a closed pipe or a full disk is an error.

@@ -23,7 +23,7 @@ use verifier::{Config, SearchReport};
 use crate::args::{Args, WitnessFormat};
 use crate::confirm::{build_notes, confirm, settle};
 use crate::entry::{Caller, FuzzInput};
-use crate::explain::{explain, more_time};
+use crate::explain::explain;
 use crate::input::Input;
 use crate::ledger::Ledger;
 use crate::limits::Limits;
@@ -108,9 +108,6 @@ impl Results<'_> {
                     summary.advice = explain(self, reason, explanation.is_from_checks);
                 }
             }
-        }
-        if summary.checks.iter().any(|check| check.doubt().is_some()) {
-            summary.notes.extend(more_time(&self.ledger.outlook));
         }
         Ok(summary)
     }

@@ -27,11 +27,12 @@ use crate::input::{self, Input, Purpose};
 use crate::ledger::{Ledger, is_cancelled};
 use crate::limits::{Deadline, FreeMemory, Limits, set_free_memory};
 use crate::monitor::{Monitor, Observed};
+use crate::patience::{Patience, stall};
 use crate::results::Results;
 use crate::testing::Samples;
 use crate::timeline::{Phase, Timeline};
 use crate::validate::{self, Validator, Validity};
-use crate::{Failure, description, dump, limits, output, vacuity};
+use crate::{Failure, description, dump, explain, limits, output, vacuity};
 
 /// How long cancelled stages get to report their statistics.
 const STATISTICS_GRACE: Duration = Duration::from_millis(500);
@@ -52,7 +53,7 @@ pub(crate) struct Session {
     pub(crate) limits: Limits,
     pub(crate) cancel: CancelToken,
     /// The limit for which the run was cancelled, if it was not by a signal.
-    pub(crate) limit_reached: OnceLock<Stop>,
+    pub(crate) limit_reached: Arc<OnceLock<Stop>>,
     pub(crate) monitor: Arc<Monitor>,
     samples: Samples,
     /// Known once the sources are parsed.
@@ -102,15 +103,17 @@ impl Session {
             observed: Mutex::default(),
             ledger: Mutex::default(),
             timeline: Mutex::new(Timeline::new(limits.inherited)),
+            printed: Mutex::default(),
+            cancel: CancelToken::new(),
+            limit_reached: Arc::default(),
         });
-        let (cancel, limit_reached) = Default::default();
         Ok(Self {
             args,
             input,
             config,
             limits,
-            cancel,
-            limit_reached,
+            cancel: monitor.cancel.clone(),
+            limit_reached: Arc::clone(&monitor.limit_reached),
             monitor,
             samples,
             caller: OnceLock::new(),
@@ -364,6 +367,9 @@ impl Session {
         let checked = loaded.checked();
         let mut ledger = Ledger::new(loaded, Check::all(checked, &input.property));
         ledger.caller = self.caller();
+        ledger.identifies_findings =
+            args.sarif || args.baseline.is_some() || args.write_baseline.is_some();
+        ledger.patience = Patience::of_run(args, &self.config, ledger.checks.len());
         ledger.read_reviews().map_err(Failure::Input)?;
         let checks = ledger.checks.clone();
         *self.monitor.ledger() = Some(ledger);
@@ -472,6 +478,7 @@ impl Session {
         summary.shared_objects = shared.map(|object| (object.name, object.protections)).collect();
         results.add_runs(&self.samples, &mut summary)?;
         results.execute(&mut summary)?;
+        explain::advise(&results, self.limit_reached.get(), &mut summary);
         if cfa::Mark::Cover.points(checked).next().is_some() {
             self.begin_phase(Phase::Validation, "searching for the coverage goals");
             vacuity::cover(self, loaded, &ledger.facts, &mut summary)?;
@@ -534,9 +541,11 @@ impl Session {
         !self.args.describe || record.is_complete()
     }
 
-    /// Leaves the record of the analysis in the cache, unless that was cut short by anything but its time limit.
+    /// Leaves the record of the analysis in the cache, unless that was cut short by anything but its time limit
+    /// or its patience.
     fn keep_record(&self, ledger: &Ledger) {
-        let is_cut_short = self.cancel.is_cancelled() && self.stop() != Stop::Timeout
+        let is_cut_short = self.cancel.is_cancelled()
+            && ![Stop::Timeout, stall()].contains(&self.stop())
             || ledger.violations > 0 && self.until() == Until::FirstViolation;
         if let (Some(cache), Some(incremental)) = (&self.args.input.cache, self.incremental.get())
             && !is_cut_short

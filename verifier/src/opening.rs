@@ -7,7 +7,7 @@
 //! Passes and searches take turns of fixed numbers of steps. If the program is too large to set up all
 //! stages within a turn, one fallback stage gets that turn.
 
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use algo_absint::{PRECISIONS, PassResult, Reachable};
@@ -16,6 +16,7 @@ use cpa_core::domain::Domain;
 use cpa_core::{Check, CheckId, CheckKind, Cx, Outcome, Reason, Stop, Verdict};
 use cpa_memory::MemoryDomain;
 use itertools::Itertools;
+use rustc_hash::FxHashSet;
 use steps::Steps;
 
 use crate::decisions::under_assumptions;
@@ -256,7 +257,7 @@ impl Run<'_> {
         }));
         // An operation may be executed on a path that bypasses its guard.
         let checked = self.decisions.checked;
-        let mut unexecuted = HashSet::<_>::from_iter(untested.iter().map(|check| check.span));
+        let mut unexecuted = FxHashSet::from_iter(untested.iter().map(|check| check.span));
         let links = checked.flow.links().iter();
         let taken = links.filter(|link| link.kind != LinkKind::Skip && reachable.takes(link));
         for span in taken.map(|link| checked.edge(link.edge).span).dedup() {

@@ -7,17 +7,17 @@
 //! `f(p->a, g(p))`, and for `p->b` in `f(g(p), p->b)` if a check of `g` is open.
 
 use std::collections::btree_map::Entry;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use cfa::{CheckedModule, FuncId, FunctionRole, Op, PointId, Span};
 use cfa_analysis::CallGraph;
 use cpa_core::{Check, CheckId};
-use itertools::Itertools;
+use rustc_hash::FxHashMap;
 
 /// The edges of a module that are calls, by their places in the source. The passes may have copied a
 /// call, or have replaced one through a pointer by several.
-type Calls = HashMap<Span, Vec<usize>>;
+type Calls = FxHashMap<Span, Vec<usize>>;
 
 /// For each of the `proved` checks that has one, an `open` check in an operand to its left, or to the
 /// left of a call that leads to it.
@@ -36,7 +36,10 @@ pub(crate) fn hiding_checks<'c>(
         _ => None,
     };
     let call_edges = (0..edges.len()).filter(|&at| callee(at).is_some());
-    let calls: Calls = call_edges.clone().map(|at| (edges[at].span, at)).into_group_map();
+    let mut calls = Calls::default();
+    for at in call_edges.clone() {
+        calls.entry(edges[at].span).or_default().push(at);
+    }
     let [fatal, open] = [proved, open].map(|checks| fatal_checks_by_edge(checked, &calls, checks));
     let pairs = Vec::from_iter(call_edges.filter_map(|at| Some((module.func_of(at), callee(at)?))));
     let callees_of = |operand: &Range<usize>, other: &Range<usize>| {
@@ -46,7 +49,13 @@ pub(crate) fn hiding_checks<'c>(
             span.file != inner.file || inner.start < span.start || span.end < inner.end
         };
         let spans = edges[operand.clone()].iter().map(|edge| edge.span).filter(is_nested);
-        let copies = spans.filter_map(|span| calls.get(&span)).flatten().copied();
+        // An operation has many edges, and a call through a pointer many copies.
+        let copies = spans
+            .collect::<BTreeSet<Span>>()
+            .into_iter()
+            .filter_map(|span| calls.get(&span))
+            .flatten()
+            .copied();
         operand.clone().chain(copies).filter_map(callee)
     };
     let callers = pairs.iter().map(|&(caller, callee)| (callee, caller));
@@ -101,7 +110,7 @@ fn fatal_checks_by_edge<'c>(
     checks: &[&'c Check],
 ) -> BTreeMap<usize, Vec<&'c Check>> {
     let targets = checks.iter().flat_map(|&check| check.targets.iter().map(move |&it| (it, check)));
-    let by_target: HashMap<PointId, &Check> = targets.collect();
+    let by_target: FxHashMap<PointId, &Check> = targets.collect();
     let mut found = BTreeMap::<usize, Vec<&Check>>::new();
     for guard in checked.guards.iter().filter(|guard| guard.is_fatal) {
         let Some(&check) = guard.target.and_then(|target| by_target.get(&target)) else { continue };

@@ -7,6 +7,7 @@ mod confirm;
 mod folder;
 mod incremental;
 mod inputs;
+mod last_screen;
 mod layouts;
 mod output;
 mod patches;

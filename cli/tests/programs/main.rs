@@ -6,7 +6,7 @@
 //! | Directive | Meaning |
 //! |---|---|
 //! | `// expect: V` | the verdict: `TRUE`, `FALSE`, `UNKNOWN`, or `ERROR` for rejected input |
-//! | `// run: ARGS` | one run with these arguments; repeatable; by default one run without any. The step limit is 60G unless they set one |
+//! | `// run: ARGS` | one run with these arguments; repeatable; by default one run without any. The step limit is 60G unless they set one, and `--list-open` is added unless they choose an output |
 //! | `// output: TEXT` | standard output or standard error contains `TEXT`; repeatable |
 //! | `// no-output: TEXT` | neither contains `TEXT`; repeatable |
 //! | `// compilers: NAMES` | in `c23`: `tests/it/compilers.rs` compiles and runs it with these |
@@ -87,10 +87,13 @@ fn check(path: &Path) -> Result<(), Failed> {
 /// Runs `cpa-verify` in the folder of the program; returns the verdict and all output.
 fn verify(path: &Path, arguments: &str) -> Result<(String, String), Failed> {
     let files = [path.to_owned(), path.with_extension("part.c")];
+    let outputs = ["--json", "--sarif", "--quiet", "-q", "--list-open"];
+    let chooses_output = arguments.split_whitespace().any(|word| outputs.contains(&word));
     let run = Command::new(env!("CARGO_BIN_EXE_cpa-verify"))
         .current_dir(path.parent().expect("a program is in a folder"))
         .args(["--cores", "1"])
         .args(if arguments.contains("--steplimit") { None } else { Some("--steplimit=60G") })
+        .args((!chooses_output).then_some("--list-open"))
         .args(arguments.split_whitespace())
         .args(files.iter().filter(|file| file.exists()).filter_map(|file| file.file_name()))
         .output()?;

@@ -37,6 +37,8 @@ pub struct Doubt {
     pub known: Option<String>,
     /// The store, call or release at which abstract interpretation has lost what it needs.
     pub origin: Option<Excerpt>,
+    /// The place of the operation that blocks the check, if one does.
+    pub blocker: Option<String>,
     /// If it lies in a small function and is proved for some of its calls, all those calls.
     pub calls: Vec<Call>,
     /// An execution that violates it if unmodelled values are as it [needs](Violation::needs) them.

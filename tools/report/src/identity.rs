@@ -18,7 +18,10 @@ use crate::witness::file_hash;
 /// The number of hexadecimal digits of a digest.
 const DIGEST_LENGTH: usize = 16;
 
-const OPERATORS: &str = "-> ++ -- << >> <= >= == != && || += -= *= /= %= &= |= ^= <<= >>=";
+const OPERATORS: [&str; 21] = [
+    "->", "++", "--", "<<", ">>", "<=", ">=", "==", "!=", "&&", "||", "+=", "-=", "*=", "/=", "%=",
+    "&=", "|=", "^=", "<<=", ">>=",
+];
 
 /// The name of a file, the function, and the number of a line.
 type Place = (String, Option<FuncId>, u32);
@@ -40,6 +43,8 @@ impl<'s, 'p> Identities<'s, 'p> {
         sources: &'s SourceMap<'p>,
         checks: impl Iterator<Item = (Span, &'c Excerpt)>,
     ) -> Self {
+        // An access has several checks.
+        let checks = checks.dedup_by(|(one, _), (other, _)| one == other);
         let lines = checks.map(|(span, at)| (place(sources, span, at), Arc::clone(&at.line)));
         Self {
             sources,
@@ -59,36 +64,26 @@ impl<'s, 'p> Identities<'s, 'p> {
         calls: &[Span],
         alarm: Option<Known>,
     ) -> Vec<Finding> {
-        let severity = match check.doubt() {
-            _ if check.violation().is_some() => Severity::Violated,
-            Some(doubt) if doubt.cause.is_evidence => Severity::Suspect,
-            Some(_) if alarm.is_none() && matches!(check.status, Status::Blocked(_)) => {
-                Severity::Blocked
-            }
-            Some(_) => Severity::Open,
-            None => return Vec::new(),
-        };
+        let Some(anonymous) = anonymous_finding(check, alarm) else { return Vec::new() };
         let place = place(self.sources, span, &check.source);
         if !self.identified.contains_key(&place) {
             self.identify_function(&place);
         }
         let (line, repetition) = self.identified[&place].clone();
         let (tokens, rule) = (operation(&check.source), check.rule().to_owned());
-        let known = alarm.map(ranges).unwrap_or_default();
         let basis = match alarm {
             _ if self.stands_for_function(check, &place) => {
                 let definition = |func| self.sources.checked.func(func).span;
                 place.1.map(|func| Basis::Function(self.digest(definition(func))))
             }
             Some(Known::Access { object: Some(Origin::Allocated(edge)), .. })
-                if !known.has_greatest_size() =>
+                if !anonymous.known.has_greatest_size() =>
             {
                 Some(Basis::Allocation(self.digest(self.sources.checked.edge(edge).span)))
             }
             _ => None,
         };
-        let finding =
-            Finding { line, repetition, tokens, rule, known, basis, ..Finding::of_run(severity) };
+        let finding = Finding { line, repetition, tokens, rule, basis, ..anonymous };
         if calls.is_empty() {
             return vec![finding];
         }
@@ -179,6 +174,21 @@ impl<'s, 'p> Identities<'s, 'p> {
     }
 }
 
+/// The finding for a check with only its severity and its ranges, which suffice for reviews and for the
+/// exit code; `None` if the check is proved. `alarm` is as for [`Identities::findings`].
+pub fn anonymous_finding(check: &CheckResult, alarm: Option<Known>) -> Option<Finding> {
+    let severity = if check.violation().is_some() {
+        Severity::Violated
+    } else if check.doubt()?.cause.is_evidence {
+        Severity::Suspect
+    } else if alarm.is_none() && matches!(check.status, Status::Blocked(_)) {
+        Severity::Blocked
+    } else {
+        Severity::Open
+    };
+    Some(Finding { known: alarm.map(ranges).unwrap_or_default(), ..Finding::of_run(severity) })
+}
+
 /// Sets [`Finding::masked`] for the checks with evidence of a bug that no review accepts.
 pub fn count_masked(checks: &mut [CheckResult]) {
     let is_bug = |it: &Finding| it.severity >= Severity::Suspect && it.review.is_none();
@@ -237,7 +247,7 @@ fn place(sources: &SourceMap<'_>, span: Span, at: &Excerpt) -> Place {
 fn with_operators(text: &str) -> Vec<Range<usize>> {
     let merge = |first: Range<usize>, second: Range<usize>| {
         let both = first.start..second.end;
-        let is_operator = OPERATORS.split(' ').any(|operator| operator == &text[both.clone()]);
+        let is_operator = OPERATORS.contains(&&text[both.clone()]);
         if is_operator { Ok(both) } else { Err((first, second)) }
     };
     tokens(text, 0..text.len()).into_iter().coalesce(merge).collect()

@@ -54,14 +54,19 @@ impl Reproducer {
         if self.names_outside_path {
             lines.push("Take care: the program may act on the path outside that folder. --confirm prevents that.".into());
         }
-        match &self.folder {
-            Some(folder) => lines.push(format!("The test case is in {folder}")),
+        match self.folder_line() {
+            Some(line) => lines.push(line),
             None if self.commands.iter().any(|command| command.starts_with('#')) => {
                 lines.push("--reproducers DIR writes the whole test case.".into());
             }
             None => {}
         }
         lines
+    }
+
+    /// The line that names the folder of the test case, if it has been written.
+    pub(crate) fn folder_line(&self) -> Option<String> {
+        self.folder.as_ref().map(|folder| format!("The test case is in {folder}"))
     }
 }
 
@@ -105,7 +110,7 @@ impl Runs {
     }
 
     /// The numbers of the lines that were reached, and of all lines.
-    fn reached_and_all(&self) -> (usize, usize) {
+    pub fn reached_and_all(&self) -> (usize, usize) {
         let all = self.lines.values().flat_map(BTreeMap::values);
         (all.clone().filter(|&&is_reached| is_reached).count(), all.count())
     }
@@ -131,7 +136,7 @@ impl Runs {
         }
         let open_lines = count(unreached.len() as i128, "open line");
         if !lists_open {
-            lines.push(format!("Reached by no run: {open_lines}; --list-open names them, and --sample may reach them"));
+            lines[0] += &format!(", but not {open_lines}");
             return lines;
         }
         lines.push(format!("Reached by no run: {open_lines}"));

@@ -29,6 +29,12 @@ pub struct Summary {
     pub warnings: Vec<String>,
     /// The reason for UNKNOWN.
     pub reason: Option<String>,
+    /// Which analysis did not end, as a sentence, if many lines are open for that reason.
+    pub unfinished: Option<String>,
+    /// Another way to run the verifier that is likely to decide more, as an instruction.
+    pub suggestion: Option<String>,
+    /// The violations that were printed while the analysis was running.
+    pub printed: crate::text::Printed,
     /// Suggestions for obtaining a verdict.
     pub advice: Vec<String>,
     /// The CPU time of each phase and stage, if requested. Together they are that of the process.

@@ -1,17 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The result of a run as text: diagnostics, open lines, tables of counts, and the verdict.
+//! The result of a run as text: diagnostics, the details that the user has asked for, and the last screen.
 
+mod assumptions;
+mod conclusion;
 mod review;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
+use cpa_core::CheckId;
 use itertools::Itertools;
 
 use crate::change::Change;
 use crate::checks::{CheckResult, Status};
 use crate::review::Review;
+use crate::runs::Priority;
+use crate::schedule::ScheduledStep;
 use crate::source::Excerpt;
 use crate::summary::Summary;
 use crate::violation::Violation;
@@ -32,6 +37,35 @@ pub struct Style {
     pub list_open: bool,
     /// With ANSI colours.
     pub colour: bool,
+}
+
+/// The violations whose diagnostics have been printed.
+#[derive(Clone, Default, Debug)]
+pub struct Printed {
+    /// A check is printed again if it gets a better counterexample, which has another priority.
+    checks: Vec<(CheckId, Priority)>,
+    /// A race or a deadlock violates several checks, and the diagnostic of one shows them all.
+    schedules: Vec<Vec<ScheduledStep>>,
+}
+
+impl Printed {
+    /// The diagnostic of a violated check, which counts as printed from now on. Returns no lines if an
+    /// earlier diagnostic has shown the violation.
+    pub fn add(&mut self, check: &CheckResult, style: Style) -> Vec<String> {
+        let Some(violation) = check.violation() else { return Vec::new() };
+        if self.contains(check) || !style.verbose && self.schedules.contains(&violation.schedule) {
+            return Vec::new();
+        }
+        self.checks.push((check.id, violation.priority()));
+        if !violation.schedule.is_empty() {
+            self.schedules.push(violation.schedule.clone());
+        }
+        check.diagnostic(style)
+    }
+
+    fn contains(&self, check: &CheckResult) -> bool {
+        check.violation().is_some_and(|it| self.checks.contains(&(check.id, it.priority())))
+    }
 }
 
 /// The line that ends a list of so many entries, if not all of them are shown.
@@ -64,33 +98,33 @@ impl Summary {
             return lines;
         }
         lines.extend(self.diagnostics(style));
-        if !style.quiet {
-            let review = Review::new(&self.checks);
-            lines.extend(self.decided(style));
-            lines.extend(self.reasons_to_end(style));
-            lines.extend(self.protections(style));
-            lines.extend(review.open_lines(style));
-            lines.extend(review.losses(style));
-            lines.extend(review::drafts(&self.drafts, style));
-            lines.extend(review.table(style));
-            lines.extend(self.table());
-            lines.extend(self.goals.iter().flat_map(|goal| goal.lines(style.limit())));
-            if let reviewed @ 1.. = review.total().reviewed {
-                let count = review::count(reviewed, "line");
-                lines
-                    .push(format!("Reviewed: {count}, whose open checks are accepted, not proved"));
-            }
-            lines.extend(self.runs.iter().flat_map(|it| it.text(&self.checks, style.lists_open())));
-            lines.extend(self.scope());
-            lines.extend(self.notes.iter().map(|note| format!("Note: {note}")));
-            lines.extend(self.assumptions.iter().map(|text| format!("Assumed: {text}")));
-            lines.extend(self.found_by.iter().map(|stage| format!("Found by: {stage}")));
+        if style.quiet {
+            lines.extend(self.warnings_and_reason());
+            lines.push(self.verdict.to_string());
+            return lines;
         }
-        lines.extend(self.warnings.iter().map(|warning| format!("Warning: {warning}")));
+        let review = Review::new(&self.checks);
+        lines.extend(self.decided(style));
+        lines.extend(self.reasons_to_end(style));
+        lines.extend(self.protections(style));
+        if style.lists_open() {
+            lines.extend(review.open_lines(style));
+            lines.extend(review.losses());
+            lines.extend(review::drafts(&self.drafts));
+            lines.extend(review.table());
+            lines.extend(self.table());
+        }
+        lines.extend(self.goals.iter().flat_map(|goal| goal.lines(style.limit())));
+        lines.extend(self.conclusion(&review, style));
+        lines
+    }
+
+    /// The warnings, the reason for UNKNOWN, and the text of `--explain-unknown`.
+    fn warnings_and_reason(&self) -> Vec<String> {
+        let mut lines = Vec::from_iter(self.warnings.iter().map(|it| format!("Warning: {it}")));
         lines.extend(self.reason.iter().map(|reason| format!("Reason: {reason}")));
         lines.extend(self.advice.iter().map(|advice| format!("  {advice}")));
         lines.extend(self.time_table());
-        lines.push(self.verdict.to_string());
         lines
     }
 
@@ -122,24 +156,27 @@ impl Summary {
         lines
     }
 
-    /// The violations, and then the possible ones, those with the fewest needs first.
+    /// The violated checks, the most important first.
+    fn violated(&self) -> Vec<&CheckResult> {
+        let violated = self.checks.iter().filter(|check| check.violation().is_some());
+        violated.sorted_by_key(|check| check.violation().map(Violation::priority)).collect()
+    }
+
+    /// The violations that have not been printed, and then the possible violations with the fewest needs.
     pub(crate) fn diagnostics(&self, style: Style) -> Vec<String> {
-        let mut violated =
-            Vec::from_iter(self.checks.iter().filter(|check| check.violation().is_some()));
-        violated.sort_by_key(|check| check.violation().map(Violation::priority));
-        if !style.verbose {
-            // A race or a deadlock violates several checks, and the diagnostic of one shows them all.
-            let mut shown = Vec::new();
-            violated.retain(|check| {
-                let schedule = check.violation().map_or(&[][..], |it| &it.schedule);
-                let is_new = schedule.is_empty() || !shown.contains(&schedule);
-                shown.push(schedule);
-                is_new
-            });
+        let (mut lines, mut printed) = (Vec::new(), self.printed.clone());
+        for check in self.violated() {
+            if printed.contains(check) {
+                lines.extend(check.follow_up());
+            } else {
+                lines.extend(printed.add(check, style));
+            }
         }
         let most = if style.lists_open() { usize::MAX } else { MAX_POSSIBLE };
-        let possible = self.possible().into_iter().take(most).map(|(check, _)| check);
-        violated.into_iter().chain(possible).flat_map(|check| check.diagnostic(style)).collect()
+        for (check, _) in self.possible().into_iter().take(most) {
+            lines.extend(check.diagnostic(style));
+        }
+        lines
     }
 
     /// What was checked, and for which target.
@@ -226,10 +263,7 @@ impl CheckResult {
     /// The lines that explain its violation or possible violation, if there is one.
     fn diagnostic(&self, style: Style) -> Vec<String> {
         let Some(violation) = self.execution() else { return Vec::new() };
-        let confirmation = violation.confirmation.iter().map(|result| match result {
-            Ok(how) => format!("Confirmed: executed with these inputs, {how}"),
-            Err(why) => format!("Not confirmed by execution: {why}"),
-        });
+        let confirmation = confirmation(violation).into_iter();
         if style.quiet {
             return confirmation.collect();
         }
@@ -269,6 +303,18 @@ impl CheckResult {
         lines
     }
 
+    /// What has become known about a violation since its diagnostic was printed.
+    fn follow_up(&self) -> Vec<String> {
+        let Some(violation) = self.violation() else { return Vec::new() };
+        let folder = violation.reproducer.as_ref().and_then(|it| it.folder_line());
+        let mut lines = Vec::from_iter(folder.into_iter().chain(confirmation(violation)));
+        if !lines.is_empty() {
+            lines.insert(0, format!("The {} at {}:", self.description(), self.source.location));
+            lines.push(String::new());
+        }
+        lines
+    }
+
     fn snippet(&self, violation: &Violation, style: Style) -> String {
         let mut labels = vec![(AnnotationKind::Primary, &self.source, &violation.detail)];
         labels
@@ -295,6 +341,14 @@ impl CheckResult {
         }
         if style.colour { Renderer::styled() } else { Renderer::plain() }.render(&[group])
     }
+}
+
+/// The line that says what `--confirm` has made of a violation.
+fn confirmation(violation: &Violation) -> Option<String> {
+    Some(match violation.confirmation.as_ref()? {
+        Ok(how) => format!("Confirmed: executed with these inputs, {how}"),
+        Err(why) => format!("Not confirmed by execution: {why}"),
+    })
 }
 
 /// A text in which excerpts of one file keep their distances: the number of its first line, the

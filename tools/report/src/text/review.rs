@@ -10,14 +10,6 @@ use crate::summary::Draft;
 
 /// The least number of lines that are shown of each cause.
 const MIN_LINES: usize = 3;
-/// A program with fewer checked lines gets its table of files on request only.
-const LARGE_PROGRAM: usize = 30;
-/// The limit on the functions of one file.
-const MAX_FUNCTIONS: usize = 3;
-/// The number of drafts in a short report.
-const MAX_DRAFTS: usize = 5;
-/// The number of places where knowledge was lost in a short report.
-const MAX_ORIGINS: usize = 5;
 /// The width to which advice is wrapped.
 const WIDTH: usize = 100;
 
@@ -25,27 +17,30 @@ impl Review<'_> {
     /// A paragraph for each cause.
     pub(super) fn open_lines(&self, style: Style) -> Vec<String> {
         let share = (MAX_LINES / self.groups.len().max(1)).max(MIN_LINES);
-        self.groups.iter().flat_map(|group| group.paragraph(share, style)).collect()
+        let mut lines = Vec::new();
+        for group in &self.groups {
+            lines.extend(group.entries(share, style));
+            lines.extend(wrap("  ", &format!("Next: {}", group.cause.next_step)));
+            lines.push(String::new());
+        }
+        lines
     }
 
     /// The places from which several open lines follow.
-    pub(super) fn losses(&self, style: Style) -> Vec<String> {
+    pub(super) fn losses(&self) -> Vec<String> {
         let origins = Vec::from_iter(self.origins.iter().filter(|origin| origin.checks.len() > 1));
         if origins.is_empty() {
             return Vec::new();
         }
-        let shown = if style.lists_open() { origins.len() } else { origins.len().min(MAX_ORIGINS) };
         let mut lines = vec!["Where knowledge was lost:".to_owned()];
-        for Origin { source, checks } in &origins[..shown] {
+        for Origin { source, checks } in origins {
             let title = checks[0].doubt().map_or("", |doubt| doubt.cause.title);
             let (place, text, open) =
                 (&source.location, source.text(), count(checks.len(), "open line"));
             lines.push(format!("  {place}: `{text}`: {open} where {title}"));
         }
-        if let more @ 1.. = origins.len() - shown {
-            lines.push(format!("  ... and {} (all with --list-open)", count(more, "more place")));
-        }
         lines.extend(wrap(
+            "  ",
             "Next: review these first. If a stored value has a range that the analysis \
             has not found, assert it before the store; that may leave only the assertion open.",
         ));
@@ -53,31 +48,18 @@ impl Review<'_> {
         lines
     }
 
-    /// The number of lines by file and function. A short table has only the most urgent ones.
-    pub(super) fn table(&self, style: Style) -> Vec<String> {
-        let (total, is_complete) = (self.total(), style.lists_open());
-        let needs_review = |counts: LineCounts| counts.violated + counts.open > 0;
-        if total.checked == 0 || (total.checked < LARGE_PROGRAM && !style.list_open) {
+    /// The number of lines by file and function.
+    pub(super) fn table(&self) -> Vec<String> {
+        let total = self.total();
+        if total.checked == 0 {
             return Vec::new();
         }
-        let limit = |most| if is_complete { usize::MAX } else { most };
         let directory = common_directory(self.files.iter().map(|file| file.file));
         let mut rows = Vec::new();
-        for file in self.files.iter().take(limit(MAX_LINES)) {
+        for file in &self.files {
             rows.push((file.file.strip_prefix(directory).unwrap_or(file.file).into(), file.lines));
-            let listed = file.functions.iter().filter(|it| is_complete || needs_review(it.lines));
-            let shown = Vec::from_iter(listed.take(limit(MAX_FUNCTIONS)));
             let name = |function: Option<&str>| format!("  {}", function.unwrap_or("(file scope)"));
-            rows.extend(shown.iter().map(|it| (name(it.function), it.lines)));
-            let rest = &file.functions[shown.len()..];
-            if !shown.is_empty() && !rest.is_empty() {
-                let name = format!("  ({})", count(rest.len(), "other function"));
-                rows.push((name, rest.iter().map(|it| it.lines).sum()));
-            }
-        }
-        if let Some(rest @ [_, ..]) = self.files.get(limit(MAX_LINES)..) {
-            let name = format!("({})", count(rest.len(), "other file"));
-            rows.push((name, rest.iter().map(|it| it.lines).sum()));
+            rows.extend(file.functions.iter().map(|it| (name(it.function), it.lines)));
         }
         rows.extend((self.files.len() > 1).then(|| ("total".into(), total)));
         let title = match directory {
@@ -100,9 +82,8 @@ impl Review<'_> {
 }
 
 impl CauseGroup<'_> {
-    /// The cause, its lines and the next step. A short paragraph has one check of each of the first
-    /// `share` lines.
-    fn paragraph(&self, share: usize, style: Style) -> Vec<String> {
+    /// The cause and its lines. A short list has one check of each of the first `share` lines.
+    pub(super) fn entries(&self, share: usize, style: Style) -> Vec<String> {
         let mut lines =
             vec![format!("{}: {}", count(self.lines.len(), "open line"), self.cause.title)];
         let common = self.common_reason();
@@ -121,8 +102,6 @@ impl CauseGroup<'_> {
         }
         let reason = common.filter(|&reason| reason != self.cause.title);
         lines.extend(reason.map(|reason| format!("  Undecided: {reason}")));
-        lines.extend(wrap(&format!("Next: {}", self.cause.next_step)));
-        lines.push(String::new());
         lines
     }
 
@@ -158,20 +137,16 @@ impl CheckResult {
 }
 
 /// A paragraph that can be copied into a file of specifications.
-pub(super) fn drafts(drafts: &[Draft], style: Style) -> Vec<String> {
+pub(super) fn drafts(drafts: &[Draft]) -> Vec<String> {
     if drafts.is_empty() {
         return Vec::new();
     }
-    let shown = if style.lists_open() { drafts.len() } else { drafts.len().min(MAX_DRAFTS) };
     let title =
         "# Draft for --specifications FILE, guessed from prototypes. Review each entry first.";
     let mut lines = vec![title.to_owned()];
-    for Draft { function, open_lines, specification } in &drafts[..shown] {
+    for Draft { function, open_lines, specification } in drafts {
         lines.push(format!("# {} may follow '{function}'", count(*open_lines, "open line")));
         lines.push(specification.clone());
-    }
-    if let more @ 1.. = drafts.len() - shown {
-        lines.push(format!("# ... and {} (with --list-open)", count(more, "more function")));
     }
     lines.push(String::new());
     lines
@@ -181,13 +156,14 @@ pub(super) fn count(number: usize, noun: &str) -> String {
     format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }
 
-/// An indented paragraph with a hanging indent.
-fn wrap(text: &str) -> Vec<String> {
-    let mut lines = vec![" ".to_owned()];
+/// A paragraph whose lines start with `indent`, and all but the first with two more blanks.
+pub(super) fn wrap(indent: &str, text: &str) -> Vec<String> {
+    let mut lines: Vec<String> = Vec::new();
     for word in text.split(' ') {
-        match lines.last_mut().filter(|line| line.len() + word.len() < WIDTH) {
-            Some(line) => *line += &format!(" {word}"),
-            None => lines.push(format!("    {word}")),
+        match lines.last_mut() {
+            None => lines.push(format!("{indent}{word}")),
+            Some(line) if line.len() + word.len() < WIDTH => *line += &format!(" {word}"),
+            Some(_) => lines.push(format!("{indent}  {word}")),
         }
     }
     lines

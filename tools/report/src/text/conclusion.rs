@@ -1,0 +1,191 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The last screen of the output: what is violated, proved and open, and what to do next.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use itertools::Itertools;
+
+use super::Style;
+use super::assumptions::is_standing;
+use super::review::{count, wrap};
+use crate::checks::{Cause, CheckResult};
+use crate::review::{LineCounts, Review};
+use crate::source::Excerpt;
+use crate::summary::Summary;
+
+/// The number of lines to which the list of violations may fill the screen.
+const SCREEN_LINES: usize = 30;
+/// The number of violations that are listed however full the screen is.
+const MIN_VIOLATIONS: usize = 5;
+/// Up to so many open lines are listed one by one, in place of their causes.
+const FEW_OPEN_LINES: usize = 6;
+/// The number of places that are named as causes of open lines.
+const MAX_PLACES: usize = 3;
+/// The most characters of source text in one line.
+const MAX_QUOTED: usize = 40;
+
+/// A place in the program that keeps some lines open.
+struct Place {
+    /// The location, followed by what is there.
+    label: String,
+    open_lines: usize,
+    /// The most frequent cause of those lines.
+    cause: &'static Cause,
+}
+
+impl Summary {
+    /// The lines of the last screen, which ends with the verdict.
+    pub(super) fn conclusion(&self, review: &Review<'_>, style: Style) -> Vec<String> {
+        let mut lines =
+            Vec::from_iter(self.unfinished.iter().map(|it| format!("Incomplete: {it}")));
+        let (total, places) = (review.total(), places(review));
+
+        let mut rest = Vec::from_iter(totals(total));
+        if !style.lists_open() {
+            rest.extend(open_lines(review, &places));
+        }
+        rest.extend(self.runs.iter().flat_map(|it| it.text(&self.checks, style.lists_open())));
+        rest.extend(self.scope());
+        rest.extend(self.notes.iter().map(|note| format!("Note: {note}")));
+        rest.extend(self.assumed(style));
+        if style.lists_open() {
+            rest.extend(self.found_by.iter().map(|stage| format!("Found by: {stage}")));
+        }
+        rest.extend(self.warnings_and_reason());
+        if let Some(step) = self.next_step(review, &places) {
+            rest.extend(wrap("", &format!("Next: {step}")));
+        }
+        rest.push(self.verdict.to_string());
+
+        let room = SCREEN_LINES.saturating_sub(lines.len() + rest.len());
+        lines.extend(self.violations(if style.lists_open() { usize::MAX } else { room }));
+        lines.extend(rest);
+        lines
+    }
+
+    /// A heading and one line for each violation, the most important first, in about `room` lines.
+    fn violations(&self, room: usize) -> Vec<String> {
+        let describe = |check: &CheckResult| {
+            let reproducer = check.violation().and_then(|it| it.reproducer.as_ref());
+            let needs_failure = reproducer.is_some_and(|it| it.failing_call.is_some());
+            let condition = if needs_failure { ", after a failed call" } else { "" };
+            let (place, text) = (&check.source.location, quote(&check.source));
+            format!("  {place}: {} in {text}{condition}", check.description())
+        };
+        let mut entries = Vec::from_iter(self.violated().into_iter().map(describe).unique());
+        if entries.is_empty() {
+            return entries;
+        }
+        let heading = format!("{}:", count(entries.len(), "violation"));
+        // The heading takes one line, and the count of the omitted entries another.
+        let shown = room.saturating_sub(2).max(MIN_VIOLATIONS);
+        if entries.len() - 1 > shown {
+            let omitted = entries.split_off(shown).len();
+            entries.push(format!("  ... and {omitted} more, which are explained above"));
+        }
+        entries.insert(0, heading);
+        entries
+    }
+
+    /// The assumptions that are particular to the program, and one line for the standing ones.
+    fn assumed(&self, style: Style) -> Vec<String> {
+        let is_listed = |text: &&String| style.lists_open() || !is_standing(text);
+        let listed = self.assumptions.iter().filter(is_listed);
+        let mut lines = Vec::from_iter(listed.map(|text| format!("Assumed: {text}")));
+        let standing = self.assumptions.len() - lines.len();
+        if standing > 0 {
+            let count = count(standing, "standing assumption");
+            lines.push(format!("Assumed: {count} about C and the system (see --verbose)"));
+        }
+        lines
+    }
+
+    /// The one step that is likely to gain most; `None` if nothing is left to do.
+    fn next_step(&self, review: &Review<'_>, places: &[Place]) -> Option<String> {
+        if let Some(first) = self.violated().first() {
+            let mut step = format!("fix the violation at {}", first.source.location);
+            if first.violation()?.confirmation.is_none() {
+                step += "; --confirm repeats it on a build with sanitizers";
+            }
+            return Some(step + ".");
+        }
+        let first = review.groups.first()?;
+        if review.total().open <= FEW_OPEN_LINES {
+            return Some(first.cause.next_step.into());
+        }
+        if let Some(draft) = self.drafts.first() {
+            return Some(format!(
+                "add the file that defines '{}', or describe the function with --specifications \
+                 FILE; --list-open prints a draft.",
+                draft.function
+            ));
+        }
+        if let Some(step) = &self.suggestion {
+            return Some(step.clone());
+        }
+        Some(format!("at the first place above, {}", places.first()?.cause.next_step))
+    }
+}
+
+/// The line with the numbers of proved, violated and open lines; `None` if no line has a check.
+fn totals(LineCounts { checked, proved, violated, open, reviewed }: LineCounts) -> Option<String> {
+    let percent = (100 * proved).checked_div(checked)?;
+    let mut text = format!("Lines with checks: {proved} of {checked} proved ({percent} %)");
+    for (number, status) in [(violated, "violated"), (open, "open"), (reviewed, "reviewed")] {
+        if number > 0 {
+            text += &format!(", {number} {status}");
+        }
+    }
+    Some(text)
+}
+
+/// The open lines if they are few, and otherwise the places that cause most of them.
+fn open_lines(review: &Review<'_>, places: &[Place]) -> Vec<String> {
+    if review.total().open <= FEW_OPEN_LINES {
+        let groups = review.groups.iter();
+        return groups.flat_map(|group| group.entries(FEW_OPEN_LINES, Style::default())).collect();
+    }
+    let mut lines = vec!["Main causes of open lines (all with --list-open):".to_owned()];
+    for Place { label, open_lines, cause } in places.iter().take(MAX_PLACES) {
+        lines.push(format!("  {label}: {} where {}", count(*open_lines, "line"), cause.title));
+    }
+    lines
+}
+
+/// The places that keep lines open, those with the most lines first. A line counts for the operation
+/// that blocks it, or else for its origin, or else for its own function.
+fn places(review: &Review<'_>) -> Vec<Place> {
+    let mut causes = BTreeMap::<String, Vec<&'static Cause>>::new();
+    for group in &review.groups {
+        for checks in &group.lines {
+            let (check, location) = (checks[0], &checks[0].source.location);
+            let mut origins = checks.iter().filter_map(|check| check.doubt()?.origin.as_ref());
+            let label = if let Some(blocker) = check.doubt().and_then(|it| it.blocker.as_ref()) {
+                blocker.clone()
+            } else if let Some(origin) = origins.next() {
+                format!("{}: {}", origin.location, quote(origin))
+            } else if let Some(function) = check.function_name() {
+                format!("{}, function `{function}`", location.file)
+            } else {
+                location.to_string()
+            };
+            causes.entry(label).or_default().push(group.cause);
+        }
+    }
+    let place = |(label, causes): (String, Vec<&'static Cause>)| {
+        let (_, &cause) = causes.iter().dedup_with_count().max()?;
+        Some(Place { label, open_lines: causes.len(), cause })
+    };
+    let places = causes.into_iter().filter_map(place);
+    places.sorted_by_key(|place| Reverse(place.open_lines)).collect()
+}
+
+/// The start of an excerpt, in backquotes.
+fn quote(source: &Excerpt) -> String {
+    let text = source.text();
+    match text.char_indices().nth(MAX_QUOTED) {
+        Some((end, _)) => format!("`{}...`", &text[..end]),
+        None => format!("`{text}`"),
+    }
+}
