@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Runs the `console` blocks of Markdown files in a copy of a project in `examples`. Each command must
-//! succeed or report a violation, and its output must contain the lines that follow it.
+//! succeed or report a violation, and its output must contain the lines that follow it. Each
+//! command has its own shell, but a plain `cd FOLDER` applies to all later commands.
 
 use std::path::Path;
 use std::process::Command;
@@ -21,10 +22,18 @@ fn check_in(project: &str, markdown: &str) {
     let blocks = markdown.split("```").filter_map(|block| block.strip_prefix("console"));
     let steps = Vec::from_iter(blocks.flat_map(|block| block.split("\n$ ").skip(1)));
     assert!(!steps.is_empty());
+    let mut working_directory = directory.path().to_path_buf();
     for step in steps {
         let (command, expected) = step.split_once('\n').unwrap_or((step, ""));
+        if let Some(folder) = command.strip_prefix("cd ").filter(|rest| !rest.contains(' ')) {
+            working_directory.push(folder);
+            assert!(working_directory.is_dir(), "$ {command}: no such folder");
+            continue;
+        }
         let mut shell = Command::new("sh");
-        shell.args(["-c", command]).env("PATH", &path).current_dir(&directory);
+        shell.args(["-c", command]).env("PATH", &path).current_dir(&working_directory);
+        // Bear would send the messages between its own processes to a proxy.
+        shell.env_remove("http_proxy").env_remove("https_proxy");
         let run = shell.output().unwrap();
         let output = String::from_utf8([run.stdout, run.stderr].concat()).unwrap();
         let matches = expected.lines().all(|line| output.contains(line));
@@ -33,6 +42,19 @@ fn check_in(project: &str, markdown: &str) {
         let has_result = run.status.success() || is_violation;
         assert!(has_result && matches, "$ {step}\n\n{}:\n{output}", run.status);
     }
+}
+
+#[test]
+fn the_readme() {
+    // `--since` needs a commit, and CMake refuses a copy of a build that a reader has left behind.
+    let checkout = "```console
+$ rm -rf settings/build && git init --quiet . && git add .
+$ git -c user.name=A -c user.email=a@example.org commit --quiet -m First
+```
+";
+    // `./verify` would start a release build.
+    let readme = include_str!("../../../README.md").replace("$ ./verify ", "$ cpa-verify ");
+    check_in(".", &[checkout, readme.replace(" examples/", " ").as_str()].concat());
 }
 
 #[test]

@@ -1,0 +1,4 @@
+settings: settings.o
+
+clean:
+	rm -f settings settings.o
