@@ -374,7 +374,7 @@ pub(crate) struct InputArgs {
     /// Let all static objects that are not `const` start with any values.
     #[arg(long, help_heading = "Environment")]
     pub(crate) nondet_static: bool,
-    /// The same, except for the objects with this name; may be repeated. It also applies to
+    /// Like --nondet-static, except for the objects with this name; may be repeated. It also applies to
     /// --enforce-contract.
     #[arg(long, value_name = "NAME", value_parser = identifier, help_heading = "Environment")]
     pub(crate) nondet_static_exclude: Vec<String>,
@@ -431,7 +431,7 @@ pub(crate) struct InputArgs {
     /// others, the result is UNKNOWN and says that it is bounded.
     #[arg(long, value_name = "N", help_heading = "What to check")]
     pub(crate) unwind: Option<u32>,
-    /// The same for single loops, numbered as by CBMC and separated by commas.
+    /// Like --unwind for single loops, numbered as by CBMC and separated by commas.
     #[arg(long, value_name = "FUNCTION.LOOP:N", value_delimiter = ',', value_parser = loop_bound, help_heading = "What to check")]
     pub(crate) unwindset: Vec<(String, u32, u32)>,
     /// Verify for x86-64 Linux (LP64).
