@@ -48,7 +48,7 @@ pub(crate) struct FirmwareArgs {
     /// Sections nest.
     #[arg(long, value_name = "ENTER,EXIT[,HANDLER...]", value_parser = options::functions, help_heading = "Firmware")]
     critical_section: Vec<MaskFunctions>,
-    /// Likewise, two functions that mask and unmask interrupts. One call of the second undoes all of the first.
+    /// Two functions that mask and unmask interrupts. One call of the second undoes all of the first.
     #[arg(long, value_name = "DISABLE,ENABLE[,HANDLER...]", value_parser = options::functions, help_heading = "Firmware")]
     interrupt_mask: Vec<MaskFunctions>,
 }
