@@ -7,7 +7,8 @@ mod validation;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::sync::Arc;
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::Duration;
 
@@ -16,7 +17,7 @@ use cfa::{Category, Program};
 use cfa_c::LoadError;
 use clap::Parser;
 use cli_docs::SelfDescription;
-use cpa_core::{CancelToken, Check, Cx, Engine, Verdict};
+use cpa_core::{CancelToken, Check, Cx, Engine, Stop, Verdict};
 use loopabs::{
     Builtins, Emitter, Loops, Obligations, Purpose, Report, Strategy, same_tokens, unified_diff,
 };
@@ -29,6 +30,7 @@ use verifier::{Config, Task, Until, Verifier};
 use self::validation::{Destination, Emitted, Unit};
 use crate::args::InputArgs;
 use crate::input::{self, Input};
+use crate::limits::Limits;
 use crate::output::{create_directory, print, write};
 use crate::{Failure, limits};
 
@@ -40,7 +42,8 @@ use crate::{Failure, limits};
 /// extrapolation) are exact. If an emitted program passes the selected checks, so does the
 /// original; without --checks or --spec, these are only the assertions. Files without
 /// `main` are a library, whose functions may be called with any arguments. Exit codes: 0, 1
-/// for invalid arguments or input, 2 if no abstraction leads to a proof.
+/// for invalid arguments or input, 2 if no abstraction leads to a proof or the time limit is
+/// reached before the output is complete.
 #[derive(Clone, Parser, Debug)]
 #[command(name = "cpa-loopabs", version, max_term_width = 100)]
 struct LoopArgs {
@@ -79,7 +82,7 @@ struct LoopArgs {
     /// search, and the default of cpa-verify for m and for --check]
     #[arg(long, value_name = "NAME")]
     preset: Option<String>,
-    /// Limit for the CPU time of the search for invariants and proofs, together with --check.
+    /// Limit for the CPU time of the whole run: loading, searches, output and --check.
     #[arg(long, value_name = "TIME", default_value = "60s")]
     timelimit: String,
     /// Limit on the work of each search, such as 20G. It gives the same results on every machine.
@@ -93,6 +96,14 @@ struct LoopArgs {
 }
 
 impl LoopArgs {
+    fn configuration(&self) -> Result<Config, Failure> {
+        let mut config = Config::preset(self.preset.as_deref().unwrap_or("bmc"))?;
+        config.set("limits.time.cpu", &self.timelimit)?;
+        self.steplimit.iter().try_for_each(|limit| config.set("limits.steps", limit))?;
+        config.loop_steps = PHASE_STEPS;
+        Ok(config)
+    }
+
     fn obligations(&self) -> Obligations {
         if self.trust_invariants { Obligations::Trusted } else { Obligations::Emitted }
     }
@@ -108,31 +119,75 @@ const PHASE_STEPS: Steps = Steps::giga(30);
 /// A strategy for each loop, and the summaries that they refer to.
 type Abstraction = (Vec<Strategy>, Loops);
 
-/// The CPU time of one invocation.
-#[derive(Clone, Copy)]
+/// How often the watchdog looks at the time limit.
+const TICK: Duration = Duration::from_millis(20);
+/// The exit code if a requested result is missing, for lack of a proof or of time.
+const EXIT_INCOMPLETE: i32 = 2;
+
+/// How far a job has come.
+enum Progress {
+    Loading,
+    /// The loops are being abstracted, and this number of files has been written.
+    Abstracting(usize),
+    /// All files are written, and `--check` is verifying the named program.
+    Checking(String),
+}
+
+/// The time limit of one invocation, shared by the job and the watchdog.
 struct Clock {
-    /// What the process had used before it.
-    inherited: Duration,
+    limits: Limits,
     /// Whether a search must leave time for `--check`.
     is_checked: bool,
+    /// The watchdog takes this lock before it ends the process.
+    progress: Mutex<Progress>,
 }
 
 impl Clock {
+    fn progress(&self) -> MutexGuard<'_, Progress> {
+        self.progress.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Writes a file, which the watchdog cannot leave truncated.
+    fn write(&self, path: &Path, text: &str) -> Result<(), Failure> {
+        let mut progress = self.progress();
+        if let Progress::Abstracting(files) = &mut *progress {
+            *files += 1;
+        }
+        write(path, &encode(text))
+    }
+
+    /// Reports how far the job has come within the time limit, and ends the process.
+    fn expire(&self) -> ! {
+        let progress = self.progress();
+        let _no_further_output = std::io::stdout().lock();
+        let incomplete = |when: &str| {
+            (format!("The time limit was reached {when}; raise --timelimit"), EXIT_INCOMPLETE)
+        };
+        let (message, code) = match &*progress {
+            Progress::Loading => incomplete("while the program was being loaded"),
+            Progress::Abstracting(files) => {
+                incomplete(&format!("before the output was complete (files written: {files})"))
+            }
+            Progress::Checking(name) => {
+                (format!("{name}: Reason: {}\n{name}: {}", Stop::Timeout, VerdictLine::Unknown), 0)
+            }
+        };
+        exit(print(&message).map(|()| code))
+    }
+
     /// `config` with the time that is left.
-    fn rest(self, config: &Config) -> Config {
-        let used = limits::cpu_time().saturating_sub(self.inherited);
-        let time_cpu = config.time_cpu.map(|limit| limit.saturating_sub(used));
-        Config { time_cpu, ..config.clone() }
+    fn rest(&self, config: &Config) -> Config {
+        self.limits.remaining(config, Duration::ZERO)
     }
 
     /// A context for a search, which leaves time for the output and for `--check`.
-    fn search(self, config: &Config) -> Cx {
+    fn search(&self, config: &Config) -> Cx {
         let (rest, part) = (self.rest(config), if self.is_checked { 0.7 } else { 0.9 });
         context(&Config { time_cpu: rest.time_cpu.map(|left| left.mul_f64(part)), ..rest })
     }
 
     /// `config` with the time that is left, and with at most these steps.
-    fn share(self, config: &Config, steps: Steps) -> Config {
+    fn share(&self, config: &Config, steps: Steps) -> Config {
         Config {
             steps: Some(config.steps.map_or(steps, |own| own.min(steps))),
             ..self.rest(config)
@@ -141,10 +196,11 @@ impl Clock {
 }
 
 /// Runs `cpa-loopabs` with the given arguments, the first of which is the name of the program.
+/// Once the arguments are accepted, this function ends the process instead of returning.
 pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
     limits::bound_reservations();
     crate::crash::report_fatal_signals();
-    let mut args = match LoopArgs::try_parse_from(input::flags::respell(arguments)) {
+    let args = match LoopArgs::try_parse_from(input::flags::respell(arguments)) {
         Ok(args) => args,
         Err(error) => {
             let code = u8::from(error.use_stderr());
@@ -156,21 +212,44 @@ pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
     if let Some(text) = args.description.text::<LoopArgs>() {
         return u8::from(crate::output::print(text.trim_end()).is_err()).into();
     }
-    let worker =
-        thread::Builder::new().name("loops".into()).stack_size(stack_size(1)).spawn(move || {
-            input::task::expand(&mut args.programs, &mut args.input)?;
-            Job::run(&args)
-        });
-    match worker.map(thread::JoinHandle::join) {
-        Ok(Ok(Ok(true))) => ExitCode::SUCCESS,
-        Ok(Ok(Ok(false))) => ExitCode::from(2),
-        Ok(Ok(Err(message))) => {
-            eprintln!("Error: {message}");
-            ExitCode::from(1)
-        }
-        Ok(Err(_)) | Err(_) => {
-            eprintln!("Error: internal error. Please report this bug in cpa-loopabs.");
-            ExitCode::from(3)
+    exit(supervise(args))
+}
+
+/// Ends the process without static destructors, since a thread may still be inside the solver.
+fn exit(code: Result<i32, Failure>) -> ! {
+    signal_hook::low_level::exit(code.unwrap_or_else(|failure| {
+        eprintln!("Error: {failure}");
+        1
+    }))
+}
+
+/// Runs the job on a thread with a large stack, and acts as its watchdog. Returns the exit code.
+fn supervise(mut args: LoopArgs) -> Result<i32, Failure> {
+    let config = args.configuration()?;
+    let clock = Arc::new(Clock {
+        limits: Limits::new(&config),
+        is_checked: args.check,
+        progress: Mutex::new(Progress::Loading),
+    });
+    input::task::expand(&mut args.programs, &mut args.input)?;
+    let (sender, receiver) = mpsc::channel();
+    let shared = Arc::clone(&clock);
+    // The result is sent before the job is dropped, which takes time for a large program.
+    let work = move || match Job::new(&args, config, &shared) {
+        Ok(job) => _ = sender.send(job.run()),
+        Err(failure) => _ = sender.send(Err(failure)),
+    };
+    let worker = thread::Builder::new().name("loops".into()).stack_size(stack_size(1));
+    worker.spawn(work).map_err(verifier::Error::Thread)?;
+    loop {
+        match receiver.recv_timeout(TICK) {
+            Ok(is_complete) => return Ok(if is_complete? { 0 } else { EXIT_INCOMPLETE }),
+            Err(RecvTimeoutError::Timeout) if clock.limits.has_time(Duration::ZERO) => {}
+            Err(RecvTimeoutError::Timeout) => clock.expire(),
+            Err(RecvTimeoutError::Disconnected) => {
+                eprintln!("Error: internal error. Please report this bug in cpa-loopabs.");
+                return Ok(3);
+            }
         }
     }
 }
@@ -180,7 +259,7 @@ struct Job<'a> {
     args: &'a LoopArgs,
     input: Input,
     config: Config,
-    clock: Clock,
+    clock: &'a Clock,
     /// The strategies that may be emitted, in the order of preference.
     wanted: Vec<Strategy>,
     program: Arc<Program>,
@@ -191,39 +270,41 @@ struct Job<'a> {
 
 impl<'a> Job<'a> {
     /// Returns false if no abstraction leads to a proof.
-    fn run(args: &'a LoopArgs) -> Result<bool, Failure> {
-        let job = Self::new(args)?;
-        let reports: Vec<Report> = job
+    fn run(&self) -> Result<bool, Failure> {
+        let args = self.args;
+        let reports: Vec<Report> = self
             .loops
-            .reports(&job.program)
+            .reports(&self.program)
             .into_iter()
-            .filter(|report| job.is_wanted(report))
+            .filter(|report| self.is_wanted(report))
             .collect();
         if let Some(missing) =
             args.loops.iter().find(|name| !reports.iter().any(|report| is_named(report, name)))
         {
             Err(format!("--loops {missing}: no loop statement begins there"))?;
         }
-        print(&format!("Target: {}", job.program.machine.properties().join(", ")))?;
+        print(&format!("Target: {}", self.program.machine.properties().join(", ")))?;
         let checks = match args.input.spec {
-            Some(_) => job.input.property.name().to_string(),
-            None => Vec::from_iter(job.input.categories.iter().map(ToString::to_string)).join(", "),
+            Some(_) => self.input.property.name().to_string(),
+            None => {
+                Vec::from_iter(self.input.categories.iter().map(ToString::to_string)).join(", ")
+            }
         };
         print(&format!("Abstractions are valid for these checks only: {checks}"))?;
         // Summaries do not rely on the front end's model of undefined functions, unless asked to.
-        let skip = job.input.options.undefined_functions == cfa::UndefinedFunctions::Skip;
+        let skip = self.input.options.undefined_functions == cfa::UndefinedFunctions::Skip;
         let is_about_undefined = |text: &str| {
-            job.program.checked.undefined.iter().any(|name| text.starts_with(&format!("'{name}'")))
+            self.program.checked.undefined.iter().any(|name| text.starts_with(&format!("'{name}'")))
         };
         for assumption in
-            job.program.assumptions.iter().filter(|text| skip || !is_about_undefined(text))
+            self.program.assumptions.iter().filter(|text| skip || !is_about_undefined(text))
         {
             print(&format!("Assumed: {assumption}"))?;
         }
         if args.trust_invariants {
             print("Assumed: the invariants that cpa-loopabs has proved (--trust-invariants)")?;
         }
-        job.input.notes().iter().try_for_each(|note| print(&format!("Note: {note}")))?;
+        self.input.notes().iter().try_for_each(|note| print(&format!("Note: {note}")))?;
         if !args.quiet {
             for report in &reports {
                 print(&report.to_string())?;
@@ -233,17 +314,12 @@ impl<'a> Job<'a> {
             }
         }
         if let Some(folder) = &args.emit_patches {
-            job.patches(folder, &reports)?;
+            self.patches(folder, &reports)?;
         }
-        args.emit_program.as_ref().map_or(Ok(true), |file| job.program(file, &reports))
+        args.emit_program.as_ref().map_or(Ok(true), |file| self.program(file, &reports))
     }
 
-    fn new(args: &'a LoopArgs) -> Result<Self, Failure> {
-        let clock = Clock { inherited: limits::cpu_time(), is_checked: args.check };
-        let mut config = Config::preset(args.preset.as_deref().unwrap_or("bmc"))?;
-        config.set("limits.time.cpu", &args.timelimit)?;
-        args.steplimit.iter().try_for_each(|limit| config.set("limits.steps", limit))?;
-        config.loop_steps = PHASE_STEPS;
+    fn new(args: &'a LoopArgs, config: Config, clock: &'a Clock) -> Result<Self, Failure> {
         let wanted = match &args.strategies {
             Some(list) => list.split(',').map(strategy).collect::<Result<_, _>>()?,
             None => config.loop_strategies.clone(),
@@ -267,6 +343,7 @@ impl<'a> Job<'a> {
             input.units.iter().map(|unit| c_build::read(&unit.path)).collect::<Result<_, _>>()?;
         let options = cfa::Options { loop_sites: true, ..input.options.clone() };
         let program = load(args, &mut input, &options)?;
+        *clock.progress() = Progress::Abstracting(0);
         let task = Task::new(program.clone(), program.targets(&input.property), config.clone());
         let mut loops = Loops::new(&program, &task.targets, Purpose::Emission);
         if args.strategies.is_some() && wanted.contains(&Strategy::Invariant) {
@@ -347,10 +424,8 @@ impl<'a> Job<'a> {
                     );
                     names.insert(name.clone());
                 }
-                write(
-                    &folder.join(&name),
-                    &encode(&unified_diff(&paths[file], &self.originals[file], &emitted.text)),
-                )?;
+                let patch = unified_diff(&paths[file], &self.originals[file], &emitted.text);
+                self.clock.write(&folder.join(&name), &patch)?;
                 emitted.notes.iter().try_for_each(|note| print(&format!("{name}: {note}")))?;
             }
         }
@@ -391,7 +466,7 @@ impl<'a> Job<'a> {
             emit(&chosen)
                 .map_err(|why| Failure::Usage(format!("cannot write {}: {why}", path.display())))
         })?;
-        write(path, &encode(&emitted.text))?;
+        self.clock.write(path, &emitted.text)?;
         let name = path.display().to_string();
         let used = |Report { site, location, .. }: &Report| {
             format!("{} at {}:{}", chosen[site], location.file, location.line)
@@ -402,6 +477,7 @@ impl<'a> Job<'a> {
         ))?;
         emitted.notes.iter().try_for_each(|note| print(&format!("{name}: {note}")))?;
         if self.args.check {
+            *self.clock.progress() = Progress::Checking(name.clone());
             self.verify(&name, emitted.preprocessed)?;
         }
         Ok(true)

@@ -455,3 +455,14 @@ fn memory_abstraction_needs_callees_that_write_only_their_own_objects() {
         assert!(listed(callee).starts_with("none;"), "{callee}");
     }
 }
+
+#[test]
+fn the_time_limit_ends_a_run_that_is_still_loading() {
+    // Nothing writes to the pipe, so loading never ends.
+    let folder = Folder::new("limit");
+    let pipe = folder.0.join("p.c");
+    assert!(Command::new("mkfifo").arg(&pipe).status().unwrap().success());
+    let output = loopabs(&[text(&pipe), "--timelimit", "1ms"]);
+    assert_eq!(output.status.code(), Some(2), "{output:?}");
+    assert!(String::from_utf8_lossy(&output.stdout).contains("while the program was being loaded"));
+}
