@@ -5,6 +5,7 @@ pub(crate) mod firmware;
 pub(crate) mod flags;
 mod float_pragmas;
 mod ignored;
+mod invalid_code;
 mod kernel;
 mod optimize;
 mod target_options;

@@ -143,6 +143,7 @@ impl Session {
             ControlFlow::Continue(loaded) => loaded,
             ControlFlow::Break(text) => return Ok(Some(Reply::Text(text))),
         };
+        input.reject_invalid_code(loaded.checked())?;
         require_calls(loaded.checked(), &args.input.enforce_contract, &options.entry)?;
         Ok(Some(Reply::Text(match (args.dump, &args.validate_witness) {
             (Some(Dump::Module), _) if args.format == DumpFormat::Text => loaded.checked().dump(),

@@ -15,6 +15,10 @@ use crate::{
 /// The comment after `#include "FILE"` by which a harness takes the place of that file.
 pub const REPLACES: &str = "/* cpa-verify: replaces this file */";
 
+/// The extensions by which gcc and clang recognise C++.
+const CPP_EXTENSIONS: [&str; 11] =
+    ["cc", "cp", "cpp", "cxx", "c++", "C", "CPP", "ii", "hh", "hpp", "hxx"];
+
 /// A source file and how it is compiled.
 #[derive(Clone, Debug)]
 pub struct Unit {
@@ -63,6 +67,7 @@ pub fn read_files(
 ) -> Result<Preprocessed, String> {
     let mut units = Vec::new();
     for path in with_replacements(paths) {
+        require_c_file(&path)?;
         let mut unit = Unit { path, compiler: Compiler::default(), directory: PathBuf::new() };
         unit.apply_command_line(settings, remarks)?;
         units.push(unit);
@@ -89,6 +94,30 @@ pub fn read_files(
     }
     let entry = settings.entry.to_owned();
     Ok(Preprocessed { units, texts, target, entry, table })
+}
+
+/// Fails if a path that should name a C file names a directory or a C++ file.
+pub(crate) fn require_c_file(path: &Path) -> Result<(), String> {
+    let name = path.display();
+    if path.is_dir() {
+        let advice = if path.join("compile_commands.json").is_file() {
+            format!("to use its compile_commands.json, write `-p {name}`")
+        } else {
+            format!(
+                "name the C files of one program, as in `{}`, or pass a compile_commands.json with -p",
+                path.join("*.c").display()
+            )
+        };
+        return Err(format!("{name} is a directory; {advice}"));
+    }
+    if path.extension().is_some_and(|own| CPP_EXTENSIONS.iter().any(|extension| own == *extension))
+    {
+        return Err(format!(
+            "{name} is a C++ file, and only C is supported; leave it out, or rename it to end in \
+             .c if it contains C"
+        ));
+    }
+    Ok(())
 }
 
 /// Fails unless there is a unit, and all agree on `-fwrapv`.

@@ -1,5 +1,6 @@
 // expect: UNKNOWN
+// run: --64
 // output: initialiser that is not constant
-#include <assert.h>
+void assert(int);
 unsigned short serial[] = {"v1"[0], "v1"[3]};
 int main(void) { assert(serial[0] == 0); }

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --preset bmc-sat
+// run: --preset bmc-sat --64
 // output: not the name of a type
 int broken(void) { undeclared_t x; return 1; }
 int (*table[])(void) = {broken};

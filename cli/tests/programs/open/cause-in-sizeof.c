@@ -1,6 +1,7 @@
 // expect: UNKNOWN
+// run: --64
 // output: '__builtin_missing'
-#include <assert.h>
+void assert(int);
 int main(void) {
   assert(sizeof(__builtin_missing + 1) == 4);
 }

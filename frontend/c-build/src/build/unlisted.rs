@@ -24,6 +24,7 @@ pub(super) fn read(
     reader: &mut Reader<'_>,
     remarks: &mut Remarks,
 ) -> Result<Member, String> {
+    crate::units::require_c_file(file)?;
     let text = crate::read(file)?;
     let tokens = tokenize(&text);
     let model = model(&tokens, listed).ok_or_else(|| {
