@@ -13,22 +13,44 @@ inputs:
     description: A git revision, which must have been fetched. Only the checks that are new or worse since then fail the step
     default: ""
   wheel:
-    description: The path or URL of a wheel of cpa-tools. Without it the programs are built from source, which takes about a quarter of an hour
+    description: The path or URL of a wheel of cpa-tools. Without it the first run builds cpa-verify from source, which takes about a quarter of an hour, and caches the build
     default: ""
 
 outputs:
   sarif:
-    description: The path of the findings in SARIF, for github/codeql-action/upload-sarif
+    description: The path of the findings in SARIF, for github/codeql-action/upload-sarif. Empty if the run has no result
     value: ${{ steps.verify.outputs.sarif }}
 
 runs:
   using: composite
   steps:
+    - id: cache
+      if: inputs.wheel == ''
+      shell: bash
+      run: '"$GITHUB_ACTION_PATH/contrib/ci/cache-key" >>"$GITHUB_OUTPUT"'
+    - id: restore
+      if: inputs.wheel == ''
+      uses: actions/cache/restore@v4
+      with:
+        key: ${{ steps.cache.outputs.key }}
+        path: ${{ steps.cache.outputs.path }}
+    - if: inputs.wheel == '' && steps.restore.outputs.cache-hit != 'true'
+      shell: bash
+      env:
+        CPA_PREFIX: ${{ steps.cache.outputs.path }}
+      run: '"$GITHUB_ACTION_PATH/contrib/ci/build"'
+    # The build is saved before the verification, since a finding fails the job.
+    - if: inputs.wheel == '' && steps.restore.outputs.cache-hit != 'true'
+      uses: actions/cache/save@v4
+      with:
+        key: ${{ steps.cache.outputs.key }}
+        path: ${{ steps.cache.outputs.path }}
     - id: verify
       shell: bash
       # The inputs are variables, so that no shell expands their text.
       env:
         CPA_ARGUMENTS: ${{ inputs.arguments }}
+        CPA_PREFIX: ${{ steps.cache.outputs.path }}
         CPA_SINCE: ${{ inputs.since }}
         CPA_WHEEL: ${{ inputs.wheel }}
       run: '"$GITHUB_ACTION_PATH/contrib/ci/action"'

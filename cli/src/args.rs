@@ -231,6 +231,9 @@ pub(crate) struct Args {
     /// Print the result as a SARIF log instead of lines.
     #[arg(long, conflicts_with_all = ["quiet", "verbose"], help_heading = "Output")]
     pub(crate) sarif: bool,
+    /// Write the result as a SARIF log to a file, in addition to the printed result.
+    #[arg(long, value_name = "FILE", help_heading = "Output")]
+    pub(crate) write_sarif: Option<PathBuf>,
     /// Encode the verdict in the exit code.
     #[arg(long, help_heading = "Output")]
     pub(crate) exit_code_verdict: bool,

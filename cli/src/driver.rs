@@ -27,7 +27,7 @@ use verifier::{Config, Error};
 
 use crate::args::{Args, Dump, expand_preset};
 use crate::limits::Deadline;
-use crate::output::{print, print_json, style, write};
+use crate::output::{print, print_json, style, write, write_json_file};
 use crate::session::{Reply, Session};
 use crate::{Failure, VERSION, help, input, limits, since};
 
@@ -205,6 +205,9 @@ fn supervise(session: &Arc<Session>) -> Result<i32, Failure> {
     }
     summary.printed = session.monitor.printed().clone();
     print_summary(args, &summary)?;
+    if let Some(path) = &args.write_sarif {
+        write_json_file(path, &summary.sarif())?;
+    }
     if signal() != 0 {
         return Ok(128 + signal());
     }

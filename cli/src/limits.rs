@@ -93,7 +93,7 @@ pub(crate) fn output_time(args: &Args, ledger: &Ledger) -> Duration {
         + only_if(ledger.identifies_findings, cost::IDENTITY)
         + only_if(has_directory, cost::CHECK)
         + only_if(has_report, cost::CHECK_IN_HTML)
-        + only_if(args.sarif, cost::CHECK_IN_SARIF);
+        + only_if(args.sarif || args.write_sarif.is_some(), cost::CHECK_IN_SARIF);
     let per_violation = cost::VIOLATION + only_if(args.confirm, cost::CONFIRMATION);
     let test_cases = ledger.campaign.findings.len();
     let paths = (ledger.violations + ledger.possible.len()).saturating_sub(test_cases);

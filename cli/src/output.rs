@@ -89,6 +89,11 @@ pub(crate) fn print_json(document: &impl Serialize) -> Result<(), Failure> {
     Ok(written.map_err(|error| format!("cannot write to standard output: {error}"))?)
 }
 
+pub(crate) fn write_json_file(path: &Path, document: &impl Serialize) -> Result<(), Failure> {
+    let written = fs::File::create(path).and_then(|file| write_json(file, document));
+    Ok(written.map_err(|error| format!("cannot write {}: {error}", path.display()))?)
+}
+
 fn write_json(out: impl Write, document: &impl Serialize) -> io::Result<()> {
     let mut out = BufWriter::with_capacity(JSON_BUFFER, out);
     serde_json::to_writer_pretty(&mut out, document)?;
@@ -169,8 +174,6 @@ impl Results<'_> {
         ] {
             text.map_or(Ok(()), |text| write(&directory.join(name), &text))?;
         }
-        let path = directory.join("result.json");
-        let written = fs::File::create(&path).and_then(|file| write_json(file, &summary.json()));
-        Ok(written.map_err(|error| format!("cannot write {}: {error}", path.display()))?)
+        write_json_file(&directory.join("result.json"), &summary.json())
     }
 }

@@ -2,7 +2,11 @@
 # An example of a workflow. In another repository, `uses: ./` becomes `uses: OWNER/cpa-tools@REVISION`.
 name: Verify
 
-on: pull_request
+# A run on the default branch caches the build of the verifier for all pull requests.
+on:
+  pull_request:
+  push:
+    branches: [main]
 
 permissions:
   contents: read
@@ -19,8 +23,8 @@ jobs:
         uses: ./
         with:
           arguments: examples/lock-loop.c --timelimit 60s
-          since: ${{ github.event.pull_request.base.sha }}
-      - if: ${{ !cancelled() }}
+          since: ${{ github.event.pull_request.base.sha || github.event.before }}
+      - if: ${{ !cancelled() && steps.verify.outputs.sarif != '' }}
         uses: github/codeql-action/upload-sarif@v3
         with:
           sarif_file: ${{ steps.verify.outputs.sarif }}

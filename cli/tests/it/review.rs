@@ -30,7 +30,7 @@ fn an_inserted_defect_does_not_take_the_place_of_an_accepted_one() {
     assert!(code == Some(10) && printed.contains("p.c:4:") && !printed.contains("--> p.c:5:"));
     let (code, printed) =
         change(&program(&[old, "sum ^= b[0];"]), &program(&["sum ^= a[0];", new]));
-    assert!(code == Some(10) && printed.contains("mended or gone"), "{printed}");
+    assert!(code == Some(10) && printed.contains("fixed or gone"), "{printed}");
 }
 
 #[test]

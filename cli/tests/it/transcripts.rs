@@ -116,6 +116,17 @@ fn the_guide_for_daily_use() {
 }
 
 #[test]
+fn changes_that_add_files() {
+    let action = concat!(env!("CARGO_MANIFEST_DIR"), "/../contrib/ci/action");
+    check(&include_str!("since.md").replace("ACTION", action));
+}
+
+#[test]
+fn input_that_is_not_c() {
+    check(include_str!("invalid-input.md"));
+}
+
+#[test]
 fn the_guide_for_cbmc() {
     check(include_str!("../../../docs/coming-from-cbmc.md"));
 }

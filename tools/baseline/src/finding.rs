@@ -1,47 +1,49 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Findings, and when two of different runs concern the same check.
+//! Findings, and how the findings of two runs are matched.
 
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
 use crate::Ranges;
 
-/// What separates the name of a local variable from its number. No token of C contains it.
+/// Separates the name of a local variable from its number. No C identifier contains this character.
 const LOCAL_MARK: char = '@';
 
 /// How likely a check is to fail, in ascending order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Severity {
-    /// It is proved, but has a review. The finding only records how old the review is.
+    /// The line is proved, but has a review comment. The finding only records that the comment
+    /// existed.
     Proved,
-    /// It is no check, but an assumption that the program states. Only a comparison reports it.
+    /// An assumption that the program states. Reported only in a comparison with a baseline.
     Assumed,
-    /// Only another check keeps it from being proved.
+    /// The check is unproved only because of another open or violated check.
     Blocked,
-    /// It is not proved.
+    /// The check is neither proved nor violated.
     Open,
-    /// It is not proved, and there is evidence of a bug.
+    /// The check is open, and there is evidence of a bug.
     Suspect,
-    /// An execution violates it.
+    /// An execution violates the check.
     Violated,
 }
 
 /// A line of a function, without its number, its spacing and its comments.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct Line {
-    /// The name of its file.
+    /// The name of the source file.
     pub file: String,
-    /// The name of its function; empty at file scope.
+    /// The name of the enclosing function; empty at file scope.
     pub function: String,
-    /// Its tokens, separated by spaces. A local variable is written as [`Line::local`] says.
+    /// The tokens of the line, separated by spaces. A local variable is encoded by [`Line::local`].
     pub text: String,
     /// The number of local variables that the function has.
     pub locals: usize,
 }
 
 impl Line {
-    /// The token for a local variable, which is the one with this number in its function.
+    /// Encodes a local variable as `name@number`, where `number` is its index among the locals of
+    /// its function.
     pub fn local(name: &str, number: usize) -> String {
         format!("{name}{LOCAL_MARK}{number}")
     }
@@ -51,8 +53,8 @@ impl Line {
         as_local(token).map_or(token, |(name, _)| name)
     }
 
-    /// Whether two texts of this line's function are the same, the second one being from `other`. A local
-    /// variable may have another name or another number, but not both.
+    /// Whether `ours`, a text from this line's function, matches `theirs`, a text from the function
+    /// of `other`. A local variable may have another name or another number, but not both.
     fn is_same_text(&self, other: &Self, ours: &str, theirs: &str) -> bool {
         let is_same = |(one, another): (&str, &str)| match (as_local(one), as_local(another)) {
             (Some((name, number)), Some((new_name, new_number))) => {
@@ -76,29 +78,30 @@ fn as_local(token: &str) -> Option<(&str, usize)> {
     Some((name, number.parse().ok()?))
 }
 
-/// What tells a line from others with the same text in its function.
+/// The context that distinguishes a line from others with the same text in its function.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct Repetition {
-    /// The numbers of such lines before it and after it.
+    /// The numbers of lines with the same text before and after this line.
     pub others: [usize; 2],
-    /// The [text](Line::text) of the last line before it that has a check.
+    /// The [text](Line::text) of the nearest earlier line that has a check.
     pub previous: String,
 }
 
-/// A digest of code outside the line of a finding, on which its acceptance rests.
+/// A digest of code outside the line of a finding, but relevant to it. If that code is edited, the
+/// finding is reported again.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Basis {
     /// The allocation of the accessed object, whose size has no upper bound.
     Allocation(String),
-    /// The function for which an unsupported construct stands.
+    /// The definition of a function that is not analysed, such as one that cannot be parsed.
     Function(String),
     /// The whole of an assumption, with its macros expanded.
     Assumption(String),
 }
 
 impl Basis {
-    /// What has been edited since; `None` if nothing has.
+    /// Describes the edit for the user; `None` if `later` has the same digest.
     fn edit(&self, later: &Self) -> Option<&'static str> {
         let what = match self {
             Self::Allocation(_) => {
@@ -114,41 +117,45 @@ impl Basis {
 /// A check that is open or violated, or an assumption.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct Finding {
-    /// The proof of a project that it belongs to; empty for a single run.
+    /// The name of the project's proof that has this finding; empty for a single run.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub proof: String,
     /// The line of the check.
     #[serde(flatten)]
     pub line: Line,
-    /// Its place among the lines with the same text.
+    /// The position of the line among the lines with the same text.
     #[serde(flatten)]
     pub repetition: Repetition,
-    /// The positions in the line of the first token of the checked operation, and of the one after its last.
+    /// The tokens of the checked operation, as a half-open range of indices into the line.
     pub tokens: [usize; 2],
-    /// The kind of the check, such as `out-of-bounds-read`; empty if it concerns the whole run.
+    /// The kind of the check, such as `out-of-bounds-read`; empty if the finding concerns the whole
+    /// run.
     pub rule: String,
-    /// The call for which the check is not proved, if its function was analysed apart for each call.
+    /// The call for which the check is not proved, if its function was analysed separately for each
+    /// call.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub call: Option<Line>,
-    /// Its status.
+    /// The status of the check.
     pub severity: Severity,
-    /// What is known about its values.
+    /// The ranges of the values that the check depends on.
     #[serde(default, skip_serializing_if = "Ranges::is_empty")]
     pub known: Ranges,
-    /// What stands in for ranges where an edit would not show in them.
+    /// A digest of related code, if an edit of that code would not change the ranges.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub basis: Option<Basis>,
-    /// If there is evidence of a bug, the number of later operations in its function that are proved and
-    /// share a variable with it. An execution ends at its first fault, so they may have the same bug.
+    /// If there is evidence of a bug, the number of later operations in the function that are
+    /// proved and share a variable with the check. An execution ends at its first fault, so these
+    /// operations may have the same bug.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub masked: Option<usize>,
-    /// The text of the review that accepts it.
+    /// The text of the review comment that accepts the finding.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub review: Option<String>,
 }
 
 impl Finding {
-    /// That a run is not proved, although no check says why.
+    /// Creates the finding for a run whose verdict is not TRUE, although no single check is the
+    /// cause.
     pub fn of_run(severity: Severity) -> Self {
         let (proof, line, repetition, tokens, rule, known) = Default::default();
         Self {
@@ -166,13 +173,13 @@ impl Finding {
         }
     }
 
-    /// That a file has a review which accepts nothing.
+    /// Creates the finding for a review comment that accepts no open check.
     pub fn of_idle_review(file: &str, review: String) -> Self {
         let line = Line { file: file.into(), text: review.clone(), ..Line::default() };
         Self { line, review: Some(review), ..Self::of_run(Severity::Proved) }
     }
 
-    /// What two findings for the same check have in common at least.
+    /// The proof, file, function and rule, which must be equal for two findings to match.
     pub(crate) fn scope(&self) -> [&str; 4] {
         [&self.proof, &self.line.file, &self.line.function, &self.rule]
     }
@@ -234,7 +241,7 @@ impl Finding {
             && self.line.is_same_text(&later.line, &old.previous, &new.previous)
     }
 
-    /// Its line, as a user is told.
+    /// The file, function and source text of the finding, formatted for the user.
     pub(crate) fn place(&self) -> String {
         let Line { file, function, text, .. } = &self.line;
         let proof = if self.proof.is_empty() { String::new() } else { format!("{}: ", self.proof) };

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Tells the new findings of a run from the known ones.
 //!
-//! A *finding* is an open or violated check, or an assumption that the program states. It is identified
-//! by the text of its line and not by a number, so edits around it do not matter, and no other check
-//! can take its place.
+//! A *finding* is an open or violated check, or an assumption that the program states. A finding is
+//! identified by the text of its line and not by the line number, so edits around it do not matter,
+//! and no other check can take its place.
 //!
 //! ```
 //! use baseline::{Baseline, Finding, Severity, Standing};
@@ -21,7 +21,7 @@
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | `finding` | findings, and when two are the same |
+//! | `finding` | findings, and how they are matched between runs |
 //! | `ranges` | the values at a check, and when they are worse |
 //! | [`revision`] | the files of an earlier revision, from which a baseline can be made |
 
@@ -37,32 +37,33 @@ use itertools::Itertools;
 pub use crate::finding::{Basis, Finding, Line, Repetition, Severity};
 pub use crate::ranges::{Quantity, Ranges};
 
-/// Accepted findings. It displays as its file: sorted lines, each with one finding in JSON.
+/// A set of accepted findings. `Display` gives the file format: one JSON object per line, sorted.
 #[derive(Clone, Default, Debug)]
 pub struct Baseline(Vec<Finding>);
 
 /// How one finding compares with a baseline.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Standing {
-    /// It is no worse than in the baseline, or its review was written since.
+    /// The finding is no worse than in the baseline, or has a review that is newer than the
+    /// baseline.
     Accepted,
-    /// The baseline does not have it.
+    /// The baseline does not contain the finding.
     New,
-    /// It is worse than what was accepted, as the clause says.
+    /// The finding is worse than the accepted one. The text tells the user how.
     Worse(String),
 }
 
 /// How the findings of a run differ from a baseline.
 #[derive(Clone, Default, Debug)]
 pub struct Comparison {
-    /// One for each finding.
+    /// The standing of each finding of the run, in the order of the findings.
     pub standings: Vec<Standing>,
-    /// The findings of the baseline that are mended, or whose code is gone.
+    /// The findings of the baseline that are fixed, or whose code is gone.
     pub obsolete: Vec<Finding>,
 }
 
 impl Baseline {
-    /// The baseline that accepts some findings.
+    /// Creates a baseline that accepts the given findings.
     pub fn new(findings: impl IntoIterator<Item = Finding>) -> Self {
         Self(findings.into_iter().sorted().collect())
     }
@@ -70,7 +71,7 @@ impl Baseline {
     /// Reads a baseline from its file.
     ///
     /// # Errors
-    /// A message with the place and a remedy, if the file cannot be read or is no baseline.
+    /// A message with the place and a remedy, if the file cannot be read or is malformed.
     pub fn read(path: &Path) -> Result<Self, String> {
         let name = path.display();
         let text = std::fs::read_to_string(path)
@@ -93,11 +94,12 @@ impl Baseline {
         &self.0
     }
 
-    /// Compares the findings of a run with the accepted ones, each of which stands for at most one.
+    /// Compares the findings of a run with the accepted ones. Each accepted finding matches at most
+    /// one finding of the run.
     pub fn compare(&self, findings: &[Finding]) -> Comparison {
         let mut unmatched = self.0.iter().into_group_map_by(|&finding| finding.scope());
         let mut standings = vec![Standing::New; findings.len()];
-        // What has not changed at all goes first, so that no similar finding takes its entry.
+        // Exact matches come first, so that a similar finding cannot take their entries.
         for is_exact in [true, false] {
             for (at, finding) in findings.iter().enumerate() {
                 let Some(candidates) = unmatched.get_mut(&finding.scope()) else { continue };
@@ -113,8 +115,8 @@ impl Baseline {
             }
         }
         let mut obsolete = Vec::from_iter(unmatched.into_values().flatten().cloned().sorted());
-        // A review speaks of the code as it was when the review was written. It is old if the same line
-        // has had it, or a line that is now gone or edited.
+        // A review applies to the code as it was when the review was written. A review is old if
+        // the baseline has it on the same line, or on a line that is now gone or edited.
         for (finding, standing) in findings.iter().zip(&mut standings) {
             if finding.review.is_none() {
                 continue;
@@ -143,15 +145,15 @@ impl fmt::Display for Baseline {
     }
 }
 
-/// A heading, and a row for each of the first `limit` lines that have obsolete findings. Nothing if there
-/// are none.
+/// A heading, and a row for each of the first `limit` lines that have obsolete findings. Empty if
+/// there are none.
 pub fn describe_obsolete(obsolete: &[Finding], limit: usize) -> Vec<String> {
     let places = Vec::from_iter(obsolete.iter().map(Finding::place).unique());
     let heading = match places.len() {
         0 => return Vec::new(),
-        1 => "1 line of the baseline has checks that are mended or gone:".to_owned(),
+        1 => "1 line of the baseline has checks that are fixed or gone:".to_owned(),
         count => {
-            format!("{count} lines of the baseline have checks that are mended or gone:")
+            format!("{count} lines of the baseline have checks that are fixed or gone:")
         }
     };
     let mut rows = vec![heading];

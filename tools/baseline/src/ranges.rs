@@ -51,13 +51,13 @@ impl Quantity {
         Self::NAMED[self as usize].1
     }
 
-    /// Whether it measures an object, so that more is better.
+    /// Whether the quantity is the size of an object, so that a larger value is safer.
     fn is_capacity(self) -> bool {
         matches!(self, Self::Length | Self::Size)
     }
 }
 
-/// An inclusive interval within ±[`UNBOUNDED`]. It is written as `8`, `0..9`, `..9` or `0..`.
+/// An inclusive interval within ±[`UNBOUNDED`], written as `8`, `0..9`, `..9` or `0..`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 struct Range {
     low: i128,
@@ -100,20 +100,20 @@ impl fmt::Display for Range {
     }
 }
 
-/// The ranges at one check. It displays and parses as `index 0..9 length 8`.
+/// The ranges at one check, displayed and parsed as `index 0..9 length 8`.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[serde(into = "String", try_from = "String")]
 pub struct Ranges(BTreeMap<Quantity, Range>);
 
 impl Ranges {
-    /// Takes quantities with their least and greatest values.
+    /// Creates ranges from quantities with their least and greatest values.
     pub fn new(bounds: impl IntoIterator<Item = (Quantity, i128, i128)>) -> Self {
         let ranges =
             bounds.into_iter().map(|(quantity, low, high)| (quantity, Range::new(low, high)));
         Self(ranges.filter(|(_, range)| *range != Range::ALL).collect())
     }
 
-    /// Whether nothing is known.
+    /// Whether no quantity has a bound.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
@@ -123,12 +123,13 @@ impl Ranges {
         self.capacity().is_some()
     }
 
-    /// Whether the size of the object is one number.
+    /// Whether the size of the object is known exactly.
     pub fn has_fixed_size(&self) -> bool {
         self.capacity().is_some_and(|(_, range)| range.low == range.high)
     }
 
-    /// Whether the size of the object has an upper bound, so that any reduction of that bound shows.
+    /// Whether the size of the object has an upper bound, so that any reduction of that bound can
+    /// be detected.
     pub fn has_greatest_size(&self) -> bool {
         self.capacity().is_some_and(|(_, range)| range.high < UNBOUNDED)
     }
@@ -144,8 +145,9 @@ impl Ranges {
 
     /// How `later` is worse, as in "length was 8, and is now 4"; `None` if it is not.
     ///
-    /// An object is worse if it is smaller, and any other quantity if it has further values. An access may
-    /// grow by as much as its object has; if that has several sizes, as much as both their bounds have.
+    /// An object is worse if it is smaller, and any other quantity if its range includes new
+    /// values. An access may grow by as much as its object has; if the size is a range, the smaller
+    /// increase of its two bounds counts.
     pub fn regression(&self, later: &Self) -> Option<String> {
         let capacity = self.capacity();
         let mut room = capacity.map_or(0, |(quantity, old)| old.least_growth(later.get(quantity)));

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! A copy of a git work tree in which the tracked files are those of another revision.
 //!
-//! The other files are as they are now. So generated headers and compilation databases are there, and the
-//! same command works in the copy. A new C file is empty there: its findings must count as new.
+//! Untracked files, such as generated headers and compilation databases, keep their current
+//! contents, so the same command works in the copy. Of the files that the revision lacks, C files
+//! are empty and other tracked files are absent, unless [`Checkout::add`] adds them.
 
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
@@ -13,20 +14,23 @@ use std::{fs, io};
 
 use tempfile::TempDir;
 
-/// The extensions of what a build produces, and no verification reads.
+/// The extensions of build products, which the verifier does not read.
 const PRODUCTS: [&str; 6] = ["o", "obj", "a", "so", "rlib", "rmeta"];
-/// The names of the files that have absolute paths.
+/// The name of a compilation database, whose absolute paths must be redirected into the copy.
 const DATABASE: &str = "compile_commands.json";
 /// A larger file is linked to, and not copied.
 const MAX_COPIED_BYTES: u64 = 32 << 20;
 
-/// Such a copy. It is removed when it is dropped.
+/// A temporary copy of the work tree at another revision, deleted on drop.
 pub struct Checkout {
     /// The root of the work tree.
     original: PathBuf,
     copy: TempDir,
     /// The working directory, relative to the root.
     directory: PathBuf,
+    /// The files that the revision lacks, as absolute paths in the work tree.
+    new_files: Vec<PathBuf>,
+    has_deleted_source: bool,
 }
 
 impl Checkout {
@@ -44,7 +48,13 @@ impl Checkout {
         let changes = ["diff", "--name-status", "--no-renames", "-z", "--end-of-options", revision];
         let changes = git(&original, &[&changes.map(OsStr::new)[..], &["--".as_ref()]].concat())?;
         let copy = tempfile::tempdir().map_err(failed)?;
-        let checkout = Self { original: original.clone(), copy, directory };
+        let mut checkout = Self {
+            original: original.clone(),
+            copy,
+            directory,
+            new_files: Vec::new(),
+            has_deleted_source: false,
+        };
         checkout.copy_directory(Path::new("")).map_err(failed)?;
 
         let fields = Vec::from_iter(changes.split(|&byte| byte == 0).map(OsStr::from_bytes));
@@ -57,15 +67,18 @@ impl Checkout {
                     file.display()
                 ));
             }
-            // It does not exist if it has been deleted since.
+            // The file does not exist if it has been deleted since.
             let _ = fs::remove_file(&target);
+            let is_source = file.extension() == Some("c".as_ref());
+            checkout.has_deleted_source |= is_source && status == "D";
+            checkout.new_files.extend((status == "A").then(|| original.join(file)));
             if status != "A" {
                 let object = [OsStr::new(revision), file.as_os_str()].join(OsStr::new(":"));
                 let arguments = ["cat-file".as_ref(), "--filters".as_ref(), object.as_os_str()];
                 let text = git(&original, &arguments)?;
                 target.parent().map_or(Ok(()), fs::create_dir_all).map_err(failed)?;
                 checkout.write(&target, &text).map_err(failed)?;
-            } else if file.extension() == Some("c".as_ref()) {
+            } else if is_source {
                 checkout.write(&target, &[]).map_err(failed)?;
             }
         }
@@ -74,20 +87,40 @@ impl Checkout {
         let untracked = git(&original, &untracked.map(OsStr::new))?;
         for file in untracked.split(|&byte| byte == 0).filter(|file| !file.is_empty()) {
             let target = checkout.copy.path().join(OsStr::from_bytes(file));
-            // It may be a link, through which the original would be overwritten.
+            // The file may be a link, through which the original would be overwritten.
             fs::remove_file(&target).map_err(failed)?;
             checkout.write(&target, &[]).map_err(failed)?;
+            checkout.new_files.push(original.join(OsStr::from_bytes(file)));
         }
         Ok(checkout)
     }
 
-    /// What the working directory is in the copy.
+    /// The files that the revision lacks, as absolute paths in the work tree.
+    pub fn new_files(&self) -> &[PathBuf] {
+        &self.new_files
+    }
+
+    /// Whether a C file of the revision has been deleted or renamed since.
+    pub fn has_deleted_source(&self) -> bool {
+        self.has_deleted_source
+    }
+
+    /// Gives one of the [new files](Self::new_files) its current contents in the copy.
+    ///
+    /// # Errors
+    /// If the file is outside the work tree or cannot be copied.
+    pub fn add(&self, file: &Path) -> io::Result<()> {
+        let relative = file.strip_prefix(&self.original).map_err(io::Error::other)?;
+        self.write(&self.copy.path().join(relative), &fs::read(file)?)
+    }
+
+    /// The directory of the copy that corresponds to the current working directory.
     pub fn working_directory(&self) -> PathBuf {
         self.copy.path().join(&self.directory)
     }
 
-    /// A text in which the absolute paths into the work tree lead into the copy instead. That includes
-    /// those which get there through a symbolic link.
+    /// Rewrites the absolute paths in `text` that lead into the work tree so that they lead into
+    /// the copy, including paths that pass through a symbolic link.
     pub fn redirected(&self, text: &str) -> String {
         let mut aliases = BTreeSet::new();
         let words = text.split(|c: char| c.is_whitespace() || "\"'=,:".contains(c));
@@ -164,7 +197,7 @@ fn replace_directory(text: &str, old: &Path, new: &Path) -> String {
     result
 }
 
-/// What a command of git prints.
+/// Runs git in `directory`, and returns its standard output.
 fn git(directory: &Path, arguments: &[&OsStr]) -> Result<Vec<u8>, String> {
     let output = Command::new("git").args(arguments).current_dir(directory).output();
     let output = output.map_err(|error| format!("cannot run git: {error}"))?;

@@ -16,14 +16,49 @@ use crate::verdict::VerdictLine;
 pub struct Change {
     /// The checks that are new or worse.
     pub worse: BTreeSet<CheckId>,
-    /// The number of further checks that are now blocked, if some of those can be the reason.
+    /// The number of further checks that are now blocked, if a new or worse check can be the cause.
     pub blocked: usize,
     /// The number of stated assumptions that are new or edited.
     pub assumptions: usize,
-    /// The greatest severity among all these, or that of a run which fails anew without a check that says why.
+    /// The greatest severity of a new or worse finding, including a finding about the whole run.
     pub severity: Option<Severity>,
     /// The findings of the baseline that the run does not have.
     pub obsolete: Vec<Finding>,
+}
+
+impl Change {
+    /// Lists the violations that the baseline accepts and then the others, at most `limit` of each.
+    pub(crate) fn old_and_new_violations(
+        &self,
+        checks: &[CheckResult],
+        limit: usize,
+    ) -> Vec<String> {
+        let violated = checks.iter().filter(|check| check.violation().is_some());
+        let (new, old): (Vec<_>, Vec<_>) =
+            violated.partition(|check| self.worse.contains(&check.id));
+        let mut lines = Vec::new();
+        for (heading, checks) in
+            [("Old violations, which the baseline accepts", old), ("New or worse violations", new)]
+        {
+            if checks.is_empty() {
+                continue;
+            }
+            lines.push(format!("{heading}: {}", checks.len()));
+            for check in checks.iter().take(limit) {
+                let source = &check.source;
+                lines.push(format!(
+                    "  {}: [{}] `{}`",
+                    source.location,
+                    check.rule(),
+                    source.text()
+                ));
+            }
+            if checks.len() > limit {
+                lines.push(format!("  ... and {} more (all with --verbose)", checks.len() - limit));
+            }
+        }
+        lines
+    }
 }
 
 impl Summary {

@@ -128,7 +128,8 @@ impl Summary {
         lines
     }
 
-    /// The checks that are new or worse, the findings that are gone, and a line with their numbers.
+    /// The checks that are new or worse, the findings that are gone, the old and the new violations,
+    /// and the number of lines that are new or worse.
     fn review_of(&self, change: &Change, style: Style) -> Vec<String> {
         let is_worse = |check: &&CheckResult| change.worse.contains(&check.id);
         let checks = Vec::from_iter(self.checks.iter().filter(is_worse).cloned());
@@ -143,6 +144,7 @@ impl Summary {
             let obsolete = baseline::describe_obsolete(&change.obsolete, limit);
             let gap = (!obsolete.is_empty()).then(String::new);
             lines.extend(obsolete.into_iter().chain(gap));
+            lines.extend(change.old_and_new_violations(&self.checks, limit));
         }
         lines.extend(self.resumption.iter().map(|note| format!("Note: {note}")));
         lines.push(match (review.total().checked + change.assumptions, &self.reason) {
