@@ -29,7 +29,7 @@ use crate::args::{Args, Dump, expand_preset};
 use crate::limits::Deadline;
 use crate::output::{print, print_json, style, write, write_json_file};
 use crate::session::{Reply, Session};
-use crate::{Failure, VERSION, help, input, limits, since};
+use crate::{Failure, VERSION, help, input, limits, patience, since};
 
 /// How long a cancelled analysis may take to return before the results are written without it.
 const GRACE: Duration = Duration::from_secs(2);
@@ -259,9 +259,10 @@ fn watch(session: &Arc<Session>, signal: impl Fn() -> i32) -> Result<Reply, Fail
         heartbeat.beat(session);
         let output = session.output_time();
         let limit = session.limits.reached(Deadline::Analysis(output));
-        if cancelled.is_none()
-            && (limit.is_some() || signal() != 0 || session.cancel.is_cancelled())
-        {
+        // A run that merely stalls has all the time that it needs for its output.
+        let is_urgent = limit.is_some() || signal() != 0;
+        let limit = limit.or_else(|| session.has_stalled().then(patience::stall));
+        if cancelled.is_none() && (limit.is_some() || signal() != 0) {
             limit.map(|limit| session.limit_reached.set(limit));
             session.cancel.cancel();
             limits::use_one_processor();
@@ -273,7 +274,8 @@ fn watch(session: &Arc<Session>, signal: impl Fn() -> i32) -> Result<Reply, Fail
         }
         if let Some(ledger) = session.close_ledger(None) {
             spawn("results", session, &sender, move |it| it.conclude(&ledger, None).map(Some))?;
-        } else if session.monitor.ledger().is_none() || waited > GRACE + WRITING_GRACE {
+        } else if session.monitor.ledger().is_none() || is_urgent && waited > GRACE + WRITING_GRACE
+        {
             return Ok(Reply::Result(session.abandon().into()));
         }
     }

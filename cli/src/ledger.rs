@@ -20,7 +20,7 @@ use report::summary::{CoveredLine, Draft, StatedAssumption, Summary};
 use report::verdict::VerdictLine;
 use report::violation::Violation;
 use verifier::{
-    Alarm, CallStatus, CampaignResults, DeadCode, Outlook, PossibleViolation, Reachable, Work,
+    Alarm, CallStatus, CampaignResults, DeadCode, Outlook, PossibleViolation, Reachable,
 };
 
 use crate::causes::{self, cause};
@@ -83,7 +83,7 @@ pub(crate) struct Ledger {
     /// Set if the run is to end when it has stopped improving.
     pub(crate) patience: Option<Patience>,
     /// The number of checks that are neither proved nor violated.
-    open_checks: usize,
+    pub(crate) open_checks: usize,
     /// The number of violated checks.
     pub(crate) violations: usize,
     /// Whether the analysis has ended or was abandoned. Later outcomes are not recorded.
@@ -158,17 +158,6 @@ impl Ledger {
                 self.violations -= usize::from(old.is_some_and(|old| old.is_violation()));
             }
         }
-    }
-
-    /// Records some work of a stage. Returns whether the run has now lost its patience.
-    pub(crate) fn add_work(&mut self, work: &Work<'_>) -> bool {
-        let before = self.efforts.steps();
-        self.efforts.add(work);
-        let Some(patience) = &mut self.patience else { return false };
-        // The results of this work are recorded only after it.
-        patience.observe(before, self.open_checks);
-        let awaits_first_pass = self.efforts.unfinished_pass().is_some();
-        !work.ends_pass && patience.is_exhausted(self.efforts.steps(), awaits_first_pass)
     }
 
     /// Names the limit for which the run was cancelled, which the verifier does not know.

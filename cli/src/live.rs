@@ -41,9 +41,10 @@ pub(crate) fn print_violations(
         builder.spawn_scoped(scope, explain).ok()?.join().ok()
     });
     let Some(lines) = lines else { return };
-    // The lock keeps the status line from being drawn in between.
-    let status_line = io::stderr().lock();
-    if status_line.is_terminal() {
+    // The lock keeps the status line from being drawn in between. The watchdog must not wait for it
+    // while a pipe is full.
+    let _status_line = io::stdout().is_terminal().then(|| io::stderr().lock());
+    if io::stderr().is_terminal() {
         eprint!("\r\x1b[K");
     }
     if lines.is_empty() || print(&lines.join("\n")).is_ok() {

@@ -3,11 +3,11 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use cfa::{NodeId, Program};
-use cpa_core::{Arg, ArgId, CancelToken, Check, CheckId, Engine, Facts, Outcome, Progress, Stop};
+use cpa_core::{Arg, ArgId, Check, CheckId, Engine, Facts, Outcome, Progress};
 use report::graph::Graph;
 use report::text::Printed;
 use verifier::{
@@ -18,7 +18,7 @@ use crate::args::{Args, Dump, DumpFormat};
 use crate::ledger::Ledger;
 use crate::progress::StageProgress;
 use crate::timeline::{Phase, Timeline};
-use crate::{live, output, patience, queries};
+use crate::{live, output, queries};
 
 /// The maximum number of ARG nodes in a drawing.
 const MAX_DRAWN: usize = 1500;
@@ -32,9 +32,6 @@ pub(crate) struct Monitor {
     pub(crate) ledger: Mutex<Option<Ledger>>,
     pub(crate) timeline: Mutex<Timeline>,
     pub(crate) printed: Mutex<Printed>,
-    /// Shared with the session, which sees in them that the run has lost its patience.
-    pub(crate) cancel: CancelToken,
-    pub(crate) limit_reached: Arc<OnceLock<Stop>>,
 }
 
 /// The latest observations, by stage name.
@@ -137,12 +134,7 @@ impl Observer for Monitor {
     }
 
     fn worked(&self, work: &Work<'_>) {
-        self.record(|ledger| {
-            if ledger.add_work(work) && !self.cancel.is_cancelled() {
-                self.limit_reached.get_or_init(patience::stall);
-                self.cancel.cancel();
-            }
-        });
+        self.record(|ledger| ledger.efforts.add(work));
     }
 
     fn charged(&self, stage: &str, time: Duration) {

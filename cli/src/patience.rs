@@ -1,63 +1,112 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Ends a run without limits when its result has stopped improving.
 //!
-//! Patience is measured in steps, so the run ends at the same point on every machine.
+//! Patience is measured in CPU time and not in steps: a user waits for seconds, and a stage that is
+//! stuck may report no steps for minutes.
 
+use std::time::Duration;
+
+use cfa::Mark;
 use cpa_core::Stop;
-use steps::Steps;
 use verifier::Config;
 
 use crate::args::Args;
+use crate::ledger::Ledger;
 
-/// The steps without an improvement after which a run ends.
-const PATIENCE: Steps = Steps::giga(10);
-/// The patience while no pass over the whole program has ended. The first such pass proves most
-/// lines of a program, but none before its end.
-const PATIENCE_FOR_FIRST_PASS: Steps = Steps::giga(20);
+/// The time without an improvement after which a run ends.
+const PATIENCE: Duration = Duration::from_secs(10);
 /// A result has improved when this percentage of its open checks has been decided.
 const IMPROVEMENT_PERCENTAGE: usize = 5;
+/// The number of passes of abstract interpretation that are worth a longer wait. Each may prove many
+/// lines, but none before its end.
+const MAIN_PASSES: usize = 3;
+/// The time of the whole run up to which the main passes are waited for.
+const TIME_FOR_MAIN_PASSES: Duration = Duration::from_secs(50);
+/// A large program gets so many times its time for loading instead.
+const LOADING_FACTOR: u32 = 10;
 
-/// The state of a run at its latest improvement.
+/// How far a run has come.
+#[derive(Clone, Copy)]
+pub(crate) struct Standing {
+    /// The CPU time of the process.
+    time: Duration,
+    open_checks: usize,
+    violations: usize,
+    awaits_main_passes: bool,
+}
+
+impl Standing {
+    /// The standing that a ledger shows after some CPU time.
+    pub(crate) fn of(ledger: &Ledger, time: Duration) -> Self {
+        let (ended, wanted) = ledger.outlook.passes;
+        Self {
+            time,
+            open_checks: ledger.open_checks,
+            violations: ledger.violations,
+            awaits_main_passes: ended < wanted.min(MAIN_PASSES),
+        }
+    }
+}
+
+/// Decides when a run without limits ends.
 #[derive(Clone, Copy)]
 pub(crate) struct Patience {
-    steps: Steps,
-    open_checks: usize,
+    latest_improvement: Standing,
+    time_for_main_passes: Duration,
+    /// Whether each new violation is an improvement. A user who gives samples asks for bugs.
+    values_each_violation: bool,
 }
 
 impl Patience {
-    /// The patience of a run that starts with so many checks; `None` if the user has said how long to
-    /// search. A property file, a preset and a project belong to experiments and proofs with limits
-    /// of their own.
-    pub(crate) fn of_run(args: &Args, config: &Config, checks: usize) -> Option<Self> {
+    /// The patience of a run whose program has been loaded in some CPU time; `None` if the run is not to
+    /// end for lack of progress.
+    pub(crate) fn of_run(
+        args: &Args,
+        config: &Config,
+        ledger: &Ledger,
+        loading: Duration,
+    ) -> Option<Self> {
         // A limit of 0 is given as an argument, but is absent from the configuration.
         let has_limit = args.timelimit.is_some()
             || args.steplimit.is_some()
             || config.time_cpu.is_some()
             || config.time_wall.is_some()
             || config.steps.is_some();
-        let is_default = config.schedule.as_deref() == Some("default");
-        let applies = !has_limit && is_default && args.input.spec.is_none() && !args.describe;
-        applies.then_some(Self { steps: Steps::ZERO, open_checks: checks })
+        // Experiments and the proofs of a project get their limits from outside.
+        let is_supervised = config.schedule.as_deref() != Some("default")
+            || args.input.spec.is_some()
+            || args.describe;
+        // Cancelling the analysis would also cancel the searches that follow it.
+        let has_later_searches =
+            args.self_check || Mark::Cover.points(ledger.loaded.checked()).next().is_some();
+        if has_limit || is_supervised || has_later_searches {
+            return None;
+        }
+        Some(Self {
+            latest_improvement: Standing::of(ledger, loading),
+            time_for_main_passes: TIME_FOR_MAIN_PASSES.max(loading * LOADING_FACTOR),
+            values_each_violation: !args.tests.samples.is_empty() || !args.tests.corpus.is_empty(),
+        })
     }
 
-    /// Takes note of the `steps` so far and of the number of checks that are open now.
-    pub(crate) fn observe(&mut self, steps: Steps, open_checks: usize) {
-        if open_checks * 100 < self.open_checks * (100 - IMPROVEMENT_PERCENTAGE) {
-            self.steps = steps;
-            self.open_checks = open_checks;
+    /// Takes note of the current standing, and returns whether the run should end.
+    pub(crate) fn is_exhausted_at(&mut self, now: Standing) -> bool {
+        let before = &mut self.latest_improvement;
+        if now.open_checks * 100 < before.open_checks * (100 - IMPROVEMENT_PERCENTAGE)
+            || self.values_each_violation && now.violations > before.violations
+        {
+            *before = now;
         }
         // A proof may be withdrawn.
-        self.open_checks = self.open_checks.max(open_checks);
-    }
-
-    /// Whether a run that has taken these `steps` should end.
-    pub(crate) fn is_exhausted(&self, steps: Steps, awaits_first_pass: bool) -> bool {
-        let patience = if awaits_first_pass { PATIENCE_FOR_FIRST_PASS } else { PATIENCE };
-        self.open_checks > 0 && steps >= self.steps + patience
+        before.open_checks = before.open_checks.max(now.open_checks);
+        if now.open_checks == 0 || now.awaits_main_passes && now.time < self.time_for_main_passes {
+            return false;
+        }
+        now.time >= before.time + PATIENCE
     }
 }
 
-/// The reason of the checks that such a run leaves open.
+/// The reason of the checks that are open when a run has lost its patience.
 pub(crate) fn stall() -> Stop {
     Stop::GaveUp("nothing has improved for a while".into())
 }
@@ -66,17 +115,33 @@ pub(crate) fn stall() -> Stop {
 mod tests {
     use super::*;
 
+    fn at(seconds: u64, open_checks: usize) -> Standing {
+        let time = Duration::from_secs(seconds);
+        Standing { time, open_checks, violations: 0, awaits_main_passes: false }
+    }
+
+    fn patience() -> Patience {
+        Patience {
+            latest_improvement: at(0, 1000),
+            time_for_main_passes: TIME_FOR_MAIN_PASSES,
+            values_each_violation: false,
+        }
+    }
+
     #[test]
     fn only_a_noticeable_improvement_prolongs_a_run() {
-        let mut patience = Patience { steps: Steps::ZERO, open_checks: 1000 };
-        patience.observe(Steps::giga(1), 500);
-        patience.observe(Steps::giga(2), 499);
-        assert!(!patience.is_exhausted(PATIENCE, false));
-        assert!(patience.is_exhausted(Steps::giga(1) + PATIENCE, false));
-        assert!(!patience.is_exhausted(Steps::giga(1) + PATIENCE, true));
+        let mut patience = patience();
+        assert!(!patience.is_exhausted_at(at(9, 500)));
+        assert!(!patience.is_exhausted_at(at(18, 499)));
+        assert!(patience.is_exhausted_at(Standing { violations: 1, ..at(19, 498) }));
+        patience.values_each_violation = true;
+        assert!(!patience.is_exhausted_at(Standing { violations: 1, ..at(19, 498) }));
+    }
 
-        let mut patience = Patience { steps: Steps::ZERO, open_checks: 3 };
-        patience.observe(PATIENCE, 2);
-        assert!(!patience.is_exhausted(PATIENCE, false));
+    #[test]
+    fn the_main_passes_are_waited_for_but_not_forever() {
+        let waiting = |seconds| Standing { awaits_main_passes: true, ..at(seconds, 1000) };
+        assert!(!patience().is_exhausted_at(waiting(49)));
+        assert!(patience().is_exhausted_at(waiting(50)));
     }
 }

@@ -27,7 +27,7 @@ use crate::input::{self, Input, Purpose};
 use crate::ledger::{Ledger, is_cancelled};
 use crate::limits::{Deadline, FreeMemory, Limits, set_free_memory};
 use crate::monitor::{Monitor, Observed};
-use crate::patience::{Patience, stall};
+use crate::patience::{Patience, Standing, stall};
 use crate::results::Results;
 use crate::testing::Samples;
 use crate::timeline::{Phase, Timeline};
@@ -53,7 +53,7 @@ pub(crate) struct Session {
     pub(crate) limits: Limits,
     pub(crate) cancel: CancelToken,
     /// The limit for which the run was cancelled, if it was not by a signal.
-    pub(crate) limit_reached: Arc<OnceLock<Stop>>,
+    pub(crate) limit_reached: OnceLock<Stop>,
     pub(crate) monitor: Arc<Monitor>,
     samples: Samples,
     /// Known once the sources are parsed.
@@ -104,16 +104,14 @@ impl Session {
             ledger: Mutex::default(),
             timeline: Mutex::new(Timeline::new(limits.inherited)),
             printed: Mutex::default(),
-            cancel: CancelToken::new(),
-            limit_reached: Arc::default(),
         });
         Ok(Self {
             args,
             input,
             config,
             limits,
-            cancel: monitor.cancel.clone(),
-            limit_reached: Arc::clone(&monitor.limit_reached),
+            cancel: CancelToken::new(),
+            limit_reached: OnceLock::new(),
             monitor,
             samples,
             caller: OnceLock::new(),
@@ -300,6 +298,14 @@ impl Session {
         self.monitor.ledger().as_ref().map_or(Duration::ZERO, time)
     }
 
+    /// Whether the analysis is running, and should end because it has stopped improving.
+    pub(crate) fn has_stalled(&self) -> bool {
+        let mut ledger = self.monitor.ledger();
+        let Some(ledger) = ledger.as_mut().filter(|ledger| !ledger.is_closed) else { return false };
+        let now = Standing::of(ledger, self.limits.cpu_time());
+        ledger.patience.as_mut().is_some_and(|patience| patience.is_exhausted_at(now))
+    }
+
     /// Ends the recording of results, and returns them. Only the first caller gets them, and has to
     /// pass them to [`Session::conclude`]: the thread of the analysis, or the watchdog.
     pub(crate) fn close_ledger(&self, verification: Option<&mut Verification>) -> Option<Ledger> {
@@ -368,9 +374,11 @@ impl Session {
         let checked = loaded.checked();
         let mut ledger = Ledger::new(loaded, Check::all(checked, &input.property));
         ledger.caller = self.caller();
-        ledger.identifies_findings =
-            args.sarif || args.baseline.is_some() || args.write_baseline.is_some();
-        ledger.patience = Patience::of_run(args, &self.config, ledger.checks.len());
+        ledger.identifies_findings = args.sarif
+            || args.write_sarif.is_some()
+            || args.baseline.is_some()
+            || args.write_baseline.is_some();
+        ledger.patience = Patience::of_run(args, &self.config, &ledger, self.limits.cpu_time());
         ledger.read_reviews().map_err(Failure::Input)?;
         let checks = ledger.checks.clone();
         *self.monitor.ledger() = Some(ledger);
@@ -726,7 +734,8 @@ mod tests {
         ledger.alarms = ledger.checks.iter().map(alarm).collect();
         ledger.explain_cancellation(&Stop::Timeout);
         let Ok(Reply::Result(summary)) = session.conclude(&ledger, None) else { panic!() };
-        let text = summary.lines(Default::default()).join("\n");
+        let style = report::text::Style { list_open: true, ..Default::default() };
+        let text = summary.lines(style).join("\n");
         assert!(text.contains("`1 / n`: 3 open lines where an index"), "{text}");
         let result = serde_json::to_value(summary.json()).unwrap();
         assert_eq!([&result["origins"][0]["line"], &result["origins"][0]["open_lines"]], [2, 3]);

@@ -42,6 +42,12 @@ pub(crate) fn is_within(check: &Check, failure: &Failure) -> bool {
     contains(failure.span, check.span) && fit(check, failure.kind) == Some(Fit::SameKind)
 }
 
+/// Whether a failure is a broken requirement on an argument of the library, such as a buffer that is
+/// smaller than its stated size, and not an invalid access that has taken place.
+pub(crate) fn is_about_argument(failure: &Failure) -> bool {
+    failure.is_survived && !failure.kind.is_survivable()
+}
+
 fn contains(outer: Span, inner: Span) -> bool {
     outer.file == inner.file && outer.start <= inner.start && inner.end <= outer.end
 }
@@ -62,7 +68,12 @@ pub(crate) fn check_of<'c>(
                 check.span.start.abs_diff(span.start) + check.span.end.abs_diff(span.end);
             let is_open_in_operand =
                 fit == Fit::SameKind && contains(span, check.span) && !is_proved(check);
-            (!is_open_in_operand, check.span != span, is_proved(check), fit, distance)
+            let is_elsewhere = if is_open_in_operand && is_about_argument(failure) {
+                check.span == span
+            } else {
+                check.span != span
+            };
+            (!is_open_in_operand, is_elsewhere, is_proved(check), fit, distance)
         };
         fitting.min_by_key(rank).map(|(check, _)| check)
     };

@@ -17,7 +17,7 @@ use cfa_vm::{Failure, FailureKind};
 use cpa_core::{Assurance, Check, CheckId, CheckKind, Counterexample, Cx, Outcome, Verdict};
 use steps::{Steps, Stopwatch};
 
-use crate::attribution::{check_of, is_exact, is_within};
+use crate::attribution::{check_of, is_about_argument, is_exact, is_within};
 use crate::decisions::under_assumptions;
 use crate::resources::thread_time;
 use crate::search::{Run, is_limitation};
@@ -26,7 +26,8 @@ use crate::{Activity, Error, SearchReport, Work};
 /// The name under which the campaign appears among the stages.
 const STAGE: &str = "fuzzing";
 /// The campaign gets this part of the steps of the other analyses. With samples it gets as many as they do.
-const SHARE_WITHOUT_SAMPLES: f64 = 0.5;
+/// A step of the campaign takes two to three times as long as a step of a pass.
+const SHARE_WITHOUT_SAMPLES: f64 = 0.2;
 /// The steps that it gets beyond its share before a search, whose counterexamples are no test cases.
 const HEAD_START: Steps = Steps::giga(1);
 /// The steps that the campaign gets beyond its share if there are samples.
@@ -94,7 +95,7 @@ impl<'a> Run<'a> {
 
     /// Gives the campaign its turn before passes of abstract interpretation.
     pub(crate) fn fuzz_before_passes(&mut self, cx: &Cx) {
-        self.catch_up(cx, |others| others.mul_f64(SHARE_WITHOUT_SAMPLES).min(STEPS_BEFORE_PASSES));
+        self.catch_up(cx, |others| (others / 2).min(STEPS_BEFORE_PASSES));
     }
 
     /// Gives the campaign its turn before a search.
@@ -158,9 +159,7 @@ impl<'a> Run<'a> {
             Verdict::True => false,
             Verdict::False(_) => {
                 // A buffer that is too small for `fgets` is a violation at once, but only a long line shows it.
-                let may_get_worse = |finding: &Arc<Finding>| {
-                    finding.failure.is_survived && !finding.failure.kind.is_survivable()
-                };
+                let may_get_worse = |finding: &Arc<Finding>| is_about_argument(&finding.failure);
                 let CampaignResults { takes_input, findings, .. } = &self.campaign.results;
                 *takes_input && findings.get(&check.id).is_none_or(may_get_worse)
             }

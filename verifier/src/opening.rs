@@ -83,6 +83,7 @@ impl Run<'_> {
         self.make_resident(stage.expect("a schedule has the stage of its opening").clone());
         self.passes.is_large = self.estimated_edges() >= MANY_OPERATIONS;
         self.outlook.passes = (self.completed_passes(), opening.passes());
+        self.update_outlook();
         self.repeat_passes(cx, opening)?;
         // A run that has left checks open has taken all turns, so further passes would only take the search's time.
         let has_all_passes = !self.set_aside.is_empty() && self.completed_passes() > 0;

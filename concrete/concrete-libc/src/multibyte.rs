@@ -65,7 +65,11 @@ fn decode(call: &mut Call<'_>, [result, text, size]: [u64; 3], if_empty: u64) ->
     if text == 0 {
         return Ok(0);
     } else if size == 0 {
-        return Ok(if_empty);
+        // glibc's `mbtowc` and `mblen` recognise the terminator before they look at the size.
+        let is_terminator = call.machine.memory.stored(text).first() == Some(&0);
+        if if_empty == INCOMPLETE || !is_terminator {
+            return Ok(if_empty);
+        }
     }
     let character = widen(call.load(text, 1)?)?;
     call.store_if_wanted(result, 4, character)?;

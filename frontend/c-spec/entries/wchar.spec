@@ -13,17 +13,26 @@ wcscpy(to, from): reads string from; writes string to[strlen(from) + 1];
 wcpcpy(to, from): reads string from; writes string to[strlen(from) + 1];
     requires disjoint(to[strlen(from) + 1], from[strlen(from) + 1]); returns into to; keeps errno
 wcsncpy(to, from, count): reads string from[count]; writes to[count];
-    requires disjoint(to[count], from[strnlen(from, count)]); returns to; keeps errno
+    returns to; keeps errno;
+    when strnlen(from, count) < count {
+        requires disjoint(to[count], from[strnlen(from, count) + 1]) };
+    otherwise { requires disjoint(to[count], from[count]) }
 wcpncpy(to, from, count): reads string from[count]; writes to[count];
-    requires disjoint(to[count], from[strnlen(from, count)]); returns into to; keeps errno
+    returns into to; keeps errno;
+    when strnlen(from, count) < count {
+        requires disjoint(to[count], from[strnlen(from, count) + 1]) };
+    otherwise { requires disjoint(to[count], from[count]) }
 wcscat(to, from): reads string to; reads string from;
     writes string to[strlen(to) + strlen(from) + 1];
     requires disjoint(to[strlen(to) + strlen(from) + 1], from[strlen(from) + 1]); returns to;
     keeps errno
 wcsncat(to, from, count): reads string to; reads string from[count];
     writes string to[strlen(to) + strnlen(from, count) + 1];
-    requires disjoint(to[strlen(to) + strnlen(from, count) + 1], from[strnlen(from, count)]);
-    returns to; keeps errno
+    returns to; keeps errno;
+    when strnlen(from, count) < count {
+        requires disjoint(to[strlen(to) + strnlen(from, count) + 1],
+            from[strnlen(from, count) + 1]) };
+    otherwise { requires disjoint(to[strlen(to) + count + 1], from[count]) }
 wcslcpy, wcslcat(to, from, count): reads string from; may write to[count]?; keeps errno
 wcsdup(text): reads string text; returns null or new string
 wcsxfrm(to, from, count): reads string from; writes string to[count]? if result < count

@@ -69,7 +69,10 @@ impl<C: Caller> Expansion<'_, '_, C> {
             Clause::Disjoint(one, other) if self.out.is_selected(Fault::OverlappingCopy) => {
                 let (one, other) = (self.range(one)?, self.range(other)?);
                 let pointers = [one.address.start, other.address.start];
-                self.out.check(Check::Disjoint { pointers, bytes: [one.bytes, other.bytes] });
+                let bytes = [one.bytes, other.bytes];
+                // An empty range overlaps nothing.
+                let has_bytes = self.out.exprs().and(one.bytes, other.bytes);
+                self.out.when(has_bytes, |out| out.check(Check::Disjoint { pointers, bytes }));
             }
             Clause::Unchecked(_) if !has_model => fail(self.out, Fault::UncheckedCall),
             _ => {}

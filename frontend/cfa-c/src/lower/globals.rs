@@ -29,6 +29,31 @@ fn lvalue_of(binding: &Binding) -> Option<Lvalue> {
 }
 
 impl Lower<'_> {
+    /// Gives a member of glibc's `FILE` an unmodelled value before it is accessed. The real library changes
+    /// members such as `_flags` in each call, and gnulib reads them, but no model keeps them up to date.
+    pub(super) fn forget_member_of_stream(
+        &mut self,
+        record: &Lvalue,
+        name: &str,
+        member: &Lvalue,
+        range: Range,
+    ) {
+        let is_stream = name.starts_with('_')
+            && self.machine.has_glibc()
+            && self.model.names_record("_IO_FILE", &record.ty);
+        // A constant address is that of `offsetof`.
+        let is_in_object = matches!(record.place, Place::Memory(address) if self.exprs.as_const(address).is_none());
+        if !is_stream || !is_in_object || self.execution.is_some() || self.at_file_scope() {
+            return;
+        }
+        let origin = cfa::HavocOrigin::Unmodelled { what: format!("'{name}' of a stream").into() };
+        if member.ty.storage(self.machine).is_some()
+            && let Val::Int(value, _) = self.havoc(origin, &member.ty, range)
+        {
+            self.store_at(&member.place, value, range);
+        }
+    }
+
     /// Defines `errno` if the program uses it.
     pub(super) fn define_errno(&mut self) {
         let Some(func) = self.library_function("__errno_any") else { return };

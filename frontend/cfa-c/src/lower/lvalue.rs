@@ -168,7 +168,10 @@ impl<'a> Lower<'a> {
                 };
                 self.note_counter(at, &record);
                 match self.member_of(&record, field) {
-                    Some(member) => member,
+                    Some(member) => {
+                        self.forget_member_of_stream(&record, field, &member, range);
+                        member
+                    }
                     None => {
                         self.unsupported(format!("the member '{field}'"), range);
                         Lvalue::unmodelled("member", Type::int(self.machine))

@@ -137,6 +137,10 @@ fn totals(LineCounts { checked, proved, violated, open, reviewed }: LineCounts) 
             text += &format!(", {number} {status}");
         }
     }
+    let counted_twice = proved + violated + open + reviewed - checked;
+    if counted_twice > 0 {
+        text += &format!(" ({counted_twice} of them also violated)");
+    }
     Some(text)
 }
 
