@@ -2,17 +2,15 @@
 //! Passes of increasing precision, each of which only adds to the results of the earlier ones.
 
 use std::collections::BTreeSet;
-use std::path::Path;
 use std::sync::Arc;
 
-use cfa::{NodeId, PointId, Program, Span};
+use cfa::{NodeId, PointId, Program};
 use cfa_replay::Concretisation;
 use cpa_core::domain::{
     Cfg, Detail, Globals, Interpretable, Parallel, ParallelUnits, Setting, Unit,
 };
 use cpa_core::{Cx, Invariants, Stop, Workers};
 
-use itertools::Itertools;
 use rustc_hash::FxHashSet;
 
 use crate::blocks::{Body, Functions};
@@ -20,6 +18,7 @@ use crate::erased::{AnyDomain, State};
 use crate::findings::{Findings, Log, Visit};
 use crate::forks::Forks;
 use crate::iterator::{Pass, Watched};
+use crate::lines::{LineNodes, LineStates};
 use crate::reachable::{Feasible, Reachable};
 use crate::rounds::UnitForks;
 use crate::self_check::{Claims, SelfCheck};
@@ -188,8 +187,8 @@ pub const PRECISIONS: [Precision; 9] = [
 /// The answer to a [`Request`].
 pub(crate) struct Exports {
     pub(crate) invariants: Invariants,
-    /// The states at the described nodes, each as its facts. One without facts says nothing.
-    pub(crate) described: Vec<Vec<String>>,
+    /// The states at those requested lines that the pass has analysed.
+    pub(crate) described: LineStates,
     /// The states at loop heads, if all calls were followed. They are complete only on request.
     visits: Option<Vec<Visit<State>>>,
 }
@@ -197,7 +196,7 @@ pub(crate) struct Exports {
 impl Exports {
     /// Those of a pass that says nothing about states.
     pub(crate) fn nothing() -> Self {
-        Self { invariants: Invariants::new(), described: vec![Vec::new()], visits: None }
+        Self { invariants: Invariants::new(), described: LineStates::new(), visits: None }
     }
 }
 
@@ -208,12 +207,9 @@ pub(crate) struct Request {
     pub(crate) invariants: bool,
     /// Whether the states at loop heads are kept.
     pub(crate) visits: bool,
-    /// Some nodes whose states are described, and their place in the source.
-    pub(crate) described: Option<(FxHashSet<NodeId>, Span)>,
+    /// The lines whose states are described.
+    pub(crate) described: LineNodes,
 }
-
-/// More states at a place are described by their join.
-const MAX_CASES: usize = 4;
 
 /// A method of [`SelfCheck`] that tests a pass.
 type Test = fn(&SelfCheck, &Cx, &Claims<'_>) -> Result<(), Stop>;
@@ -396,31 +392,7 @@ impl<D: ?Sized> Analyser<D> {
 }
 
 impl Analyser<dyn AnyDomain> {
-    /// The node for a line in each function that has it, and the place of one of them. That is the
-    /// head of a loop on the line, or else its start. `None` if the line has no code that may run.
-    pub(crate) fn nodes_at(&self, file: &Path, line: u32) -> Option<(FxHashSet<NodeId>, Span)> {
-        let cfg = &self.functions.cfg;
-        // The initialisers of static objects lead to the entry function, and so are not in its body.
-        let main = self.functions.body(cfg.main()).blocks.iter();
-        let in_main: FxHashSet<NodeId> = main
-            .flat_map(|block| self.functions.straight_line(block.node).take(block.edges.len() + 1))
-            .collect();
-        let mut edges =
-            Vec::from_iter(cfg.reachable_edges().into_iter().map(|edge| cfg.edge(edge)));
-        edges.retain(|edge| {
-            let location = cfg.checked().location(edge.span);
-            cfg.checked().is_users(edge.span)
-                && (cfg.func_of(edge.src) != cfg.main() || in_main.contains(&edge.src))
-                && location.line == line
-                && Path::new(&location.file).ends_with(file)
-        });
-        edges.sort_by_key(|edge| !self.is_loop_head(edge.src));
-        let nodes =
-            edges.iter().map(|edge| edge.src).unique_by(|&node| cfg.func_of(node)).collect();
-        Some((nodes, edges.first()?.span))
-    }
-
-    fn is_loop_head(&self, node: NodeId) -> bool {
+    pub(crate) fn is_loop_head(&self, node: NodeId) -> bool {
         self.functions.loop_heads().contains(&node)
     }
 
@@ -430,7 +402,7 @@ impl Analyser<dyn AnyDomain> {
         if request.invariants || request.visits {
             nodes.extend(self.functions.loop_heads());
         }
-        nodes.extend(request.described.iter().flat_map(|(nodes, _)| nodes));
+        nodes.extend(request.described.values().flat_map(|(nodes, _)| nodes));
         if let (Some(check), Cfg::Module(_)) = (&self.self_check, &self.functions.cfg) {
             nodes.extend(&check.points);
         }
@@ -449,21 +421,10 @@ impl Analyser<dyn AnyDomain> {
                 invariants.add_case(node, facts);
             }
         }
-        let mut described = vec![Vec::new()];
-        if let Some((nodes, place)) = &request.described
-            && nodes.iter().all(|&node| !unanalysed.contains(&cfg.func_of(node)))
-        {
-            let mut states = Vec::new();
-            for visit in log.states.iter().filter(|visit| nodes.contains(&visit.node)) {
-                states.push(self.domain.without_callers(cfg.func_of(visit.node), &visit.state));
-            }
-            if states.len() > MAX_CASES {
-                let joined = states.into_iter().reduce(|one, other| self.domain.join(one, other));
-                states = Vec::from_iter(joined);
-            }
-            let describe = |state| self.domain.describe(state, cfg.checked(), *place);
-            described = states.iter().map(describe).unique().collect();
-        }
+        let mut analysed = request.described.clone();
+        analysed
+            .retain(|_, (nodes, _)| nodes.iter().all(|&it| !unanalysed.contains(&cfg.func_of(it))));
+        let described = crate::lines::describe(&mut self.domain, cfg, analysed, &log.states);
         let mut findings = self.findings.clone();
         findings.add(&self.functions, &self.domain, &log);
         if let Some(check) = &self.self_check {

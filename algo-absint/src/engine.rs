@@ -2,7 +2,6 @@
 //! The analysis as a prover that raises its precision until all targets are unreachable.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
 use std::sync::Arc;
 
 use cfa::{NodeId, Op, PointId, Program};
@@ -16,6 +15,7 @@ use steps::Cost;
 use crate::analyser::Request;
 use crate::companion::{Companion, UnitPasses};
 use crate::erased::AnyDomain;
+use crate::lines::{LineStates, Lines};
 use crate::{Alarm, Analyser, PRECISIONS, Precision, Reachable};
 
 /// The number of the pass that exports loop invariants: the first with all kinds of facts about the
@@ -50,9 +50,8 @@ pub struct PassResult {
     pub object_invariants: Vec<(cfa::Span, String)>,
     /// The ranking functions that are proved, as phrases, each with the place of its loop or recursion.
     pub rankings: Vec<(cfa::Span, String)>,
-    /// The states at the [wanted line](Wanted::line), each as a list of facts in terms of the source.
-    /// There is none in dead code. `None` if the line has no code that may run.
-    pub states: Option<Vec<Vec<String>>>,
+    /// The states at the [wanted lines](Wanted::lines).
+    pub states: LineStates,
 }
 
 impl PassResult {
@@ -87,8 +86,8 @@ pub struct Wanted {
     pub all_passes: bool,
     /// Whether the [`INVARIANT_PASS`] exports loop invariants.
     pub invariants: bool,
-    /// The end of a path and a line of the user's source, at which each pass describes its states.
-    pub line: Option<(PathBuf, u32)>,
+    /// The lines at which each pass describes its states.
+    pub lines: Option<Lines>,
 }
 
 /// Runs the passes of abstract interpretation, and publishes their results. It never reports a violation.
@@ -154,11 +153,11 @@ impl AbstractInterpreter {
         let Some(mut companion) = self.companion.take() else { return Ok(false) };
         let has_result = companion.add_to(cx, &mut self.analyser.findings)?;
         // Its states cannot be described in place of those of the pass.
-        if !has_result || self.wanted.line.is_some() {
+        if !has_result || self.wanted.lines.is_some() {
             return Ok(false);
         }
         self.companion = Some(companion);
-        self.publish(cx, COMPANION_PASS, Invariants::new(), None);
+        self.publish(cx, COMPANION_PASS, Invariants::new(), LineStates::new());
         Ok(true)
     }
 
@@ -182,33 +181,29 @@ impl AbstractInterpreter {
     fn run_pass(&mut self, cx: &mut Cx, precision: Precision) -> Result<(), Stop> {
         cx.report(&Progress::Interpreting { pass: precision.name });
         let (analyser, passes) = (&mut self.analyser, self.next + 1);
-        let line = self.wanted.line.as_ref();
+        let lines = self.wanted.lines.as_ref();
         let request = Request {
             invariants: self.wanted.invariants && passes == INVARIANT_PASS,
             visits: false,
-            described: line.and_then(|(file, line)| analyser.nodes_at(file, *line)),
+            described: lines.map(|lines| analyser.nodes_at(lines)).unwrap_or_default(),
         };
-        // No later pass would find code on the line either.
-        self.wanted.all_passes &= line.is_none() || request.described.is_some();
-        let (invariants, states, ended) = match analyser.pass(cx, precision, &request) {
-            Ok(exports) => {
-                (exports.invariants, request.described.and(Some(exports.described)), Ok(()))
-            }
-            Err(stop) if precision.is_modular => (Invariants::new(), None, Err(stop)),
+        // No later pass would find code on the lines either.
+        self.wanted.all_passes &= lines.is_none() || !request.described.is_empty();
+        let (invariants, mut states, ended) = match analyser.pass(cx, precision, &request) {
+            Ok(exports) => (exports.invariants, exports.described, Ok(())),
+            Err(stop) if precision.is_modular => (Invariants::new(), LineStates::new(), Err(stop)),
             Err(stop) => return Err(stop),
         };
+        for line in request.described.into_keys() {
+            // A line that was not analysed gets one state without facts.
+            states.entry(line).or_insert_with(|| vec![Vec::new()]);
+        }
         self.publish(cx, passes, invariants, states);
         ended
     }
 
     /// Publishes the findings so far as the result of the pass with a number.
-    fn publish(
-        &mut self,
-        cx: &mut Cx,
-        passes: usize,
-        invariants: Invariants,
-        states: Option<Vec<Vec<String>>>,
-    ) {
+    fn publish(&mut self, cx: &mut Cx, passes: usize, invariants: Invariants, states: LineStates) {
         steps::charge(Cost::PUBLISHED_NODE, self.analyser.functions.cfg.node_count());
         let analyser = &self.analyser;
         let (alarms, reachable) = (analyser.alarms(), analyser.reachable());

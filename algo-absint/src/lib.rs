@@ -30,6 +30,7 @@
 //! | `modular`, `forks` | the first pass; its functions on several threads |
 //! | `units`, `rounds`, `companion` | the fixpoint of a heap pass; its rounds on several threads; the order of those passes |
 //! | `analyser`, `findings`, `reachable` | the passes, and the fixpoint of flow-insensitive unknowns; their results |
+//! | `lines` | the states at lines, in terms of the source |
 //! | `self_check` | [`SelfCheck`], which tests each pass |
 //! | `engine` | [`AbstractInterpreter`], the analysis as a stage of a portfolio |
 //! | `skeleton`, `configurable`, `memoization` | [`ModuleCpa`], with which CPA++ or BAM takes the place of the iterator |
@@ -46,6 +47,7 @@ mod findings;
 mod fixpoint;
 mod forks;
 mod iterator;
+mod lines;
 mod memoization;
 mod modular;
 mod rankings;
@@ -63,5 +65,6 @@ pub use configurable::{ModuleCpa, ModuleState};
 pub use cpa_core::domain::Cause;
 pub use engine::{AbstractInterpreter, INVARIANT_PASS, PassResult, Wanted};
 pub use findings::{Alarm, CallStatus, Visit};
+pub use lines::{LineStates, Lines};
 pub use reachable::{Feasible, Reachable};
 pub use self_check::{SelfCheck, Tested, spot_check};

@@ -104,6 +104,12 @@ pub(crate) struct Args {
     /// which the saved file is added unless they name a C file.
     #[arg(long)]
     pub(crate) lsp: bool,
+    /// Print progress and results as events for the language server, one JSON object on each line.
+    #[arg(long, hide = true)]
+    pub(crate) events: bool,
+    /// Send the abstract states at all lines of the files with this name, and verify nothing.
+    #[arg(long, hide = true, value_name = "FILE", requires = "events")]
+    pub(crate) states_of: Vec<PathBuf>,
     /// Show only the checks that are new or worse than in this file, and those that are mended.
     #[arg(long, value_name = "FILE", help_heading = "Review of a change")]
     pub(crate) baseline: Option<PathBuf>,

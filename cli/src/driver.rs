@@ -179,6 +179,9 @@ fn supervise(session: &Arc<Session>) -> Result<i32, Failure> {
     let slot = Arc::clone(&panic_message);
     panic::set_hook(Box::new(move |info| drop(slot.set(info.to_string().replace('\n', " ")))));
 
+    if args.events && args.states_of.is_empty() {
+        crate::editor::send_updates(session)?;
+    }
     let mut summary = match watch(session, signal) {
         Ok(Reply::Result(summary)) => summary,
         Ok(Reply::Text(text)) => return print(text.trim_end()).map(|()| 0),
@@ -302,6 +305,7 @@ fn spawn(
 
 fn print_summary(args: &Args, summary: &Summary) -> Result<(), Failure> {
     match (args.json, args.sarif) {
+        _ if args.events => crate::editor::send_result(summary),
         (true, _) => print_json(&summary.json()),
         (_, true) => print_json(&summary.sarif()),
         _ => print(&summary.lines(style(args)).join("\n")),

@@ -14,6 +14,7 @@
 //! | `entry` | generated harnesses and the inputs of fuzz targets |
 //! | `description`, `cache` | what a proof reaches and reads, for the cache of a project; what that keeps of one run |
 //! | `testing` | samples, reproducers and their confirmation |
+//! | `editor` | the events that a run sends to the language server |
 //! | `since` | the comparison with a git revision |
 //! | `session` | one invocation, from the input to the summary |
 //! | `monitor`, `progress`, `queries` | the observer: status line, graphs, SMT logs |
@@ -33,6 +34,7 @@ mod crash;
 mod description;
 pub mod driver;
 mod dump;
+mod editor;
 mod efforts;
 mod entry;
 mod explain;

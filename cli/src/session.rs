@@ -156,6 +156,10 @@ impl Session {
                 Blocks::find(loaded.program(), config.partitioning()).dump(loaded.program())
             }
             _ if let Some(place) = &args.state_at => self.states_at(loaded, place)?,
+            _ if !args.states_of.is_empty() => {
+                crate::editor::send_states(self, loaded)?;
+                String::new()
+            }
             _ if args.explain_schedule => {
                 let verifier = Verifier { until: self.until(), ..self.verifier() };
                 verifier
@@ -248,9 +252,12 @@ impl Session {
             self.args.programs.first().and_then(|path| path.file_name()).unwrap_or_default();
         let file = place.file.as_deref().unwrap_or(Path::new(first));
         let name = format!("{}:{}", file.display(), place.line);
-        let states = self
-            .verifier()
-            .states_at(loaded, file, place.line, &self.cancel)
+        let wanted = verifier::Lines { files: vec![file.into()], number: Some(place.line) };
+        let mut states = None;
+        self.verifier()
+            .states_at(loaded, wanted, &self.cancel, &mut |found| {
+                states = found.values().cloned().reduce(|one, other| [one, other].concat());
+            })
             .map_err(|stop| format!("nothing is known at {name}, since {stop}; raise the limit"))?;
         let states = states.ok_or_else(|| {
             format!(

@@ -2,10 +2,9 @@
 //! Looks into abstract interpretation: tests its passes, and shows its states.
 
 use std::ops::RangeInclusive;
-use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use algo_absint::{PassResult, SelfCheck};
+use algo_absint::{LineStates, Lines, PassResult, SelfCheck};
 use algo_exec::FuzzerOptions;
 use cfa::Program;
 use cfa_passes::Loaded;
@@ -48,25 +47,44 @@ impl Verifier {
         Arc::new(SelfCheck::new(&cx, program, runs))
     }
 
-    /// What abstract interpretation knows at a line; see [`PassResult::states`]. `file` is the
-    /// end of a path.
+    /// Computes the abstract states at some lines. Calls `report` with the states of each pass that
+    /// ends in time, in the order of increasing precision.
     ///
     /// # Errors
     /// If a limit is reached before anything is known.
     pub fn states_at(
         &self,
         loaded: &Loaded,
-        file: &Path,
-        line: u32,
+        lines: Lines,
         cancel: &CancelToken,
-    ) -> Result<Option<Vec<Vec<String>>>, Stop> {
-        let (cx, meter) = self.start(cancel);
-        let line = Some((file.to_owned(), line));
-        match self.interpret(&cx, &meter, loaded, DESCRIBING_PASSES, line) {
-            Ok(Some(result)) => Ok(result.states.clone()),
-            Ok(None) => cx.check().and(Err(Stop::GaveUp("no pass has ended".into()))),
-            Err(error) => Err(Stop::Internal(error.to_string())),
+        report: &mut dyn FnMut(&LineStates),
+    ) -> Result<(), Stop> {
+        let ((cx, meter), silent) = (self.start(cancel), self.silent());
+        let internal = |error: Error| Stop::Internal(error.to_string());
+        let mut run =
+            Run::new(&silent, &meter, loaded, &[], &Facts::default()).map_err(internal)?;
+        run.wanted.lines = Some(lines);
+        let mut ended = Ok(());
+        for pass in DESCRIBING_PASSES {
+            ended = run.await_passes(&cx, pass..=pass);
+            let latest = run.facts.results::<PassResult>().last();
+            let Some(result) = latest.filter(|result| result.passes >= pass) else { break };
+            report(&result.states);
+            if ended.is_err() || result.states.is_empty() || cx.check().is_err() {
+                break;
+            }
         }
+        run.stop_resident();
+        ended.map_err(internal)?;
+        if run.completed_passes() == 0 {
+            return cx.check().and(Err(Stop::GaveUp("no pass has ended".into())));
+        }
+        Ok(())
+    }
+
+    /// A copy for auxiliary runs, without an observer, a self-check or exported invariants.
+    fn silent(&self) -> Self {
+        Self { invariants: false, self_check: None, observer: Arc::new(()), ..self.clone() }
     }
 
     /// A run of only the resident stage. Returns the result of the last of `passes` that ends in time.
@@ -76,12 +94,9 @@ impl Verifier {
         meter: &Arc<Meter>,
         loaded: &Loaded,
         passes: RangeInclusive<usize>,
-        line: Option<(PathBuf, u32)>,
     ) -> Result<Option<Arc<PassResult>>, Error> {
-        let silent =
-            Self { invariants: false, self_check: None, observer: Arc::new(()), ..self.clone() };
+        let silent = self.silent();
         let mut run = Run::new(&silent, meter, loaded, &[], &Facts::default())?;
-        run.wanted.line = line;
         let ended = run.await_passes(cx, passes);
         run.stop_resident();
         ended.map(|()| run.facts.results().last())

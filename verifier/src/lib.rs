@@ -73,7 +73,9 @@ mod undefined;
 mod unsequenced;
 mod vacuity;
 
-pub use algo_absint::{Alarm, CallStatus, Cause as AlarmCause, Reachable, SelfCheck, Tested};
+pub use algo_absint::{
+    Alarm, CallStatus, Cause as AlarmCause, LineStates, Lines, Reachable, SelfCheck, Tested,
+};
 pub use campaign::{CampaignResults, Testing};
 pub use cfa_interp::{Need, PossibleViolation};
 pub use config::Config;

@@ -36,7 +36,7 @@ impl Run<'_> {
         }
         let loaded = Loaded::from(&Arc::new(program));
         let cx = cx.share(cx.left_of_share().map_or(MAX_STEPS, |left| MAX_STEPS.min(left / 4)));
-        let result = self.verifier.interpret(&cx, &self.meter, &loaded, 1..=PASSES, None)?;
+        let result = self.verifier.interpret(&cx, &self.meter, &loaded, 1..=PASSES)?;
         let Some(result) = result else { return Ok(BTreeSet::new()) };
         let is_obstructed =
             |check: &&Check| check.targets.iter().all(|&target| !result.reachable.reaches(target));

@@ -114,7 +114,7 @@ impl<'a> Run<'a> {
             decisions: Decisions::new(loaded.checked(), checks, &*verifier.observer),
             searches: Vec::new(),
             facts: known.with_targets([]),
-            wanted: Wanted { all_passes: true, invariants: verifier.invariants, line: None },
+            wanted: Wanted { all_passes: true, invariants: verifier.invariants, lines: None },
             passes: Passes::default(),
             resident: None,
             fallback: Fallback::default(),

@@ -119,25 +119,49 @@ fn a_damaged_baseline_and_an_option_of_cbmc_get_advice() {
     assert!(error(&["--memory-leak-check"]).contains("write --checks default,cleanup"));
 }
 
-#[test]
-fn neovim_gets_diagnostics_and_hovers() {
+/// Runs a scenario of `client.lua` on a program, and requires some parts in the observations.
+fn check_in_neovim(scenario: &str, program: &str, parts: &[&str]) {
     let Some(editor) = crate::targets::compiler("nvim") else { return };
-    let folder = Folder::with_program(include_str!("../../../examples/fill-bug.c"));
+    let folder = Folder::with_program(program);
     folder.file("client.lua", include_str!("client.lua"));
     let mut command = Command::new(editor);
     command.args(["--headless", "--clean", "-n", "p.c", "-c", "luafile client.lua", "-c", "qall!"]);
     command.env("SERVER", env!("CARGO_BIN_EXE_cpa-verify")).current_dir(&*folder);
-    let output = command.output().unwrap();
+    let output = command.env("SCENARIO", scenario).output().unwrap();
     let seen =
         std::fs::read_to_string(folder.join("seen")).unwrap_or_else(|_| panic!("{output:?}"));
-    for part in [
+    for part in parts {
+        assert!(seen.contains(part), "{part} in {seen}");
+    }
+}
+
+#[test]
+fn neovim_gets_progress_diagnostics_and_stored_hovers() {
+    let parts = [
+        "begin Verifying",
         "diagnostic at 7:2 with severity 1: out-of-bounds write",
         "related at 4: length = input()",
         "length is in 0..8",
-        "after the fix: 0 diagnostics",
-    ] {
-        assert!(seen.contains(part), "{part} in {seen}");
-    }
+        "violated: line[length]",
+        "length is in 0..255",
+        "unsaved: no hover",
+        "after the fix: 0 diagnostics\nAt this line:\n  length is in 0..7",
+        "proved: line[length]",
+        "missing.h",
+        "after an error: no hover",
+    ];
+    check_in_neovim("edit", include_str!("../../../examples/fill-bug.c"), &parts);
+}
+
+#[test]
+fn neovim_gets_a_violation_before_the_run_ends() {
+    // To decide the last division is to invert a hash function.
+    let program = "unsigned long long input(void);\nint main(void) {\n\
+        if (input()) return 1 / (input() & 1);\nunsigned long long key = input(), x = key;\n\
+        for (int i = 0; i < 40; i++) x = (x ^ x >> 29) * (x | 5) + key + 77;\n\
+        return 1 / (x ^ 0x123456789abcdef);\n}";
+    let parts = ["checks decided", "with severity 1: division by zero", "from an unfinished run"];
+    check_in_neovim("unfinished", program, &parts);
 }
 
 #[test]

@@ -1,14 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Processes of the verifier, which another thread can cancel.
+//! Starts processes of the verifier, and forwards their events to the main loop.
 
-use std::io::{self, Read};
+use std::io::{self, BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::mpsc::Sender;
 use std::thread;
+
+use crate::Input;
 
 /// The time limit of a run whose arguments set none.
 const TIME_LIMIT: &str = "--timelimit=10s";
+
+/// The serial number of a run, which tells current events from those of a cancelled run.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) struct RunId(pub(crate) i32);
 
 /// How the verifier is started.
 pub(crate) struct Verifier {
@@ -16,68 +22,73 @@ pub(crate) struct Verifier {
     pub(crate) arguments: Vec<String>,
     /// The root of the workspace.
     pub(crate) directory: PathBuf,
+    /// The queue of the main loop.
+    pub(crate) queue: Sender<Input>,
+    /// The number of runs so far.
+    pub(crate) runs: i32,
 }
 
 impl Verifier {
-    /// Whether the arguments name the files of the program.
-    fn has_files(&self) -> bool {
+    /// Whether the arguments name the files of the program. If so, every run has the same program.
+    pub(crate) fn has_files(&self) -> bool {
         self.arguments.iter().any(|argument| crate::is_source(argument.as_ref()))
     }
 
-    /// What identifies the program that is verified for a source file.
-    pub(crate) fn program(&self, source: &Path) -> PathBuf {
-        if self.has_files() { PathBuf::new() } else { source.into() }
-    }
-
-    /// Starts it for a source file, with some further `options`.
-    pub(crate) fn start(&self, source: &Path, options: &[&str]) -> Run {
+    /// Starts a process for the program of a source file, with some further `options`.
+    pub(crate) fn start(&mut self, source: &Path, options: &[String]) -> io::Result<Run> {
         let mut command = Command::new(&self.path);
-        command.args(&self.arguments).args(options).current_dir(&self.directory);
+        command.args(&self.arguments).arg("--events").args(options).current_dir(&self.directory);
         if !self.arguments.iter().any(|argument| argument.starts_with("--timelimit")) {
             command.arg(TIME_LIMIT);
         }
         if !self.has_files() {
             command.arg(source.strip_prefix(&self.directory).unwrap_or(source));
         }
-        let child = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
-        Run(Mutex::new(Some(child.spawn())))
+        let ((output, stdout), (errors, stderr)) = (io::pipe()?, io::pipe()?);
+        let child = command.stdin(Stdio::null()).stdout(stdout).stderr(stderr).spawn()?;
+        self.runs += 1;
+        let (id, queue) = (RunId(self.runs), self.queue.clone());
+        // Sending fails only if the server is about to exit.
+        thread::spawn(move || {
+            let errors = thread::spawn(|| read(errors));
+            for line in BufReader::new(output).split(b'\n').map_while(Result::ok) {
+                // The user's arguments may ask for other output too.
+                if let Ok(event) = serde_json::from_slice(&line) {
+                    let _ = queue.send(Input::Event(id, event));
+                }
+            }
+            let _ = queue.send(Input::Ended(id, errors.join().unwrap_or_default()));
+        });
+        Ok(Run { id, child })
     }
 }
 
-/// One process, unless it is cancelled or has been waited for.
-pub(crate) struct Run(Mutex<Option<io::Result<Child>>>);
+/// A process of the verifier. Dropping the value kills the process.
+pub(crate) struct Run {
+    pub(crate) id: RunId,
+    child: Child,
+}
 
 impl Run {
-    fn child(&self) -> MutexGuard<'_, Option<io::Result<Child>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    pub(crate) fn cancel(&self) {
-        if let Some(Ok(mut child)) = self.child().take() {
-            // It may have ended already.
-            let _ = child.kill().and_then(|()| child.wait());
+    /// Explains why the process has ended without a result, given its standard error.
+    pub(crate) fn failure(mut self, errors: &str) -> String {
+        // The verifier writes "Error: ", and the parser of its arguments writes "error: ".
+        match (errors.split_once("rror: "), self.child.wait()) {
+            (Some((_, message)), _) => message.trim().into(),
+            (None, Ok(status)) => format!("the verifier has ended with {status}"),
+            (None, Err(error)) => format!("cannot wait for the verifier: {error}"),
         }
-    }
-
-    /// Waits for what it prints, or else for its error. `None` if it is cancelled.
-    pub(crate) fn output(&self) -> Option<Result<String, String>> {
-        let (stdout, stderr) = match self.child().as_mut()? {
-            Ok(child) => (child.stdout.take()?, child.stderr.take()?),
-            Err(error) => return Some(Err(format!("cannot start the verifier: {error}"))),
-        };
-        let errors = thread::spawn(|| read(stderr));
-        let (printed, errors) = (read(stdout), errors.join().ok()?);
-        let status = self.child().take()?.ok()?.wait().ok()?;
-        let error = errors.split_once("rror: ").map(|(_, message)| message.trim().to_owned());
-        Some(match error {
-            Some(message) => Err(message),
-            None if printed.is_empty() => Err(format!("it has ended with {status}")),
-            None => Ok(printed),
-        })
     }
 }
 
-/// All that a pipe delivers before it ends or fails.
+impl Drop for Run {
+    fn drop(&mut self) {
+        // The process may have ended already.
+        let _ = self.child.kill().and_then(|()| self.child.wait());
+    }
+}
+
+/// Reads a pipe to its end or to the first error.
 fn read(mut pipe: impl Read) -> String {
     let mut bytes = Vec::new();
     let _ = pipe.read_to_end(&mut bytes);

@@ -1,11 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What the states at a line say about one variable.
+//! The text of a hover: the values of the variable under the cursor, and the checks of the line.
+
+use crate::events::{Check, Note, State};
+
+/// The most checks that are listed for one line. A macro may expand to hundreds.
+const MAX_CHECKS: usize = 8;
 
 fn is_word(c: char) -> bool {
     c.is_alphanumeric() || c == '_'
 }
 
-/// The name at a byte of a line. For a member, as in `list->next->value`, it is that of the variable.
+/// The identifier at a byte of a line. For a member, as in `list->next->value`, returns the
+/// variable at the start of the chain.
 pub(crate) fn variable_at(line: &str, byte: usize) -> Option<&str> {
     let end = line[byte..].find(|c| !is_word(c)).map_or(line.len(), |length| byte + length);
     let mut rest = &line[..end];
@@ -22,33 +28,74 @@ pub(crate) fn variable_at(line: &str, byte: usize) -> Option<&str> {
     }
 }
 
-/// Those facts in the output of `--state-at` that concern a variable, or the object that it points to.
-pub(crate) fn describe(variable: &str, states: &str) -> String {
-    let facts = || states.lines().filter_map(|line| line.strip_prefix("  "));
-    let names = |fact: &str, name: &str| fact.split(|c| !is_word(c)).any(|word| word == name);
+/// The facts of a state that concern a variable, or an object that the variable points to.
+fn facts_about<'s>(variable: &str, state: &'s State) -> Vec<&'s str> {
     let pointer = format!("{variable} points to ");
-    let objects = facts().filter_map(|fact| fact.strip_prefix(&pointer)?.split(" (").next());
-    let contents = Vec::from_iter(objects.map(|object| format!("in {object}:")));
-    let mut relevant = Vec::new();
-    for line in states.lines() {
-        let Some(fact) = line.strip_prefix("  ") else {
-            if line.starts_with("No execution") {
-                return line.to_owned();
-            }
-            relevant.extend(line.starts_with("At ").then_some(line));
-            continue;
-        };
-        // The words of a description may be names too, as in "size 8".
-        let subject = fact.split(" points to ").next().unwrap_or(fact);
-        let subject = subject.split([':']).next().unwrap_or(subject);
-        if names(subject, variable) || contents.iter().any(|start| fact.starts_with(start)) {
-            relevant.push(line);
+    let objects = state.iter().filter_map(|fact| fact.strip_prefix(&pointer)?.split(" (").next());
+    let mut contents = Vec::from_iter(objects.map(|object| format!("in {object}:")));
+    contents.push(format!("in object `{variable}`:"));
+    let is_relevant = |fact: &&str| {
+        if fact.starts_with("in ") && fact.contains(": ") {
+            return contents.iter().any(|start| fact.starts_with(start));
+        }
+        // Only the subject counts, since a word such as "size" may also be the name of a variable.
+        let verbs = [" points to ", " is ", " may "].into_iter().filter_map(|verb| fact.find(verb));
+        let subject = &fact[..verbs.min().unwrap_or(fact.len())];
+        subject.split(|c| !is_word(c)).any(|word| word == variable)
+    };
+    state.iter().map(String::as_str).filter(is_relevant).collect()
+}
+
+/// A paragraph on the values of a variable in the states at a line; `None` if nothing is known.
+pub(crate) fn values(variable: &str, states: &[State]) -> Option<String> {
+    let mut cases = Vec::new();
+    for facts in states.iter().map(|state| facts_about(variable, state)) {
+        if facts.is_empty() {
+            // The variable may have any value in this case, which includes the other cases.
+            return None;
+        }
+        let case = facts.join("\n  ");
+        if !cases.contains(&case) {
+            cases.push(case);
         }
     }
-    if relevant.iter().all(|line| line.starts_with("At ")) {
-        return format!("Nothing is known of `{variable}` at the start of this line.");
+    if cases.is_empty() {
+        return Some("No execution reaches this line without failing a check.".into());
     }
-    relevant.join("\n")
+    Some(format!("At this line:\n  {}", cases.join("\nor:\n  ")))
+}
+
+/// A paragraph on the checks of a line, the most urgent first; `None` if the line has no checks.
+pub(crate) fn checks(checks: &[Check]) -> Option<String> {
+    let (proved, mut unproved): (Vec<_>, Vec<_>) = checks.iter().partition(|check| check.holds);
+    unproved.sort_by_key(|check| std::cmp::Reverse(check.severity));
+    let mut entries = Vec::new();
+    let mut previous = None;
+    for check in unproved {
+        let (heading, mut entry) = ((&check.status, &check.operation), String::new());
+        if previous.replace(heading) != Some(heading) {
+            entry += &format!("{}: {}\n", check.status, check.operation);
+        }
+        entry += &format!("  {}", check.message);
+        if let Some(Note { place, text }) = &check.origin {
+            entry += &format!("\n    {text} at {}:{}", place.file, place.line);
+        }
+        entries.push(entry);
+    }
+    // One access has several checks, which share an entry if they hold.
+    for group in proved.chunk_by(|a, b| a.operation == b.operation && a.status == b.status) {
+        let mut messages = Vec::from_iter(group.iter().map(|check| check.message.as_str()));
+        messages.sort_unstable();
+        messages.dedup();
+        let Check { status, operation, .. } = group[0];
+        entries.push(format!("{status}: {operation}\n  {}", messages.join("; ")));
+    }
+    entries.dedup();
+    if entries.len() > MAX_CHECKS {
+        let more = entries.drain(MAX_CHECKS..).count();
+        entries.push(format!("... and {more} more"));
+    }
+    (!entries.is_empty()).then(|| entries.join("\n"))
 }
 
 #[cfg(test)]
@@ -64,10 +111,24 @@ mod tests {
 
     #[test]
     fn a_pointer_comes_with_the_contents_of_its_object() {
-        let states = "At a.c:5:\n  p points to object `pair` (size 8) at offset 0\n  \
-            size is in 0..7\n  in object `pair`: the 4-byte value at offset 0 is 1\nA variable ...";
-        assert_eq!(describe("p", states).lines().count(), 3);
-        assert_eq!(describe("size", states), "At a.c:5:\n  size is in 0..7");
-        assert!(describe("other", states).starts_with("Nothing is known of `other`"));
+        let facts = [
+            "p points to object `pair` (size 8) at offset 0",
+            "size is in 0..7",
+            "in object `pair`: the 4-byte value at offset 0 is 1",
+        ];
+        let state = Vec::from(facts.map(String::from));
+        assert_eq!(facts_about("p", &state), [facts[0], facts[2]]);
+        assert_eq!(facts_about("size", &state), [facts[1]]);
+        assert_eq!(facts_about("pair", &state), [facts[2]]);
+        assert!(facts_about("in", &state).is_empty());
+    }
+
+    #[test]
+    fn the_values_cover_all_cases() {
+        let states = ["i is 1", "i is 2", "i is 1", "n is 0"].map(|fact| vec![fact.to_owned()]);
+        let both = "At this line:\n  i is 1\nor:\n  i is 2";
+        assert_eq!(values("i", &states[..3]).unwrap(), both);
+        assert_eq!(values("i", &states), None);
+        assert!(values("i", &[]).unwrap().starts_with("No execution"));
     }
 }

@@ -1,37 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
-//! URIs and positions. The verifier counts bytes from 1, and the protocol UTF-16 code units from 0.
+//! URIs and positions. The verifier counts bytes, and the protocol counts UTF-16 code units.
 
 use std::path::{Path, PathBuf};
 
+use lsp_types::Uri;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
-use serde_json::Value;
 
-/// All but the separator and the unreserved characters of RFC 3986.
+/// The characters to escape in a path: all but `/` and the unreserved characters of RFC 3986.
 const ESCAPED: &AsciiSet =
     &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 
-/// The path in a URI with the scheme `file` or without one.
-pub(crate) fn path(uri: &Value) -> Option<PathBuf> {
-    let uri = uri.as_str()?;
-    let encoded = uri.strip_prefix("file://").unwrap_or(uri);
+/// The path in a URI; `None` unless the scheme is `file`.
+pub(crate) fn path(uri: &Uri) -> Option<PathBuf> {
+    let encoded = uri.as_str().strip_prefix("file://")?;
     Some(percent_decode_str(encoded).decode_utf8().ok()?.into_owned().into())
 }
 
 /// The URI of an absolute path.
-pub(crate) fn uri(path: &Path) -> String {
-    let plain = PathBuf::from_iter(path.components());
-    format!("file://{}", utf8_percent_encode(&plain.to_string_lossy(), ESCAPED))
+pub(crate) fn uri(path: &Path) -> Option<Uri> {
+    format!("file://{}", utf8_percent_encode(path.to_str()?, ESCAPED)).parse().ok()
 }
 
-/// The lines of a file; none if it cannot be read.
+/// Resolves symbolic links and `..`, since the editor and the compiler may name a file differently.
+pub(crate) fn canonical(path: &Path) -> PathBuf {
+    path.canonicalize().unwrap_or_else(|_| path.into())
+}
+
+/// The lines of a file; none if the file cannot be read.
 pub(crate) fn lines(file: &Path) -> Vec<String> {
     let bytes = std::fs::read(file).unwrap_or_default();
     String::from_utf8_lossy(&bytes).lines().map(String::from).collect()
-}
-
-/// The line with a number, from 0.
-pub(crate) fn line(file: &Path, number: usize) -> Option<String> {
-    lines(file).into_iter().nth(number)
 }
 
 /// The number of UTF-16 code units before a byte of a line.

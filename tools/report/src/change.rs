@@ -137,7 +137,7 @@ impl Summary {
     }
 
     /// For an open or violated check, whether it is new or worse. `None` without a baseline.
-    pub(crate) fn is_worse(&self, check: &CheckResult) -> Option<bool> {
+    pub fn is_worse(&self, check: &CheckResult) -> Option<bool> {
         let change = self.change.as_ref().filter(|_| !check.findings.is_empty())?;
         Some(change.worse.contains(&check.id))
     }

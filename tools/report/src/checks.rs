@@ -106,7 +106,7 @@ impl Status {
         ["proved", "violated", "unreachable", "bounded", "blocked", "unknown"];
 
     /// Its name for a reader, who is also told of dead code.
-    pub(crate) fn label(&self) -> &'static str {
+    pub fn label(&self) -> &'static str {
         if let Status::Dead = self { "dead" } else { self.name() }
     }
 
@@ -163,7 +163,7 @@ impl CheckResult {
     }
 
     /// The counterexample or else the possible violation, if there is one.
-    pub(crate) fn execution(&self) -> Option<&Violation> {
+    pub fn execution(&self) -> Option<&Violation> {
         self.violation().or_else(|| self.doubt()?.possible.as_deref())
     }
 
@@ -187,7 +187,7 @@ impl CheckResult {
     }
 
     /// The stable identifier of its kind.
-    pub(crate) fn rule(&self) -> &'static str {
+    pub fn rule(&self) -> &'static str {
         match self.kind {
             CheckKind::Call(_) | CheckKind::Label(_) => "assertion",
             CheckKind::Fault(fault) => fault.name(),
@@ -213,7 +213,7 @@ impl CheckResult {
     }
 
     /// The result in one line.
-    pub(crate) fn message(&self) -> String {
+    pub fn message(&self) -> String {
         let what = match (&self.subject, &self.status) {
             // The detail of a violation names it.
             (Some(subject), status) if !matches!(status, Status::Violated(_)) => {

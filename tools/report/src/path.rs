@@ -89,7 +89,7 @@ impl PathStep {
     }
 
     /// The text, followed by `separator` and the values in parentheses if there are any.
-    pub(crate) fn with_values(&self, separator: &str) -> String {
+    pub fn with_values(&self, separator: &str) -> String {
         if self.values.is_empty() {
             return self.text.clone();
         }

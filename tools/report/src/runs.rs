@@ -43,7 +43,7 @@ pub struct Reproducer {
 
 impl Reproducer {
     /// Its lines in a diagnostic.
-    pub(crate) fn lines(&self) -> Vec<String> {
+    pub fn lines(&self) -> Vec<String> {
         let mut lines = vec![match &self.failing_call {
             Some(call) => {
                 format!("To reproduce it, let {call} fail, and run your build in an empty folder:")

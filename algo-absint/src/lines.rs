@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Describes the abstract states at lines of the source.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use cfa::{NodeId, Span};
+use cpa_core::domain::Cfg;
+use itertools::Itertools;
+use rustc_hash::FxHashSet;
+
+use crate::Analyser;
+use crate::erased::{AnyDomain, State};
+use crate::findings::Visit;
+
+/// More states at a line are described by their join.
+const MAX_CASES: usize = 4;
+
+/// A selection of lines in the user's source.
+#[derive(Clone, Debug)]
+pub struct Lines {
+    /// A file is selected if its path ends with one of these paths.
+    pub files: Vec<PathBuf>,
+    /// The number of the line in each file; `None` selects all lines.
+    pub number: Option<u32>,
+}
+
+/// The states at lines, by file name and line number. Each state is a list of facts in terms of the
+/// source. A line in dead code has no states, and a line without code that may run has no entry.
+pub type LineStates = BTreeMap<(String, u32), Vec<Vec<String>>>;
+
+/// For each line, a node in each function that has the line, and the place of the first node.
+pub(crate) type LineNodes = BTreeMap<(String, u32), (Vec<NodeId>, Span)>;
+
+impl Analyser<dyn AnyDomain> {
+    /// The nodes that represent lines: the head of a loop on the line, or else the line's start.
+    pub(crate) fn nodes_at(&self, lines: &Lines) -> LineNodes {
+        let cfg = &self.functions.cfg;
+        // The initialisers of static objects lead to the entry function, and so are not in its body.
+        let main = self.functions.body(cfg.main()).blocks.iter();
+        let in_main: FxHashSet<NodeId> = main
+            .flat_map(|block| self.functions.straight_line(block.node).take(block.edges.len() + 1))
+            .collect();
+        let mut edges =
+            Vec::from_iter(cfg.reachable_edges().into_iter().map(|edge| cfg.edge(edge)));
+        edges.sort_by_cached_key(|edge| !self.is_loop_head(edge.src));
+        let mut found = LineNodes::new();
+        for edge in edges {
+            let (at, func) = (cfg.checked().location(edge.span), cfg.func_of(edge.src));
+            if cfg.checked().is_users(edge.span)
+                && (func != cfg.main() || in_main.contains(&edge.src))
+                && lines.number.is_none_or(|number| number == at.line)
+                && lines.files.iter().any(|file| Path::new(&at.file).ends_with(file))
+            {
+                let (nodes, _) = found.entry((at.file, at.line)).or_insert((Vec::new(), edge.span));
+                if nodes.iter().all(|&node| cfg.func_of(node) != func) {
+                    nodes.push(edge.src);
+                }
+            }
+        }
+        found
+    }
+}
+
+/// Describes the states at some lines. `visits` must include every visit of the lines' nodes.
+pub(crate) fn describe(
+    domain: &mut dyn AnyDomain,
+    cfg: &Cfg,
+    lines: LineNodes,
+    visits: &[Visit<State>],
+) -> LineStates {
+    let visits = visits.iter().into_group_map_by(|visit| visit.node);
+    let mut described = LineStates::new();
+    for (line, (nodes, place)) in lines {
+        let mut states = Vec::new();
+        for visit in nodes.iter().filter_map(|node| visits.get(node)).flatten() {
+            states.push(domain.without_callers(cfg.func_of(visit.node), &visit.state));
+        }
+        if states.len() > MAX_CASES {
+            let joined = states.into_iter().reduce(|one, other| domain.join(one, other));
+            states = Vec::from_iter(joined);
+        }
+        let facts = states.iter().map(|state| domain.describe(state, cfg.checked(), place));
+        described.insert(line, facts.unique().collect());
+    }
+    described
+}
