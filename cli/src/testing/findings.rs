@@ -9,7 +9,7 @@ use itertools::Itertools;
 use report::path::PathStep;
 use report::runs::{Priority, Reproducer};
 use report::source::SourceMap;
-use report::violation::{MAX_CALLERS, Violation};
+use report::violation::{CALLER_ROLE, MAX_CALLERS, Violation};
 
 use crate::entry::Caller;
 
@@ -70,11 +70,17 @@ pub(crate) fn violation(
     );
     let callers =
         failure.callers.iter().filter(|&&call| call != check.span && checked.is_users(call));
-    related
-        .extend(callers.unique().take(MAX_CALLERS).map(|&call| (call, "in this call".to_owned())));
+    let function_at = |span| {
+        sources
+            .function_at(span)
+            .map(|func| checked.func(func).name.to_string())
+            .unwrap_or_default()
+    };
+    let call_stack =
+        callers.clone().rev().map(|&call| (sources.excerpt(call), function_at(call))).collect();
+    related.extend(callers.unique().take(MAX_CALLERS).map(|&call| (call, CALLER_ROLE.to_owned())));
     related.retain(|&(span, _)| checked.is_users(span));
 
-    let function = sources.function_at(check.span).map(|func| checked.func(func).name.to_string());
     let place = sources.excerpt(check.span);
     let reproducer = Reproducer {
         commands: commands(finding, caller),
@@ -89,7 +95,8 @@ pub(crate) fn violation(
     Violation {
         detail,
         related: related.into_iter().map(|(span, role)| (sources.excerpt(span), role)).collect(),
-        steps: vec![PathStep::error(&place, function.unwrap_or_default())],
+        steps: vec![PathStep::error(&place, function_at(check.span))],
+        call_stack,
         reproducer: Some(reproducer),
         ..Violation::default()
     }

@@ -83,6 +83,59 @@ fn reports_are_used_in_a_browser() {
     assert!(value["tabs"].as_array().unwrap().contains(&"Explored states".into()), "{value}");
 }
 
+/// Chooses each violation in the menu, and collects the marked line and the text of the panel.
+const VIOLATIONS: &str = "[...document.querySelectorAll('#violations option')].map((option) => {
+  option.selected = true;
+  option.parentNode.dispatchEvent(new Event('change'));
+  return 'line ' + document.querySelector('.line.on .no').textContent + ' '
+    + document.querySelector('#steps').textContent;
+})";
+
+/// Requires each of some parts in what a script returns for the report of a program.
+fn check_in_browser(program: &str, script: &str, parts: &[&str]) {
+    let folder = Folder::with_program(program);
+    folder.run(&["--report", "r.html", "--steplimit", "1G"], &[]);
+    let Some(seen) = browser::open(&folder, &folder.read("r.html"), script) else { return };
+    assert_eq!(seen.errors, "");
+    for part in parts {
+        assert!(seen.value.contains(part), "{part} in {}", seen.value);
+    }
+}
+
+#[test]
+fn every_violation_has_its_steps() {
+    let program = "int input(void), a[4];\nint main(void) {\nint i = input();\na[i] = 1;\n\
+        int d = input();\nreturn 1 / d;\n}";
+    let parts = ["line 4 ", "p.c:3 input() returns", "line 6 ", "p.c:5 input() returns 0"];
+    check_in_browser(program, VIOLATIONS, &parts);
+}
+
+#[test]
+fn a_test_case_has_its_call_stack_and_its_commands() {
+    let program = "#include <stdio.h>\n#include <stdlib.h>\nvoid d(char *p) { *p = 1; }\n\
+        void c(char *p) { d(p); }\nvoid b(char *p) { c(p); }\nvoid a(char *p) { b(p); }\n\
+        int main(void) {\nchar *p = malloc(1);\nif (!p) return 1;\nfree(p);\n\
+        if (getchar() == 'x') a(p);\n}";
+    let stack = "p.c:11 a(p)p.c:6 b(p)p.c:5 c(p)p.c:4 d(p)p.c:3";
+    check_in_browser(program, VIOLATIONS, &["Call stack", stack, "p.c:10 ", "To reproduce it"]);
+}
+
+#[test]
+fn an_open_line_links_to_its_origin() {
+    let program = "#include <stdlib.h>\nunsigned input(void), table[4];\n\
+        struct node { struct node *next; unsigned index; } *list;\n\
+        void add(unsigned n) {\nstruct node *node = malloc(sizeof *node);\nif (!node) return;\n\
+        node->index = n * n % 8 % 5 * (n & 1);\nnode->next = list; list = node;\n}\n\
+        int main(void) {\nwhile (input()) add(input());\n\
+        for (struct node *it = list; it; it = it->next) table[it->index] = 1;\n}";
+    let script = "(() => {
+      const origin = document.querySelector('.open-line .origin');
+      origin.querySelector('a').click();
+      return origin.textContent + ' leads to ' + document.querySelector('.line.found .no').textContent;
+    })()";
+    check_in_browser(program, script, &["Origin: p.c:7 node->index", "leads to 7"]);
+}
+
 /// Filters, goes to a line far down, and follows an open line to the source.
 const REVIEW: &str = "(() => {
   const all = (query) => [...document.querySelectorAll(query)];

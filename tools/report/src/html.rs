@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-//! A self-contained HTML report: files and their source with checks, error trace and invariants; open
+//! A self-contained HTML report: files and their source with checks, error traces and invariants; open
 //! lines by cause; diagnostics, CFAs, ARG, statistics, log and options.
 //!
 //! The source and the lists are made by scripts when they come into view, so the page opens quickly
 //! however many checks there are.
+
+mod traces;
 
 use std::collections::{BTreeSet, HashMap};
 use std::fmt::Write;
@@ -32,7 +34,8 @@ const MAX_TEXT: usize = 160;
 const ARROW: &str = "<svg width=\"0\" height=\"0\" style=\"position:absolute\"><defs><marker id=\"arrow\" viewBox=\"0 0 8 8\" \
     refX=\"7\" refY=\"4\" markerWidth=\"7\" markerHeight=\"7\" orient=\"auto\"><path d=\"M0 0L8 4L0 8z\"/></marker></defs></svg>";
 /// The panes of the tab "Source", which the scripts fill.
-const SOURCE_PANES: &str = "<aside><div id=\"files\"></div><div id=\"steps\"></div></aside>\
+const SOURCE_PANES: &str = "<aside><div id=\"files\"></div><div id=\"violations\"></div>\
+    <div id=\"steps\"></div></aside>\
     <div id=\"viewer\"><div id=\"source\"></div><div id=\"selection\"></div></div>";
 /// The scripts, each of which uses those before it.
 const SCRIPTS: &str = concat!(
@@ -252,7 +255,9 @@ struct Data<'a> {
     /// The strings to which the rows of checks refer.
     texts: Vec<String>,
     causes: Vec<Value>,
-    steps: Vec<Value>,
+    traces: Vec<traces::Trace<'a>>,
+    /// The file, line and text of each operation at which the analysis has lost precision.
+    origins: Vec<(&'a str, u32, String)>,
     invariants: Vec<Value>,
 }
 
@@ -261,15 +266,24 @@ struct File<'a> {
     name: &'a str,
     text: String,
     /// A row for each check: its line, its first byte and its end in that line, and the indices in
-    /// [`Data::texts`] of status, kind, function, cause and message.
-    checks: Vec<[usize; 9]>,
+    /// [`Data::texts`] of status, kind, function, cause and message. Then follow 1 if the cause
+    /// lies in the check itself, and the position in [`Data::origins`] from 1; 0 means no or none.
+    checks: Vec<[usize; 10]>,
+}
+
+/// The element of [`Data::origins`] for an open check.
+fn origin(check: &CheckResult) -> Option<(&str, u32, String)> {
+    let origin = check.doubt()?.origin.as_ref()?;
+    Some((&origin.location.file, origin.location.line, origin.text()))
 }
 
 /// The JSON text of [`Data`].
-fn data(program: &Program, summary: &Summary) -> String {
+fn data<'a>(program: &Program, summary: &'a Summary) -> String {
     let (sources, review) = (SourceMap::new(&program.checked), Review::new(&summary.checks));
     let mut texts = IndexSet::new();
-    let mut row = |check: &CheckResult| {
+    let origins: IndexSet<_> = summary.checks.iter().filter_map(origin).collect();
+    let traces = traces::of(summary);
+    let mut row = |check: &'a CheckResult| {
         let mut index = |text: &str| match texts.get_index_of(text) {
             Some(known) => known,
             None => texts.insert_full(text.to_owned()).0,
@@ -284,6 +298,7 @@ fn data(program: &Program, summary: &Summary) -> String {
             index(check.doubt().map_or("", |doubt| doubt.cause.name)),
             index(&check.message()),
             check.doubt().is_some_and(|doubt| doubt.is_own).into(),
+            origin(check).and_then(|it| origins.get_index_of(&it)).map_or(0, |index| index + 1),
         ]
     };
     let mut rows: HashMap<&str, _> =
@@ -296,34 +311,21 @@ fn data(program: &Program, summary: &Summary) -> String {
         text: sources.lines(name).join("\n"),
         checks: rows.remove(name).unwrap_or_default(),
     };
-    let files = review.files.iter().map(|it| it.file).chain(given).unique().map(file).collect();
+    let linked = traces.iter().flat_map(|trace| trace.files()).chain(origins.iter().map(|it| it.0));
+    let linked = linked.unique().filter(|name| !sources.lines(name).is_empty());
+    let names = review.files.iter().map(|it| it.file).chain(given).chain(linked);
+    let files = names.unique().map(file).collect();
     let causes = summary.checks.iter().filter_map(|check| Some(check.doubt()?.cause));
     let causes = BTreeSet::from_iter(causes)
         .into_iter()
         .map(|it| json!({"name": it.name, "title": it.title, "next_step": it.next_step}))
-        .collect();
-    let steps: Vec<Value> = summary
-        .execution()
-        .into_iter()
-        .flat_map(|violation| &violation.steps)
-        .take(MAX_STEPS)
-        .map(|step| {
-            let at = step.place.as_ref();
-            json!({
-                "file": at.map(|at| &at.file),
-                "line": at.map(|at| at.line),
-                "function": step.function,
-                "text": step.text,
-                "values": step.values,
-                "matters": step.matters,
-            })
-        })
         .collect();
     let invariants: Vec<Value> = summary
         .invariants
         .iter()
         .map(|(at, text)| json!({"file": at.file, "line": at.line, "text": text}))
         .collect();
-    let data = Data { files, texts: Vec::from_iter(texts), causes, steps, invariants };
+    let (texts, origins) = (Vec::from_iter(texts), Vec::from_iter(origins));
+    let data = Data { files, texts, causes, traces, origins, invariants };
     serde_json::to_string(&data).expect("all keys are strings")
 }

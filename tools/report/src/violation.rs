@@ -20,6 +20,9 @@ use crate::{assertion, counterexample, external};
 /// The number of enclosing calls that are pointed out.
 pub const MAX_CALLERS: usize = 3;
 
+/// The role of an enclosing call among the [related places](Violation::related).
+pub const CALLER_ROLE: &str = "in this call";
+
 /// The number of places where a handler has run that are pointed out.
 const MAX_INTERRUPTIONS: usize = 2;
 
@@ -32,6 +35,9 @@ pub struct Violation {
     pub related: Vec<(Excerpt, String)>,
     /// The test case that shows it, if it has one in place of a path. Its only step is then the error.
     pub reproducer: Option<Reproducer>,
+    /// For a test case: the calls that are active at the failure, outermost first, each with the
+    /// name of the calling function. A very deep stack lacks its outermost calls.
+    pub call_stack: Vec<(Excerpt, String)>,
     /// The inputs as lines.
     pub inputs: Vec<String>,
     /// What it needs of unmodelled values; nothing unless it was found as a possible violation.
@@ -80,7 +86,7 @@ impl Violation {
         let mut related = explainer.related;
         let callers = tracer.own_callers().filter(|&call| call != check.span && run.rest.is_none());
         for call in callers.unique().take(MAX_CALLERS) {
-            related.push((call, "in this call".into()));
+            related.push((call, CALLER_ROLE.into()));
         }
         let interruptions = external::interruptions(program, run).into_iter().rev();
         related.extend(interruptions.unique().take(MAX_INTERRUPTIONS));
@@ -92,6 +98,7 @@ impl Violation {
                 .map(|(span, role)| (sources.excerpt(span), role))
                 .collect(),
             reproducer: None,
+            call_stack: Vec::new(),
             inputs: counterexample::inputs(program, sources, run),
             needs: Vec::new(),
             steps,

@@ -32,7 +32,8 @@ for (const file of data.files) {
   file.lines = file.text.split("\n");
   file.checks = file.checks.map(([line, start, end, ...indices]) => {
     const [status, kind, func, cause, message] = indices.map((index) => data.texts[index]);
-    return { file, line, start, end, status, kind, func, cause, message, isOwn: indices[5] };
+    const [isOwn, origin] = [indices[5], data.origins[indices[6] - 1]];
+    return { file, line, start, end, status, kind, func, cause, message, isOwn, origin };
   });
   file.checks.sort((a, b) => a.line - b.line || byUrgency(a, b));
   file.checksAt = groupBy(file.checks, (check) => check.line);

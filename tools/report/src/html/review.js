@@ -76,6 +76,7 @@ function openLine(checks) {
   const row = make("div", "open-line");
   const more = checks.length > 1 ? ` (${count(checks.length, "open check")})` : "";
   row.append(make("span", "place", `${shortName(file)}:${line} in ${func}${more}`), describe(checks[0]));
+  row.append(...describeOrigins(checks));
   row.onclick = () => goTo(file, line);
   return row;
 }
@@ -104,4 +105,4 @@ if (byId("causes")) {
   document.addEventListener("filter", drawCauses);
 }
 openFile(data.files[0]);
-if (!data.steps.length) goToNeighbour(1);
+if (!data.traces.length) goToNeighbour(1);

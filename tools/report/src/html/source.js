@@ -11,6 +11,7 @@ const viewer = {
   values: new Map(),
 };
 const keyOf = (fileName, line) => `${fileName}:${line}`;
+const tracesAt = groupBy(data.traces, (it) => keyOf(it.file, it.line));
 const invariantsAt = groupBy(data.invariants, (it) => keyOf(it.file, it.line));
 
 // Syntax highlighting: comments, literals, keywords and directives, and all other tokens.
@@ -161,6 +162,29 @@ function describe(check) {
   return row;
 }
 
+const placeName = (name, line) => `${fileNamed(name) ? shortName(fileNamed(name)) : name}:${line}`;
+
+// A link to a line, or plain text if the report lacks the file.
+function link(name, line) {
+  if (!fileNamed(name)) return placeName(name, line);
+  const onclick = (event) => {
+    event.preventDefault();
+    event.stopPropagation();
+    goTo(fileNamed(name), line);
+  };
+  return Object.assign(make("a", "", placeName(name, line)), { href: "#", onclick });
+}
+
+// A row for each operation at which the analysis has lost what the open checks of a line need.
+function describeOrigins(checks) {
+  const origins = new Set(checks.map((check) => check.origin).filter(Boolean));
+  return [...origins].map(([name, line, text]) => {
+    const row = make("div", "origin", "Origin: ");
+    row.append(link(name, line), " ", make("code", "", text));
+    return row;
+  });
+}
+
 // The pane below the source: the checks of the selected line, and the next step.
 function drawSelection() {
   const checks = (viewer.file.checksAt.get(viewer.found) ?? []).filter(isSelected);
@@ -171,9 +195,15 @@ function drawSelection() {
   }
   const place = viewer.found ? ":" + viewer.found : "";
   bar.append(make("b", "", viewer.file.name + place), checks.length ? " in " + checks[0].func : "");
+  for (const trace of tracesAt.get(keyOf(viewer.file.name, viewer.found)) ?? []) {
+    bar.append(" ", button(`Steps: ${trace.title}`, () => showTrace(trace)));
+  }
   const cause = data.causes[causeRanks.get(checks.find((check) => check.cause)?.cause)];
   const advice = cause ? [make("p", "next", "Next: " + cause.next_step)] : [];
-  byId("selection").replaceChildren(bar, ...advice, ...checks.map(describe));
+  const rows = (check) => [describe(check), ...describeOrigins([check])];
+  const unproved = checks.filter((check) => severity(check) <= 1).flatMap(rows);
+  const proved = checks.filter((check) => severity(check) > 1).map(describe);
+  byId("selection").replaceChildren(bar, ...unproved, ...advice, ...proved);
 }
 
 document.addEventListener("keydown", (event) => {
