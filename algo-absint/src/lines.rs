@@ -29,11 +29,11 @@ pub struct Lines {
 /// source. A line in dead code has no states, and a line without code that may run has no entry.
 pub type LineStates = BTreeMap<(String, u32), Vec<Vec<String>>>;
 
-/// For each line, a node in each function that has the line, and the place of the first node.
+/// For each line, the nodes in each function that has the line, and the place of the first node.
 pub(crate) type LineNodes = BTreeMap<(String, u32), (Vec<NodeId>, Span)>;
 
 impl Analyser<dyn AnyDomain> {
-    /// The nodes that represent lines: the head of a loop on the line, or else the line's start.
+    /// The nodes that represent lines: the heads of the loops on a line, or else the line's start.
     pub(crate) fn nodes_at(&self, lines: &Lines) -> LineNodes {
         let cfg = &self.functions.cfg;
         // The initialisers of static objects lead to the entry function, and so are not in its body.
@@ -53,7 +53,9 @@ impl Analyser<dyn AnyDomain> {
                 && lines.files.iter().any(|file| Path::new(&at.file).ends_with(file))
             {
                 let (nodes, _) = found.entry((at.file, at.line)).or_insert((Vec::new(), edge.span));
-                if nodes.iter().all(|&node| cfg.func_of(node) != func) {
+                // The head of a `do` loop lies on the first line of the body, which may be a loop too.
+                let is_new_head = self.is_loop_head(edge.src) && !nodes.contains(&edge.src);
+                if is_new_head || nodes.iter().all(|&node| cfg.func_of(node) != func) {
                     nodes.push(edge.src);
                 }
             }

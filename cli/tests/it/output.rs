@@ -188,6 +188,21 @@ fn the_state_at_a_line_is_in_terms_of_the_source() {
 }
 
 #[test]
+fn the_state_at_a_line_covers_all_loop_heads_on_the_line() {
+    let program = "int input(void);
+        int main(void) {
+          int i = 0;
+          do {
+            while (i < 50 && input())
+              i++;
+          } while (i < 10);
+          return i;
+        }";
+    let printed = verify(&Folder::with_program(program), &["--64", "--state-at", "5"]);
+    assert!(printed.contains("..50"), "{printed}");
+}
+
+#[test]
 fn a_pointer_without_an_object_is_not_printed_as_a_number() {
     let program = "long any(void);
         int main(void) {
