@@ -27,13 +27,15 @@ use crate::units::Rounds;
 /// How nested loops get their invariants.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Nesting {
-    /// In one fixpoint.
+    /// A whole loop nest is solved in one fixpoint computation.
     Flat,
-    /// The same, except that small innermost loops, such as the scans of strings, are analysed anew.
+    /// A loop nest is solved in one fixpoint computation, except that small innermost loops, such
+    /// as the scans of strings, are analysed anew in each iteration of the outer loop.
     Shallow,
     /// An inner loop is analysed anew in each iteration of the outer one.
     Nested,
-    /// The same, and an outermost loop gets an invariant for each case of its entry state.
+    /// An inner loop is analysed anew in each iteration of the outer one, and an outermost loop
+    /// gets a separate invariant for each case of its entry state.
     Unswitched,
 }
 
@@ -57,7 +59,8 @@ pub struct Precision {
     pub detail: Detail,
     /// The iterations of each loop that are analysed one by one.
     pub peeled: u32,
-    /// The most such iterations of a loop that does not exit in them, or that is over the digits of a number.
+    /// The maximum number of iterations that are analysed one by one, for a loop that does not exit
+    /// in these iterations or that runs over the digits of a number.
     pub unrolled: u32,
     /// The steps after which a loop is not unrolled further.
     pub unrolling_steps: u64,
@@ -67,8 +70,9 @@ pub struct Precision {
     pub max_steps: u64,
     /// The joins before the first widening.
     pub delay: u32,
-    /// The steps of a loop's fixpoint beyond which the next analysis of its unit starts from the same
-    /// invariants. That is faster, but may lose precision.
+    /// If the fixpoint of a loop takes more steps than this, the next analysis of the enclosing
+    /// unit starts from the invariants already found. Reusing invariants is faster, but may lose
+    /// precision.
     pub reused_loop: u64,
 }
 
@@ -106,7 +110,8 @@ pub const UNITS: Precision = Precision {
     max_steps: 20_000_000,
     ..MODULAR
 };
-/// The same in about half the time, with a few percent more alarms.
+/// A cheaper variant of [`UNITS`] that takes about half the time and leaves a few percent more
+/// alarms.
 pub const COARSE_UNITS: Precision = Precision {
     name: "heap, coarse",
     detail: Detail::Coarse,
@@ -114,7 +119,8 @@ pub const COARSE_UNITS: Precision = Precision {
     reused_loop: 50,
     ..UNITS
 };
-/// The precision for a unit that has an open check after those.
+/// The precision with which a unit is analysed again if the passes over all units have left one of
+/// its checks open.
 pub(crate) const OPEN_UNITS: Precision =
     Precision { name: "heap, open functions", paths: 2, partitions: 8, ..UNITS };
 /// A cheap pass over the whole program with all kinds of facts, and a base for other precisions.
@@ -194,7 +200,7 @@ pub(crate) struct Exports {
 }
 
 impl Exports {
-    /// Those of a pass that says nothing about states.
+    /// The exports of a pass that provides no information about states.
     pub(crate) fn nothing() -> Self {
         Self { invariants: Invariants::new(), described: LineStates::new(), visits: None }
     }
@@ -231,7 +237,8 @@ pub struct Analyser<D: ?Sized> {
     unit_forks: Option<UnitForks>,
     /// The targets for whose sake no unit is [analysed again](Self::refine_open_units).
     pub(crate) ignored: BTreeSet<PointId>,
-    /// The last field, so that its type can be [erased](Self::erased).
+    /// The abstract domain. This must be the last field, so that its type can be
+    /// [erased](Self::erased).
     domain: D,
 }
 
@@ -243,7 +250,8 @@ impl<D: Interpretable> Analyser<D> {
         Some(Self::with_domain(forms.iter().find_map(|cfg| D::new(program, cfg))?))
     }
 
-    /// Analyses the code of a domain. If that is a module, no program is needed.
+    /// Creates an analyser for the code that `domain` was built for. If the code is a module, no
+    /// program is needed.
     pub fn with_domain(domain: D) -> Self {
         let functions = Functions::new(domain.cfg().clone());
         Self {
@@ -262,8 +270,9 @@ impl<D: Interpretable> Analyser<D> {
         }
     }
 
-    /// Has the invariants and summaries of each pass tested before its results are used, if the
-    /// self-check is one of this program. A pass that fails ends with [`Stop::Internal`].
+    /// Makes `self_check` test the invariants and summaries of each pass before the results are
+    /// used, provided that the self-check was made for this program. A pass that fails the test
+    /// ends with [`Stop::Internal`].
     #[must_use]
     pub fn checked_by(self, self_check: Option<&Arc<SelfCheck>>) -> Self {
         Self {
@@ -283,8 +292,8 @@ impl<D: Interpretable> Analyser<D> {
         Self { test: SelfCheck::test::<D>, ..self }
     }
 
-    /// Lets a modular pass analyse each function in a fork of the domain, and several at a time if there
-    /// are `workers`. Its results are the same with and without those.
+    /// Lets a modular pass analyse each function in a fork of the domain, in parallel if there are
+    /// `workers`. The results do not depend on `workers`.
     #[must_use]
     pub fn in_forks(self, workers: Option<Workers>) -> Self
     where
@@ -293,9 +302,9 @@ impl<D: Interpretable> Analyser<D> {
         Self { forks: Some(Forks::new::<D>(workers)), ..self }
     }
 
-    /// Lets a pass with units analyse groups of them in forks of the domain, and several at a time if there
-    /// are `workers`. Its results are the same with and without those. A round of `n * n` times `group_steps`
-    /// has `n` groups: more groups need more rounds, so only a large program gains by them.
+    /// Lets a pass analyse groups of units in forks of the domain, in parallel if there are
+    /// `workers`. The results do not depend on `workers`. A round of `n * n * group_steps` steps
+    /// has `n` groups: more groups need more rounds, so they pay off only for a large program.
     #[must_use]
     pub fn with_unit_forks(self, group_steps: u64, workers: Option<Workers>) -> Self
     where
@@ -310,8 +319,8 @@ impl<D: Interpretable> Analyser<D> {
         Self { ignored, ..self }
     }
 
-    /// A copy of an analyser whose last pass has found a fixpoint of units, in which some of those are
-    /// [analysed again](Self::resume) with another precision.
+    /// A copy of this analyser in which `units` are to be [analysed again](Self::resume) with
+    /// `precision`. The last pass must have found a fixpoint of all units.
     pub(crate) fn reopened(&self, units: &[Unit], precision: Precision) -> Self
     where
         D: Clone,
@@ -458,7 +467,8 @@ impl Analyser<dyn AnyDomain> {
         self.resume(cx, precision, request)
     }
 
-    /// The same from the current state of the domain and of the fixpoint of its units.
+    /// Runs a pass as [`Self::pass`] does, but continues from the current state of the domain and
+    /// of the fixpoint of its units.
     pub(crate) fn resume(
         &mut self,
         cx: &Cx,

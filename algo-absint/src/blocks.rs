@@ -23,18 +23,19 @@ pub(crate) type Position = usize;
 #[derive(Debug)]
 pub(crate) struct Block {
     pub(crate) node: NodeId,
-    /// The edges of its straight-line part. A call is the last one.
+    /// The edges of the straight-line part of the block. Only the last edge can be a call.
     pub(crate) edges: Vec<EdgeId>,
-    /// The assumptions that lead to its two successors, the false one first. Without them, each
-    /// successor is possible.
+    /// The assume edges to the two successors of the block, the false branch first. With `None`,
+    /// each successor is possible.
     pub(crate) branch: Option<[EdgeId; 2]>,
     pub(crate) successors: Vec<Position>,
     pub(crate) is_join: bool,
-    /// The end of the loop that it heads.
+    /// If the block is a loop head, the position at which its loop ends.
     pub(crate) loop_end: Option<Position>,
-    /// The head of the innermost loop that contains it, other than its own.
+    /// The head of the innermost loop around the block, not counting a loop that the block itself
+    /// heads.
     pub(crate) parent: Option<Position>,
-    /// The local variables that are live at its start, in ascending order.
+    /// The local variables that are live at the start of the block, in ascending order.
     pub(crate) live: Vec<VarId>,
 }
 
@@ -58,7 +59,7 @@ impl Body {
 /// The control flow of all functions.
 pub(crate) struct Functions {
     pub(crate) cfg: Cfg,
-    /// The reachable edges that leave each node, and the number of those that enter it.
+    /// The reachable edges that leave each node.
     leaving: Vec<ArrayVec<EdgeId, 2>>,
     entering: Vec<u32>,
     bodies: Vec<OnceLock<Body>>,
@@ -132,7 +133,7 @@ impl Functions {
             || body.is_some_and(|body| body.entry == node)
     }
 
-    /// The source of what follows a node.
+    /// The source span of the code that follows `node`.
     pub(crate) fn span(&self, node: NodeId) -> Span {
         match self.leaving[node.index()].first() {
             Some(&edge) => self.cfg.edge(edge).span,
@@ -282,7 +283,8 @@ fn ends_lifetime(op: &Op) -> bool {
     matches!(op.as_object(), Some(ObjectOp::StorageDead(_)))
 }
 
-/// States are not joined at the exit, and so neither where the returns meet to end the objects of the frame.
+/// Prevents joins at the blocks where the return paths meet to end the lifetimes of local objects,
+/// since states are not joined at the function exit either.
 fn keep_returns_apart(cfg: &Cfg, body: &mut Body) {
     let Some(exit) = body.exit else { return };
     for block in body.blocks.iter_mut().filter(|block| block.successors[..] == [exit]) {

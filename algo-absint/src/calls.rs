@@ -17,17 +17,17 @@ use crate::iterator::Pass;
 
 /// Deeper calls are not followed.
 const MAX_DEPTH: usize = 80;
-/// The factor by which a loop is taken to multiply the cost of its body, and the cost of using a
-/// summary, in edges.
+/// The estimated cost of a loop, as a multiple of the cost of its body.
 const LOOP_FACTOR: u64 = 5;
 const SUMMARY_COST: u64 = 40;
 /// The most summaries that are kept for one context.
 const MAX_SUMMARIES: usize = 4;
 
-/// The further contexts of a function for the states of state machines.
+/// The number of additional calling contexts that a function may get to distinguish the states of
+/// state machines.
 const MODE_CONTEXTS: usize = 64;
 
-/// The calls of a function that share a general state.
+/// Identifies a class of calls of a function that share one generalised entry state.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 struct CallContext {
     /// The call from the user's code, for a library model.
@@ -47,7 +47,7 @@ struct Analysed {
 
 struct Entry {
     candidate: Candidate,
-    /// The latest one comes last.
+    /// The summaries computed for this calling context, the latest one last.
     summaries: Vec<Arc<Analysed>>,
 }
 
@@ -58,7 +58,7 @@ type Covering = (Arc<Analysed>, Instance);
 pub(crate) struct Active {
     func: FuncId,
     user_call: Option<Span>,
-    /// What is assumed for recursive calls, and whether there has been one.
+    /// The summary that is assumed for recursive calls.
     assumed: Summary,
     is_reentered: bool,
     /// The states of recursive calls that the assumed summary does not cover.
@@ -206,7 +206,8 @@ impl Pass<'_> {
         Ok(exits)
     }
 
-    /// The context of a call, which is the finest one for which there is room.
+    /// The most precise calling context for a call of `func` in `state` that the limit on the
+    /// number of contexts permits.
     fn call_context(&self, func: FuncId, state: &State) -> CallContext {
         let CallKey { objects, constants, has_modes } = self.domain.call_key(func, state);
         let user_call = user_call(self.cfg, &self.calls);

@@ -19,7 +19,8 @@ impl<D: Candidates> Candidate<D> {
         Self { inner: domain.candidate(seed, epoch), round: Round { count: 0, delay }, joins: 0 }
     }
 
-    /// A candidate since `epoch` with the same state, which counts as having grown as often.
+    /// A copy of this candidate that starts at `epoch`, with the same state and the same count of
+    /// growth steps.
     pub(crate) fn copy(&self, domain: &mut D, epoch: D::Epoch) -> Self {
         let seed = domain.state(&self.inner);
         Self { inner: domain.candidate(seed, epoch), round: self.round, joins: self.joins }

@@ -22,7 +22,8 @@ const COARSE_STEPS_PER_OPERATION: u64 = 225;
 
 /// The number of groups of open units. It does not depend on the cores, and so neither do the results.
 const GROUPS: u64 = 8;
-/// A group may take so many times the steps that the last analyses of its units have taken, and these besides.
+/// The step limit of a group of units, as a multiple of the steps that the last analyses of its
+/// units have taken. `MIN_GROUP_STEPS` is added to the limit.
 const GROUP_EFFORT: u64 = 10;
 const MIN_GROUP_STEPS: u64 = 5_000;
 
@@ -45,7 +46,7 @@ pub(crate) struct UnitPasses<D: Interpretable> {
 #[derive(Default)]
 struct Group {
     units: Vec<Unit>,
-    /// The steps of their last analyses.
+    /// The total steps of the last analyses of the group's units.
     steps: u64,
 }
 
@@ -68,8 +69,9 @@ impl<D: Interpretable + Clone> Analyser<D>
 where
     Self: Sync,
 {
-    /// After a valid pass of a domain with units, analyses those with open checks again, with more paths. A
-    /// group of them that does not end adds nothing. The results are the same with and without `workers`.
+    /// Analyses the units with open checks again, distinguishing more paths. Requires a valid pass
+    /// of a domain with units. A group of units whose analysis does not finish adds no results. The
+    /// results do not depend on `workers`.
     ///
     /// # Errors
     /// If a self-check fails.

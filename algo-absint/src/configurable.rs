@@ -47,7 +47,7 @@ pub(crate) struct Analysis<D: Resumable> {
     globals: Globals,
     /// All obligations, none of which is proved.
     findings: Findings,
-    /// It covers all states of this round, also those that have been replaced.
+    /// The log of all states of this round, including states that have been replaced.
     log: Log,
 }
 
@@ -55,7 +55,8 @@ pub(crate) struct Analysis<D: Resumable> {
 struct Iteration<D: Resumable> {
     head: NodeId,
     recording: D::Iteration,
-    /// Whether a greater state has replaced that one. Its successors then stand for those of this one.
+    /// Whether a greater state has replaced the loop-head state from which this iteration starts.
+    /// The successors of the greater state then subsume the states of this iteration.
     is_replaced: bool,
 }
 
@@ -71,7 +72,8 @@ pub(crate) struct Reached<D: Resumable> {
     pub(crate) state: Option<D::State>,
     pub(crate) context: Context,
     role: Role<D>,
-    /// At the entry of a block of BAM: how its graph covers this state.
+    /// For a state at the entry of a BAM block: how the reachability graph of the block covers the
+    /// state.
     pub(crate) call: Option<Call<D>>,
     is_expanded: Cell<bool>,
 }
@@ -82,7 +84,8 @@ pub(crate) struct Context {
     pub(crate) graph: GraphId,
     /// The version of the footprint of the graph that covers all paths to the state.
     pub(crate) version: u32,
-    /// The active calls in the module. Those outside of the graph are from its first use.
+    /// The active call edges in the module. Calls outside the current reachability graph are taken
+    /// from the first use of the graph.
     pub(crate) calls: Rc<[EdgeId]>,
     /// The iteration to which all paths to the state belong, if there is one.
     pub(crate) iteration: Option<IterationId>,
@@ -93,11 +96,11 @@ enum Role<D: Resumable> {
     Separate,
     Join,
     Head {
-        /// It has just this state.
+        /// The candidate invariant of the loop head, which consists of exactly this state.
         candidate: Candidate<D>,
         /// The iteration that starts here.
         iteration: IterationId,
-        /// Whether the state has come by a cycle.
+        /// Whether the state has reached the loop head by going around a cycle.
         is_cycle: bool,
     },
 }
@@ -224,7 +227,8 @@ impl<D: Resumable> Analysis<D> {
         context.iteration.is_some_and(|id| self.iterations[id.0].is_replaced)
     }
 
-    /// Gives the domain the recording of an iteration, or takes it back.
+    /// Hands the domain the recording of the iteration that `context` belongs to. A second call
+    /// takes the recording back.
     fn swap_iteration(&mut self, context: &Context) {
         if let Some(id) = context.iteration {
             self.domain.swap_iteration(&mut self.iterations[id.0].recording);

@@ -95,7 +95,7 @@ pub struct Wanted {
 pub struct AbstractInterpreter {
     analyser: Box<Analyser<dyn AnyDomain>>,
     make_companion: Option<Maker>,
-    /// It exists from its first pass to its last.
+    /// The companion analysis. `None` before its first pass and after its last.
     companion: Option<Box<dyn Companion>>,
     facts: Facts,
     goal: Option<Goal>,
@@ -118,7 +118,8 @@ impl AbstractInterpreter {
         }
     }
 
-    /// Makes it a prover for some targets of the analysed program, or of a program of the analysed module.
+    /// Makes the engine a prover for `targets` in `program`, which must be the analysed program or
+    /// a program of the analysed module.
     #[must_use]
     pub fn proving(self, program: &Arc<Program>, targets: BTreeSet<NodeId>) -> Self {
         let edges = program.edges.iter().filter(|edge| matches!(edge.op, Op::Unsupported { .. }));
@@ -128,9 +129,9 @@ impl AbstractInterpreter {
         Self { facts, goal: Some(goal), ..self }
     }
 
-    /// Lets an analyser of the same module, whose domain has [units](cpa_core::domain::Units), take the
-    /// place of the coarse pass. That runs after all if there is no such analyser, or if it gives up.
-    /// Its results are the same with and without `workers`.
+    /// Replaces the coarse pass by the analyser that `make` returns, which must analyse the same
+    /// module in a domain with [units](cpa_core::domain::Units). The coarse pass still runs if
+    /// `make` returns `None` or its analyser gives up. The results do not depend on `workers`.
     #[must_use]
     pub fn with_companion<C: Interpretable + Clone>(
         self,
@@ -228,7 +229,8 @@ impl AbstractInterpreter {
         cx.report(&Progress::Interpreted { passes });
     }
 
-    /// Proves the targets that a pass has excluded, and goes on after it if it was of this domain.
+    /// Marks the targets that `result` excludes as proved. If `result` comes from this engine's
+    /// domain, the engine continues with the following pass.
     fn learn(&mut self, result: &PassResult) {
         if result.domain == self.analyser.domain().name() {
             self.next = self.next.max(result.passes);

@@ -27,15 +27,16 @@ pub struct Alarm {
     /// What holds at the check, as a phrase such as "offset in [0, 67], 4 bytes, object `out` of 64
     /// bytes". Empty if nothing is known.
     pub known: String,
-    /// The same as numbers.
+    /// What is known about the values at the check, in numeric form.
     pub values: Known,
     /// The store, call or release at which the analysis has lost what the check needs.
     pub origin: Option<Span>,
-    /// If its function is so small that each call was analysed apart, all calls that may be executed.
+    /// The status of the check for each possible call of the enclosing function. Filled only if the
+    /// function is so small that each call was analysed separately.
     pub calls: Vec<CallStatus>,
 }
 
-/// Whether a check in a function is proved for one call of that.
+/// Whether a check is proved for one particular call of the enclosing function.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct CallStatus {
     /// The call.
@@ -56,7 +57,7 @@ impl Alarm {
         }
     }
 
-    /// The alarm of a check that has two guards which are not proved.
+    /// Combines the alarms of two unproved guards of the same check.
     #[must_use]
     pub fn with(mut self, other: &Self) -> Self {
         if !matches!(other.values, Known::Nothing) {
@@ -165,7 +166,8 @@ fn describe(known: Known, checked: &CheckedModule) -> String {
     }
 }
 
-/// The guards for one fault at an edge. Those in a library model are apart for each call of it.
+/// A proof obligation: the guards against one fault at one edge. In a library model, each call of
+/// the model has its own obligation.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) struct Obligation {
     pub(crate) edge: EdgeId,
@@ -185,7 +187,8 @@ pub struct Visit<S> {
     pub state: S,
 }
 
-/// The record of a part of a pass. That of an iteration which was not the last is discarded.
+/// What a part of a pass has recorded, such as reached blocks and alarms. For a loop, only the log
+/// of the final fixpoint iteration is kept.
 #[derive(Default)]
 pub(crate) struct Log {
     /// The first node of each block that was reached, and how many of its edges were taken.
@@ -203,7 +206,7 @@ pub(crate) struct Log {
     pub(crate) incomplete: BTreeSet<FuncId>,
     /// The states at the nodes that are watched.
     pub(crate) states: Vec<Visit<State>>,
-    /// The results of a self-check, as far as they are known without runs.
+    /// The results of the inductiveness tests of the self-check, which need no concrete runs.
     pub(crate) induction: Induction,
     /// The logs of the summaries that were used, by their numbers.
     pub(crate) summaries: FxHashMap<usize, Arc<Log>>,
@@ -285,7 +288,8 @@ pub(crate) struct Recorder<'l> {
     pub(crate) obligations: &'l FxHashMap<Obligation, Option<Alarm>>,
     pub(crate) edge: EdgeId,
     pub(crate) call: Option<Span>,
-    /// In a pass with units, the inlined call of the innermost function of the user, if that is one.
+    /// In a pass with units, the edge that calls the innermost active user function, if the call is
+    /// inlined.
     pub(crate) inlined_call: Option<EdgeId>,
 }
 
@@ -314,7 +318,8 @@ pub(crate) struct Findings {
     pub(crate) reached: FixedBitSet,
     /// The alarm of each obligation that is not proved.
     pub(crate) obligations: FxHashMap<Obligation, Option<Alarm>>,
-    /// The obligations among them that have no target, each with a guard of the same operation.
+    /// The obligations that have no target because their guard was omitted, each with the index of
+    /// another guard of the same operation.
     omitted: Vec<(Obligation, usize)>,
     /// See [`Units::invariants`](cpa_core::domain::Units::invariants).
     pub(crate) object_invariants: Vec<(Span, String)>,
@@ -333,7 +338,8 @@ const OMITTED_FAULTS: [Fault; 9] = [
     Fault::WriteToConstant,
 ];
 
-/// Whether a module has a construct that may start a thread. The points-to sets ignore what that does.
+/// Whether `module` has a construct that may start a thread. The points-to sets ignore the effects
+/// of such a thread.
 fn may_start_thread(module: &Module) -> bool {
     module.graph.edges.iter().any(
         |edge| matches!(&edge.op, Op::Unsupported { construct } if Interference::is_start(construct)),
@@ -397,7 +403,8 @@ impl Findings {
         unanalysed
     }
 
-    /// Those of which it does not have the alarms either, since they may run within a skipped call.
+    /// The functions whose alarms `log` may lack, because they may run within a skipped call or
+    /// their analysis is incomplete.
     fn unchecked(functions: &Functions, log: &Log) -> BTreeSet<FuncId> {
         &functions.calls.reachable(log.skipped.iter().copied()) | &log.incomplete
     }
@@ -497,7 +504,7 @@ impl Findings {
         }
     }
 
-    /// The obligations that are not proved, without those of the guards with some targets.
+    /// The obligations that are not proved, except for the guards whose targets are in `ignored`.
     pub(crate) fn open_except(
         &self,
         cfg: &Cfg,

@@ -23,7 +23,7 @@ use crate::iterator::{Frontier, MAX_MODES, Pass, add_all};
 struct Arrival {
     head: Position,
     state: State,
-    /// The partition that is known to include it.
+    /// The index of a partition that is known to include the arriving state.
     partition: Option<usize>,
 }
 
@@ -39,7 +39,7 @@ struct Iteration {
 
 struct Partition {
     candidate: Candidate,
-    /// Whether it has changed since its last iteration.
+    /// Whether the candidate of this partition has changed since its last iteration.
     is_stale: bool,
     last: Iteration,
 }

@@ -15,7 +15,8 @@ use crate::threads::Threads;
 /// The log of each task, or why it has none.
 pub(crate) type Logs = Vec<Result<Log, Stop>>;
 
-/// The type of [`Forks::analyse_in_forks`], whose bounds not all domains meet.
+/// The function-pointer type of [`Forks::analyse_in_forks`], whose trait bounds not all domains
+/// meet.
 type Analyse = fn(&mut Forks, &mut Pass<'_>, Vec<Task>) -> Logs;
 
 /// The means to analyse functions in forks of a domain.
@@ -25,7 +26,8 @@ pub(crate) struct Forks {
 }
 
 impl Forks {
-    /// Without `workers`, the calling thread analyses one fork after the other.
+    /// Prepares analyses in forks of a domain of type `D`. Without `workers`, the calling thread
+    /// analyses one fork after the other.
     pub(crate) fn new<D: Interpretable + Parallel>(workers: Option<Workers>) -> Self {
         Self { threads: Threads::new(workers), analyse: Self::analyse_in_forks::<D> }
     }

@@ -196,8 +196,8 @@ impl<'p> Pass<'p> {
         frontier.entry(position).or_default().append(&mut states);
     }
 
-    /// Propagates the states at some blocks until they have left them. All loops that start there
-    /// also end there.
+    /// Propagates the states of `frontier` through the blocks in `range` until no state is left in
+    /// the range. Each loop that starts in the range must also end in it.
     pub(crate) fn sweep(
         &mut self,
         body: &Body,

@@ -26,11 +26,13 @@ impl GraphId {
 }
 
 struct Graph<D: Resumable> {
-    /// The names since then arise within the graph.
+    /// The epoch at the start of this graph. All names that the domain has created since then arise
+    /// within the graph.
     epoch: D::Epoch,
     /// What the domain has recorded in the graph, while it works on another one.
     recording: D::Recording,
-    /// It rises if the footprint grows after an exit state has been applied.
+    /// The version of the graph's footprint. Incremented if the footprint grows after an exit state
+    /// has been applied to a call.
     version: u32,
     /// A summary with the footprint that has been applied in this version, if any.
     applied: Option<D::Summary>,
@@ -45,22 +47,24 @@ impl<D: Resumable> Graph<D> {
 /// The first state of the graph of a function.
 struct Root<D: Resumable> {
     func: FuncId,
-    /// That state, as the domain has it and as BAM does.
+    /// The entry state of the function, as a state of the underlying domain.
     entry: D::State,
     state: ModuleState<D>,
-    /// A summary without exit states, which tells the calls that it covers.
+    /// A summary without exit states, used to test which calls the graph covers.
     general: D::Summary,
 }
 
 /// How the graph of a function covers one call.
 pub(crate) struct Call<D: Resumable> {
     root: Rc<Root<D>>,
-    /// The entry state without its callers, and the instance with which the root includes that.
+    /// The entry state of the call without the frames of its callers. The root of the graph
+    /// includes this state under `instance`.
     covered: D::State,
     instance: D::Instance,
 }
 
-/// The calls of a function that share a general state, and the graphs for its stages.
+/// The generalised entry state that a class of calls of a function shares, and a reachability graph
+/// for each stage of its widening.
 struct Entry<D: Resumable> {
     candidate: Candidate<D>,
     roots: Vec<Rc<Root<D>>>,
@@ -69,9 +73,10 @@ struct Entry<D: Resumable> {
 /// The graphs of one round.
 pub(crate) struct Graphs<D: Resumable> {
     all: Vec<Graph<D>>,
-    /// The one whose recording the domain has.
+    /// The graph whose recording the domain currently holds.
     current: GraphId,
-    /// By function and, since the alarms in a library model belong to one call of it, by that call.
+    /// The generalised entry states by function and call key. For a library model, the span of the
+    /// user's call is part of the key, since alarms in the model belong to one call.
     entries: FxHashMap<(FuncId, Option<Span>), FxHashMap<CallKey, Entry<D>>>,
 }
 

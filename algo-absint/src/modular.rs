@@ -15,7 +15,8 @@ use crate::findings::Log;
 use crate::forks::{Forks, Logs};
 use crate::iterator::Pass;
 
-/// The steps that the pass may take for a function, beyond some for each of its edges.
+/// The base step limit for analysing one function. An allowance for each edge of the function is
+/// added.
 const STEPS_PER_FUNCTION: u64 = 100_000;
 const STEPS_PER_EDGE: u64 = 600;
 /// The most steps for any function.
@@ -102,7 +103,8 @@ impl Pass<'_> {
         result
     }
 
-    /// For each function, the most calls on a way to it that closes no cycle, from 1 for the entry on.
+    /// The depth of each function in the call graph: the length of the longest call chain that
+    /// reaches the function without closing a cycle. The entry function has depth 1.
     fn levels(&self) -> FxHashMap<FuncId, usize> {
         let (main, mut order) = (self.cfg.main(), Vec::new());
         let (mut path, mut seen) = (vec![(main, 0)], BTreeSet::from([main]));
@@ -135,7 +137,7 @@ impl Pass<'_> {
         })
     }
 
-    /// The log of an analysis of a body, within the steps that are allowed for that.
+    /// Runs `analyse` under the step limit for `body`, and returns the resulting log.
     fn analyse_body(
         &mut self,
         body: &Body,

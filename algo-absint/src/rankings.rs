@@ -11,7 +11,8 @@ use rustc_hash::FxHashSet;
 use crate::findings::{Findings, obligation};
 
 impl Findings {
-    /// For each cycle that has one, the first ranking function whose probes have no alarm.
+    /// The first ranking function of each cycle whose probes have no alarm. Cycles without such a
+    /// function are omitted.
     fn rankings<'i>(&self, ir: &'i CheckedModule) -> BTreeMap<CycleId, &'i Ranking> {
         let mut open = FxHashSet::default();
         for guard in ir.guards.iter().filter(|guard| guard.target.is_some()) {

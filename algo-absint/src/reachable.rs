@@ -19,7 +19,8 @@ pub struct Reachable {
 /// What the passes have found in the code that they have analysed.
 #[derive(Clone, Debug)]
 enum Evidence {
-    /// A point in neither set lies within an operation, and is reached if a path leads there.
+    /// The results for a module. A point that is neither `excluded` nor `included` lies within an
+    /// operation, and counts as reached if a path leads there.
     Module {
         /// The nodes without a state, and the targets without an alarm.
         excluded: FixedBitSet,
@@ -115,7 +116,8 @@ impl Reachable {
         self.reaches(link.src) && (self.reaches(link.dst) || matches!(link.kind, LinkKind::Call(_)))
     }
 
-    /// The same for the program of the module, or for a slice of the program. It takes linear time.
+    /// Translates the reachable points into the feasible edges of `program`, which is the program
+    /// of the module or a slice of that program. Takes linear time.
     pub fn in_program(&self, program: &Program) -> Feasible {
         self.evidence.in_program(program)
     }

@@ -26,7 +26,8 @@ const MAX_GROUPS: u64 = 16;
 /// The units that one fork may analyse, besides those that it finds.
 type Group = FxHashSet<Unit>;
 
-/// The type of [`UnitForks::round_in_forks`], whose bounds not all domains meet.
+/// The function-pointer type of [`UnitForks::round_in_forks`], whose trait bounds not all domains
+/// meet.
 type Round = fn(&mut Threads, &mut Pass<'_>, &Body, Vec<Group>) -> Result<bool, Stop>;
 
 /// The means to run a round in forks of a domain.
@@ -39,7 +40,8 @@ pub(crate) struct UnitForks {
 }
 
 impl UnitForks {
-    /// Without `workers`, the calling thread runs one fork after the other.
+    /// Prepares rounds in forks of a domain of type `D`. Without `workers`, the calling thread runs
+    /// one fork after the other.
     pub(crate) fn new<D: Interpretable + ParallelUnits>(
         group_steps: u64,
         workers: Option<Workers>,
@@ -52,7 +54,7 @@ impl UnitForks {
         }
     }
 
-    /// Runs a round, in forks if that has enough work.
+    /// Runs one round over the stale units, in forks of the domain if the round has enough work.
     pub(crate) fn round(&mut self, pass: &mut Pass<'_>, start: &Body) -> Result<(), Stop> {
         let stale = pass.units().stale();
         let groups = pass.rounds.groups(&stale, self.group_steps);
@@ -102,7 +104,7 @@ impl UnitForks {
 }
 
 impl Rounds {
-    /// All known units, each followed by those that it was the first to call.
+    /// All known units, in preorder of the tree in which the parent of a unit is its first caller.
     fn in_preorder(&self) -> Vec<Unit> {
         let mut callees: FxHashMap<Unit, Vec<Unit>> = FxHashMap::default();
         for (&unit, call) in &self.first_calls {
@@ -138,7 +140,8 @@ impl Rounds {
         groups
     }
 
-    /// The progress with which a fork starts. It takes the seeds of a group with it.
+    /// Splits off the progress with which the fork for `group` starts. The saved loop invariants
+    /// (seeds) of the group move into the result.
     fn part(&mut self, group: &Group) -> Self {
         let known = self.first_calls.keys().copied().chain([Unit::START]);
         Self {

@@ -26,7 +26,7 @@ pub(crate) use self::induction::Induction;
 pub(crate) use self::runs::Claims;
 pub use self::spot_check::spot_check;
 
-/// The most steps of one run, and of all runs together.
+/// The maximum number of steps of one concrete run.
 const STEPS_PER_RUN: u64 = 100_000;
 const MAX_STEPS: u64 = 1_500_000;
 
@@ -36,7 +36,8 @@ pub struct SelfCheck {
     program: Arc<Program>,
     leaving: Adjacency,
     runs: Vec<RunInputs>,
-    /// The locations that those runs pass, and at which their states are compared.
+    /// The locations at which the states of the concrete runs are compared with the abstract
+    /// states.
     pub(crate) points: FxHashSet<NodeId>,
     passes: AtomicU64,
     invariants: AtomicU64,
@@ -47,9 +48,9 @@ pub struct SelfCheck {
 /// What a [`SelfCheck`] has tested, in the passes that it has accepted.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Tested {
-    /// The passes.
+    /// The number of accepted passes.
     pub passes: u64,
-    /// Their loop invariants and function summaries.
+    /// The number of loop invariants and function summaries that were tested.
     pub invariants: u64,
     /// The concrete runs against which each pass is tested.
     pub runs: usize,
@@ -103,7 +104,7 @@ impl SelfCheck {
         }
     }
 
-    /// Whether its runs are those of this module.
+    /// Whether the concrete runs of this self-check are runs of the module `checked`.
     pub(crate) fn is_for(&self, checked: &Arc<CheckedModule>) -> bool {
         Arc::ptr_eq(&self.program.checked, checked)
     }

@@ -24,11 +24,12 @@ pub(crate) enum Action {
 }
 
 pub(crate) struct Skeleton {
-    /// It has no variables and lists no loops. The `rpo` of its nodes is a weak topological order.
+    /// The control flow as a program without variables or a list of loops. The `rpo` of its nodes
+    /// is a weak topological order.
     pub(crate) program: Arc<Program>,
-    /// By its edges.
+    /// What each edge of the skeleton stands for, indexed by edge.
     pub(crate) actions: Vec<Action>,
-    /// By its nodes: the block that starts there, if any.
+    /// For each node of the skeleton, the block that starts there, if any.
     starts: Vec<Option<Position>>,
     pub(crate) functions: Functions,
     /// The blocks of the entry function, after those that initialise the program.
@@ -135,7 +136,7 @@ impl Skeleton {
         Some(&self.body(self.program.node(node).func).blocks[position])
     }
 
-    /// Whether a block consists of the initialisers of static objects, and is all of them.
+    /// Whether `block` consists of exactly the initialisers of all static objects.
     pub(crate) fn is_initialiser(&self, block: &Block) -> bool {
         let cfg = &self.functions.cfg;
         block.node == cfg.start()

@@ -15,7 +15,7 @@ use steps::{Steps, Stopwatch};
 
 /// The fewest jobs for which threads are started.
 const MIN_JOBS: usize = 2;
-/// The most checks by which a job may be ahead of the calling thread.
+/// The maximum number of budget checks by which a job may run ahead of the calling thread.
 const MAX_LEAD: usize = 1024;
 
 /// What a job tells the calling thread, with its steps since its last message.
@@ -39,7 +39,8 @@ impl Budget for Relay {
     }
 }
 
-/// Charges the steps of a job to this thread, and makes its checks.
+/// Charges the steps that a job reports in `messages` to this thread, and performs the job's budget
+/// checks.
 fn follow(cx: &Cx, messages: Receiver<Message>) -> Result<(), Stop> {
     for message in messages {
         match message {
@@ -56,12 +57,13 @@ fn follow(cx: &Cx, messages: Receiver<Message>) -> Result<(), Stop> {
 /// The threads for jobs that do not depend on each other.
 pub(crate) struct Threads {
     workers: Option<Workers>,
-    /// It is started when it is first needed.
+    /// The thread pool, which is started on first use.
     pool: Option<ThreadPool>,
 }
 
 impl Threads {
-    /// Without `workers`, the calling thread does one job after the other.
+    /// Prepares to run jobs on `workers`. With `None`, the calling thread does one job after the
+    /// other.
     pub(crate) fn new(workers: Option<Workers>) -> Self {
         Self { workers, pool: None }
     }
@@ -71,7 +73,8 @@ impl Threads {
         self.pool = None;
     }
 
-    /// The results of some jobs, in their order. A job must stop at the first check that fails.
+    /// Runs `work` on each job, and returns the results in the order of `jobs`. A job must stop at
+    /// the first budget check that fails.
     pub(crate) fn map<J: Send, R: Send>(
         &mut self,
         cx: &Cx,

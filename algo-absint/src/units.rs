@@ -22,11 +22,13 @@ use crate::fixpoint::Seeds;
 use crate::iterator::{Frontier, Pass};
 use crate::rounds::UnitForks;
 
-/// A callee is not analysed within the analyses of more units.
+/// The maximum number of nested analyses of units within which a callee is still analysed at its
+/// call.
 const MAX_NESTING: usize = 40;
-/// No function of the user is inlined within more calls.
+/// The maximum call depth at which a user function is inlined.
 const MAX_INLINING: usize = 8;
-/// The most estimated steps of an allocator that is inlined. No precision can do without that.
+/// The maximum estimated steps of an allocator function that is inlined. Allocators need inlining
+/// at every precision.
 const MAX_INLINED_ALLOCATOR: u64 = 480;
 /// A library model with more estimated steps has a unit for each call.
 const MAX_INLINED_MODEL: u64 = 60;
@@ -38,7 +40,7 @@ pub(crate) struct Active {
     unit: Unit,
     func: FuncId,
     refinements: usize,
-    /// The steps of the units that have been analysed within it.
+    /// The steps spent on other units whose analyses were nested in this analysis.
     nested_steps: u64,
 }
 
@@ -48,7 +50,7 @@ pub(crate) struct LoopSite {
     pub(crate) unit: Unit,
     calls: Vec<EdgeId>,
     head: NodeId,
-    /// That of the state at its entry.
+    /// The partition key of the state at the entry of the loop.
     key: PartitionKey,
     /// The [refinements](cpa_core::domain::Units::refinements) when the analysis of the unit began.
     refinements: usize,
@@ -57,7 +59,7 @@ pub(crate) struct LoopSite {
 /// The last analysis of a unit.
 pub(crate) struct Analysed {
     pub(crate) log: Log,
-    /// Its steps, without those of other units that were analysed within it.
+    /// The steps of the analysis, excluding the nested analyses of other units.
     pub(crate) steps: u64,
 }
 
@@ -65,24 +67,26 @@ pub(crate) struct Analysed {
 #[derive(Clone, Copy)]
 pub(crate) struct FirstCall {
     pub(crate) caller: Unit,
-    /// For the unit of a library model, the user's call of it, to which its alarms belong.
+    /// For the unit of a library model, the call in the user's code to which the alarms of the
+    /// model belong.
     site: Option<EdgeId>,
 }
 
-/// The progress of such a pass.
+/// The progress of a pass that analyses units in rounds until none is stale.
 pub(crate) struct Rounds {
     pub(crate) last: BTreeMap<Unit, Arc<Analysed>>,
     pub(crate) first_calls: BTreeMap<Unit, FirstCall>,
     /// The units whose analysis has begun in this round, and those that belong to other forks.
     pub(crate) visited: FxHashSet<Unit>,
     pub(crate) active: Vec<Active>,
-    /// A unit is analysed for ever larger states, so its loops need not start from nothing again.
+    /// The invariants last found for each loop. A unit is analysed for ever larger states, so the
+    /// next fixpoint computation can start from these invariants.
     pub(crate) seeds: FxHashMap<LoopSite, Seeds>,
     /// The estimated number of steps of each function, without those of the functions that it calls.
     pub(crate) costs: FxHashMap<FuncId, u64>,
     /// The precision of the units that have not been [reopened](Self::reopened).
     pub(crate) precision: Precision,
-    /// Those that have, each with its own precision.
+    /// The units that have been reopened for another analysis, each with its own precision.
     pub(crate) focus: FxHashMap<Unit, Precision>,
 }
 
@@ -131,8 +135,8 @@ impl Pass<'_> {
         Some(LoopSite { unit, calls: self.calls.clone(), head, key, refinements })
     }
 
-    /// Moves those states at the head of a loop to its exit for which the domain has a summary of it, and
-    /// returns the others.
+    /// Moves each state at the loop head for which the domain can summarise the loop directly to
+    /// the loop exit. Returns the remaining states.
     pub(crate) fn summarise_loop(
         &mut self,
         body: &Body,
@@ -200,7 +204,8 @@ impl Pass<'_> {
         Ok(())
     }
 
-    /// `start` is needed only for [`Unit::START`].
+    /// Analyses `unit` once and records the log. `start`, the body at which the program starts, is
+    /// needed only for [`Unit::START`].
     fn analyse_unit(&mut self, unit: Unit, start: Option<&Body>) -> Result<(), Stop> {
         self.rounds.visited.insert(unit);
         let (func, state) = self.units().begin(unit);
@@ -259,8 +264,9 @@ impl Pass<'_> {
         !self.units().is_allocator(func) && self.inlined_cost(func) > MAX_INLINED_MODEL
     }
 
-    /// Whether a model calls the user's code between points at which handlers run, as that for a signal does.
-    /// Each iteration of its caller would otherwise repeat all those points.
+    /// Whether the library model `func` calls the user's code between points at which handlers may
+    /// run, as the model for a signal does. If such a model were inlined, each iteration of its
+    /// caller would repeat all those points.
     fn is_interrupted_around_callback(&self, func: FuncId) -> bool {
         let is_dispatcher =
             |&callee: &FuncId| self.cfg.func(callee).role == FunctionRole::Dispatcher;
@@ -269,7 +275,8 @@ impl Pass<'_> {
             && callees.iter().any(|callee| !self.cfg.is_model(*callee) && !is_dispatcher(callee))
     }
 
-    /// The states at the exit of a function, from one at its entry. The last of the calls is its own.
+    /// The states at the exit of `func`, given the state at its `entry`. The innermost active call
+    /// must be the call of `func`.
     pub(crate) fn exits_of_unit(
         &mut self,
         call: EdgeId,

@@ -35,7 +35,7 @@ fn program(text: String) -> Arc<Program> {
     Arc::new(cfa_c::load(&[source], &Options::default()).expect("it is a program"))
 }
 
-/// Each function calls the next one twice.
+/// Generates a C program in which each function calls the next function twice.
 fn nested(functions: usize) -> String {
     let mut text = format!("int f{functions}(int x) {{ return x + 1; }}\n");
     for at in (0..functions).rev() {
@@ -49,7 +49,7 @@ fn nested(functions: usize) -> String {
     text + "int main(void) { return f0(3); }\n"
 }
 
-/// The error follows many calls.
+/// Generates a C program in which the error follows `count` calls.
 fn calls(count: usize) -> String {
     let calls = "x = f(x); ".repeat(count);
     format!(

@@ -18,13 +18,13 @@ use crate::copy_on_write::RefinementMode;
 use crate::explore::Found;
 use crate::flatten::Flattened;
 
-/// The wrapped analysis.
+/// The parts of the analysis that BAM wraps.
 pub struct Parts {
     /// The components that run in the blocks.
     pub composite: Composite,
-    /// Their reducers.
+    /// The reducers of the components of the composite CPA.
     pub reducers: Reducers,
-    /// The blocks.
+    /// The blocks into which the program is divided.
     pub blocks: Rc<Blocks>,
     /// The wrapped refiner.
     pub refiner: Box<dyn Refiner>,
@@ -43,7 +43,8 @@ pub struct Settings {
 /// Event counters.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Counters {
-    /// Refinements, including those that only filled a hole.
+    /// The number of refinements, including those that only recomputed a block whose graph was
+    /// changed in place.
     pub refinements: u64,
     /// Recomputations of a block whose graph was changed in place.
     pub holes: u64,
@@ -104,12 +105,12 @@ impl Bam {
         Self { reporters, ..self }
     }
 
-    /// The blocks.
+    /// The blocks into which the program is divided.
     pub fn blocks(&self) -> &Blocks {
         &self.blocks
     }
 
-    /// All graphs.
+    /// The cache that holds the ARGs of all analysed blocks.
     pub fn store(&self) -> &Cache {
         &self.store
     }

@@ -15,9 +15,9 @@ pub struct BlockUse {
     pub inner: GraphId,
     /// The state at the entry of the block, not reduced.
     pub entry: State,
-    /// The precision there.
+    /// The precision at the entry of the block.
     pub precision: Precision,
-    /// The exit nodes already expanded here, with their states at that time.
+    /// The exit nodes already expanded at this use of the block, with their states at that time.
     pub done: Vec<(ArgId, State)>,
     /// Whether the complete summary was applied, so that later changes of the graph are irrelevant.
     pub sealed: bool,
@@ -32,7 +32,7 @@ pub struct ExitLink {
     pub exit: ArgId,
     /// The state at the entry of the block, not reduced.
     pub entry: State,
-    /// The precision there.
+    /// The precision at the entry of the block.
     pub precision: Precision,
 }
 
@@ -40,9 +40,9 @@ pub struct ExitLink {
 pub struct BlockGraph {
     /// The block.
     pub block: BlockId,
-    /// The reduced state that it was entered with.
+    /// The reduced state that the block was entered with.
     pub entry: State,
-    /// The reduced precision that it was entered with.
+    /// The reduced precision that the block was entered with.
     pub precision: Precision,
     /// The ARG and its waitlist.
     pub exploration: Exploration,
@@ -54,7 +54,7 @@ pub struct BlockGraph {
     pub(crate) exits: BTreeSet<ArgId>,
     /// The targets found, possibly removed.
     pub(crate) targets: BTreeSet<ArgId>,
-    /// The nodes that use an unsettled graph.
+    /// The nodes that use the summary of a block graph that is not yet `settled`.
     pub(crate) pending: BTreeSet<ArgId>,
     /// Whether this graph and all graphs it uses are fully explored and free of targets.
     pub settled: bool,

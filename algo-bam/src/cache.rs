@@ -12,9 +12,10 @@ use crate::block_graph::{BlockGraph, GraphId};
 /// Event counters of the cache.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct CacheCounters {
-    /// Lookups that found a settled graph.
+    /// Lookups that found a settled graph: one that is fully explored and free of targets, as are
+    /// all graphs it uses.
     pub hits: u64,
-    /// Lookups that found an unsettled graph.
+    /// Lookups that found a graph that is not yet known to be fully explored and free of targets.
     pub partial: u64,
     /// Lookups that found nothing.
     pub misses: u64,

@@ -20,14 +20,14 @@ use crate::flatten::{FlatPath, Frame};
 /// How refinements change graphs.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum RefinementMode {
-    /// On copies; the old graphs stay valid.
+    /// A refinement changes copies of the block graphs; the old graphs stay valid.
     #[default]
     CopyOnWrite,
-    /// In place.
+    /// A refinement changes the cached block graphs themselves.
     InPlace,
 }
 
-/// Where a graph is cut.
+/// The node at which a refinement removes a subtree from a block graph.
 #[derive(Clone, Copy, Debug)]
 struct CutPoint {
     frame: usize,

@@ -22,22 +22,23 @@ enum Pause {
     Idle,
     /// A target was found.
     Target,
-    /// This graph must be explored first.
+    /// The given block graph must be explored first.
     Enter(GraphId),
 }
 
-/// The unsettled graphs that a graph depends on.
+/// The block graphs that a graph depends on and that are not yet known to be fully explored and
+/// free of targets.
 struct Dependencies {
     /// The graphs that are not on the stack.
     members: Vec<GraphId>,
     /// Whether a dependency is lower on the stack.
     below: bool,
-    /// A member with pending work.
+    /// One of `members` that has pending work, if any.
     unfinished: Option<GraphId>,
 }
 
 impl Bam {
-    /// Explores until a target is found or everything is settled.
+    /// Explores until a target is found or all block graphs in use are fully explored.
     pub(crate) fn explore(&mut self, cx: &mut Cx) -> Result<Option<Found>, Stop> {
         let mut stack = vec![self.start(cx)?];
         while let Some(&top) = stack.last() {

@@ -28,7 +28,7 @@ pub(crate) struct Frame {
 pub(crate) struct FlatPath {
     /// The path, including merged branches.
     pub(crate) arg: Arg,
-    /// Its end.
+    /// The last node of the path.
     pub(crate) target: ArgId,
     /// The uses of graphs on the path; the first one is the whole program.
     pub(crate) frames: Vec<Frame>,
@@ -36,17 +36,17 @@ pub(crate) struct FlatPath {
     pub(crate) origins: Vec<(usize, ArgId)>,
 }
 
-/// The result of flattening.
+/// The result of inlining block graphs into one path through the whole program.
 #[derive(Debug)]
 pub(crate) enum Flattened {
-    /// The path.
+    /// The complete path through the whole program.
     Path(Box<FlatPath>),
     /// The path crosses a graph that was changed in place: all frames, the frame with the hole, and
     /// the block entry.
     Hole(Vec<Frame>, usize, ArgId),
 }
 
-/// Why flattening failed.
+/// Why block graphs could not be inlined into one path.
 enum Break {
     Hole(usize, ArgId),
     Stop(Stop),
@@ -167,7 +167,8 @@ impl Flattener<'_> {
         number
     }
 
-    /// A state of a frame as part of the path.
+    /// Converts `state`, a reduced state in the block of `frame`, to a state of the whole-program
+    /// path. The state is reached by `step` from the path node `before`.
     fn unfold(&mut self, frame: usize, state: &State, before: ArgId, step: Step) -> State {
         let Frame { graph, outer, entry } = self.frames[frame];
         if outer.is_none() {

@@ -33,9 +33,9 @@ use crate::unrolling::{Start, Unrolling};
 pub enum Increase {
     /// Only the first bound is checked.
     Never,
-    /// By one.
+    /// The bound grows by one after each check.
     ByOne,
-    /// To twice its value.
+    /// The bound doubles after each check.
     Double,
 }
 
@@ -96,13 +96,15 @@ pub struct Times {
     pub forward: Duration,
 }
 
-/// The step limit of a query that only serves to prune the frontier.
+/// The step limit of a query that only serves to prune the frontier (the states cut off by the
+/// bound).
 const PRUNING_STEPS: Steps = Steps::giga(2);
 
 /// A loop that outlasts this bound is unlikely to be unrolled completely.
 const DEEP_BOUND: u32 = 64;
 
-/// After this many models, the remaining frontier states are assumed feasible.
+/// After the solver has returned this many models, the remaining states cut off by the bound are
+/// assumed feasible.
 const PRUNING_MODELS: usize = 8;
 
 /// Bounded model checking of one program.

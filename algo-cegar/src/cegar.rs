@@ -15,11 +15,11 @@ use cpa_core::{
 pub struct Counters {
     /// Targets that a refiner examined.
     pub refinements: u64,
-    /// Those that were refuted.
+    /// The number of examined targets whose path was refuted.
     pub refuted: u64,
-    /// Those that were refuted without a change of any precision or state.
+    /// The number of targets whose path was refuted without a change of any precision or state.
     pub unchanged: u64,
-    /// Those whose path is feasible.
+    /// The number of examined targets whose path is feasible.
     pub feasible: u64,
     /// The maximum size of the ARG before a refinement.
     pub max_reached: usize,
@@ -42,7 +42,7 @@ pub struct Cegar {
 }
 
 impl Cegar {
-    /// A loop over an exploration, usually one that has not started.
+    /// Creates a CEGAR loop over an exploration, usually one that has not started.
     pub fn new(cpa: Composite, exploration: Exploration, refiner: Box<dyn Refiner>) -> Self {
         Self {
             cpa,

@@ -19,7 +19,7 @@ use invgen::Strategy;
 /// Generates the body of `main` for a given size.
 type Body = fn(usize) -> String;
 
-/// A value rotates through the variables, so k must reach their number.
+/// Generates a loop in which values rotate through `size` variables, so that k must reach `size`.
 fn ring(size: usize) -> String {
     let set: String = (0..size).map(|at| format!("int x{at} = {at}; ")).collect();
     let shift: String = (1..size).map(|at| format!("x{} = x{at}; ", at - 1)).collect();
@@ -30,7 +30,7 @@ fn ring(size: usize) -> String {
     .replace("while", &format!("{set} while"))
 }
 
-/// Counters below bounds.
+/// Generates a loop with `size` counters, each of which stays below a constant bound.
 fn counters(size: usize) -> String {
     let set: String = (0..size).map(|at| format!("int x{at} = 0; ")).collect();
     let count: String =
@@ -38,7 +38,7 @@ fn counters(size: usize) -> String {
     format!("{set} while (1) {{ int i = input(); {count} if (x0 > 5000) reach_error(); }}")
 }
 
-/// Counters that grow together.
+/// Generates a loop with `size` counters that grow in fixed proportions.
 fn relations(size: usize) -> String {
     let set: String = (0..size).map(|at| format!("unsigned x{at} = 0; ")).collect();
     let count: String = (0..size).map(|at| format!("x{at} += {}; ", at + 1)).collect();

@@ -31,9 +31,9 @@ use crate::step_case::{errors_contain, holds, holds_algebraically};
 /// The configuration of k-induction.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Options {
-    /// The base case.
+    /// The options of the bounded model checker that checks the base case.
     pub base: algo_bmc::Options,
-    /// The auxiliary invariants.
+    /// How auxiliary invariants are generated.
     pub invariants: Strategy,
 }
 
@@ -51,9 +51,10 @@ struct Times {
 /// The decision procedure for the step case.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Method {
-    /// Polynomial reasoning over one segment; for nonlinear programs only.
+    /// Polynomial reasoning over one segment (the paths between two cut points); for nonlinear
+    /// programs only.
     Algebraic,
-    /// SMT solving over k + 1 segments.
+    /// SMT solving over k + 1 segments (paths between two cut points).
     Solver,
 }
 
@@ -72,7 +73,7 @@ pub struct KInduction {
     times: Times,
     /// The k for which the step case held.
     proved: Option<u32>,
-    /// The invariants of the last algebraic attempt.
+    /// The invariants with which polynomial reasoning last tried to prove the step case.
     tried: Option<Vec<TermId>>,
 }
 
@@ -183,7 +184,7 @@ impl KInduction {
     }
 
     /// Whether the step case holds for `k`, strengthening the invariants as needed, or whether the
-    /// search for them yields a proof.
+    /// search for invariants yields a proof.
     fn step_case(&mut self, cx: &mut Cx, k: u32, method: Method) -> Result<bool, Stop> {
         let Ok(generator) = &mut self.generator else { return Ok(false) };
         if self.base.open().is_some() {

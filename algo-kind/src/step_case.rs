@@ -12,7 +12,8 @@ use invgen::{Segments, TransitionSystem, with_instances};
 use smt::{TermId, Terms};
 use steps::Steps;
 
-/// Whether some error condition of a first segment satisfies `test`.
+/// Whether `test` holds for the condition of some error that is reached from a cut point before the
+/// next cut point.
 pub(crate) fn errors_contain(system: &TransitionSystem, test: fn(&Terms, TermId) -> bool) -> bool {
     let terms = &system.manager.borrow().terms;
     system.steps.iter().flat_map(Segments::first_errors).any(|&error| test(terms, error))

@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 pub enum Verdict {
     /// The property holds.
     True,
-    /// It is violated.
+    /// The property is violated.
     False,
     /// The tool gave up.
     Unknown,
@@ -116,7 +116,7 @@ pub struct Answer {
     pub error: Option<String>,
     /// The first non-empty unrecognised line.
     pub first_line: Option<String>,
-    /// The last such line.
+    /// The last non-empty line of output that is not recognised.
     pub last_line: Option<String>,
     /// The last value printed for each requested statistic.
     pub statistics: BTreeMap<String, f64>,

@@ -113,7 +113,7 @@ fn prepare(own: &Path) -> Result<PathBuf, String> {
 }
 
 impl Cgroup {
-    /// The same command, started by a shell that first enters the group.
+    /// Wraps `command` in a shell that first enters this cgroup.
     pub(crate) fn enter(&self, command: &Command) -> Command {
         let mut shell = Command::new("/bin/sh");
         shell.args(["-c", "echo 0 > \"$0/cgroup.procs\" && exec \"$@\""]).arg(&self.folder);
@@ -125,7 +125,7 @@ impl Cgroup {
         shell
     }
 
-    /// `None` if the accounting files are unreadable.
+    /// The resource usage of the cgroup so far; `None` if the accounting files are unreadable.
     pub(crate) fn usage(&self) -> Option<CgroupUsage> {
         let read = |name: &str| fs::read_to_string(self.folder.join(name)).ok();
         let cpu = read("cpu.stat")?

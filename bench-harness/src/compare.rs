@@ -36,7 +36,7 @@ pub struct Comparison<'a> {
     pub wrong: Vec<&'a Record>,
 }
 
-/// The same task in both files.
+/// The results of one task in the old and in the new result file.
 #[derive(Clone, Copy, Debug)]
 pub struct Pair<'a> {
     /// The baseline result.

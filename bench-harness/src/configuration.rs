@@ -92,7 +92,7 @@ impl Overrides {
 #[serde(deny_unknown_fields)]
 pub(crate) struct LimitTexts {
     pub time: String,
-    /// Defaults to three times the CPU time.
+    /// The wall-time limit; by default three times the CPU time limit.
     pub wall: Option<String>,
     pub memory: String,
     pub cores: Option<usize>,
@@ -117,7 +117,7 @@ pub(crate) const ABSTRACTED: &str = "abstracted.c";
 /// A tool with its options and limits.
 #[derive(Debug)]
 pub(crate) struct Configuration {
-    /// `None` outside experiments.
+    /// The name of the configuration in its experiment; `None` outside experiments.
     pub name: Option<String>,
     pub parameter: Option<Parameter>,
     pub tool: Arc<Tool>,
@@ -201,7 +201,7 @@ pub(crate) struct Job {
 }
 
 impl Job {
-    /// The identity of its record.
+    /// The key that identifies the record of this job in a result file.
     pub(crate) fn key(&self) -> Key {
         (self.configuration.column(), self.task.name.clone(), self.task.property.clone())
     }

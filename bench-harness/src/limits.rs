@@ -51,7 +51,7 @@ const POLLS_PER_SCAN: u32 = 8;
 pub(crate) enum Termination {
     /// Normal exit with this code.
     Exited(i32),
-    /// By a signal that this program did not send.
+    /// Killed by a signal that `cpa-bench` did not send.
     Signal(i32),
     /// Out of CPU or wall time.
     Time,
@@ -76,7 +76,7 @@ impl Termination {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Outcome {
     pub end: Termination,
-    /// CPU time of all its processes.
+    /// CPU time of all processes of the run.
     pub cpu: Duration,
     /// Wall time.
     pub wall: Duration,
@@ -136,9 +136,9 @@ impl Supervisor<'_> {
         Ok(outcome)
     }
 
-    /// Polls until the leader exits or a limit is exceeded. The caller kills what remains. Returns
-    /// when the leader has ended or the rest must be killed, which is left to the caller; says why,
-    /// if the tool did not end by itself.
+    /// Polls until the leader of the process group exits or a limit is exceeded. Returns why the
+    /// run must end (`None` if the tool ended by itself) and the observed usage. The caller kills
+    /// the remaining processes.
     fn watch(
         &self,
         group: &mut Group,
@@ -208,7 +208,7 @@ struct Usage {
 struct Group {
     leader: Leader,
     pids: Vec<i32>,
-    /// The marker's entry in `/proc/PID/environ`.
+    /// The entry in `/proc/PID/environ` that marks a process as part of this run.
     mark: String,
     /// Start time of the leader in clock ticks.
     since: u64,
@@ -273,7 +273,8 @@ impl Group {
         }
     }
 
-    /// `None` if there is no such process, or it belongs to another run.
+    /// The state of the process `pid`; `None` if there is no such process, or if the process
+    /// belongs to another run.
     fn member(&self, pid: i32) -> Option<Member> {
         let fields = stat(pid)?;
         if fields.number(2)? != self.leader.id() as u64 {

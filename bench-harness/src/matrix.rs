@@ -71,7 +71,6 @@ pub enum Metric {
 
 impl<T: AsRef<str>> From<T> for Metric {
     /// Parses `cpu`, `wall`, `memory`, or the label of a statistic.
-    /// `cpu`, `wall`, `memory`, or the label of a statistic.
     fn from(text: T) -> Metric {
         match text.as_ref() {
             "cpu" => Metric::Cpu,
@@ -83,7 +82,7 @@ impl<T: AsRef<str>> From<T> for Metric {
 }
 
 impl Metric {
-    /// Its value; a statistic may be missing.
+    /// The value of the metric in `record`; `None` for a statistic that the record lacks.
     pub(crate) fn of(&self, record: &Record) -> Option<f64> {
         match self {
             Metric::Cpu => Some(record.cpu_s),

@@ -33,7 +33,7 @@ pub enum Status {
     Unknown,
     /// Out of CPU or wall time, whether the tool noticed or was killed.
     Timeout,
-    /// Out of memory, likewise.
+    /// Out of memory, whether the tool noticed or was killed.
     Memory,
     /// No verdict, for instance because of invalid input.
     Error,
@@ -78,7 +78,7 @@ pub struct Record {
     pub category: String,
     /// The name of the property.
     pub property: String,
-    /// `true`, `false`, `false(subproperty)`.
+    /// The expected verdict: `true`, `false` or `false(subproperty)`.
     pub expected: Option<String>,
     /// The verdict that the tool printed.
     pub verdict: Option<Verdict>,
@@ -127,7 +127,7 @@ pub struct Record {
     /// `--resume` repeats it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub checksum: Option<String>,
-    /// The number of runs in all shards of its experiment.
+    /// The number of runs in all shards of the experiment to which this run belongs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub planned: Option<usize>,
     /// The output of the run, relative to the folder of the result file.
@@ -138,9 +138,9 @@ pub struct Record {
 /// A parameter of a configuration with the value it had in a run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Parameter {
-    /// Its name.
+    /// The name of the parameter.
     pub name: String,
-    /// Its value.
+    /// The value of the parameter in this run.
     pub value: f64,
 }
 

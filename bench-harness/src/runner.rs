@@ -100,7 +100,7 @@ fn catch_interrupts() -> Result<Arc<AtomicBool>> {
     Ok(flag)
 }
 
-/// `None` if the run was interrupted.
+/// Executes `job` and returns its record; `None` if the run was interrupted.
 fn run_one(plan: &RunSettings, job: &Job, stop: &dyn Fn() -> bool) -> Result<Option<Record>> {
     let Job { configuration, task } = job;
     let Configuration { tool, limits, .. } = &**configuration;
@@ -212,8 +212,8 @@ fn seconds(duration: Duration) -> f64 {
     (duration.as_secs_f64() * 1e4).round() / 1e4
 }
 
-/// The jobs without a record that still holds; the other records of the jobs are removed. Fails if a
-/// record has different options or limits.
+/// Returns the `jobs` that have no up-to-date record, and removes their outdated records from
+/// `records`. Fails if a record was made with different options or limits.
 pub(crate) fn remaining(
     jobs: Vec<Job>,
     records: &mut Vec<Record>,

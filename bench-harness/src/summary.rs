@@ -21,7 +21,7 @@ const MAX_REASONS: usize = 12;
 pub struct Counts {
     /// All records.
     pub tasks: usize,
-    /// By status.
+    /// The number of records with each status.
     pub by_status: BTreeMap<Status, usize>,
     /// Correct TRUE verdicts.
     pub proofs: usize,
@@ -217,7 +217,8 @@ struct Reason {
 }
 
 impl Reason {
-    /// With the name, if there is only one; with the most frequent names otherwise.
+    /// Formats the normalised reason `general`. A single identifier is put back in place of its
+    /// placeholder; if there are several, the most frequent ones are appended.
     fn show(&self, general: &str) -> String {
         let mut names: Vec<_> = self.names.iter().collect();
         names.sort_by_key(|(_, count)| Reverse(**count));

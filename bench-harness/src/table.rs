@@ -126,7 +126,7 @@ fn summary(matrix: &Matrix) -> Vec<Vec<String>> {
     rows
 }
 
-/// `31 s`, `2.5 min`, `34 h`.
+/// Formats a duration in a suitable unit: `31 s`, `2.5 min`, `34 h`.
 fn hours(seconds: f64) -> String {
     match seconds {
         s if s < 100.0 => format!("{} s", significant(s, 2)),

@@ -144,7 +144,7 @@ pub(crate) fn load(files: &[PathBuf], property: &str) -> Result<Tasks> {
     Ok(loaded)
 }
 
-/// One path or pattern a line, relative to the set; `#` begins a comment.
+/// Reads a `.set` file: one path or pattern per line, relative to that file. `#` begins a comment.
 fn read_set(path: &Path) -> Result<Vec<PathBuf>> {
     let text = fs::read_to_string(path).map_err(cannot("read", path))?;
     let folder = parent(path);
@@ -189,7 +189,7 @@ struct Options {
     data_model: Option<DataModel>,
 }
 
-/// `None` if the definition does not have the property.
+/// Parses the task definition `text`; `None` if the definition does not have `property`.
 fn parse_task(text: &str, path: &Path, property: &str) -> Result<Option<Task>> {
     let Definition { format_version, input_files, properties, options } =
         yaml_serde::from_str(text)?;

@@ -30,7 +30,7 @@ pub(crate) struct Description {
     /// expand to argument lists. `{property_file}`, `{property}`, `{timelimit}`, `{timelimit_s}`,
     /// `{memlimit}`, `{memlimit_bytes}`, `{cores}` and `{output}` expand within an argument.
     pub command: Vec<String>,
-    /// The options that ask for its version.
+    /// The options that make the tool print its version.
     #[serde(default = "version_options")]
     pub version: Vec<String>,
     /// Expansions of `{data_model}`.

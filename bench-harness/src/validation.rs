@@ -10,11 +10,11 @@ use crate::limits::{Outcome, Termination};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum ValidationStatus {
-    /// It is accepted.
+    /// The validator accepts the witness.
     Confirmed,
-    /// It is refuted.
+    /// The validator refutes the witness.
     Rejected,
-    /// Neither.
+    /// The validator neither accepts nor refutes the witness.
     Unknown,
 }
 
@@ -34,7 +34,7 @@ impl ValidationStatus {
 pub struct ValidationResult {
     /// The validator's answer.
     pub outcome: ValidationStatus,
-    /// Why it is not confirmed.
+    /// Why the verdict is not confirmed.
     pub reason: Option<String>,
     /// Whether a correctness witness proves the property by itself.
     #[serde(default)]

@@ -54,7 +54,8 @@ pub fn overlap_devices(module: &Module) -> bool {
     module.objects.iter().any(|it| module.device_memory.iter().any(|range| overlaps(it, range)))
 }
 
-/// Whether the objects fit even with so many more copies of each local one.
+/// Whether the declared objects fit into the address space even with `copies` more copies of each
+/// local object.
 pub fn have_room(module: &Module, copies: usize) -> bool {
     let locals = module.objects.iter().filter(|object| object.scope != Scope::Global);
     let mut all = module.objects.iter().chain(std::iter::repeat_n(locals, copies).flatten());

@@ -54,11 +54,11 @@ pub enum Claim {
     Postcondition,
     /// The invariant of a loop, before the first iteration.
     InvariantBase,
-    /// The same after an iteration.
+    /// The invariant of a loop, after an iteration.
     InvariantStep,
     /// A clause `decreases`.
     Decrease,
-    /// That a target of `assigns` or `frees` can be written.
+    /// The claim that a target of `assigns` or `frees` can be written.
     Target,
 }
 
@@ -72,7 +72,8 @@ impl Claim {
         Self::Target,
     ];
 
-    /// The [conditional](AssertionFunction::Conditional) function by which generated code asserts it.
+    /// The [conditional](AssertionFunction::Conditional) function by which generated code asserts
+    /// the claim.
     pub fn function(self) -> &'static str {
         match self {
             Self::Precondition => "__cpa_precondition",

@@ -14,7 +14,7 @@ pub struct RawGraph {
     nodes: Vec<(FuncId, bool)>,
     /// The edges.
     pub edges: Vec<Edge>,
-    /// The positions of the calls among them.
+    /// The indices of the call edges in `edges`.
     calls: Vec<usize>,
 }
 
@@ -51,7 +51,8 @@ impl RawGraph {
         NodeId::new(self.nodes.len() - 1)
     }
 
-    /// Adds a node with the same function and pinning.
+    /// Adds a node in the same function as `other`. The new node is pinned against skip contraction
+    /// if `other` is.
     pub fn node_like(&mut self, other: NodeId) -> NodeId {
         self.nodes.push(self.nodes[other.index()]);
         NodeId::new(self.nodes.len() - 1)
@@ -138,7 +139,8 @@ impl RawGraph {
         })
     }
 
-    /// Removes the edges from an index on. Returns those of them that can be reached from a node, in their order.
+    /// Removes the edges from the index `first_edge` on. Returns the removed edges that are
+    /// reachable from `start`, in their original order.
     pub fn take_reachable(&mut self, first_edge: usize, start: NodeId) -> Vec<Edge> {
         let mut edges = self.edges.split_off(first_edge);
         let first = edges.iter().map(|edge| edge.src.min(edge.dst)).fold(start, NodeId::min);

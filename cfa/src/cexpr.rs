@@ -12,7 +12,7 @@ use crate::{
     BinOp, CmpOp, ExprId, ExprKind, Exprs, FloatOp, FloatTy, IntTy, Program, UnOp, VarId, floats,
 };
 
-/// Longer expressions are left out.
+/// The maximum length of the text of a printed C expression. Longer expressions are left out.
 const MAX_LENGTH: usize = 2000;
 /// Expressions nested deeper than this are left out.
 const MAX_DEPTH: u32 = 60;
@@ -37,8 +37,8 @@ mod precedence {
 struct CExpr {
     text: String,
     precedence: u8,
-    /// The type that C gives it: that of the expression; or, if that is `int` or narrower, another
-    /// one of these.
+    /// The type that C gives the printed text. This is the type of the IR expression, except that a
+    /// type no wider than `int` may be replaced by another such type.
     ty: IntTy,
 }
 
@@ -47,7 +47,7 @@ impl CExpr {
         (text.len() <= MAX_LENGTH).then_some(Self { text, precedence, ty })
     }
 
-    /// The text, parenthesised if its precedence is lower.
+    /// The text of the expression, parenthesised if its precedence is lower than `precedence`.
     fn within(&self, precedence: u8) -> String {
         if self.precedence < precedence { format!("({})", self.text) } else { self.text.clone() }
     }
@@ -69,8 +69,8 @@ impl CExpr {
     }
 }
 
-/// A constant expression with the value; of the type itself if it is at least as wide as `int`,
-/// else of type `int`.
+/// A C constant expression for `value`. The expression has the type `ty` if `ty` is at least as
+/// wide as `int`, and otherwise the type `int`.
 pub fn literal(value: i128, ty: IntTy) -> String {
     let suffix = match (ty.bits, ty.signed) {
         (64, true) => "LL",

@@ -28,7 +28,7 @@ pub struct CheckedModule {
     /// The graph of the module before regions, dead stores, placement and evaluation orders made it
     /// depend on any analysis. Counterexamples are replayed on it, which checks those passes.
     pub replay_graph: RawGraph,
-    /// Its control flow, with the branches of its guards.
+    /// The module's control flow, with the branches of its guards.
     pub flow: FlowGraph,
     /// The guards in the functions that the entry function may call.
     pub guards: Vec<ListedGuard>,
@@ -45,7 +45,7 @@ pub struct CheckedModule {
     pub mentions: Vec<(Arc<str>, FuncId)>,
     /// The edges that evaluate two operands in an order that C leaves unspecified.
     pub unsequenced: Vec<UnsequencedEdges>,
-    /// Its loops and recursions, if termination is checked.
+    /// The module's loops and recursions, if termination is checked.
     pub cycles: Cycles,
     /// How the sources were read.
     pub options: Options,
@@ -57,8 +57,8 @@ pub struct CheckedModule {
     pub assumptions: Vec<String>,
     /// The undefined functions whose behaviour is assumed, sorted by name.
     pub undefined: Vec<Arc<str>>,
-    /// For those that take or return a pointer, an entry of a specification that is guessed from the
-    /// prototype, by the name of the function.
+    /// For the undefined functions that take or return a pointer, an entry of a specification that
+    /// is guessed from the prototype, by the name of the function.
     pub drafts: std::collections::BTreeMap<Arc<str>, String>,
     /// The declarations, in source order.
     pub declarations: Vec<Declaration>,
@@ -68,19 +68,19 @@ pub struct CheckedModule {
 /// program. A test in a library model is listed once for each call from the user's code.
 #[derive(Clone, Copy, Debug)]
 pub struct ListedGuard {
-    /// What it detects.
+    /// The fault that the guard detects.
     pub fault: Fault,
     /// The operation in the user's code; for a guard in a library model, the call.
     pub span: Span,
-    /// The edge that it checks.
+    /// The edge that the guard checks.
     pub edge: EdgeId,
-    /// The function that has `span`.
+    /// The function that contains `span`.
     pub user: FuncId,
     /// A point that is reachable if the operation is; `None` if constant folding shows it is not.
     pub test: Option<PointId>,
     /// The point that is reached exactly on a fault; `None` if constant folding excludes one.
     pub target: Option<PointId>,
-    /// What it is about.
+    /// The kind of operands that the guard has.
     pub subject: Subject,
     /// Whether an execution ends at the fault. Otherwise it goes on with the machine's result.
     pub is_fatal: bool,
@@ -97,7 +97,8 @@ pub enum Subject {
     Cycle(CycleId),
     /// The condition of a [`Fault::NoProgress`].
     Probe(ProbeId),
-    /// Any other values.
+    /// The guard has operands that describe neither an access nor a cycle, such as the operands of
+    /// an addition.
     Values,
 }
 
@@ -117,15 +118,16 @@ impl From<Operands> for Subject {
     }
 }
 
-/// The indices of the edges of an operand, and of those of all operands to its left.
+/// The edge indices of one operand of a C expression and of all operands to its left, whose order
+/// of evaluation C leaves unspecified.
 #[derive(Clone, Debug)]
 pub struct UnsequencedEdges {
-    /// They are evaluated first.
+    /// The edges of the operands to the left, which the module evaluates first.
     pub left: std::ops::Range<usize>,
-    /// A compiler may as well start with these.
+    /// The edges of the right operand, which a compiler may as well evaluate first.
     pub right: std::ops::Range<usize>,
-    /// Whether a call in one operand writes what another accesses. Results then hold under the reported
-    /// assumption that they are evaluated from left to right.
+    /// Whether a call in one operand writes what another accesses. Results then hold under the
+    /// reported assumption that the operands are evaluated from left to right.
     pub is_order_assumed: bool,
 }
 
@@ -181,7 +183,7 @@ impl CheckedModule {
         &self.sources[span.file as usize].text[span.start as usize..span.end as usize]
     }
 
-    /// Whether it was loaded with guards for more than assertions.
+    /// Whether the module was loaded with guards for more than assertions.
     pub fn checks_run_time_errors(&self) -> bool {
         self.options.faults.iter().any(|fault| fault.category() != Category::Assertions)
     }
@@ -198,7 +200,8 @@ impl CheckedModule {
         self.excluded_failures().into_iter().chain(may_wrap.then_some(fits)).map(str::to_owned)
     }
 
-    /// The failures of allocation that are excluded, if the program allocates.
+    /// The text of the assumption that excludes allocation failures; `None` if allocation may fail
+    /// or the program does not allocate.
     fn excluded_failures(&self) -> Option<&'static str> {
         let is_allocator = |name: &str| {
             matches!(

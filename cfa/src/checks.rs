@@ -133,7 +133,7 @@ macro_rules! faults {
             /// All faults.
             pub const ALL: &[Self] = &[$(Self::$variant),*];
 
-            /// The category under which it is reported.
+            /// The category under which the fault is reported.
             pub fn category(self) -> Category {
                 [$(Category::$category),*][self as usize]
             }
@@ -143,7 +143,7 @@ macro_rules! faults {
                 [$($name),*][self as usize]
             }
 
-            /// Its number in MITRE's Common Weakness Enumeration.
+            /// The fault's number in MITRE's Common Weakness Enumeration.
             pub fn cwe(self) -> u32 {
                 [$($cwe),*][self as usize]
             }
@@ -212,7 +212,7 @@ impl Fault {
     pub const WRAPPING: [Self; 3] =
         [Self::SignedOverflow, Self::ShiftNegative, Self::ShiftOverflow];
 
-    /// Whether it is a heap object that has not been freed.
+    /// Whether the fault is a heap object that has not been freed.
     pub fn is_leak(self) -> bool {
         matches!(self, Self::MemoryLeak | Self::UnfreedMemory)
     }
@@ -224,14 +224,14 @@ impl Fault {
             && self != Self::DataRace
     }
 
-    /// Whether reaching the target is an error. Otherwise it only shows that an operation cannot be
-    /// checked.
+    /// Whether reaching the target of a guard for this fault is an error. Otherwise reaching the
+    /// target only shows that an operation cannot be checked.
     pub fn is_conclusive(self) -> bool {
         !self.is_unchecked() && self != Self::UnwindingBound
     }
 
-    /// Whether it only marks operations that other proofs take to be harmless. Its guards fail whenever they are reached, and
-    /// many are one check.
+    /// Whether the fault only marks operations that other proofs assume to be harmless. The guards
+    /// for such a fault fail whenever they are reached, and many guards form one check.
     pub fn is_reservation(self) -> bool {
         matches!(self, Self::UncheckedOutput | Self::UndeclaredMemory)
     }
@@ -247,7 +247,7 @@ pub type Faults = BTreeSet<Fault>;
 /// The test for a fault before one operation. Guards with the same fault and span form one check.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Guard {
-    /// What it detects.
+    /// The fault that the guard detects.
     pub fault: Fault,
     /// The operation in the user's code; for a guard in a library model, the call.
     pub span: Span,
@@ -264,7 +264,7 @@ pub struct Guard {
 /// The operands of a guarded operation.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Operands {
-    /// There are none to show.
+    /// The operation has no operands to show.
     None,
     /// A negated number, an array length, or the address of a leaked object.
     Value(ExprId),
@@ -274,7 +274,7 @@ pub enum Operands {
     Conversion {
         /// The operand.
         value: ExprId,
-        /// Its format, if it is a floating-point number.
+        /// The operand's format, if it is a floating-point number.
         format: Option<crate::FloatTy>,
         /// The type of the result.
         to: crate::IntTy,
@@ -304,7 +304,7 @@ pub enum Operands {
 }
 
 impl Operands {
-    /// The expressions, to be replaced by others of the same types.
+    /// Mutable references to the operands, which may be replaced by expressions of the same types.
     pub fn exprs_mut(&mut self) -> Vec<&mut ExprId> {
         match self {
             Self::None | Self::Cycle(_) | Self::Probe(_) => Vec::new(),

@@ -15,7 +15,7 @@ pub enum Construct {
     Callback {
         /// The called function.
         function: Arc<str>,
-        /// The function that it may call.
+        /// The function that the called function may call.
         callback: Arc<str>,
     },
     /// A call of the named function of the C library, which has no model. It executes code of the
@@ -40,12 +40,14 @@ pub enum Construct {
 }
 
 impl Construct {
-    /// An [asynchronous](Self::Asynchronous) one, given a noun phrase.
+    /// Creates an [asynchronous](Self::Asynchronous) construct that the noun phrase `what`
+    /// describes.
     pub fn asynchronous(what: impl Into<Arc<str>>) -> Self {
         Self::Asynchronous(what.into())
     }
 
-    /// Whether functions of the program may run because of it, then or at any later time.
+    /// Whether functions of the program may run because of the construct, then or at any later
+    /// time.
     pub fn may_interfere(&self) -> bool {
         matches!(
             self,
@@ -53,7 +55,7 @@ impl Construct {
         )
     }
 
-    /// The same construct, after which functions of the program may run at any time.
+    /// Marks the construct as one after which functions of the program may run at any time.
     pub fn interfering(self) -> Self {
         if self.may_interfere() { self } else { Self::Interfering(self.into()) }
     }
@@ -66,10 +68,10 @@ impl Construct {
         }
     }
 
-    /// Whether it is a call of code outside the program that returns at most once. Unless it is
-    /// [foreign](Self::is_foreign), such code changes the program's own storage only through
-    /// addresses, and by calling functions whose addresses are taken. Any other construct may change
-    /// everything.
+    /// Whether the construct is a call of code outside the program that returns at most once.
+    /// Unless it is [foreign](Self::is_foreign), such code changes the program's own storage only
+    /// through addresses, and by calling functions whose addresses are taken. Any other construct
+    /// may change everything.
     pub fn is_call(&self) -> bool {
         match self {
             Self::UndefinedCall(name)
@@ -81,8 +83,9 @@ impl Construct {
         }
     }
 
-    /// Whether it may run code that belongs neither to the program nor to the C library, as `dlopen`
-    /// does. Such code can also name the program's variables and functions with external linkage.
+    /// Whether the construct may run code that belongs neither to the program nor to the C library,
+    /// as `dlopen` does. Such code can also name the program's variables and functions with
+    /// external linkage.
     pub fn is_foreign(&self) -> bool {
         match self.innermost() {
             Self::UndefinedCall(name) => !name.starts_with("__builtin_"),
@@ -98,7 +101,7 @@ impl Construct {
         }
     }
 
-    /// Whether it is a call that may close a standard stream.
+    /// Whether the construct is a call that may close a standard stream.
     pub fn may_close_streams(&self) -> bool {
         match self.innermost() {
             Self::UnmodelledCall(name) if plain_name(name) == "fcloseall" => true,
@@ -108,7 +111,8 @@ impl Construct {
         }
     }
 
-    /// Whether it is a call that may go on at an earlier call of `setjmp` instead of returning.
+    /// Whether the construct is a call that may go on at an earlier call of `setjmp` instead of
+    /// returning.
     pub fn may_jump(&self) -> bool {
         self.is_foreign()
             || matches!(self.innermost(), Self::UnmodelledCall(name) if is_long_jump(name))

@@ -22,9 +22,9 @@ use crate::{
     VarId,
 };
 
-/// Appends operations at a node.
+/// A cursor that appends operations at a node of a module.
 pub struct Builder<'m> {
-    /// The module that gets them.
+    /// The module that gets the new operations.
     pub module: &'m mut Module,
     /// Where the next operation starts.
     pub current: NodeId,
@@ -175,14 +175,15 @@ impl<'m> Builder<'m> {
         var
     }
 
-    /// Any value of a type.
+    /// Emits a havoc, and returns the resulting arbitrary value of type `ty`.
     pub fn havoc(&mut self, origin: HavocOrigin, ty: IntTy) -> ExprId {
         let var = self.temporary(ty);
         self.emit(Op::Havoc { var, origin });
         self.module.read(var)
     }
 
-    /// A condition as a ghost variable, so that reports do not show a branch on it.
+    /// Stores `cond` in a ghost variable and returns the variable's value, so that reports do not
+    /// show a branch on the condition.
     pub fn hidden(&mut self, cond: ExprId) -> ExprId {
         if self.module.exprs.is_constant(cond) {
             return cond;
@@ -197,7 +198,7 @@ impl<'m> Builder<'m> {
         self.in_ghost(zero)
     }
 
-    /// A value as a new ghost variable.
+    /// Assigns `value` to a new ghost variable, and returns an expression that reads the variable.
     fn in_ghost(&mut self, value: ExprId) -> ExprId {
         let var = self.temporary(self.module.exprs.ty(value));
         self.module.vars[var.index()].ghost = true;
@@ -212,7 +213,8 @@ impl<'m> Builder<'m> {
         value
     }
 
-    /// A property of a pointer, in a new ghost variable.
+    /// Emits a query for a property of `pointer`, and returns the result, which a new ghost
+    /// variable holds.
     pub fn query(&mut self, query: Query, pointer: ExprId) -> ExprId {
         let word = self.module.machine.size_type();
         let (var, pointer) = (self.temporary(word), self.module.exprs.cast(pointer, word));
@@ -221,7 +223,8 @@ impl<'m> Builder<'m> {
         self.module.read(var)
     }
 
-    /// Whether a pointer has a declared object, in a new ghost variable unless that is evident.
+    /// The condition that `pointer` points into the declared `object`: a constant if the pointer is
+    /// constant, and otherwise a new ghost variable.
     pub fn points_to(&mut self, pointer: ExprId, object: crate::ObjectId) -> ExprId {
         if let Some((own, _)) = self.module.exprs.as_address(pointer) {
             return self.module.exprs.truth_const(own == object);
@@ -235,8 +238,9 @@ impl<'m> Builder<'m> {
         self.emit(Op::Unsupported { construct: crate::Construct::asynchronous(what) });
     }
 
-    /// Lets it depend on an unmodelled value whether an execution goes on where `cond` holds. So a proof covers
-    /// that, but no counterexample does.
+    /// Where `cond` holds, emits a branch on an unmodelled value that either continues or ends the
+    /// execution. Proofs thus cover the continuation, but no counterexample can use it. `what`
+    /// describes the unmodelled value.
     pub fn doubt_if(&mut self, cond: ExprId, what: &str) {
         self.when(cond, |code| {
             let goes_on = code.havoc(HavocOrigin::Unmodelled { what: what.into() }, IntTy::INT);

@@ -15,12 +15,14 @@ use crate::ids::{EdgeId, ExprId, NodeId, ObjectId, PointId};
 use crate::objects::PointerExpr;
 use crate::program::Program;
 
-/// What has become of the points and edges of a module in a program.
+/// The mapping from the points and edges of a module to those of the program that is built from the
+/// module.
 #[derive(Clone, Debug)]
 pub struct Derivation {
     /// The location in the program of each reachable node of the module.
     pub nodes: Vec<Option<NodeId>>,
-    /// The locations of the further points, as far as they are the tests or the targets of checks.
+    /// The program location of each point that is not a node of the module, if the point is the
+    /// test or the target of a check.
     pub further_points: Vec<Option<NodeId>>,
     /// The guards of the program, each with the edge of the module that it checks.
     pub guards: Vec<(Guard, usize)>,

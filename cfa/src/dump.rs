@@ -22,7 +22,7 @@ struct Printer<'p> {
     vars: &'p [Var],
     funcs: &'p [Function],
     objects: &'p [Object],
-    /// None in a module, which has no shadow memory.
+    /// The memory regions of a program. Empty for a module, which has no shadow memory.
     regions: &'p [Region],
 }
 
@@ -258,7 +258,8 @@ impl Printer<'_> {
         out.push(')');
     }
 
-    /// An expression; a constant that holds a floating-point number as that number.
+    /// Writes `expr` to `out`. A constant that holds the bits of a number in the floating-point
+    /// format `of` is written as that number.
     fn write_number(&self, out: &mut String, of: Option<FloatTy>, expr: ExprId) {
         match (of, self.exprs.as_const(expr)) {
             (Some(ty), Some(bits)) => out.push_str(&floats::decimal(ty, bits)),

@@ -36,7 +36,7 @@ impl Exprs {
         Self::default()
     }
 
-    /// An empty store with room for so many expressions.
+    /// An empty store with room for `count` expressions.
     pub fn with_capacity(count: usize) -> Self {
         let table = IndexSet::with_capacity_and_hasher(count, FxBuildHasher);
         Self { table, facts: Vec::with_capacity(count) }
@@ -154,12 +154,14 @@ impl Exprs {
         (0..count).map(move |position| operands[position])
     }
 
-    /// The operator of an expression on other operands of the same types.
+    /// Builds an expression with the operator of `id` and new `operands` of the same types as the
+    /// old operands.
     pub fn with_operands(&mut self, id: ExprId, operands: &[ExprId]) -> ExprId {
         self.rebuild(self.get(id).clone(), operands)
     }
 
-    /// The operator of an expression, possibly of another store, on operands of this one.
+    /// Builds an expression with the operator of the given one, which may belong to another store,
+    /// and with `operands` from this store.
     pub fn rebuild(&mut self, Expr { kind, ty }: Expr, operands: &[ExprId]) -> ExprId {
         match (kind, operands) {
             (ExprKind::Unary(op, _), &[a]) => self.unary(op, a),
@@ -351,7 +353,7 @@ impl Exprs {
         self.intern(ExprKind::Cmp(op, left, right), IntTy::INT)
     }
 
-    /// `t == 0`, `t != 0`, `t == 1`, `t != 1` for an operand that is 0 or 1.
+    /// Simplifies `t == 0`, `t != 0`, `t == 1` and `t != 1` for an operand `t` that is 0 or 1.
     fn truth_against_const(
         &mut self,
         op: CmpOp,
@@ -369,8 +371,8 @@ impl Exprs {
         Some(if (op == CmpOp::Eq) == (right == 1) { inner } else { self.not(inner) })
     }
 
-    /// Compares below conversions that keep the value, when both sides can be brought to one
-    /// narrower type.
+    /// Simplifies a comparison by stripping value-preserving casts; `None` unless both sides can be
+    /// brought to one narrower type.
     fn cmp_without_casts(&mut self, op: CmpOp, left: ExprId, right: ExprId) -> Option<ExprId> {
         let (l, r) = (self.widened(left), self.widened(right));
         match (l, r, self.as_const(left), self.as_const(right)) {
@@ -608,7 +610,8 @@ pub fn contains(outer: IntTy, inner: IntTy) -> bool {
     }
 }
 
-/// The value of an expression without variables; none if it has variables or is undefined.
+/// The value of an expression without variables, or an error if that value is undefined; `None` if
+/// the expression has variables.
 pub fn closed_value(exprs: &Exprs, id: ExprId) -> Option<Result<i128, Undefined>> {
     exprs.vars(id).is_empty().then(|| crate::eval::eval(exprs, id, &mut |_| 0))
 }

@@ -22,10 +22,11 @@ pub fn is_vector_section(name: &str) -> bool {
 pub struct Firmware {
     /// The addresses of device memory: accesses are valid, reads are inputs, and writes are lost.
     pub device_memory: Vec<RangeInclusive<u64>>,
-    /// The ranges of it that the user has not declared, but where the architecture has devices or flash. Proofs take
-    /// accesses to them to be valid, which remains an open check, and no counterexample relies on what is read.
+    /// The ranges of device memory that the user has not declared, but where the architecture has
+    /// devices or flash. Proofs take accesses to them to be valid, which remains an open check, and
+    /// no counterexample relies on what is read.
     pub presumed_memory: Vec<RangeInclusive<u64>>,
-    /// The registers in it of which more is known.
+    /// The registers in device memory whose behaviour is known in more detail.
     pub registers: Vec<Register>,
     /// The two-wire interface of an AVR, if it has one.
     pub two_wire: Option<TwoWirePorts>,
@@ -44,13 +45,15 @@ pub struct Firmware {
     pub reset: Option<String>,
     /// The functions that start-up code in assembly may call before or after `main`, as far as the program defines them.
     pub startup_calls: Vec<String>,
-    /// The same for the objects that it may write. An object file does not tell them from functions.
+    /// The objects that start-up code in assembly may write, as far as the program defines them. An
+    /// object file does not distinguish their names from those of functions.
     pub startup_objects: Vec<String>,
-    /// Whether that code may mask or unmask interrupts.
+    /// Whether start-up code in assembly may mask or unmask interrupts.
     pub may_change_mask: bool,
-    /// Whether it may enable one in the NVIC or in SysTick. It then counts as one that may change the mask.
+    /// Whether start-up code in assembly may enable an interrupt in the NVIC or in SysTick. The
+    /// code is then also assumed to possibly change the interrupt mask.
     pub may_enable_interrupts: bool,
-    /// Whether it is known, and names nothing that calls the constructors.
+    /// Whether the start-up code is known, and names nothing that calls the constructors.
     pub may_skip_constructors: bool,
     /// A file in assembly that may have the vector table, and that cannot be assembled.
     pub unread_assembly: Option<String>,
@@ -58,7 +61,8 @@ pub struct Firmware {
     pub priority_bits: Option<u8>,
     /// The functions that begin and end critical sections, which nest.
     pub critical_sections: Vec<MaskFunctions>,
-    /// The functions that mask and unmask interrupts, however often the other one was called.
+    /// The pairs of functions that mask and unmask interrupts without nesting: each takes effect
+    /// however often its counterpart was called.
     pub mask_functions: Vec<MaskFunctions>,
     /// The symbols that the linker defines, if the image is known.
     pub symbols: Option<BTreeMap<String, LinkerSymbol>>,
@@ -69,52 +73,53 @@ pub struct Firmware {
 /// A real-time kernel that a model replaces.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Kernel {
-    /// The name of its interface.
+    /// The name of the kernel's interface.
     pub name: &'static str,
-    /// The indices of the sources that have its own code.
+    /// The indices of the sources that have the kernel's own code.
     pub units: BTreeSet<u32>,
-    /// The names of its functions that the program declares and no source defines.
+    /// The names of the kernel's functions that the program declares and no source defines.
     pub undefined: BTreeSet<String>,
 }
 
 /// A register of a device. Each mask has a 1 for the bits that it selects.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Register {
-    /// Its name, such as `USART1.BRR`.
+    /// The register's name, such as `USART1.BRR`.
     pub name: Option<Arc<str>>,
-    /// The address of its least significant byte.
+    /// The address of the register's least significant byte.
     pub address: u64,
-    /// Its size: 1, 2, 4 or 8.
+    /// The size of the register in bytes: 1, 2, 4 or 8.
     pub bytes: u32,
-    /// Its value after a reset, if that is known.
+    /// The register's value after a reset, if that is known.
     pub reset: Option<u64>,
     /// The bits that a store changes.
     pub writable: u64,
     /// The bits that only a store changes.
     pub kept: u64,
-    /// The bits that are likely to be such. No proof relies on that, but a counterexample must agree.
+    /// The bits that are likely to change only by a store. No proof relies on this expectation, but
+    /// a counterexample must agree with it.
     pub expected: u64,
-    /// The values that a read may yield, unless that is any.
+    /// The values that a read of the register may yield; `None` if a read may yield any value.
     pub values: Option<RangeInclusive<u64>>,
 }
 
 /// The addresses of the registers of the two-wire interface (I2C) of an AVR.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct TwoWirePorts {
-    /// That of TWSR.
+    /// The address of the status register TWSR.
     pub status: u64,
-    /// That of TWCR.
+    /// The address of the control register TWCR.
     pub control: u64,
-    /// That of TWDR.
+    /// The address of the data register TWDR.
     pub data: u64,
 }
 
 /// A bit in device memory.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Bit {
-    /// The address of its byte.
+    /// The address of the byte that contains the bit.
     pub address: u64,
-    /// Its number in that byte.
+    /// The number of the bit within its byte.
     pub number: u32,
 }
 
@@ -130,18 +135,19 @@ impl Bit {
 pub struct Irq(pub i16);
 
 impl Irq {
-    /// That of the reset, which has the first handler in a vector table.
+    /// The interrupt number of the reset, which has the first handler in a vector table.
     pub const RESET: Self = Self(-15);
-    /// That of the hard fault. Neither it nor the NMI before it can be masked.
+    /// The interrupt number of the hard fault. Neither it nor the NMI before it can be masked.
     pub const HARD_FAULT: Self = Self(-13);
-    /// That of the instruction `svc`.
+    /// The interrupt number of the instruction `svc`.
     pub(crate) const SUPERVISOR_CALL: Self = Self(-5);
-    /// That by which a kernel switches tasks.
+    /// The number of PendSV, the interrupt by which a kernel switches tasks.
     pub const PEND_SV: Self = Self(-2);
-    /// That of the system timer.
+    /// The interrupt number of the system timer.
     pub const SYSTICK: Self = Self(-1);
 
-    /// That of the entry with an index in a vector table, which begins with the stack pointer.
+    /// The interrupt number of the entry with an index in a vector table, which begins with the
+    /// stack pointer.
     pub fn of_vector(index: i16) -> Self {
         Self(index - 16)
     }
@@ -155,36 +161,42 @@ impl Irq {
 /// An interrupt handler.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Handler {
-    /// The name of its function.
+    /// The name of the handler's function.
     pub name: String,
-    /// The priority that the user has stated. It interrupts the handlers that have a greater number.
+    /// The priority that the user has stated. The handler interrupts the handlers that have a
+    /// greater number.
     pub priority: Option<u8>,
-    /// Its number in a Cortex-M. It runs only while that is enabled.
+    /// The handler's interrupt number in a Cortex-M. The handler runs only while that interrupt is
+    /// enabled.
     pub irq: Option<Irq>,
-    /// The bit of its device without which it does not run.
+    /// The bit in a device register without which the handler does not run.
     pub enable: Option<Bit>,
-    /// Whether nothing masks it and it interrupts all that can be masked, as an NMI does.
+    /// Whether the handler cannot be masked and interrupts all maskable handlers, as an NMI does.
     pub is_unmaskable: bool,
-    /// Why it is taken for a handler.
+    /// Why the function is taken for a handler.
     pub origin: Origin,
 }
 
 /// Why a function is taken for a handler.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Origin {
-    /// The user says so. It runs even if the program is not seen to enable it.
+    /// The user declares the function as a handler. The handler runs even if the program is not
+    /// seen to enable it.
     #[default]
     Declared,
-    /// It is in a vector table in the source, or has the name that its device gives a handler.
+    /// The function is in a vector table in the source, or has the name that its device gives a
+    /// handler.
     Found,
-    /// It is in the vector table of the image or the start-up file and has an effect, so the program must define it.
+    /// The function is in the vector table of the image or the start-up file and has an effect, so
+    /// the program must define it.
     Linked,
-    /// A file in assembly names it, and it is not known for what.
+    /// An assembly file names the function for an unknown purpose.
     Named,
 }
 
 impl Handler {
-    /// The handler of an entry of a vector table, unless that runs only when the program asks for it.
+    /// The handler for an entry of a vector table; `None` if that handler runs only when the
+    /// program asks for it.
     pub fn of_vector(name: String, irq: Irq, origin: Origin) -> Option<Self> {
         let is_unmaskable = irq <= Irq::HARD_FAULT;
         let handler = Self { name, origin, is_unmaskable, ..Self::default() };
@@ -192,7 +204,8 @@ impl Handler {
             .then(|| Self { irq: (!is_unmaskable).then_some(irq), ..handler })
     }
 
-    /// It interrupts the handlers whose urgency is less, unless the program sets the priorities.
+    /// A key that orders handlers. A handler interrupts the handlers with a lower urgency, unless
+    /// the program sets the priorities.
     pub fn urgency(&self) -> impl Ord + use<> {
         (self.is_unmaskable, Reverse(self.priority.unwrap_or(0)))
     }
@@ -203,9 +216,10 @@ impl Handler {
 pub struct MaskFunctions {
     /// The function that masks interrupts.
     pub mask: String,
-    /// The function that unmasks them.
+    /// The function that unmasks interrupts.
     pub unmask: String,
-    /// The names of those handlers; none stands for all that can be masked.
+    /// The names of the handlers that the functions mask. An empty list stands for all maskable
+    /// handlers.
     pub handlers: Vec<String>,
 }
 
@@ -216,7 +230,7 @@ pub enum ProcessorState {
     Mask,
     /// FAULTMASK of a Cortex-M.
     FaultMask,
-    /// BASEPRI, by which it masks the handlers of some priorities.
+    /// BASEPRI, by which a Cortex-M masks the handlers of some priorities.
     BasePriority,
     /// 1 from an exclusive load to the next exclusive store or interrupt.
     Monitor,
@@ -238,11 +252,11 @@ pub enum LinkerSymbol {
 /// A part of memory that the linker has laid out.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Section {
-    /// Its name.
+    /// The section's name.
     pub name: String,
-    /// What it holds.
+    /// What the section holds.
     pub contents: Contents,
-    /// Its size in bytes, if that is known.
+    /// The section's size in bytes, if that is known.
     pub size: Option<u64>,
 }
 
@@ -251,24 +265,24 @@ pub struct Section {
 pub enum Contents {
     /// Static objects: first those whose initial values the start-up code copies, and then those that it clears.
     Statics,
-    /// Those values, in read-only memory.
+    /// The initial values of static objects, in read-only memory.
     InitialValues,
-    /// The objects that an attribute puts there.
+    /// The objects that an attribute puts in the section.
     Table,
-    /// No object of the program, as a heap has none.
+    /// The section holds no object of the program, as is the case for a heap.
     Free,
 }
 
 /// A place in a [`Section`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Position {
-    /// So many bytes from its start.
+    /// The given number of bytes from the start of the section.
     Offset(u64),
     /// The end of the static objects that have initial values.
     EndOfData,
-    /// The start of those that are cleared.
+    /// The start of the static objects that the start-up code clears.
     StartOfZeros,
-    /// Its end.
+    /// The section's end.
     End,
 }
 
@@ -289,11 +303,11 @@ pub enum External {
     Interrupt(Arc<str>),
     /// Whether a signal arrives now.
     SignalArrives,
-    /// The number of that signal.
+    /// The number of the signal that arrives.
     SignalNumber,
     /// Whether a handler may run within an access that takes several instructions.
     IsDivided,
-    /// Whether such an access begins at the most significant end.
+    /// Whether an access that takes several instructions begins at the most significant end.
     HighPartFirst,
 }
 
@@ -329,7 +343,7 @@ impl Module {
         self.has_kernel && self.funcs[func.index()].span.file as usize == self.library
     }
 
-    /// Whether all of some variables are 0.
+    /// The condition that all of `vars` are 0.
     pub fn are_zero(&mut self, vars: &[VarId]) -> ExprId {
         let mut result = self.exprs.truth_const(true);
         for &var in vars {
@@ -340,7 +354,8 @@ impl Module {
         result
     }
 
-    /// Whether so many bytes from a numeric address on lie in one range of device memory.
+    /// The condition that the `bytes` bytes at the numeric `address` lie in one range of device
+    /// memory.
     pub fn is_device_range(&mut self, address: ExprId, bytes: ExprId) -> ExprId {
         let mut result = self.exprs.truth_const(false);
         for range in self.device_memory.clone() {

@@ -15,30 +15,32 @@ use crate::ir::{HavocOrigin, Op};
 use crate::loops::Nesting;
 use crate::objects::{Module, ObjectOp};
 
-/// A walk along skips ends after so many, since they may form a cycle.
+/// The maximum number of consecutive skip links that a walk follows. A limit is needed because
+/// skips may form a cycle.
 const MAX_SKIPS: usize = 64;
 
 /// An edge of a [`FlowGraph`].
 #[derive(Clone, Copy, Debug)]
 pub struct Link {
-    /// Where it starts.
+    /// Where the link starts.
     pub src: PointId,
-    /// Where it ends.
+    /// Where the link ends.
     pub dst: PointId,
-    /// The edge of the module to which it belongs.
+    /// The edge of the module to which the link belongs.
     pub edge: EdgeId,
-    /// Which part of the edge it is.
+    /// Which part of the edge the link is.
     pub kind: LinkKind,
 }
 
 /// What happens along a [`Link`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum LinkKind {
-    /// Nothing, so that the program needs only one location for both ends.
+    /// Nothing happens, so the program needs only one location for both ends of the link.
     Skip,
     /// One side of a branch, of the source or of a guard, is taken.
     Branch,
-    /// No execution takes it: it leads past a guard that always fails, so that later checks are listed.
+    /// No execution takes the link: it leads past a guard that always fails, so that later checks
+    /// are listed.
     Impassable,
     /// The function is called.
     Call(FuncId),
@@ -264,8 +266,8 @@ fn has_no_effect(module: &Module, op: &Op) -> bool {
     }
 }
 
-/// A label or a call site does not share its location with a join or an exit that follows it. So the last
-/// skip between the two counts as an operation.
+/// Keeps a label or a call site from sharing its location with a join or an exit that follows it,
+/// by counting the last skip between the two as an operation.
 fn separate_pinned_nodes(flow: &mut FlowGraph, module: &Module) {
     let nodes = (0..module.graph.len()).map(NodeId::new);
     for node in nodes.filter(|&node| module.graph.is_pinned(node)) {

@@ -45,12 +45,14 @@ impl CheckedModule {
 /// The definitions of the functions of a program, by their places.
 #[derive(Debug)]
 pub struct Definitions {
-    /// By the file and the offset at which each starts: the function, and the offset of its end.
+    /// Maps the file and start offset of each definition to the function and the end offset of the
+    /// definition.
     by_start: BTreeMap<(u32, u32), (FuncId, u32)>,
 }
 
 impl Definitions {
-    /// Those of a program. Of several functions with one definition, the first counts.
+    /// Collects the function definitions of `checked`. Of several functions with one definition,
+    /// the first counts.
     pub fn of(checked: &CheckedModule) -> Self {
         let defined =
             checked.module.funcs.iter().enumerate().rev().filter(|(_, it)| it.body.is_some());

@@ -87,9 +87,9 @@ impl ExprKind {
 /// An expression with its type.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Expr {
-    /// What it computes.
+    /// What the expression computes.
     pub kind: ExprKind,
-    /// The type of its value.
+    /// The type of the expression's value.
     pub ty: IntTy,
 }
 
@@ -140,11 +140,11 @@ pub enum HavocOrigin {
 /// The roots of a leak check.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Roots {
-    /// None, so that every live heap object is leaked.
+    /// There are no roots, so every live heap object is leaked.
     None,
     /// Objects with static storage duration.
     Static,
-    /// Those, and the locals of all active functions.
+    /// Objects with static storage duration, and the locals of all active functions.
     StaticAndStack,
 }
 
@@ -178,10 +178,10 @@ pub enum AllocKind {
     /// An object of the environment or the C library that lives until the process ends, such as a
     /// string of `argv`. Its initial contents are inputs.
     Static,
-    /// The same, except that the library may [end](crate::ObjectOp::Close) its lifetime: a directory entry,
-    /// a mapping.
+    /// An object of the C library whose initial contents are inputs, and whose lifetime the library
+    /// may [end](crate::ObjectOp::Close): a directory entry, a mapping.
     Library,
-    /// The same, except that it cannot be written.
+    /// A read-only object of the environment or the C library, whose contents are inputs.
     ReadOnly,
     /// A local variable, `alloca`.
     Stack,
@@ -203,17 +203,17 @@ pub struct Region {
     /// The width in bits and alignment of all accesses, if it is the same for all; such a region is
     /// an array of cells, any other one of bytes.
     pub width: Option<u32>,
-    /// Whether all its objects begin as zeros (static storage, `calloc`), so that it is all zero
-    /// before the first store.
+    /// Whether all the region's objects begin as zeros (static storage, `calloc`), so that it is
+    /// all zero before the first store.
     pub zeroed: bool,
-    /// The declared objects that may lie in it, also partly, in ascending order.
+    /// The declared objects that may lie in the region, also partly, in ascending order.
     pub objects: Vec<ObjectId>,
-    /// Whether it may contain objects without fixed addresses.
+    /// Whether the region may contain objects without fixed addresses.
     pub others: bool,
-    /// The bytes of each object that belong to it.
+    /// The bytes of each object that belong to the region.
     pub offsets: Offsets,
-    /// Whether it is shadow memory for checks: an address space of its own, initially zero, in which
-    /// every access is valid.
+    /// Whether the region is shadow memory for checks: an address space of its own, initially zero,
+    /// in which every access is valid.
     pub shadow: bool,
 }
 
@@ -243,27 +243,29 @@ impl Offsets {
 /// An object in memory with a fixed address.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Object {
-    /// A unique readable name, as that of a variable; of a string literal its text.
+    /// A unique readable name, formed like the name of a variable. For a string literal, the text
+    /// of the literal.
     pub name: Arc<str>,
-    /// Its address in the reference placement; 0 until a pass has placed it.
+    /// The object's address in the reference placement; 0 until a pass has placed it.
     pub addr: u64,
-    /// The alignment in bytes that it has in every placement.
+    /// The alignment in bytes that the object has in every placement.
     pub align: u64,
     /// Number of bytes; 0 for functions, which have addresses but no contents.
     pub size: u64,
-    /// Its scope.
+    /// The object's scope.
     pub scope: Scope,
-    /// Its region; the first one if it spans several.
+    /// The object's region; the first one if it spans several.
     pub region: RegionId,
-    /// Whether the program must not write to it.
+    /// Whether the program must not write to the object.
     pub constant: bool,
-    /// Whether it has external linkage, or the source uses its address other than to subscript it.
+    /// Whether the object has external linkage, or the source uses its address other than to
+    /// subscript it.
     pub is_exposed: bool,
-    /// Its contents, if it is constant and no edge initialises it.
+    /// The object's contents, if it is constant and no edge initialises it.
     pub table: Option<Arc<crate::Table>>,
-    /// What it holds.
+    /// What the object holds.
     pub role: Role,
-    /// The scope of its first declaration in the user's files, if it has one.
+    /// The scope of the object's first declaration in the user's files, if it has one.
     pub visible: Option<Span>,
 }
 
@@ -283,7 +285,7 @@ pub enum Op {
     Assign {
         /// The variable that is written.
         var: VarId,
-        /// Its new value.
+        /// The variable's new value.
         value: ExprId,
     },
     /// `var` takes any value of its type.
@@ -350,7 +352,7 @@ pub enum Op {
     },
     /// An unsupported construct, whose effect is unknown.
     Unsupported {
-        /// What it is.
+        /// The construct that is not supported.
         construct: crate::Construct,
     },
     /// An operation of the object-level IR, which no [`crate::Program`] contains.
@@ -403,7 +405,7 @@ impl Op {
         }
     }
 
-    /// The operands to be replaced by others of the same types.
+    /// Mutable references to the operands, which may be replaced by expressions of the same types.
     pub fn operands_mut(&mut self) -> ShortList<&mut ExprId> {
         match self {
             Op::Skip | Op::Havoc { .. } | Op::Unsupported { .. } => ShortList::new(),
@@ -449,7 +451,7 @@ pub struct Edge {
     pub dst: NodeId,
     /// The operation.
     pub op: Op,
-    /// The source text it was lowered from.
+    /// The source text the edge was lowered from.
     pub span: Span,
 }
 
@@ -457,7 +459,7 @@ pub struct Edge {
 /// edges over the same condition with opposite truth. So all branching is deterministic.
 #[derive(Clone, Debug)]
 pub struct Node {
-    /// The function it belongs to.
+    /// The function the location belongs to.
     pub func: FuncId,
     /// Position in the reverse post-order of its function: 0 for the entry; every edge that is not
     /// a back edge leads to a greater number.
@@ -490,23 +492,25 @@ pub struct Var {
     /// A unique readable name: `g` for a global, `f::x` for a local, `f::x#2` for the second one of
     /// that name in `f`, `f::__tmp3` for a temporary.
     pub name: Arc<str>,
-    /// Its type; for a pointer the unsigned integer type of its width.
+    /// The variable's type; for a pointer the unsigned integer type of its width.
     pub ty: IntTy,
-    /// The format, if it holds the bits of a floating-point number.
+    /// The format, if the variable holds the bits of a floating-point number.
     pub float: Option<FloatTy>,
-    /// Its scope.
+    /// The variable's scope.
     pub scope: Scope,
-    /// Whether the lowering made it; such a variable has no name in the source.
+    /// Whether the lowering made the variable; such a variable has no name in the source.
     pub temporary: bool,
-    /// Whether it holds a Boolean result that the program only compares with 0.
+    /// Whether the variable holds a Boolean result that the program only compares with 0.
     pub truth: bool,
-    /// Whether it is a temporary that only holds the state of checks, such as the bounds of a pointer.
+    /// Whether the variable is a temporary that only holds the state of checks, such as the bounds
+    /// of a pointer.
     pub ghost: bool,
-    /// Whether it has external linkage, so that code outside the program can name it.
+    /// Whether the variable has external linkage, so that code outside the program can name it.
     pub is_external: bool,
-    /// What it holds.
+    /// What the variable holds.
     pub role: Role,
-    /// The path of the member that it is, such as `.x`, if a structure is split into variables.
+    /// The path of the member that the variable holds, such as `.x`, if a structure is split into
+    /// variables.
     pub member: Option<Arc<str>>,
 }
 
@@ -540,30 +544,31 @@ pub struct Body {
 /// The linkage of an identifier (C17 6.2.2).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Linkage {
-    /// It denotes the same entity in all translation units.
+    /// The identifier denotes the same entity in all translation units.
     External,
-    /// It is local to one translation unit: `static`, or an inline definition.
+    /// The identifier is local to one translation unit: `static`, or an inline definition.
     Internal,
 }
 
 /// A function.
 #[derive(Clone, Debug)]
 pub struct Function {
-    /// Its name in the source; functions with internal linkage may share it with others.
+    /// The function's name in the source; functions with internal linkage may share it with others.
     pub name: Arc<str>,
-    /// Its linkage.
+    /// The function's linkage.
     pub linkage: Linkage,
-    /// Whether it may access a device, or memory that one writes. A summary of a library model by its name then does not apply.
+    /// Whether the function may access a device, or memory that a device writes. A summary that is
+    /// selected by the name of a library model then does not apply.
     pub meets_devices: bool,
-    /// Its parameters; a structure is passed by its parts.
+    /// The function's parameters; a structure is passed by its parts.
     pub params: Vec<VarId>,
     /// The variable that holds the returned value; none for `void` and types without values. A
     /// structure is returned by the parts of a global variable.
     pub ret: Option<VarId>,
-    /// Its body; none if it is only declared.
+    /// The function's body; none if it is only declared.
     pub body: Option<Body>,
-    /// Where it is defined or declared.
+    /// Where the function is defined or declared.
     pub span: Span,
-    /// What it is for.
+    /// What the function is for.
     pub role: FunctionRole,
 }

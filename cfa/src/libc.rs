@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The interface of the libc models: canonical function names and environment choices.
 
-/// A kind of choice. It is an input of the program, whose [`crate::HavocOrigin::Nondet`] names
-/// [`Choice::function`]. The value 0 is the ordinary case.
+/// A kind of nondeterministic choice in a library model. The choice is an input of the program,
+/// whose [`crate::HavocOrigin::Nondet`] names [`Choice::function`]. The value 0 is the ordinary
+/// case.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Choice {
     /// Whether an allocation fails.
@@ -70,7 +71,7 @@ impl Choice {
         all.into_iter().find(|choice| choice.function() == function)
     }
 
-    /// Whether it decides if a call fails.
+    /// Whether the choice decides if a call fails.
     pub fn is_fault(self) -> bool {
         matches!(self, Self::AllocationFailure | Self::OpenFailure | Self::OutputFailure)
     }

@@ -51,7 +51,8 @@ fn live_ranges(
     }
 }
 
-/// The same for a program.
+/// Calls `visit` with each local variable of `program`, the nodes at which the variable is live,
+/// and a membership test for those nodes.
 fn live_ranges_in(program: &Program, visit: impl FnMut(VarId, &[NodeId], &dyn Fn(NodeId) -> bool)) {
     let (graph, names) =
         ((&program.edges[..], program.nodes.len()), (&program.vars[..], &program.funcs[..]));
@@ -138,8 +139,8 @@ impl Current {
         Self(current)
     }
 
-    /// Whether the value of a local variable of a node's function is current there, or that is not
-    /// known.
+    /// Whether the local variable `var` is live or has received its final value at `node`. Also
+    /// true if `node` was not analysed.
     pub fn contains(&self, node: NodeId, var: VarId) -> bool {
         self.0.get(&node).is_none_or(|vars| vars.contains(&var))
     }

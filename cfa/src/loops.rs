@@ -42,7 +42,7 @@ pub struct Loops {
     /// All loops in the order of their heads; the loop with position `i` has the id `l<i>`.
     pub loops: Vec<Loop>,
     by_head: BTreeMap<NodeId, LoopId>,
-    /// By location.
+    /// The innermost loop of each location, indexed by node.
     innermost: Vec<Option<LoopId>>,
 }
 
@@ -273,7 +273,8 @@ fn innermost_heads(entering: &Adjacency, postorder: &[usize]) -> Heads {
 /// The loop nesting forest of any graph.
 #[derive(Clone, Debug)]
 pub(crate) struct Nesting {
-    /// They are those of the graph with a common root, which is node 0. All other nodes move up by one.
+    /// The loop heads of the graph extended by a common root, which is node 0. The numbers of all
+    /// other nodes are increased by one.
     heads: Heads,
     postorder: Vec<usize>,
 }

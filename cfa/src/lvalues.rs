@@ -7,10 +7,12 @@ use rustc_hash::FxHashMap;
 
 use crate::{ExprId, Span};
 
-/// The lvalues that have each address: their ends by file and start.
+/// The source spans of the lvalues with each address expression, as a map from the file and start
+/// offset to the end offset.
 pub type Lvalues = FxHashMap<ExprId, BTreeMap<(u32, u32), u32>>;
 
-/// The lvalue that an edge with the span `outer` accesses: the first one in there that has the address.
+/// The lvalue that an edge with the span `outer` accesses: the first lvalue within `outer` that has
+/// `address`.
 pub fn lvalue_span(lvalues: &Lvalues, outer: Span, address: ExprId) -> Span {
     let within = (outer.file, outer.start)..(outer.file, outer.end);
     let first = lvalues.get(&address).and_then(|all| all.range(within).next());

@@ -32,38 +32,41 @@ pub enum Architecture {
 pub enum CLibrary {
     /// The GNU C library, which the models follow exactly.
     Glibc,
-    /// Any other. The models claim only what musl, newlib, picolibc and avr-libc share.
+    /// Any C library other than glibc. The models claim only what musl, newlib, picolibc and
+    /// avr-libc share.
     Other,
 }
 
 /// The size and the alignment of a type, in bytes.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Extent {
-    /// With padding.
+    /// The size in bytes, including padding.
     pub size: u8,
-    /// As a member of a structure.
+    /// The alignment in bytes as a member of a structure.
     pub align: u8,
 }
 
 /// How bit-fields are laid out.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum BitFields {
-    /// Each lies within an aligned unit of its type, and only named ones align their structure.
+    /// Each bit-field lies within an aligned unit of its type, and only named ones align their
+    /// structure.
     SystemV,
-    /// Likewise, but unnamed ones align it too (Procedure Call Standard for the Arm Architecture).
+    /// Each bit-field lies within an aligned unit of its type, and both named and unnamed
+    /// bit-fields align their structure (Procedure Call Standard for the Arm Architecture).
     Aapcs,
-    /// Their types do not matter, as on AVR.
+    /// The declared types of bit-fields do not affect the layout, as on AVR.
     Contiguous,
 }
 
 /// The packing of all structures and unions.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Packing {
-    /// None but what the source asks for.
+    /// No packing except where the source asks for it.
     Natural,
     /// As with the attribute `packed`: gcc's `-fpack-struct`.
     Packed,
-    /// No member is aligned to more than so many bytes: `-fpack-struct=N`.
+    /// No member is aligned to more than the given number of bytes: `-fpack-struct=N`.
     Limit(u8),
 }
 
@@ -88,7 +91,8 @@ pub struct MachineModel {
     pub double_bits: u32,
     /// The storage of `long double`.
     pub long_double: Extent,
-    /// Its `LDBL_MANT_DIG`: 24, 53, 64 for x87, 106 for a pair of `double`s, or 113.
+    /// The number of significand bits of `long double` (`LDBL_MANT_DIG`): 24, 53, 64 for x87, 106
+    /// for a pair of `double`s, or 113.
     pub long_double_digits: u8,
     /// `wchar_t`.
     pub wchar: IntTy,
@@ -307,7 +311,7 @@ impl MachineModel {
         }
     }
 
-    /// The processor, the data model, and how else it differs from x86 Linux.
+    /// The processor, the data model, and how else the target differs from x86 Linux.
     pub fn properties(self) -> Vec<String> {
         let packing = match self.packing {
             Packing::Limit(bytes) => format!("members aligned to at most {bytes}"),
@@ -344,10 +348,11 @@ pub enum Compiler {
 /// `-fzero-init-padding-bits`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub enum ZeroedPadding {
-    /// What C demands: the padding of what has the initialiser `{}`, or none.
+    /// Only what C demands: the padding of an object or member that has the initialiser `{}` or no
+    /// initialiser.
     #[default]
     Standard,
-    /// Also the rest of a union.
+    /// What C demands, and also the bytes of a union beyond the initialised member.
     Unions,
     /// All padding.
     All,
@@ -358,7 +363,7 @@ pub enum ZeroedPadding {
 pub struct Dialect {
     /// The compiler.
     pub compiler: Compiler,
-    /// Its major version.
+    /// The compiler's major version.
     pub version: u32,
     /// The value of `__STDC_VERSION__`; 0 for C90.
     pub standard: u32,
@@ -409,12 +414,12 @@ impl Dialect {
 pub enum FlexibleArrays {
     /// Arrays of any length.
     AnyLength,
-    /// `[]`, `[0]` and `[1]`.
+    /// Trailing arrays declared with `[]`, `[0]` or `[1]` are flexible.
     #[default]
     ZeroOrOne,
-    /// `[]` and `[0]`.
+    /// Trailing arrays declared with `[]` or `[0]` are flexible.
     Zero,
-    /// Only `[]`.
+    /// Only trailing arrays declared with `[]` are flexible.
     Incomplete,
 }
 
@@ -430,7 +435,7 @@ impl FlexibleArrays {
     }
 }
 
-/// That of gcc 12.
+/// The dialect of gcc 12.
 impl Default for Dialect {
     fn default() -> Self {
         Self {
@@ -444,7 +449,7 @@ impl Default for Dialect {
     }
 }
 
-/// Such as `gcc 12, C17`.
+/// Displays the compiler and the standard, as in `gcc 12, C17`.
 impl fmt::Display for Dialect {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let name = if self.compiler == Compiler::Gcc { "gcc" } else { "clang" };

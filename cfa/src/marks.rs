@@ -8,26 +8,27 @@ use std::fmt;
 
 use crate::{CheckedModule, NodeId, PointId, Program, Span};
 
-/// What it means to reach a location.
+/// A tag on a location that says what it means for an execution to reach the location.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Mark {
     /// An assumption is false, so the execution is discarded.
     Assumption,
-    /// The same for an assumption with alternatives; the span is that of the last one.
+    /// An assumption with alternatives is false, so the execution is discarded. The span is that of
+    /// the last alternative.
     Alternative,
-    /// The same for the precondition of an enforced contract.
+    /// The precondition of an enforced contract is false, so the execution is discarded.
     Precondition,
     /// A call is about to be replaced by a contract.
     ReplacedCall,
     /// The function with a coverage goal is entered.
     Cover,
-    /// The condition that belongs to one of the marks above holds.
+    /// The condition that belongs to another mark, such as an assumption or a coverage goal, holds.
     Satisfied,
     /// A proof obligation of the summary of a loop fails.
     Obligation,
     /// The one iteration that stands for a loop with a contract begins.
     IterationStart,
-    /// It ends, where the loop would repeat.
+    /// The one iteration that stands for a loop with a contract ends, where the loop would repeat.
     IterationEnd,
 }
 
@@ -36,13 +37,13 @@ impl Mark {
     pub const RESTRICTIONS: [Self; 4] =
         [Self::Assumption, Self::Alternative, Self::Precondition, Self::ReplacedCall];
 
-    /// Its locations in a program.
+    /// The locations in `program` that have this mark, with their spans.
     pub fn sites(self, program: &Program) -> impl Iterator<Item = (NodeId, Span)> {
         let own = program.marks.iter().filter(move |&&(mark, ..)| mark == self);
         own.map(|&(_, node, span)| (node, span))
     }
 
-    /// Its points in a module.
+    /// The points in `checked` that have this mark, with their spans.
     pub fn points(self, checked: &CheckedModule) -> impl Iterator<Item = (PointId, Span)> {
         let own = checked.marks.iter().filter(move |&&(mark, ..)| mark == self);
         own.map(|&(_, point, span)| (point, span))

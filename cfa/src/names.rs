@@ -13,12 +13,14 @@ use crate::ir::Span;
 pub struct Declaration {
     /// The name.
     pub name: Arc<str>,
-    /// Where it can be used, up to declarations of the same name in inner blocks.
+    /// The source range in which the name can be used, except where a declaration in an inner block
+    /// hides it.
     pub visible: Span,
-    /// The variables that hold the object, each with the path of the member that it is: `.x`; empty
-    /// for a scalar. None if it lies in memory, or is no object.
+    /// The variables that hold the declared object, each with its member path: `.x`, or the empty
+    /// string for a scalar. The list is empty if the object lies in memory, or if the name denotes
+    /// no object.
     pub parts: Vec<(VarId, Arc<str>)>,
-    /// Whether it is a pointer.
+    /// Whether the declared object is a pointer.
     pub pointer: bool,
 }
 
@@ -34,8 +36,8 @@ pub enum LoopKind {
 /// The statement of a loop head.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct LoopStatement {
-    /// The loop head: where the condition is evaluated next, or where the body begins in a loop of
-    /// the other kind.
+    /// The loop head: where the condition of a pre-test loop is evaluated next, or where the body
+    /// of a post-test loop begins.
     pub head: NodeId,
     /// The statement; it begins with the keyword.
     pub span: Span,
@@ -52,7 +54,7 @@ pub struct LoopStatement {
 pub struct Name {
     /// An expression of C.
     pub text: String,
-    /// Whether it is a pointer.
+    /// Whether the variable is a pointer.
     pub pointer: bool,
 }
 

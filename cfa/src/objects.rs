@@ -65,7 +65,7 @@ pub enum ObjectOp {
     Fill {
         /// The destination.
         to: ExprId,
-        /// What it holds afterwards.
+        /// What the destination holds afterwards.
         value: Filling,
         /// The number of bytes.
         size: ExprId,
@@ -88,24 +88,26 @@ pub enum ObjectOp {
     Close(ExprId),
     /// Executes an operation if a condition is non-zero.
     When(ExprId, Op),
-    /// Executes an operation if one of two values has an object that the other does not have.
+    /// Executes an operation if one of two values points into an object that the other value does
+    /// not point into.
     UnlessSameObject([ExprId; 2], Op),
 }
 
 /// What an [`ObjectOp::Fill`] writes.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Filling {
-    /// The same byte everywhere.
+    /// Every byte of the range gets the given value.
     Byte(ExprId),
     /// Any values, on which no counterexample may depend.
     Unmodelled {
-        /// What they are: "memory that 'getcwd' writes".
+        /// A description of the values, such as "memory that 'getcwd' writes".
         what: Arc<str>,
-        /// The size of each in bytes, 1, 2, 4 or 8. It divides the size and the address.
+        /// The size of each value in bytes: 1, 2, 4 or 8. The size and the address of the filled
+        /// range are multiples of this size.
         unit: u32,
-        /// Whether they may be the bytes of pointers.
+        /// Whether the values may be the bytes of pointers.
         has_pointers: bool,
-        /// Whether any of them may count as uninitialised.
+        /// Whether any of the values may count as uninitialised.
         is_partial: bool,
     },
 }
@@ -115,7 +117,7 @@ pub enum Filling {
 pub enum CopyShape {
     /// The size is a multiple of this many bytes, 1, 2, 4 or 8, and so are the addresses.
     Units(u32),
-    /// Both start at the start of their objects, as in `realloc`. A pass adds the regions of
+    /// Both ranges start at the start of their objects, as in `realloc`. A pass adds the regions of
     /// those objects that are read.
     Prefix(Vec<RegionId>),
 }
@@ -123,13 +125,13 @@ pub enum CopyShape {
 /// A condition that executions must satisfy.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Check {
-    /// A condition on values is zero.
+    /// Requires that a condition on values is zero.
     Guard {
-        /// What occurs otherwise.
+        /// The fault that occurs if `cond` is non-zero.
         fault: Fault,
         /// The operation in the source.
         span: Span,
-        /// The condition.
+        /// The condition under which the fault occurs.
         cond: ExprId,
         /// The values that explain the fault.
         operands: Operands,
@@ -147,9 +149,9 @@ pub enum Check {
     },
     /// Two valid ranges do not overlap.
     Disjoint {
-        /// Their first bytes.
+        /// The pointers to the first bytes of the two ranges.
         pointers: [ExprId; 2],
-        /// Their numbers of bytes.
+        /// The sizes of the two ranges in bytes.
         bytes: [ExprId; 2],
     },
     /// A pointer is a valid argument of `free`.
@@ -171,24 +173,25 @@ pub enum Check {
 /// A property of a pointer.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Query {
-    /// A number that identifies its object; 0 if it has none.
+    /// A number that identifies the pointer's object; 0 if it has none.
     Object,
-    /// Its offset; its address if it has no object.
+    /// The pointer's offset; its address if it has no object.
     Offset,
-    /// The size of its object; 0 if it has none.
+    /// The size of the pointer's object; 0 if it has none.
     Size,
-    /// The size of its object if that is dynamically allocated, and otherwise 0.
+    /// The size of the pointer's object if that is dynamically allocated, and otherwise 0.
     DynamicSize,
-    /// Whether its object is unknown.
+    /// Whether the pointer's object is unknown.
     IsUnknown,
-    /// Whether it has no object, and a range at its address lies in [`Module::device_memory`].
+    /// Whether the pointer has no object, and a range at its address lies in
+    /// [`Module::device_memory`].
     IsDevice {
         /// The number of bytes.
         bytes: ExprId,
     },
-    /// Whether it has an object, and that is the object of another pointer.
+    /// Whether the pointer points into an object, and `other` points into the same object.
     SameObject {
-        /// That pointer.
+        /// The pointer to compare with.
         other: ExprId,
     },
     /// Whether [`Check::Access`] would succeed.
@@ -317,7 +320,7 @@ pub struct Module {
     pub names: UniqueNames,
     /// The first source file that holds library models.
     pub library: usize,
-    /// Whether that one is the model of a real-time kernel.
+    /// Whether the source file with the index `library` is the model of a real-time kernel.
     pub has_kernel: bool,
     /// The expressions that occur with pointer type.
     pub pointers: FxHashSet<ExprId>,
@@ -331,8 +334,9 @@ pub struct Module {
     pub thread_locals: Vec<ObjectId>,
     /// The addresses of device memory.
     pub device_memory: Vec<std::ops::RangeInclusive<u64>>,
-    /// For an expression that has been rewritten to cover each placement of objects, in case an operand is an address, the
-    /// original. That is much smaller, and serves an analysis which relies on no placement.
+    /// Maps an expression that was rewritten to cover every placement of objects in memory (in case
+    /// an operand is an address) to the original expression. The original is much smaller, and
+    /// serves analyses that rely on no placement.
     pub unplaced: FxHashMap<ExprId, ExprId>,
 }
 
@@ -441,7 +445,8 @@ impl Module {
         self.startup_edges_of(&self.graph)
     }
 
-    /// The same for an earlier version of the graph.
+    /// The edges of `graph`, an earlier version of the module's graph, that execute before the
+    /// entry function, in ascending order.
     pub fn startup_edges_of(&self, graph: &RawGraph) -> Vec<usize> {
         let entry = self.funcs[self.main.index()].body.map(|body| body.entry);
         if entry == Some(self.start) {
@@ -493,7 +498,8 @@ fn edges_from(
     found.ones().collect()
 }
 
-/// The case of an expression or operation of the object-level IR in a [`Program`](crate::Program).
+/// Panics. Serves as the match arm for expressions and operations of the object-level IR, which no
+/// [`Program`](crate::Program) contains.
 ///
 /// # Panics
 ///

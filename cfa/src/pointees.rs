@@ -20,17 +20,17 @@ pub enum Pointee {
     Typed {
         /// Whether the type is not `const`.
         writable: bool,
-        /// The places in it that may hold addresses.
+        /// The places in the data that may hold addresses.
         links: Vec<Link>,
     },
     /// Data of any type. All that a chain of pointers leads to from there may be written.
     Untyped {
         /// Whether the data themselves may be written.
         writable: bool,
-        /// Whether the functions to which such a chain leads may be called.
+        /// Whether the functions to which a chain of pointers leads from the data may be called.
         has_callbacks: bool,
     },
-    /// A function. These are the ones of its type whose addresses are taken.
+    /// A function. The list has the functions of the pointee's type whose addresses are taken.
     Function(Vec<FuncId>),
 }
 
@@ -43,7 +43,7 @@ impl Pointee {
         }
     }
 
-    /// Its links; none unless it is typed.
+    /// The places in the pointee that may hold addresses; empty unless the pointee is typed.
     pub fn links(&self) -> &[Link] {
         match self {
             Self::Typed { links, .. } => links,
@@ -55,11 +55,12 @@ impl Pointee {
 /// The places in a [`Pointee`] that hold addresses of one type.
 #[derive(Clone, Debug)]
 pub struct Link {
-    /// Their distances in bytes from the pointer.
+    /// The places' distances in bytes from the pointer.
     pub offsets: Congruence,
-    /// Whether they are integers, which hold an address only if the program has converted one.
+    /// Whether the places are integers, which hold an address only if the program has converted
+    /// one.
     pub is_integer: bool,
-    /// What they point to.
+    /// What the stored addresses point to.
     pub target: PointeeId,
 }
 

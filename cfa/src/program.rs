@@ -22,21 +22,21 @@ use crate::sites::LoopSites;
 /// A source file.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Source {
-    /// Its name for messages.
+    /// The file's name for messages.
     pub name: String,
-    /// Its text: preprocessed C, as [`crate::encoding::decode`] gives it.
+    /// The file's text: preprocessed C, as [`crate::encoding::decode`] gives it.
     pub text: String,
 }
 
 /// The semantics of calls to functions with neither a definition nor a model.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub enum UndefinedFunctions {
-    /// It returns any value and may change whatever is reachable from its arguments.
+    /// The call returns any value and may change whatever is reachable from its arguments.
     #[default]
     Havoc,
-    /// It is not supported.
+    /// The call is not supported.
     Error,
-    /// It returns any value and changes nothing, whatever its arguments are, which is an
+    /// The call returns any value and changes nothing, whatever its arguments are, which is an
     /// assumption.
     Skip,
     /// The convention of SV-COMP's tasks: as [`Self::Skip`], except for the C library and builtins.
@@ -47,12 +47,13 @@ pub enum UndefinedFunctions {
 /// When `malloc` and its relatives return a null pointer.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub enum Allocation {
-    /// Never, whatever the size: the rule of SV-COMP.
+    /// Allocation never fails, whatever the size: the rule of SV-COMP.
     #[default]
     NeverFails,
-    /// Exactly if the size exceeds [`MachineModel::largest_object`].
+    /// Allocation fails exactly if the size exceeds [`MachineModel::largest_object`].
     FailsIfTooLarge,
-    /// Always if the size exceeds [`MachineModel::largest_object`], and otherwise nondeterministically.
+    /// Allocation always fails if the size exceeds [`MachineModel::largest_object`], and otherwise
+    /// nondeterministically.
     MayFail,
 }
 
@@ -102,7 +103,7 @@ pub struct Options {
     pub firmware: Firmware,
     /// Whether the objects with static storage that are not `const` start with any values.
     pub nondet_static: bool,
-    /// The names of those that keep their initial values nevertheless.
+    /// The names of the static objects that keep their initial values despite `nondet_static`.
     pub initialised_statics: Vec<String>,
     /// Whether a call may disagree with the definition that it names, as for `goto-cc`. Such a call is
     /// then no violation, and is unsupported unless its arguments can be passed as they are.
@@ -155,8 +156,9 @@ impl Default for Options {
 }
 
 impl Options {
-    /// The options by which a program is lowered, given whether it starts threads. What a function of the
-    /// library reads appears only in the checks of memory, so the checks of races need those.
+    /// The options by which a program is lowered, given whether it starts threads. What a function
+    /// of the library reads appears only in the memory checks, so data-race checks need the memory
+    /// checks.
     #[must_use]
     pub fn for_threads(&self, has_threads: bool) -> Self {
         let mut options = self.clone();
@@ -213,12 +215,13 @@ pub struct Program {
     pub assumptions: Vec<String>,
     /// The statements of reachable loop heads.
     pub loop_statements: Vec<LoopStatement>,
-    /// The module from which it is built, with the sources.
+    /// The module from which the program is built, with the sources.
     pub checked: Arc<CheckedModule>,
-    /// What has become of the points and edges of the module.
+    /// The mapping from the points and edges of the module to those of this program.
     pub derivation: Arc<Derivation>,
-    /// Whether each of its executions is one of the module with the same inputs, so that a
-    /// counterexample can be replayed there. Otherwise it counts only if the original program has it.
+    /// Whether each execution of this program is an execution of the module with the same inputs,
+    /// so that a counterexample can be replayed on the module. Otherwise a counterexample counts
+    /// only if the original program has it too.
     pub is_exact: bool,
     /// The table of [`Program::as_pointer`], by expression.
     pub pointers: Arc<[Option<PointerExpr>]>,

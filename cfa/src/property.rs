@@ -139,7 +139,7 @@ impl Property {
         Self { labels, faults: Faults::new(), ..Self::of(&[Category::Assertions]) }
     }
 
-    /// The SV-COMP name of its first part, such as `unreach-call` or `valid-memsafety`.
+    /// The SV-COMP name of the property's first part, such as `unreach-call` or `valid-memsafety`.
     pub fn name(&self) -> &'static str {
         match self.faults.iter().find_map(|fault| fault.subproperty()) {
             _ if !self.calls.is_empty() => "unreach-call",

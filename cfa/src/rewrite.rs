@@ -27,7 +27,7 @@ pub struct Cell {
     pub object: ObjectId,
     /// The offset in bytes.
     pub offset: u64,
-    /// The region through which the program accesses it.
+    /// The region through which the program accesses the cell.
     pub region: RegionId,
 }
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 /// What a variable or an object holds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Role {
-    /// None of the following.
+    /// A variable or object without a special role.
     #[default]
     Ordinary,
     /// An object with static storage that is declared in a function.
@@ -15,7 +15,7 @@ pub enum Role {
     StringLiteral,
     /// `errno`.
     Errno,
-    /// Other state of the C library, such as `optind` or the rounding mode.
+    /// State of the C library other than `errno`, such as `optind` or the rounding mode.
     Library,
     /// The processor's interrupt mask.
     InterruptMask,
@@ -35,16 +35,16 @@ pub enum Role {
 /// What a function is for.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub enum FunctionRole {
-    /// None of the following.
+    /// A function without a special role.
     #[default]
     Ordinary,
-    /// It runs handlers. A call of it is a point at which the program may be interrupted.
+    /// The function runs handlers. A call of it is a point at which the program may be interrupted.
     Dispatcher,
-    /// It calls a function, and checks it against a contract.
+    /// A wrapper that calls a function and checks it against a contract.
     Enforcement(Contract),
-    /// It does what a contract permits, in place of a function.
+    /// A stand-in for a function, which does whatever the contract permits.
     Replacement(Contract),
-    /// It is an operation on threads, of which the models of the library are made.
+    /// The function is an operation on threads, of which the models of the library are made.
     Primitive(crate::threads::Primitive),
 }
 

@@ -48,7 +48,7 @@ pub struct LoopSites {
 /// A loop statement.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct LoopSite {
-    /// Which statement it is.
+    /// The kind of loop statement: `while`, `do` or `for`.
     pub kind: SiteKind,
     /// The whole statement.
     pub span: Span,
@@ -56,17 +56,20 @@ pub struct LoopSite {
     pub func: FuncId,
     /// The enclosing loop statement, as an index into [`LoopSites::sites`].
     pub parent: Option<usize>,
-    /// Its subgraph; `None` if its condition or its body is unreachable.
+    /// The loop's subgraph; `None` if its condition or its body is unreachable.
     pub graph: Option<LoopGraph>,
-    /// What its text contains.
+    /// What the loop's text contains.
     pub syntax: LoopSyntax,
-    /// The variables declared in its condition, step or body, as indices into `Program::vars`.
+    /// The variables declared in the loop's condition, step or body, as indices into
+    /// `Program::vars`.
     pub inner_vars: Range<usize>,
-    /// The objects declared there, as indices into `Program::objects`.
+    /// The objects declared in the loop's condition, step or body, as indices into
+    /// `Program::objects`.
     pub inner_objects: Range<usize>,
     /// The block-scope variables visible at the loop head.
     pub locals: Vec<Visible>,
-    /// All other block-scope names visible there; they hide names of file scope.
+    /// The block-scope names other than `locals` that are visible at the loop head. These names
+    /// hide names of file scope.
     pub hidden: BTreeSet<String>,
 }
 
@@ -88,7 +91,7 @@ pub struct LoopGraph {
 /// What the text of a loop contains.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct LoopSyntax {
-    /// Labels, or cases of an enclosing `switch`.
+    /// Whether the loop contains labels, or cases of an enclosing `switch`.
     pub labels: bool,
     /// Statement expressions in the condition or the other clauses.
     pub header_statements: bool,
@@ -97,35 +100,35 @@ pub struct LoopSyntax {
 /// A named variable.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Visible {
-    /// Its name.
+    /// The variable's name.
     pub name: String,
-    /// How the CFA represents it.
+    /// How the CFA represents the variable.
     pub storage: VisibleStorage,
-    /// Scalar lvalues that together cover it; `None` if there are none such, or too many.
+    /// Scalar lvalues that together cover the variable; `None` if there are none such, or too many.
     pub parts: Option<Vec<Part>>,
 }
 
 /// How the CFA represents a named variable.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum VisibleStorage {
-    /// By these variables, each with its offset in bytes.
+    /// The C variable is held in the given CFA variables, each with its offset in bytes.
     Vars(Vec<(u64, VarId)>),
-    /// By the object at a fixed address.
+    /// The variable is an object at a fixed address.
     Object(crate::ObjectId),
-    /// By a dynamically allocated object, at this address in the module.
+    /// The variable is a dynamically allocated object, at the given address in the module.
     Allocated(ExprId),
-    /// Not at all.
+    /// The CFA does not represent the variable.
     Elsewhere,
 }
 
 /// A scalar lvalue within a variable.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Part {
-    /// Its C syntax: `x`, `s.next`, `a[2]`.
+    /// The lvalue's C syntax: `x`, `s.next`, `a[2]`.
     pub text: String,
-    /// Its type.
+    /// The lvalue's type.
     pub ty: ScalarType,
-    /// The bits of the variable that it occupies.
+    /// The bits of the variable that the lvalue occupies.
     pub bits: Range<u64>,
 }
 
@@ -149,13 +152,13 @@ pub enum ScalarType {
 pub struct FileFunction {
     /// The file.
     pub file: u32,
-    /// The byte offset of its first declaration.
+    /// The byte offset of the function's first declaration.
     pub declared: u32,
-    /// Its name.
+    /// The function's name.
     pub name: String,
-    /// What it returns, if that is a scalar; `Some(None)` for `void`.
+    /// What the function returns, if that is a scalar; `Some(None)` for `void`.
     pub returns: Option<Option<ScalarType>>,
-    /// Whether it may be called without arguments.
+    /// Whether the function may be called without arguments.
     pub plain: bool,
 }
 
@@ -164,7 +167,7 @@ pub struct FileFunction {
 pub struct FileVariable {
     /// The file.
     pub file: u32,
-    /// The byte offset of its first declaration.
+    /// The byte offset of the variable's first declaration.
     pub declared: u32,
     /// The variable.
     pub variable: Visible,

@@ -23,7 +23,7 @@ pub struct Slice {
     pub program: Arc<Program>,
     /// The number of removed branches, including loop conditions.
     pub branches: usize,
-    /// The number of other removed operations.
+    /// The number of removed operations other than branches.
     pub steps: usize,
     globals: FxHashSet<VarId>,
     locals: Occurrences,
@@ -36,8 +36,8 @@ impl Slice {
     }
 }
 
-/// A set of variables at locations. A variable is in it at long runs of locations, so each entry
-/// holds the bits of 64 consecutive ones.
+/// A set of pairs of a variable and a location. A variable usually occurs with long runs of
+/// locations, so each entry holds the bits of 64 consecutive locations.
 #[derive(Debug, Default)]
 struct Occurrences(FxHashMap<(VarId, usize), u64>);
 
@@ -46,7 +46,7 @@ impl Occurrences {
         self.0.get(&(var, node.index() / 64)).is_some_and(|bits| bits & Self::bit(node) != 0)
     }
 
-    /// Returns whether it is new.
+    /// Adds `var` at `node`. Returns whether the pair is new.
     fn insert(&mut self, node: NodeId, var: VarId) -> bool {
         let bits = self.0.entry((var, node.index() / 64)).or_default();
         let is_new = *bits & Self::bit(node) == 0;

@@ -37,8 +37,8 @@ pub struct SummarizedCfa {
 }
 
 impl SummarizedCfa {
-    /// Applies the rules to what is reachable of `program` until none applies; `targets` are the
-    /// error locations.
+    /// Summarises the reachable part of `program` by composing sequential and parallel edges until
+    /// no more can be composed. `targets` are the error locations.
     pub fn new(program: &Program, targets: &BTreeSet<NodeId>) -> Self {
         let mut rules = Rules::of(program, targets);
         rules.apply();
@@ -46,7 +46,7 @@ impl SummarizedCfa {
         Self { entry: program.entry, leaving: rules.leaving }
     }
 
-    /// The locations that are left.
+    /// The locations that remain after summarisation.
     pub fn nodes(&self) -> BTreeSet<NodeId> {
         let arrivals = self.leaving.values().flat_map(BTreeMap::keys);
         arrivals.chain(self.leaving.keys()).chain([&self.entry]).copied().collect()
@@ -123,7 +123,7 @@ impl Notation<'_> {
 }
 
 impl LargeBlock {
-    /// The blocks that it is made of.
+    /// The sub-blocks of which this block is composed.
     fn parts(&self) -> impl Iterator<Item = &Arc<LargeBlock>> {
         match self {
             LargeBlock::Single(_) => None,
@@ -144,17 +144,17 @@ fn display(program: &Program, taken: Step) -> String {
     }
 }
 
-/// The edges that are left so far.
+/// The graph to which the summarisation rules are applied, with the edges that remain so far.
 struct Rules {
     leaving: BTreeMap<NodeId, BTreeMap<NodeId, Arc<LargeBlock>>>,
     /// The predecessors of each location.
     sources: BTreeMap<NodeId, BTreeSet<NodeId>>,
-    /// Locations that stay.
+    /// The locations that summarisation must not remove.
     fixed: BTreeSet<NodeId>,
 }
 
 impl Rules {
-    /// The reachable edges of a program, after rule 0.
+    /// The reachable edges of a program, without the edges that leave `targets` (rule 0).
     fn of(program: &Program, targets: &BTreeSet<NodeId>) -> Self {
         let mut from: Vec<Vec<(NodeId, Step)>> = vec![Vec::new(); program.nodes.len()];
         for id in program.edge_ids() {
@@ -190,7 +190,7 @@ impl Rules {
         rules
     }
 
-    /// Adds an edge; rule 2 if there is one already.
+    /// Adds an edge. If a parallel edge exists, merges the two into a choice (rule 2).
     fn connect(&mut self, from: NodeId, to: NodeId, block: Arc<LargeBlock>) {
         self.sources.entry(to).or_default().insert(from);
         self.leaving
@@ -203,14 +203,14 @@ impl Rules {
             .or_insert(block);
     }
 
-    /// Where the only edge to `node` comes from, if rule 1 removes `node`.
+    /// The source of the only edge to `node`, if sequential composition (rule 1) can remove `node`.
     fn only_source(&self, node: NodeId) -> Option<NodeId> {
         let sources = self.sources.get(&node)?;
         let &source = sources.first()?;
         (sources.len() == 1 && source != node && !self.fixed.contains(&node)).then_some(source)
     }
 
-    /// Applies rules 1 and 2 to a fixpoint.
+    /// Applies sequential composition and choice (rules 1 and 2) until a fixpoint is reached.
     fn apply(&mut self) {
         // Reverse post-order handles predecessors first.
         let mut open: BTreeSet<NodeId> = self.sources.keys().copied().collect();

@@ -17,7 +17,7 @@ pub const POLL: &str = "a volatile access";
 /// What is known about the cycles of a module before any analysis.
 #[derive(Clone, Default, Debug)]
 pub struct Cycles {
-    /// The candidates for their ranking functions, the simplest first.
+    /// The candidates for the cycles' ranking functions, the simplest first.
     pub rankings: Vec<Ranking>,
     /// The loops that end only if their input lets them.
     pub waiting: Vec<Span>,
@@ -33,7 +33,8 @@ pub struct TermId(pub usize);
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct CycleId(pub u32);
 
-/// The number of a condition between two iterations of a cycle. It has a guard on each way around that.
+/// Identifies a probe: a condition that relates two iterations of a cycle. The probe has a guard on
+/// each path around the cycle.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct ProbeId(pub u32);
 
@@ -42,22 +43,22 @@ pub struct ProbeId(pub u32);
 pub enum Quantity {
     /// A variable.
     Variable(VarId),
-    /// The object that is accessed here.
+    /// The object that is accessed at the given span.
     Lvalue(Span),
     /// The first variable minus the second.
     Difference(VarId, VarId),
     /// The sum of two variables.
     Sum(VarId, VarId),
-    /// What the user has stated.
+    /// A term that the user has stated in a `decreases` clause.
     Stated(TermId),
 }
 
 /// How a quantity changes.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Direction {
-    /// It becomes smaller.
+    /// The quantity becomes smaller.
     Decreases,
-    /// It becomes greater.
+    /// The quantity becomes greater.
     Increases,
 }
 
@@ -73,11 +74,13 @@ impl fmt::Display for Direction {
 /// A candidate for a lexicographic ranking function.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Ranking {
-    /// The cycle that ends if it is one.
+    /// The cycle that terminates if the candidate is a ranking function.
     pub cycle: CycleId,
-    /// In each iteration, the first of these that changes at all does so in its direction, and one does.
+    /// The quantities in lexicographic order. In each iteration at least one quantity must change,
+    /// and the first that changes must do so in its direction.
     pub components: Vec<(Quantity, Direction)>,
-    /// That holds if none of these fails.
+    /// The probes that test the candidate. If none of them can fail, the candidate is a ranking
+    /// function.
     pub probes: Vec<ProbeId>,
 }
 

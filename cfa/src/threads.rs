@@ -34,7 +34,8 @@ pub enum Primitive {
     /// `__thread_join(identifier)` waits for the end of a thread, and returns its result. It violates a precondition
     /// if the thread has been joined or detached.
     Join,
-    /// `__thread_detach(identifier)` says that no thread will join that one. It has the same precondition.
+    /// `__thread_detach(identifier)` says that no thread will join the identified thread. The call
+    /// violates a precondition if that thread has been joined or detached.
     Detach,
     /// `__thread_identifier(number)` returns the `pthread_t` of a thread.
     Identifier,
@@ -42,24 +43,28 @@ pub enum Primitive {
     Yield,
     /// `__thread_await(word, mask)` waits until `*word & mask` is 0. It is an atomic access to the word.
     Await,
-    /// `__thread_await_lock(lock, mask)` waits likewise for a lock that other threads may hold.
+    /// `__thread_await_lock(lock, mask)` waits until `*lock & mask` is 0, for a lock that other
+    /// threads may hold.
     AwaitLock,
-    /// `__thread_await_turn(lock, mask)` waits likewise for a lock that stands for a mask of interrupts. That is no
-    /// deadlock, and does not let a thread of less priority run.
+    /// `__thread_await_turn(lock, mask)` waits until `*lock & mask` is 0, for a lock that stands
+    /// for a mask of interrupts. Such a wait is not a deadlock, and does not let a thread of lower
+    /// priority run.
     AwaitTurn,
     /// `__thread_lock(lock, is_shared)` notes that the thread has taken a lock. It synchronises with the earlier
     /// calls of `__thread_unlock`, unless both are shared.
     Lock,
-    /// `__thread_unlock(lock, is_shared)` notes that the thread gives it back.
+    /// `__thread_unlock(lock, is_shared)` notes that the thread releases the lock.
     Unlock,
     /// `__thread_acquire(object)` synchronises with the earlier calls of `__thread_release` for that address.
     Acquire,
-    /// `__thread_release(object)` is its counterpart.
+    /// `__thread_release(object)` synchronises with the later calls of `__thread_acquire` for that
+    /// address.
     Release,
     /// `__thread_sleep(queue, is_timed)` waits for `__thread_wake`. A timed wait may end without that.
     Sleep,
-    /// `__thread_block(queue, ticks)` does the same in a task, which may sleep for ever without a deadlock. It is timed
-    /// unless `ticks` is 0. A counterexample keeps the order of the deadlines, where that number is positive.
+    /// `__thread_block(queue, ticks)` waits for `__thread_wake` in a task, which may sleep for ever
+    /// without a deadlock. The wait is timed unless `ticks` is 0. A counterexample keeps the order
+    /// of the deadlines, where `ticks` is positive.
     Block,
     /// `__thread_prioritise(number, priority)` names the `int` that holds the [`Priority`] of a thread, which may be the next
     /// new one.
@@ -70,13 +75,14 @@ pub enum Primitive {
     /// `__thread_begin_atomic(object, order, failure_order)` starts an indivisible operation, in which the accesses
     /// to the object are atomic. The second [`MemoryOrder`] applies if it does not write.
     BeginAtomic,
-    /// `__thread_end_atomic()` ends it.
+    /// `__thread_end_atomic()` ends the indivisible operation that `__thread_begin_atomic` has
+    /// started.
     EndAtomic,
     /// `__thread_fence(order)` is `atomic_thread_fence`.
     Fence,
     /// `__thread_begin_section()` starts an atomic section of SV-COMP, in which no other thread runs.
     BeginSection,
-    /// `__thread_end_section()` ends it.
+    /// `__thread_end_section()` ends an atomic section of SV-COMP.
     EndSection,
 }
 
@@ -109,7 +115,7 @@ impl Primitive {
         (Self::EndSection, "__thread_end_section"),
     ];
 
-    /// The name of its function.
+    /// The name of the primitive's function.
     pub fn function(self) -> &'static str {
         Self::ALL[self as usize].1
     }
@@ -126,9 +132,10 @@ impl Primitive {
 pub struct Priority(pub i32);
 
 impl Priority {
-    /// That of a handler between its runs. It may start whatever else runs.
+    /// The priority of a handler between its runs. The handler may start regardless of what else is
+    /// running.
     pub const DORMANT: Self = Self(-1);
-    /// The least that a handler has while it runs.
+    /// The lowest priority that a handler has while it runs.
     pub const HANDLER: Self = Self(0x10000);
 }
 
@@ -160,11 +167,11 @@ impl MemoryOrder {
 /// What an access does to its bytes.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum AccessKind {
-    /// It only reads them.
+    /// The access only reads the bytes.
     Read,
-    /// It writes them, and may read them.
+    /// The access writes the bytes, and may also read them.
     Write,
-    /// It ends the lifetime of their object, and so concerns all of that.
+    /// The access ends the lifetime of an object, and so affects all bytes of the object.
     Deallocation,
 }
 
@@ -182,7 +189,7 @@ pub struct SharedAccess {
     pub address: ExprId,
     /// The number of bytes.
     pub bytes: ExprId,
-    /// What it does.
+    /// Whether the access reads, writes or deallocates.
     pub kind: AccessKind,
 }
 
@@ -225,8 +232,9 @@ impl Module {
         (0..self.funcs.len()).map(FuncId::new).find(|&func| self.primitive(func) == Some(primitive))
     }
 
-    /// For each function, whether it is a primitive, a model that calls one, or a part of a kernel. Its accesses to memory are
-    /// the workings of a lock or the like, and are no accesses of the program.
+    /// For each function, whether it is a primitive, a model that calls one, or a part of a kernel.
+    /// Such a function's accesses to memory are the workings of a lock or the like, and are no
+    /// accesses of the program.
     pub fn synchronising_functions(&self) -> Vec<bool> {
         let funcs = (0..self.funcs.len()).map(FuncId::new);
         let mut found = Vec::from_iter(

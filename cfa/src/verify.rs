@@ -12,9 +12,9 @@ use crate::{EdgeId, FuncId, Module, NodeId, Op, Program, Region};
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 #[error("{place}: {problem}")]
 pub struct InvalidCfa {
-    /// The entity.
+    /// The part of the CFA that breaks the invariant.
     pub place: String,
-    /// What is wrong with it.
+    /// A description of the broken invariant.
     pub problem: String,
 }
 

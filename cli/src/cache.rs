@@ -25,11 +25,13 @@ pub(crate) struct RunCache(Arc<Shared>);
 struct Shared {
     cache: Cache,
     digests: Digests,
-    /// What each compiler so far says with `-v`. That also shows the options which a wrapper adds.
+    /// The `-v` output of each compiler queried so far. The output also shows the options that a
+    /// compiler wrapper adds.
     messages: Mutex<Vec<(Compiler, String)>>,
 }
 
-/// Its place has no effect on a result, so it is no part of a description.
+/// Omits the directory of the cache: the directory has no effect on a result, so it must not enter
+/// the description of a task.
 impl fmt::Debug for RunCache {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("RunCache")
@@ -47,7 +49,7 @@ impl RunCache {
         })))
     }
 
-    /// What a compiler says with `-v`. It is asked only once.
+    /// The `-v` output of `compiler`. Each compiler is queried only once.
     pub(crate) fn messages(&self, compiler: &Compiler) -> Option<String> {
         let mut all = self.0.messages.lock().ok()?;
         if let Some((_, known)) = all.iter().find(|(known, _)| known == compiler) {
@@ -58,7 +60,8 @@ impl RunCache {
         Some(messages)
     }
 
-    /// The key of the record for some files and options. It leaves out their contents and the limits.
+    /// The cache key of the analysis record for the files of `input` and the options of `config`.
+    /// The key omits the contents of the files and the resource limits.
     fn key_of_record(&self, input: &Input, config: &Config) -> String {
         let Input { units, options, property, contracts, substitutions, .. } = input;
         let options = cfa::Options { cores: 0, ..options.clone() };
@@ -71,12 +74,12 @@ impl RunCache {
         self.0.cache.key(["record", &format!("{directory:?} {units:?}"), &settings])
     }
 
-    /// The record of the last run from nothing on some version of the input.
+    /// The analysis record of the last run that started from scratch on any version of `input`.
     pub(crate) fn record(&self, input: &Input, config: &Config) -> Option<Record> {
         self.0.cache.get(&self.key_of_record(input, config))
     }
 
-    /// Replaces that record.
+    /// Stores `record` as the analysis record for `input` and `config`, replacing the previous one.
     pub(crate) fn keep_record(&self, input: &Input, config: &Config, record: &Record) {
         self.0.cache.put(&self.key_of_record(input, config), record);
     }
@@ -92,7 +95,8 @@ impl RunCache {
         self.0.cache.get(&self.key_of_corpus(input)).unwrap_or_default()
     }
 
-    /// Replaces those test cases by the first ones of a corpus that there is room for.
+    /// Replaces the cached test cases for `input` by as many leading test cases of `corpus` as fit
+    /// into the size limit.
     pub(crate) fn keep_corpus<'c>(
         &self,
         input: &Input,

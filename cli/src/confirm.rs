@@ -28,7 +28,8 @@ use crate::results::Results;
 
 /// The wall-time limit of the compiler and of the compiled program.
 pub(crate) const LIMIT: Duration = Duration::from_secs(20);
-/// The same for a program that is expected to hang. The interpreter has seen its state repeat much sooner.
+/// The wall-time limit of a compiled program that is expected to hang. The interpreter has seen the
+/// program's state repeat much sooner.
 const HANG: Duration = Duration::from_secs(2);
 /// When the standard error of a program that still runs is first read. Each later look is after twice the time.
 const FIRST_LOOK: Duration = Duration::from_millis(50);
@@ -102,11 +103,12 @@ pub(crate) fn settle(
 
 /// A run of the compiled program.
 struct NativeRun {
-    /// `None` after a timeout.
+    /// The exit status; `None` after a timeout.
     status: Option<ExitStatus>,
-    /// Its standard error.
+    /// The standard error of the program.
     messages: String,
-    /// The compiler, the emulator, and the functions that the harness simulates.
+    /// A description of how the program was run: the compiler, the emulator, and the functions that
+    /// the harness simulates.
     how: String,
 }
 
@@ -163,7 +165,8 @@ fn is_hang(harness: &Harness) -> bool {
 }
 
 impl NativeRun {
-    /// How the run shows the kind of failure that the harness expects, or else what it does.
+    /// Describes how the run shows the kind of failure that `harness` expects. The error describes
+    /// what the run did instead.
     fn failure(&self, harness: &Harness) -> Result<String, String> {
         let Self { status, messages, how } = self;
         let caveat =
@@ -410,7 +413,9 @@ pub(crate) fn run(
     run_until(command, Stdio::null(), folder, limit, |_| false)
 }
 
-/// The same with some input. The command is also stopped as soon as its standard error `is_enough`.
+/// Runs `command` with `input` as standard input, for at most `limit`, and stops it as soon as
+/// `is_enough` accepts its standard error. Returns the exit status (`None` on timeout) and the
+/// standard error.
 pub(crate) fn run_until(
     mut command: Command,
     input: Stdio,

@@ -5,7 +5,7 @@
 const MESSAGE: &[u8] = b"Error: internal error: the solver crashed, or memory or stack ran out. \
     Try another --preset or higher limits, and please report this.\n";
 
-/// Installs the handler for the whole process.
+/// Installs the handler that reports fatal signals, for the whole process.
 #[allow(unsafe_code)]
 pub(crate) fn report_fatal_signals() {
     extern "C" fn handler(_signal: libc::c_int) {

@@ -25,8 +25,8 @@ use crate::input::{self, Input};
 use crate::testing::Samples;
 use crate::{VERSION, output};
 
-/// Prints the description of a program. Returns whether standard input then has a line, which asks
-/// for its verification.
+/// Prints the description of a task for the cache of a project. Returns whether a line then arrives
+/// on standard input, which is the request to verify the task.
 pub(crate) fn announce(
     linkable: &Linkable<'_>,
     args: &Args,
@@ -92,8 +92,8 @@ fn describe(
     }
 }
 
-/// The arguments without those that only say where the input is, whose effect shows in the code, or
-/// that are limits.
+/// A copy of `args` without the resource limits and without the arguments that only locate the
+/// input, whose effect shows in the preprocessed code.
 fn without_paths(args: &Args) -> Args {
     let mut args = args.clone();
     args.programs.clear();
@@ -116,10 +116,10 @@ fn files_with_options(args: &Args, config: &Config) -> impl Iterator<Item = Path
 /// The code that a proof reaches.
 #[derive(Default)]
 struct Code {
-    /// What is hashed.
+    /// The text from which the digest of the code is computed.
     text: String,
     layout: Layout,
-    /// The indices in the layout.
+    /// The index of each file in `layout`, by file name.
     files: HashMap<String, usize>,
     lines: HashMap<(usize, u32), usize>,
     /// The lines of each file as they were written.
@@ -269,7 +269,8 @@ pub(crate) fn read_files(text: &str) -> impl Iterator<Item = String> {
     entered_files(text).map(|file| file.name).filter(|name| !is_built_in(name))
 }
 
-/// `None` if they are not all known.
+/// The files, compiler programs and search directories on which a task depends; `None` if some are
+/// unknown.
 fn dependencies(input: &Input, args: &Args, config: &Config) -> Option<Dependencies> {
     let named = input.named_files.clone()?.into_iter().chain(files_with_options(args, config));
     let mut files =

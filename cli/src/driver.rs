@@ -86,7 +86,7 @@ pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
     signal_hook::low_level::exit(code)
 }
 
-/// Returns the exit code.
+/// Runs `cpa-verify --project` and returns the exit code.
 fn run_project(arguments: Vec<String>) -> u8 {
     let args = match project::Args::try_parse_from(arguments) {
         Ok(args) => args,
@@ -102,7 +102,7 @@ pub(crate) fn own_path() -> Result<PathBuf, String> {
     std::env::current_exe().map_err(|error| format!("cannot find itself: {error}"))
 }
 
-/// Prints the error, if there is one.
+/// The exit code for `result`. Prints the error, if there is one.
 fn exit_code(result: Result<u8, String>) -> u8 {
     result.unwrap_or_else(|message| {
         eprintln!("Error: {message}");
@@ -110,7 +110,7 @@ fn exit_code(result: Result<u8, String>) -> u8 {
     })
 }
 
-/// Returns the exit code.
+/// Does what `args` request and returns the exit code.
 fn run(args: &Args) -> Result<i32, Failure> {
     let text = if args.print_options {
         Config::documentation().join("\n")

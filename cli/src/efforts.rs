@@ -16,13 +16,13 @@ struct Effort {
     has_pass_ended: bool,
 }
 
-/// All efforts of a run, in the order in which they have begun.
+/// The work of each pass and stage of a run, in the order in which they began.
 #[derive(Clone, Default)]
 pub(crate) struct Efforts {
     all: Vec<Effort>,
-    /// The index of the effort that has worked last.
+    /// The index of the pass or stage that ran last.
     current: Option<usize>,
-    /// For each check, the index of the effort that has first decided it.
+    /// For each check, the index of the pass or stage that first decided the check.
     deciders: BTreeMap<CheckId, usize>,
 }
 
@@ -61,7 +61,8 @@ impl Efforts {
         self.all.iter().map(|effort| effort.steps).sum()
     }
 
-    /// A line for each effort. Only the checks that are still `decided` count, since a proof may be withdrawn.
+    /// A line of statistics for each pass or stage. Only the checks that are still `decided` count,
+    /// since a proof may be withdrawn.
     pub(crate) fn statistics(&self, decided: impl Iterator<Item = CheckId>) -> Statistics {
         let mut counts = vec![0_usize; self.all.len()];
         for check in decided {

@@ -21,21 +21,22 @@ use crate::{Failure, output};
 /// The line marker that precedes a generated harness in the text of its unit.
 pub(crate) const MARKER: &str = "\n# 1 \"<harness>\"\n";
 
-/// The name of the file that the marker gives to the harness.
+/// The file name that a line marker gives to a generated harness.
 pub(crate) const HARNESS_FILE: &str = "<harness>";
 
 /// How the entry function gets its arguments.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Caller {
-    /// The program starts with it.
+    /// The program starts with the entry function, as with `main`.
     Startup,
-    /// A harness builds them from its signature.
+    /// A generated harness builds the arguments from the signature of the entry function.
     Harness,
-    /// A harness calls it as libFuzzer does.
+    /// A generated harness calls the entry function as libFuzzer does.
     Fuzzer,
 }
 
-/// The trees after substitutions, with the function at which verification starts.
+/// The syntax trees after functions have been removed or replaced, with the function at which
+/// verification starts.
 pub(crate) struct Entry<'a> {
     input: &'a Input,
     parsed: Parsed<'a>,
@@ -113,8 +114,9 @@ impl<'a> Entry<'a> {
         }
     }
 
-    /// Appends the harness to its unit, and links the program. Lowers it if `proceed` agrees, and then also
-    /// for execution if it `is_tested`.
+    /// Appends the harness to its translation unit, and links the program. If `proceed` returns
+    /// true, lowers the program for verification and, if `is_tested`, also for concrete execution.
+    /// Otherwise returns `None`.
     pub(crate) fn load(
         self,
         kept: Kept,
@@ -209,7 +211,7 @@ pub(crate) struct Linkable<'a> {
 /// The bytes that a counterexample gives to a fuzz target.
 pub(crate) struct FuzzInput {
     pub(crate) bytes: Vec<u8>,
-    /// Why the fuzz target may not fail on them, if there is a reason.
+    /// Why the fuzz target might not fail on these bytes, if there is a reason.
     pub(crate) caveat: Option<String>,
 }
 
@@ -242,7 +244,8 @@ impl FuzzInput {
         Self::new(case.input.to_vec(), dependence)
     }
 
-    /// Some bytes, and a clause that says what else has to happen.
+    /// An input with the given `bytes`. `dependence` is a clause that names an event which the
+    /// failure also needs and which the bytes cannot cause.
     fn new(bytes: Vec<u8>, dependence: Option<String>) -> Self {
         let empty =
             || "AddressSanitizer misses accesses to the first byte of an empty input".into();

@@ -10,8 +10,8 @@ use crate::patience::stall;
 use crate::progress::loop_location;
 use crate::results::Results;
 
-/// Why each stage of the last search failed, followed by advice. That is left to the causes of the
-/// open checks if the verdict's explanation `is_from_checks`.
+/// Lines that say why each stage of the last search failed, followed by advice. If
+/// `is_from_checks`, the causes of the open checks explain the verdict and give the advice instead.
 pub(crate) fn explain(results: &Results<'_>, reason: &Reason, is_from_checks: bool) -> Vec<String> {
     let (Results { search, observed, .. }, mut lines) = (results, Vec::new());
     for verifier::StageReport { name, outcome, .. } in &search.stages {
@@ -135,7 +135,7 @@ fn advice(reason: &Reason) -> &'static [&'static str] {
     }
 }
 
-/// Whether a construct is a call of a function of the user that has neither a body nor an entry.
+/// Whether `construct` is a call of a user's function that has neither a body nor a specification.
 fn lacks_definition(construct: &cfa::Construct) -> bool {
     match construct {
         cfa::Construct::Interfering(call) => lacks_definition(call),

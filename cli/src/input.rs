@@ -48,7 +48,7 @@ pub(crate) struct Input {
     pub(crate) remarks: Remarks,
     /// The preprocessed text of each unit.
     pub(crate) sources: Vec<Source>,
-    /// What need not be parsed of each.
+    /// For each source, the parts that need not be parsed.
     pub(crate) unused: Vec<Skipped>,
     pub(crate) options: Options,
     /// Whether a compiler has decided the target and the dialect.
@@ -56,7 +56,7 @@ pub(crate) struct Input {
     pub(crate) property: Property,
     /// The name of the property file, if there is one.
     spec: Option<String>,
-    /// What is checked otherwise.
+    /// The categories of checks that are verified if there is no property file.
     pub(crate) categories: Vec<Category>,
 }
 
@@ -81,8 +81,8 @@ pub(crate) enum Purpose {
 }
 
 impl Input {
-    /// Locations follow the line markers of files that are already preprocessed, except for an
-    /// SV-COMP property or a witness.
+    /// Reads the program in `paths`. Source locations follow the line markers of files that are
+    /// already preprocessed, except for an SV-COMP property or a witness.
     pub(crate) fn read(
         paths: &[PathBuf],
         args: &InputArgs,
@@ -295,11 +295,12 @@ impl Input {
         called.into_iter().filter(|&name| !has_meaning(name)).map(str::to_owned).collect()
     }
 
-    /// Parses sources without what is `unused` in them, applies the contracts and the substitutions to
-    /// their trees, and passes those to `then`.
+    /// Parses `sources` without their `unused` parts, applies the contracts and the function
+    /// substitutions to the syntax trees, and passes the trees to `then`.
     ///
-    /// If only reachable code is `kept`, the bodies that seem unreachable are skipped. That is a
-    /// guess, so all of it is repeated with them if `then` fails.
+    /// If only reachable code is `kept`, the function bodies that seem unreachable are skipped.
+    /// Reachability is only guessed, so if `then` fails, everything is repeated with the skipped
+    /// bodies.
     pub(crate) fn with_trees<T>(
         &self,
         sources: &[Source],

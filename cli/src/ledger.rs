@@ -31,18 +31,21 @@ use crate::patience::{Patience, stall};
 use crate::stated_assumptions::{self, Assumption};
 use crate::testing::findings;
 
-/// The reason for a check whose alarm says more than the time limit.
+/// The reason that is shown for an open check with an alarm, where naming the time limit would be
+/// less informative.
 const ALARM: &str = "abstract interpretation does not exclude it, and no violation was found";
 
 /// Why the verdict is unknown, as the user is told.
 pub(crate) struct Explanation {
     pub(crate) text: String,
     pub(crate) cause: &'static Cause,
-    /// Whether it replaces the reason with which the search has ended.
+    /// Whether the explanation comes from the open checks, and replaces the reason with which the
+    /// search ended.
     pub(crate) is_from_checks: bool,
 }
 
-/// The most functions that get a draft. Each costs a traversal of the program.
+/// The maximum number of functions that get a draft specification. Each draft costs a traversal of
+/// the program.
 const MAX_DRAFTS: usize = 24;
 
 /// Where a check is in the user's text.
@@ -56,17 +59,19 @@ struct Site {
 pub(crate) struct Ledger {
     pub(crate) loaded: Loaded,
     pub(crate) checks: Arc<[Check]>,
-    /// One for each check. They are found before the analysis, to keep the time after it short.
+    /// The source position of each check. The positions are computed before the analysis, so that
+    /// the results can be written quickly afterwards.
     sites: Arc<[Site]>,
     /// The assumptions that the program states outside its harness.
     assumptions: Arc<[Assumption]>,
-    /// One for each check; a cancellation until it gets another.
+    /// The outcome of each check. A check counts as cancelled until another outcome is recorded.
     pub(crate) outcomes: BTreeMap<CheckId, Arc<Outcome>>,
     pub(crate) dead: BTreeMap<CheckId, DeadCode>,
     pub(crate) reachable: Option<Reachable>,
     pub(crate) alarms: BTreeMap<CheckId, Alarm>,
     pub(crate) possible: BTreeMap<CheckId, Arc<PossibleViolation>>,
-    /// What `--confirm` has made of those: what it has observed, or why that settles nothing.
+    /// The result of `--confirm` for each check with a possible violation: the observed failure, or
+    /// why the run decides nothing.
     pub(crate) settled: BTreeMap<CheckId, Result<String, String>>,
     pub(crate) campaign: CampaignResults,
     /// How the entry function gets its arguments.
@@ -228,7 +233,8 @@ impl Ledger {
         self.settled.insert(id, result);
     }
 
-    /// Whether the compiled program has shown the violation of a check, and no counterexample.
+    /// Whether the violation of the check `id` was shown by running the compiled program, rather
+    /// than by a counterexample.
     pub(crate) fn is_confirmed_natively(&self, id: CheckId) -> bool {
         matches!(self.settled.get(&id), Some(Ok(_)))
     }
@@ -411,8 +417,9 @@ impl Ledger {
         calls.filter(|call| !call.is_proved).map(|call| call.span).collect()
     }
 
-    /// The drafts for the functions without a body that open lines follow, those with the most first.
-    /// If there are too many functions, the most often called ones are considered.
+    /// Draft specifications for the functions without a body whose calls precede lines with open
+    /// checks, sorted by descending number of such lines. If there are too many functions, the most
+    /// often called ones are considered.
     fn drafts(&self, results: &[CheckResult]) -> Vec<Draft> {
         let checked = self.loaded.checked();
         let open = results.iter().filter(|result| result.doubt().is_some());

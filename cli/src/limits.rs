@@ -29,7 +29,8 @@ pub(crate) use self::threads::{take_precedence, use_one_processor};
 use crate::args::Args;
 use crate::ledger::Ledger;
 
-/// The analysis gets this fraction of a time limit to stop, within the bounds below.
+/// The analysis gets the time limit divided by this number to stop, clamped to a minimum and a
+/// maximum.
 const STOPPING_DIVISOR: u32 = 40;
 const MIN_STOPPING: Duration = Duration::from_millis(40);
 const MAX_STOPPING: Duration = Duration::from_secs(2);
@@ -40,9 +41,9 @@ const MEMORY_OVERRUN: u64 = 110;
 mod cost {
     use std::time::Duration;
 
-    /// For noticing a limit.
+    /// The time for noticing that a limit has been reached.
     pub(super) const FIXED: Duration = Duration::from_millis(40);
-    /// For each resident MiB, which the system frees at the exit.
+    /// The time per MiB of resident memory, which the system frees when the process exits.
     pub(super) const EXIT: Duration = Duration::from_micros(300);
     /// For each check in text or JSON, in HTML, and in SARIF.
     pub(super) const CHECK: Duration = Duration::from_micros(20);
@@ -54,12 +55,14 @@ mod cost {
     pub(super) const PATH_STEP: Duration = Duration::from_micros(4);
     /// For each edge of the CFA in the directory of `--output-path`.
     pub(super) const EDGE: Duration = Duration::from_micros(6);
-    /// For the graphs of the HTML report.
+    /// The time for drawing the graphs of the HTML report.
     pub(super) const GRAPHS: Duration = Duration::from_millis(150);
-    /// For explaining a violation, and for compiling and running it.
+    /// The time for explaining one violation. `CONFIRMATION` is the time for compiling and running
+    /// its counterexample.
     pub(super) const VIOLATION: Duration = Duration::from_millis(5);
     pub(super) const CONFIRMATION: Duration = Duration::from_secs(1);
-    /// For each check in the one build that all test cases share, and for the run of each of those.
+    /// The compile time per check in the native build that all test cases share. `TEST_CASE` is the
+    /// time for running one test case.
     pub(super) const CHECK_IN_BUILD: Duration = Duration::from_micros(250);
     pub(super) const TEST_CASE: Duration = Duration::from_millis(80);
 }
@@ -111,10 +114,10 @@ pub(crate) fn time_after_graphs(args: &Args, ledger: &Ledger) -> Duration {
     output_time(&Args { report: None, confirm: false, ..args.clone() }, ledger)
 }
 
-/// A point in the approach to the limits.
+/// A moment shortly before a resource limit is reached, at which the run must move on.
 #[derive(Clone, Copy)]
 pub(crate) enum Deadline {
-    /// The analysis is to stop, given the time for the output.
+    /// The analysis must stop, so that the given time remains for the output.
     Analysis(Duration),
     /// The output, which takes the given time, has to begin.
     Output(Duration),
@@ -126,7 +129,7 @@ pub(crate) struct Limits {
     wall: Option<Duration>,
     memory: Option<ByteSize>,
     pub(crate) start: Instant,
-    /// The CPU time at `start`. A process inherits that of the program that has executed it.
+    /// The CPU time at `start`. A process inherits the CPU time of the program that called `exec`.
     pub(crate) inherited: Duration,
 }
 
@@ -206,10 +209,11 @@ pub(crate) fn bound_reservations() {
 /// What the allocator does with large blocks that are freed.
 #[derive(Clone, Copy)]
 pub(crate) enum FreeMemory {
-    /// For loading: each pass needs tables like those of the one before, and new pages cost page faults.
+    /// Freed blocks are kept for reuse. This suits loading: each pass needs tables like those of
+    /// the previous pass, and new pages cost page faults.
     Kept,
-    /// For analyses: tables that grow would leave holes in the arena of their stage, which no other
-    /// stage can use.
+    /// Freed blocks are returned to the system. This suits analyses: growing tables would leave
+    /// holes in the arena of their stage, which no other stage can use.
     Returned,
 }
 

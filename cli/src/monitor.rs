@@ -26,9 +26,10 @@ const MAX_DRAWN: usize = 1500;
 pub(crate) struct Monitor {
     pub(crate) args: Args,
     pub(crate) query_directory: Option<PathBuf>,
-    /// A stage may be suspended while it holds this lock. No stage takes the others.
+    /// The latest observations of the stages. A stage may be suspended while it holds this lock. No
+    /// stage takes the other locks of the monitor.
     pub(crate) observed: Mutex<Observed>,
-    /// `None` until the program is loaded.
+    /// The outcomes of the checks so far; `None` until the program is loaded.
     pub(crate) ledger: Mutex<Option<Ledger>>,
     pub(crate) timeline: Mutex<Timeline>,
     pub(crate) printed: Mutex<Printed>,

@@ -115,7 +115,8 @@ fn invariants(summary: &Summary) -> Option<String> {
 }
 
 impl Results<'_> {
-    /// The views of the stage that found the verdict or, without one, of the last that has any.
+    /// The ARG renderings of the stage that found the verdict or, without a verdict, of the last
+    /// stage that has any.
     pub(crate) fn views(&self) -> Views {
         let views = |stage: &String| self.observed.views.get(stage).cloned();
         let last = || self.search.stages.iter().rev().find_map(|stage| views(&stage.name));

@@ -109,7 +109,7 @@ impl LoopArgs {
     }
 }
 
-/// The steps for the strategies that are preferred to memory abstraction.
+/// The step budget for the loop strategies that are tried before memory abstraction.
 const SHARE_BEFORE_MEMORY: Steps = Steps::giga(2);
 /// The steps for the proof of the program with memory abstraction.
 const SHARE_OF_MEMORY: Steps = Steps::giga(20);
@@ -433,7 +433,8 @@ impl<'a> Job<'a> {
         print(&format!("Apply one with `patch -p1` in {}", root.display()))
     }
 
-    /// Writes the abstracted program; returns false if it should be a proved one and there is none.
+    /// Writes the abstracted program to `path`. Returns false if an abstraction that leads to a
+    /// proof is required and none is found.
     fn program(&self, path: &Path, reports: &[Report]) -> Result<bool, Failure> {
         if self.input.units.len() != 1 {
             Err("--emit-program: the program must be one file; use --emit-patches for several"
@@ -541,7 +542,8 @@ impl<'a> Job<'a> {
             == Verdict::True)
     }
 
-    /// The search among the strategies that can be grafted into the automaton as they are emitted.
+    /// Searches for an abstraction that leads to a proof, among the strategies that can be inserted
+    /// into the CFA in the form in which they are emitted.
     fn search(&self, config: &Config, cx: &mut Cx) -> Result<Option<Abstraction>, Failure> {
         let targets = self.program.targets(&self.input.property);
         let task = Task::new(self.program.clone(), targets, config.clone());
@@ -621,8 +623,8 @@ fn is_named(report: &Report, name: &str) -> bool {
     same_file && line.parse() == Ok(report.location.line)
 }
 
-/// Lets the file from which a preprocessed input stems take its place, if it still preprocesses to
-/// the same tokens.
+/// Replaces a preprocessed input by the source file that its line markers name, if that file still
+/// preprocesses to the same tokens.
 fn follow_line_markers(input: &mut Input) {
     for (unit, source) in input.units.iter_mut().zip(&mut input.sources) {
         let origin = input::origin(&source.text).filter(|_| input.options.line_markers);

@@ -11,7 +11,7 @@ const MAX_NAMED_LOOPS: usize = 3;
 /// The accumulated progress of a stage.
 #[derive(Clone, Default, Debug)]
 pub(crate) struct StageProgress {
-    /// Its latest activity.
+    /// The latest activity of the stage.
     last: String,
     refinements: u64,
     unrolled: u32,

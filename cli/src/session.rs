@@ -56,14 +56,15 @@ pub(crate) struct Session {
     pub(crate) limit_reached: OnceLock<Stop>,
     pub(crate) monitor: Arc<Monitor>,
     samples: Samples,
-    /// Known once the sources are parsed.
+    /// How the entry function gets its arguments. Set once the sources are parsed.
     caller: OnceLock<Caller>,
     substituted: OnceLock<Decisions>,
-    /// The same, if the program is run on test cases.
+    /// The program lowered for concrete execution. Set during loading, if the program is run on
+    /// test cases.
     executable: OnceLock<Arc<Executable>>,
-    /// With `--self-check`, known once the program is loaded.
+    /// The state of `--self-check`, if requested. Set once the program is loaded.
     self_check: OnceLock<Arc<SelfCheck>>,
-    /// The same with `--cache`.
+    /// The state of the incremental analysis with `--cache`. Set once the program is loaded.
     incremental: OnceLock<Arc<IncrementalRun>>,
 }
 
@@ -299,7 +300,7 @@ impl Session {
         Ok(verifier.verify(&program.into(), &checks, &self.cancel)?.into_decisive())
     }
 
-    /// The time to keep for writing what is known now.
+    /// The time to reserve for writing the results that are known so far.
     pub(crate) fn output_time(&self) -> Duration {
         let time = |ledger| limits::output_time(&self.args, ledger);
         self.monitor.ledger().as_ref().map_or(Duration::ZERO, time)
@@ -552,7 +553,8 @@ impl Session {
         Ok(Reply::Result(summary.into()))
     }
 
-    /// A project keeps the result of a proof for good, so each of its open checks must have had all the time.
+    /// Whether the analysis may resume from the cached `record`. A project caches the result of a
+    /// proof permanently, so there each open check of the record must have had the full time.
     fn can_resume_from(&self, record: &Record) -> bool {
         !self.args.describe || record.is_complete()
     }
@@ -672,8 +674,9 @@ fn require_calls(
     Ok(())
 }
 
-/// The ranking functions of the checks that are proved. The loops of one macro share a check, and a bound
-/// of `--unwind` may make any counter seem to be one.
+/// The ranking functions of the proved termination checks, with their locations. Others are
+/// omitted, because the loops of one macro share a check, and a bound of `--unwind` may make any
+/// counter look like a ranking function.
 fn rankings(ledger: &Ledger) -> Vec<(cfa::Location, String)> {
     let is_proved = |check: &&Check| {
         check.kind == cpa_core::CheckKind::Fault(cfa::Fault::NonTermination)

@@ -33,7 +33,8 @@ fn take_value(option: &str, arguments: &mut Vec<String>) -> Option<String> {
     arguments.drain(at..=at + 1).next_back()
 }
 
-/// Makes both runs with some arguments, and returns the exit code of the second.
+/// Runs the verifier with `arguments` twice: on `revision` to write a baseline, and on the working
+/// tree to compare with that baseline. Returns the exit code of the second run.
 pub(crate) fn run(revision: &str, arguments: &[String]) -> Result<u8, String> {
     let failed = |error: io::Error| format!("cannot compare with {revision}: {error}");
     let verifier = std::env::current_exe().map_err(failed)?;

@@ -14,13 +14,14 @@ use report::summary::StatedAssumption;
 
 /// The name under which the front end records all spellings of an assumption.
 const ASSUME: &str = "__VERIFIER_assume";
-/// How the names of the functions start that create the inputs of a proof.
+/// The name prefixes of the functions that create the inputs of a proof.
 const INPUT_SOURCES: [&str; 4] =
     ["__VERIFIER_nondet_", "nondet_", "cpa_nondet_", "cpa_make_symbolic"];
-/// How the calls start that are generated for contracts, which are listed as a whole.
+/// The name prefix of the calls that are generated for contracts. A contract is listed as a whole,
+/// and not by its single assumptions.
 const GENERATED: &str = "__cpa_";
 
-/// One such assumption.
+/// A condition that the program assumes outside its harness, and that nothing checks.
 pub(crate) struct Assumption {
     /// What the user is told, with the place.
     pub(crate) clause: String,
@@ -29,7 +30,7 @@ pub(crate) struct Assumption {
 }
 
 impl Assumption {
-    /// The assumption with what a baseline needs.
+    /// The assumption together with the data by which a baseline identifies it.
     pub(crate) fn identified(&self, identities: &Identities<'_, '_>) -> StatedAssumption {
         StatedAssumption {
             clause: self.clause.clone(),
@@ -39,7 +40,7 @@ impl Assumption {
     }
 }
 
-/// All those of a module.
+/// All assumptions that `checked` states outside its harness.
 pub(crate) fn list(checked: &CheckedModule) -> Vec<Assumption> {
     // A task of the competition is a harness as a whole.
     if !checked.options.marks_restrictions {
@@ -70,7 +71,7 @@ pub(crate) fn list(checked: &CheckedModule) -> Vec<Assumption> {
     found.into_iter().unique_by(|assumption| assumption.clause.clone()).collect()
 }
 
-/// The functions that exist only for a proof: each that creates inputs.
+/// The functions that count as part of the harness, because they create inputs.
 fn harness_functions(checked: &CheckedModule) -> BTreeSet<FuncId> {
     let is_source = |name: &str| INPUT_SOURCES.iter().any(|start| name.starts_with(start));
     let creations = checked.calls.iter().filter(|(name, ..)| is_source(name));

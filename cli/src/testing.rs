@@ -63,7 +63,7 @@ pub(crate) struct TestArgs {
 }
 
 impl TestArgs {
-    /// One of these options that is given.
+    /// The name of a testing option that is present on the command line, if any is.
     fn first_given(&self) -> Option<&'static str> {
         let options = [
             ("--sample", !self.samples.is_empty()),
@@ -83,7 +83,8 @@ pub(crate) struct Samples {
     requested_by: Option<&'static str>,
     /// Whether the program is run on test cases if that is possible.
     is_wanted: bool,
-    /// The commands of the first of the `cases`. The others come from the corpus.
+    /// The sample commands, which correspond to the leading elements of `cases`. The remaining test
+    /// cases come from the corpus.
     commands: Vec<String>,
     cases: Vec<TestCase>,
     /// The test case, and the part of it, that a file of the corpus goes into.
@@ -176,7 +177,7 @@ impl Samples {
         ])
     }
 
-    /// Whether any file was read.
+    /// Whether no file was read.
     pub(crate) fn is_empty(&self) -> bool {
         self.cases.is_empty() && self.tokens.is_empty()
     }
@@ -200,7 +201,8 @@ impl Samples {
         }
     }
 
-    /// Fails if an option asks for test cases, which the program cannot be run on for some reason.
+    /// Fails with the reason `why` if an option asks for test cases. Called when the program cannot
+    /// be run on test cases.
     pub(crate) fn refuse(&self, why: &str) -> Result<(), Failure> {
         let Some(option) = self.requested_by else { return Ok(()) };
         Err(Failure::Usage(format!(

@@ -39,9 +39,10 @@ pub(crate) struct Timeline {
     phase: Phase,
     /// The time up to which phases have been charged.
     charged: Duration,
-    /// In the order of their first occurrence.
+    /// The CPU time of each phase, in the order in which the phases first occurred.
     phases: Vec<(Phase, Duration)>,
-    /// The time of each stage over all searches, which is part of that of [`Activity::Search`].
+    /// The CPU time of each stage over all searches. This time is included in the time of
+    /// [`Activity::Search`].
     stages: Vec<(String, Duration)>,
 }
 

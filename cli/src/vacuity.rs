@@ -13,7 +13,8 @@ use verifier::Condition;
 use crate::Failure;
 use crate::session::Session;
 
-/// Unless a proof is vacuous, its single assumptions get this part of its steps, or else the least steps.
+/// The fraction of the steps of a non-vacuous proof that is spent on checking its individual
+/// assumptions. The budget is at least `LEAST_BRANCH_STEPS`.
 const BRANCH_PART: f64 = 0.1;
 const LEAST_BRANCH_STEPS: Steps = Steps::mega(250);
 

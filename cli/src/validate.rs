@@ -26,7 +26,8 @@ use crate::session::Session;
 
 /// The most work for showing that the invariants of a witness are inductive.
 const INDUCTION_STEPS: Steps = Steps::giga(4);
-/// The most work for each other attempt to prove them.
+/// The step budget of each attempt to prove the invariants of a witness, other than the check that
+/// they are inductive.
 const ATTEMPT_STEPS: Steps = Steps::giga(30);
 
 /// The result of a validation.
@@ -38,7 +39,7 @@ pub(crate) enum Validity {
     Violation(VerdictLine),
     /// The witness is refuted.
     Rejected(String),
-    /// Neither.
+    /// The witness is neither confirmed nor refuted, for the given reason.
     Unknown(String),
 }
 
@@ -101,8 +102,9 @@ impl Validator<'_> {
         }
     }
 
-    /// The sources of the program before contracts were applied, at the same offsets: they have their
-    /// clauses, and blanks in place of the code for those. A harness is kept.
+    /// The sources of the program before contracts were applied, with unchanged offsets: the
+    /// contract clauses are present, and the code generated for them is blanked out. A harness is
+    /// kept.
     fn sources(&self) -> Result<Vec<Source>, String> {
         let mut sources = self.program.checked.sources.to_vec();
         for (source, given) in sources.iter_mut().zip(&self.session.input.sources) {
@@ -206,7 +208,8 @@ impl Validator<'_> {
         checks
     }
 
-    /// The product with the observer of the waypoints and its automaton, or why there is none.
+    /// Builds the product of the program with an observer for `waypoints`, and the CFA of that
+    /// product. The error says why the product cannot be built.
     fn product(
         &self,
         sources: &[Source],

@@ -20,9 +20,9 @@ cfa::entity!(/** A node of the abstract reachability graph. */ ArgId, "a");
 /// The unexplored steps of a node.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Todo {
-    /// All of them: the node is new, or its state has grown.
+    /// All steps are unexplored: the node is new, or its state has grown.
     All,
-    /// These; often none.
+    /// Only the listed steps are unexplored. The list is often empty.
     Steps(Vec<Step>),
 }
 
@@ -96,7 +96,7 @@ impl Node {
 pub struct ArgPath {
     /// The nodes, the root first.
     pub nodes: Vec<ArgId>,
-    /// The steps between them.
+    /// The steps between consecutive nodes.
     pub steps: Vec<Step>,
 }
 

@@ -139,12 +139,13 @@ impl Check {
         (0..).zip(sites).map(check).collect()
     }
 
-    /// The locations of its targets in the program of its module, or in a slice of the program.
+    /// The locations of the check's targets in the program of its module, or in a slice of the
+    /// program.
     pub fn locations(&self, program: &Program) -> impl Iterator<Item = NodeId> {
         self.targets.iter().filter_map(|&target| program.locate(target))
     }
 
-    /// Whether a location of the program is one of its targets.
+    /// Whether a location of the program is one of the check's targets.
     pub fn fails_at(&self, program: &Program, node: NodeId) -> bool {
         self.locations(program).any(|location| location == node)
     }

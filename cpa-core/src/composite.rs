@@ -40,7 +40,7 @@ impl State {
         Self(parts.into())
     }
 
-    /// Whether both are the same object; equal states need not be.
+    /// Whether `self` and `other` are the same object; equal states need not be.
     pub fn same(&self, other: &State) -> bool {
         Rc::ptr_eq(&self.0, &other.0)
     }

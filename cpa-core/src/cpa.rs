@@ -16,7 +16,7 @@ use cfa::Step;
 pub struct At {
     /// The location of the new state.
     pub node: NodeId,
-    /// The step that led there; none for an initial state.
+    /// The step that led to the new state; none for an initial state.
     pub step: Option<Step>,
     /// Whether some component marks the new state as a target.
     pub target: bool,
@@ -83,7 +83,7 @@ impl PartitionKey {
 pub struct Fingerprint {
     /// A hash of which variables the state constrains. A partition should have few shapes.
     pub shape: u64,
-    /// A hash of their values.
+    /// A hash of the values of the variables that the state constrains.
     pub content: u64,
 }
 
@@ -173,7 +173,7 @@ pub trait Cpa {
     }
 
     /// The precision of a node after a merge or refinement brings `new`. Monotone precisions return
-    /// the union; the default is `new`, as in Algorithm 2.
+    /// the union; the default is `new`, as in Algorithm 2 of Beyer, Dangl and Wendler (2018).
     fn join_precision(&self, new: &Self::Precision, _old: &Self::Precision) -> Self::Precision {
         new.clone()
     }

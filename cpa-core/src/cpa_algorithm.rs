@@ -126,13 +126,13 @@ pub fn explore(
 /// How a successor entered the graph.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Added {
-    /// It is a new node.
+    /// The successor is a new node.
     New(ArgId),
-    /// It was merged into this node, which changed.
+    /// The successor was merged into this node, which changed.
     Merged(ArgId),
-    /// This node already subsumes it.
+    /// This node already subsumes the successor.
     Known(ArgId),
-    /// It is a new node that is covered.
+    /// The successor is a new node that is covered.
     Covered(ArgId),
 }
 

@@ -126,7 +126,7 @@ pub enum Progress {
     },
     /// A refinement ended.
     Refined {
-        /// Its number, from 1.
+        /// The refinement's number, from 1.
         number: u64,
         /// The target state whose path was examined.
         target: ArgId,
@@ -140,12 +140,12 @@ pub enum Progress {
     },
     /// A pass of abstract interpretation begins.
     Interpreting {
-        /// Its name in statistics.
+        /// The pass's name in statistics.
         pass: &'static str,
     },
     /// A pass of abstract interpretation has ended, and its result is in the [`Facts`](crate::Facts).
     Interpreted {
-        /// Its number, from 1.
+        /// The pass's number, from 1.
         passes: usize,
     },
     /// The next solver query covers all executions and decides the verdict.
@@ -154,7 +154,7 @@ pub enum Progress {
     Convergence(Convergence),
     /// The current path is in long-running loops.
     ActiveLoops {
-        /// Their heads, outermost first, with iteration counts.
+        /// The heads of the active loops, outermost first, with iteration counts.
         loops: Vec<(NodeId, u64)>,
     },
     /// The program is executed.
@@ -163,8 +163,8 @@ pub enum Progress {
         runs: u64,
         /// Backward jumps and calls of the current execution, if it is long.
         jumps: u64,
-        /// The heads of its active loops, outermost first, with the jumps since each was first
-        /// sampled.
+        /// The heads of the current execution's active loops, outermost first, with the jumps since
+        /// each was first sampled.
         loops: Vec<(NodeId, u64)>,
     },
 }
@@ -172,11 +172,12 @@ pub enum Progress {
 /// The means to do a part of an analysis on further threads.
 #[derive(Clone)]
 pub struct Workers {
-    /// How many may run at the same time.
+    /// How many worker threads may run at the same time.
     pub count: usize,
-    /// The stack size of each, in bytes.
+    /// The stack size of each worker thread, in bytes.
     pub stack_size: usize,
-    /// Called on such a thread: a budget that charges its CPU time to the run. It counts no steps.
+    /// Called on a worker thread to create a budget that charges the thread's CPU time to the run.
+    /// That budget counts no steps.
     pub budget: Arc<dyn Fn() -> Box<dyn Budget> + Send + Sync>,
 }
 
@@ -185,9 +186,9 @@ type Listener = Box<dyn FnMut(&Progress)>;
 /// The context of a run.
 pub struct Cx {
     budget: Rc<dyn Budget>,
-    /// Started with the budget.
+    /// Measures the work that has been done since the budget was created.
     watch: Stopwatch,
-    /// The end of its share, if the context is one.
+    /// The end of the allotted work, if the context was created by [`Cx::share`].
     deadline: Option<Deadline>,
     cancel: CancelToken,
     listener: Option<Listener>,
@@ -243,13 +244,13 @@ impl Cx {
         Ok(())
     }
 
-    /// The work that is left, if this context is a share.
+    /// The work that is left, if this context was created by [`Cx::share`].
     pub fn left_of_share(&self) -> Option<Steps> {
         self.deadline.map(Deadline::left)
     }
 
-    /// Makes a check, and returns the most work that may be done before the next one. That is zero if the
-    /// check fails.
+    /// Checks whether the run may continue, and returns the most work that may be done before the
+    /// next such check. Returns zero if the run must stop.
     pub fn allowance(&self) -> Steps {
         if self.check().is_err() {
             return Steps::ZERO;

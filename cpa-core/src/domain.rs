@@ -96,8 +96,8 @@ pub trait Domain {
     /// An upper bound of two states.
     fn join(&mut self, one: Self::State, other: Self::State) -> Self::State;
 
-    /// An upper bound of `old`, which is the result of so many `earlier` widenings, and `new`.
-    /// Iterated widening must stabilise; the default does so in a lattice of finite height.
+    /// An upper bound of `old` and `new`, where `earlier` counts the widenings that have produced
+    /// `old`. Iterated widening must stabilise; the default does so in a lattice of finite height.
     fn widen(&mut self, old: Self::State, new: Self::State, _earlier: u32) -> Self::State {
         self.join(old, new)
     }
@@ -116,21 +116,24 @@ pub trait Domain {
     fn forget_dead(&self, _state: &mut Self::State, _func: FuncId, _live: &[VarId]) {}
 }
 
-/// How finely [`Domain::key`] partitions. Each level has all that the later ones have.
+/// How finely [`Domain::key`] partitions. Each level makes all the distinctions that the later
+/// levels make.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Level {
-    /// Flags, and whether pointers are null.
+    /// Partitions states by the values of flags, and by whether pointers are null.
     Flags,
-    /// Temporaries, such as the results of calls.
+    /// Partitions states by the values of temporaries, such as the results of calls.
     Results,
-    /// The states of state machines. Each gets a loop invariant of its own.
+    /// Partitions by the states of the program's state machines. Each such state gets a separate
+    /// loop invariant.
     Modes,
 }
 
 /// What a transfer may use besides its state.
 pub struct Env<'a> {
     /// The edges of the active calls, outermost first; empty if the algorithm does not track them.
-    /// A summary serves other calls too, so they may only choose among sound results.
+    /// A summary serves other calls too, so a domain may use these edges only to choose among sound
+    /// results.
     pub calls: &'a [EdgeId],
     /// The flow-insensitive unknowns.
     pub globals: &'a mut Globals,

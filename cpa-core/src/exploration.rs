@@ -23,11 +23,11 @@ use cfa::Step;
 /// the node under expansion is among them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Remerge {
-    /// Recompute them, as path formulas require to avoid duplicate paths. To ensure termination
-    /// this happens at most [`PRUNE_LIMIT`] times per partition.
+    /// Recompute the descendants, as path formulas require to avoid duplicate paths. To ensure
+    /// termination this happens at most [`PRUNE_LIMIT`] times per partition.
     #[default]
     Prune,
-    /// Keep them and merge the new successors into them, as join and widening require.
+    /// Keep the descendants and merge the new successors into them, as join and widening require.
     Keep,
 }
 
@@ -86,9 +86,9 @@ pub struct Applied {
 /// The treatment of nodes whose covering node is removed.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Covered {
-    /// Requeue them; their states remain valid.
+    /// Requeue the covered nodes; their states remain valid.
     Requeue,
-    /// Remove them too, so that they are recomputed with the refined precision.
+    /// Remove the covered nodes too, so that they are recomputed with the refined precision.
     Remove,
 }
 
@@ -496,7 +496,8 @@ impl Exploration {
         }
     }
 
-    /// Applies a cut. Returns whether the precision of a surviving parent changed.
+    /// Removes the subtree that `cut` selects and refines the precisions. Returns whether the
+    /// precision of a surviving parent changed.
     pub fn cut(&mut self, cpa: &Composite, cut: &Cut) -> bool {
         if !self.arg.is_alive(cut.pivot) {
             return false;

@@ -14,7 +14,7 @@ impl ThreadId {
     /// The thread that runs the entry function.
     pub const MAIN: Self = Self(0);
 
-    /// Its position in a table of all threads.
+    /// The thread's position in a table of all threads.
     pub fn index(self) -> usize {
         self.0 as usize
     }
@@ -37,24 +37,24 @@ pub enum ThreadKind {
     Thread,
     /// A task of a real-time kernel.
     Task,
-    /// An interrupt handler beside such tasks.
+    /// An interrupt handler beside the tasks of a real-time kernel.
     Handler,
 }
 
 /// What a thread does in an [`Event`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Action {
-    /// It enters its start function, which a handler does again and again.
+    /// The thread enters its start function, which a handler does again and again.
     Starts(FuncId, ThreadKind),
-    /// It creates another thread.
+    /// The thread creates another thread.
     Creates(ThreadId),
-    /// It performs an operation on a lock, a condition, an atomic object or the like.
+    /// The thread performs an operation on a lock, a condition, an atomic object or the like.
     Synchronises,
-    /// It accesses memory that another thread accesses too.
+    /// The thread accesses memory that another thread accesses too.
     Accesses(AccessKind),
-    /// It waits for ever.
+    /// The thread waits for ever.
     IsBlocked,
-    /// It fails a check.
+    /// The thread fails a check.
     Fails,
 }
 
@@ -65,27 +65,28 @@ pub struct Event {
     pub thread: ThreadId,
     /// The operation in the user's code; for one in a library model, the call.
     pub span: Span,
-    /// What it does there.
+    /// What the thread does in the operation.
     pub action: Action,
-    /// The calls that have taken the locks which it holds.
+    /// The calls that have taken the locks which the thread holds.
     pub locks: Vec<Span>,
 }
 
 /// Why an [`Interleaving`] violates its check. Events are given by their indices.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Ending {
-    /// The last event fails it.
+    /// The last event fails the check.
     Failure {
-        /// The values of the [operands](cfa::Operands::exprs_mut) of its guard, if they are known.
+        /// The values of the [operands](cfa::Operands::exprs_mut) of the failing check's guard, if
+        /// they are known.
         operands: Vec<i128>,
-        /// The deallocation of the object that it accesses, if there has been one.
+        /// The index of the event that deallocated the accessed object, if there is one.
         deallocation: Option<usize>,
     },
     /// Nothing orders two conflicting accesses.
     Race {
-        /// The access of the check.
+        /// The index of the event with the checked access.
         own: usize,
-        /// The other one.
+        /// The index of the event with the conflicting access.
         other: usize,
     },
     /// The threads of the last events, which say [`Action::IsBlocked`], cannot go on.
@@ -112,11 +113,11 @@ pub const GATED_FUNCTIONS: [&str; 13] = [
 /// An execution with threads that violates a check.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Interleaving {
-    /// What its threads do.
+    /// What the execution's threads do.
     pub events: Vec<Event>,
-    /// How it ends.
+    /// How the execution ends.
     pub ending: Ending,
-    /// Its turns, from the start of the first thread on.
+    /// The execution's turns, from the start of the first thread on.
     pub turns: Vec<Turn>,
 }
 
@@ -127,12 +128,12 @@ pub struct Interleaving {
 pub struct Turn {
     /// The thread.
     pub thread: ThreadId,
-    /// Its gate, if that is of the last kind.
+    /// The gate of the turn, if that gate is a [`TextGate`].
     pub gate: Option<TextGate>,
 }
 
 impl Turn {
-    /// One whose gate is of another kind.
+    /// A turn of `thread` whose gate is not a [`TextGate`].
     pub fn of(thread: ThreadId) -> Self {
         Self { thread, gate: None }
     }

@@ -54,7 +54,7 @@ impl Invariants {
         about
     }
 
-    /// Moves the cases of each node to its `image`, and drops those of a node that has none.
+    /// Moves the disjuncts of each node to its `image`, and drops those of a node that has none.
     pub fn relocated(&self, image: impl Fn(NodeId) -> Option<NodeId>) -> Self {
         let mut moved = Self { exprs: self.exprs.clone(), cases: BTreeMap::new() };
         for (&node, cases) in &self.cases {
@@ -74,7 +74,7 @@ impl Invariants {
             .map(|(node, _)| *node)
     }
 
-    /// The cases at a location, as conjunctions.
+    /// The disjuncts at a location, as conjunctions.
     pub fn at(&self, node: NodeId) -> &[Vec<ExprId>] {
         self.cases.get(&node).map_or(&[], Vec::as_slice)
     }

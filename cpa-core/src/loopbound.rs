@@ -24,7 +24,7 @@ use crate::cpa::{Cpa, PartitionKey, Rank};
 use crate::cx::{Cx, Stop};
 use cfa::Step;
 
-/// What is counted.
+/// What the loop bound counts.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Counting {
     /// The iterations of each loop since it was entered, and the activations of each function on
@@ -38,7 +38,7 @@ pub enum Counting {
 /// The loops enclosing the location in one activation of a function.
 struct Frame {
     func: FuncId,
-    /// The number of other activations of the function below.
+    /// The number of other activations of the function further down the call stack.
     activation: u32,
     /// The length of the part of the position that names the activation.
     base: usize,
@@ -65,8 +65,8 @@ impl LoopCounters {
         std::iter::successors(Some(&*self.frame), |frame| frame.below.as_deref())
     }
 
-    /// The counter of a loop head enclosing the location; none (the -1 of the paper) before its
-    /// first visit.
+    /// The counter of a loop head enclosing the location; `None` (-1 in Beyer, Dangl and
+    /// Wendler, 2018) before its first visit.
     pub fn get(&self, head: NodeId) -> Option<u32> {
         self.frame.loops.iter().find(|(known, _)| *known == head).map(|&(_, count)| count)
     }
@@ -92,7 +92,7 @@ impl LoopCounters {
         self.visits
     }
 
-    /// The same counters in a later epoch, and thus in a fresh partition.
+    /// A copy of the counters in a later epoch, and thus in a fresh partition.
     #[must_use]
     pub fn in_epoch(&self, epoch: u32) -> Self {
         Self { epoch, ..self.clone() }

@@ -19,15 +19,16 @@ pub(crate) struct Reached {
 #[derive(Clone, Debug, Default)]
 struct Partition {
     nodes: BTreeSet<ArgId>,
-    /// The index; empty if the states have no fingerprints.
+    /// The nodes, indexed by the shapes of their fingerprints; empty if the states have no
+    /// fingerprints.
     shapes: Vec<Shape>,
 }
 
-/// The nodes whose states have the same shape.
+/// The nodes whose states have the same fingerprint shape, that is, constrain the same variables.
 #[derive(Clone, Debug)]
 struct Shape {
     shape: u64,
-    /// A state of that shape.
+    /// A representative state with this fingerprint shape.
     example: State,
     contents: FxHashMap<u64, Vec<ArgId>>,
 }

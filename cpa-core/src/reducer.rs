@@ -91,7 +91,8 @@ pub trait Reducer {
         exit: &StateOf<Self>,
     ) -> Result<StateOf<Self>, Stop>;
 
-    /// The precision after a block, from that before it and that at its exit.
+    /// The precision after a block, computed from the precision before the block (`outer`) and the
+    /// precision at the block's exit.
     fn expand_precision(
         &mut self,
         outer: &PrecisionOf<Self>,

@@ -16,7 +16,7 @@ use crate::{Reason, Step, Target, Verdict};
 /// A concrete execution from the program's entry to a target.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Counterexample {
-    /// Its steps; only a prefix if there is a `rest`.
+    /// The counterexample's steps; only a prefix if there is a `rest`.
     pub steps: Vec<Step>,
     /// The value of each havoc step, by ascending index into `steps`. An allocation may have an
     /// entry too, its address; otherwise the interpreter chooses one.
@@ -25,7 +25,8 @@ pub struct Counterexample {
     pub memory: BTreeMap<u64, u8>,
     /// The part of a very long run that is not listed step by step.
     pub rest: Option<Rest>,
-    /// What its threads do, if it has several. It then lists no steps, and all inputs are in its `rest`.
+    /// What the counterexample's threads do, if it has several. It then lists no steps, and all
+    /// inputs are in its `rest`.
     pub interleaving: Option<std::sync::Arc<crate::interleaving::Interleaving>>,
     /// Whether a test case in the concrete world shows the violation, in place of a path. All other
     /// fields are then empty, and the run has no [end](Self::end) in the program.
@@ -50,7 +51,7 @@ pub struct Rest {
     pub target: NodeId,
     /// The number of steps.
     pub steps: u64,
-    /// Its havoc edges and their values, in execution order.
+    /// The suffix's havoc edges and their values, in execution order.
     pub inputs: Vec<(EdgeId, i128)>,
 }
 
@@ -165,13 +166,15 @@ pub struct StallDetector {
 }
 
 impl StallDetector {
-    /// The refinements without a new path that are tolerated: in any case, and for each known path.
+    /// The number of refinements without a new path that are always tolerated. Each known path
+    /// raises the limit.
     const MIN_REPEATS: usize = 200;
     const REPEATS_PER_PATH: usize = 4;
 
     /// Records a refuted path. Returns an unknown verdict if the path was refuted before and no
-    /// refinement has `changed` anything since. So it does after a long run of known paths, in which
-    /// lazy refinement only restores the precisions that it has removed with their states.
+    /// refinement has `changed` anything since. Also returns an unknown verdict after a long run of
+    /// known paths, in which lazy refinement only restores the precisions that it has removed with
+    /// their states.
     pub fn refuted(
         &mut self,
         program: &Program,

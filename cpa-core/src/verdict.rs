@@ -15,7 +15,7 @@ pub enum Reason {
     Unsupported {
         /// The construct.
         construct: cfa::Construct,
-        /// Where it is: file, line and column.
+        /// Where the construct is: file, line and column.
         place: String,
     },
     /// Refinement makes no progress; the text says where.
@@ -39,8 +39,9 @@ pub enum Reason {
 }
 
 impl Reason {
-    /// The reason of an analysis whose abstraction reaches an unsupported construct, if no execution
-    /// is known to. Another analysis may yet prove it unreachable. Other reasons are unchanged.
+    /// Converts the reason for an analysis whose abstraction reaches an unsupported construct that
+    /// no execution is known to reach. Another analysis may yet prove the construct unreachable.
+    /// Other reasons are unchanged.
     pub fn not_excluded(self) -> Self {
         let Reason::Unsupported { construct, place } = self else { return self };
         Reason::Imprecise(format!(
@@ -107,7 +108,7 @@ pub struct Assurance {
 }
 
 impl Assurance {
-    /// Sound.
+    /// The assurance of a sound analysis.
     pub fn full() -> Self {
         Self::default()
     }
@@ -121,7 +122,7 @@ impl Assurance {
     }
 }
 
-/// A clamped verdict with its assumptions.
+/// A verdict with its assumptions. A proof by an unsound analysis has been replaced by `Unknown`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Outcome {
     verdict: Verdict,
@@ -151,7 +152,7 @@ impl Outcome {
         Self::conclude(Verdict::Unknown(reason), Assurance::full(), Vec::new())
     }
 
-    /// The same outcome under further assumptions.
+    /// Adds further assumptions to the outcome.
     #[must_use]
     pub fn assuming(mut self, assumptions: impl IntoIterator<Item = String>) -> Self {
         self.assumptions.extend(assumptions);
@@ -187,7 +188,7 @@ impl Outcome {
     pub fn is_proof(&self) -> bool {
         self.verdict == Verdict::True
     }
-    /// Whether it is FALSE.
+    /// Whether the verdict is FALSE.
     pub fn is_violation(&self) -> bool {
         matches!(self.verdict, Verdict::False(_))
     }

@@ -54,7 +54,7 @@ pub struct ReversePostOrder {
 }
 
 impl ReversePostOrder {
-    /// By location alone.
+    /// A waitlist that orders nodes by location alone.
     pub fn new() -> Self {
         Self::default()
     }
@@ -82,7 +82,7 @@ pub struct Blockwise {
 }
 
 impl Blockwise {
-    /// With the given order of the states between blocks.
+    /// A waitlist in which `between` orders the states that lie between large blocks.
     pub fn before(between: Box<dyn Waitlist>) -> Self {
         Self { inside: ReversePostOrder::new(), between }
     }
@@ -122,7 +122,8 @@ impl Waitlist for Unrolled {
 mod tests {
     use super::*;
 
-    /// Nodes a0 to a4 with (depth, rpo) in the order they come out.
+    /// Pushes the nodes a0 to a4 with fixed ranks, and returns their indices in the order in which
+    /// `waitlist` pops them.
     fn order(mut waitlist: impl Waitlist) -> Vec<usize> {
         for (index, (depth, rpo)) in
             [(0, 5), (1, 7), (0, 2), (1, 9), (0, 2)].into_iter().enumerate()

@@ -35,12 +35,13 @@ const REPORT_PERIOD: u64 = 256;
 
 /// A path that prevents a box from being discarded.
 struct OpenPath {
-    /// `None` if the path ends at a limit or at a possibly undefined operation.
+    /// The target that the path reaches. `None` if the path ends at a limit or at a possibly
+    /// undefined operation.
     target: Option<NodeId>,
     /// Whether executions in the box may take other paths.
     forked: bool,
     inputs: Vec<(Input, VarId)>,
-    /// The inputs that its conditions depend on.
+    /// The inputs that the conditions on the path depend on.
     taint: Taint,
 }
 

@@ -37,10 +37,10 @@ pub struct IntervalDomain {
     pub(crate) flags: Vec<VarId>,
     counters: Vec<VarId>,
     detail: Detail,
-    /// The variables whose intervals are subdivided, and the locations where that happens.
+    /// The variables whose intervals are subdivided at the start of each loop iteration.
     factors: Vec<VarId>,
     iteration_starts: BTreeSet<NodeId>,
-    /// The inputs that may be bisected, and the part of their values that is analysed.
+    /// The inputs whose ranges may be bisected, each with the variable it is assigned to.
     inputs: Vec<(Input, VarId)>,
     part: InputBox,
 }
@@ -63,9 +63,9 @@ impl IntervalDomain {
         }
     }
 
-    /// The same domain, but each iteration of a loop starts with up to 512 states in which the
-    /// operands of nonlinear floating-point operations have narrow intervals. `None` if there are no
-    /// such operations.
+    /// A copy of this domain in which each iteration of a loop starts with up to 512 states that
+    /// give the operands of nonlinear floating-point operations narrow intervals. `None` if there
+    /// are no such operations.
     pub fn subdividing(&self) -> Option<Self> {
         let factors = factors(&self.transfer.program);
         let heads = self.transfer.program.loops.heads.iter();

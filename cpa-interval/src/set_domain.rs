@@ -48,7 +48,7 @@ impl SetDomain {
         }
     }
 
-    /// Whether joins have not sufficed somewhere.
+    /// Whether widening has been applied anywhere because joins did not suffice.
     pub fn has_widened(&self) -> bool {
         self.has_widened
     }

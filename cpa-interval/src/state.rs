@@ -51,7 +51,7 @@ pub struct IntervalState {
     pub(crate) path_taint: Taint,
     /// The greatest value number in use.
     pub(crate) numbers: u32,
-    /// `None` if the program has no floating-point variables.
+    /// The affine forms of the values. `None` if the program has no floating-point variables.
     pub(crate) zonotope: Option<Arc<Zonotope>>,
 }
 

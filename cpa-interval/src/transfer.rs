@@ -229,7 +229,8 @@ impl Transfer {
         Some((edge, var))
     }
 
-    /// A location, and the next few to which only edges without an operation lead from it.
+    /// `node`, followed by the next few locations that are reached from it along edges without an
+    /// operation.
     pub(crate) fn skipping(&self, node: NodeId) -> impl Iterator<Item = NodeId> {
         let next = |&node: &NodeId| {
             let [edge] = self.program.node(node).leaving[..] else { return None };

@@ -19,7 +19,7 @@ const MAGNITUDES: [f64; 15] =
 #[derive(Debug, Default)]
 pub(crate) struct Thresholds {
     integers: Vec<i128>,
-    /// Indexed by format.
+    /// The floating-point thresholds, indexed by format.
     floats: [Vec<f64>; 2],
 }
 
@@ -59,11 +59,11 @@ impl Thresholds {
 /// How far an unstable bound moves.
 #[derive(Clone, Copy)]
 pub(crate) enum Widening<'a> {
-    /// To the new value: a plain join.
+    /// The bound moves to the new value: a plain join.
     None,
-    /// To the next threshold.
+    /// The bound moves to the next threshold.
     Thresholds(&'a Thresholds),
-    /// To the limit of the type.
+    /// The bound moves to the limit of the type.
     Limits,
 }
 

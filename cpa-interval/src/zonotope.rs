@@ -24,7 +24,8 @@ const TOLERANCE: f64 = 0.05;
 /// A matching from the symbols of one state to those of another.
 type Pairs = BTreeMap<u32, u32>;
 
-/// The error interval that a form needs to cover its counterpart.
+/// The error interval that an affine form needs in order to cover the corresponding form of another
+/// state.
 struct Difference {
     number: u32,
     sort: Sort,

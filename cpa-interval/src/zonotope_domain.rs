@@ -38,7 +38,7 @@ struct Disjunct {
     age: u32,
     /// The greatest value number at the last condensation.
     epoch: u32,
-    /// How often it has been widened.
+    /// How often the disjunct has been widened.
     updates: u32,
 }
 
@@ -129,7 +129,7 @@ impl Domain for ZonotopeDomain {
         lesser.0.iter().all(|own| greater.covers(&self.intervals.transfer.program, &own.state))
     }
 
-    /// The union, or one box if that has too many disjuncts.
+    /// The union of the disjuncts, or a single box if the union has too many disjuncts.
     fn join(&mut self, mut one: Zonotopes, mut other: Zonotopes) -> Zonotopes {
         one.0.append(&mut other.0);
         if one.0.len() <= MAX_DISJUNCTS {

@@ -12,10 +12,10 @@ use crate::form::Form;
 use crate::state::State;
 use crate::value::{Base, Flags, Pointee, Referent, Value};
 
-/// Conditions within an expression split the state only while it has fewer cases.
+/// The number of cases at which conditions within an expression stop splitting the state.
 const MAX_CASES: usize = 6;
 
-/// The operands of larger conditions do not split the state.
+/// The size of a condition beyond which its operands do not split the state.
 const LARGE_CONDITION: u32 = 64;
 /// The most steps of the search for the values that satisfy a floating-point comparison.
 const MAX_BISECTIONS: usize = 300;
@@ -141,7 +141,7 @@ impl State {
             && inner_condition(&context.module().exprs, id).is_some()
     }
 
-    /// Whether both values certainly have an object, and the same.
+    /// Whether `left` and `right` certainly point into the same object.
     pub(crate) fn have_same_object(&self, context: &Context, left: &Value, right: &Value) -> bool {
         if left.base == Base::None
             || (self.flags(left) | self.flags(right)).intersects(Flags::NO_OBJECT)
@@ -440,7 +440,8 @@ impl State {
         }
     }
 
-    /// The exact value of a form, with one case for each of up to two quadrants.
+    /// The exact value of `form` after wrap-around into `ty`. Splits the state into up to two
+    /// cases, one for each multiple of `2^bits` that must be subtracted.
     fn unwrapped(
         mut self,
         context: &Context,

@@ -17,7 +17,7 @@ impl Bits {
         Self { zeros: !(value as u64), ones: value as u64 }
     }
 
-    /// The common prefix of the bounds.
+    /// The leading bits that both bounds of the interval share, and hence all its values.
     pub(crate) fn of_interval(Interval { low, high }: Interval) -> Self {
         let free = u128::MAX.checked_shr((low ^ high).leading_zeros()).unwrap_or(0) as u64;
         Self { zeros: !(low as u64) & !free, ones: low as u64 & !free }

@@ -15,7 +15,7 @@ use crate::value::{Base, Flags, Value};
 
 /// The most quantities that are related to each other.
 const MAX_RELATED: usize = 24;
-/// The greatest factor, and the greatest bound, of a difference.
+/// The greatest factor of a quantity in a bounded difference of two quantities.
 const MAX_FACTOR: i128 = 1 << 12;
 const MAX_DIFFERENCE: i128 = 1 << 32;
 
@@ -26,7 +26,8 @@ pub(crate) enum Quantity {
     Value(VarId),
     /// The signed offset of a pointer in its object, in bytes.
     Offset(VarId),
-    /// The size of its object minus that offset.
+    /// The bytes from a pointer to the end of its object: the object's size minus the pointer's
+    /// offset.
     Room(VarId),
 }
 

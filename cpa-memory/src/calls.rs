@@ -51,7 +51,7 @@ impl MemoryDomain {
         }
     }
 
-    /// The state after a call, from that at the exit of the function.
+    /// Turns a state at the exit of `func` into the caller's state after the call.
     pub(crate) fn leave(&self, mut state: State, func: FuncId, result: Option<VarId>) -> State {
         self.forget_locals(func, &mut state);
         let frame = state.scopes.pop().unwrap_or_default();
@@ -123,7 +123,8 @@ impl Summaries for MemoryDomain {
         self.owners.push(owner);
     }
 
-    /// The loops of `memmove` would hide that it copies pointers.
+    /// Whether the domain models `func` itself. Analysing the loops of `memmove` would hide that
+    /// the function copies pointers.
     fn has_model(&self, func: FuncId) -> bool {
         let cfa::Function { name, meets_devices, .. } = self.cfg().func(func);
         self.cfg().is_model(func) && cfa::plain_name(name) == "memmove" && !meets_devices

@@ -18,7 +18,7 @@ use crate::state::State;
 use crate::templates::Widening;
 use crate::value::Targets;
 
-/// The rounds of widening after which thresholds, equalities, relations and all else are given up.
+/// The number of widening rounds after which thresholds are no longer used.
 const LAST_THRESHOLDS: u32 = 10;
 const LAST_EQUALITIES: u32 = 20;
 const LAST_RELATIONS: u32 = 28;
@@ -33,11 +33,12 @@ pub(crate) const MAX_COMPARISONS: usize = 96;
 pub struct Candidate {
     pub(crate) state: State,
     pub(crate) first_own: Symbol,
-    /// The first state that it was to include.
+    /// The state from which the candidate started.
     seed: State,
-    /// What the analysis from the candidate has compared, over its symbols.
+    /// The linear forms, over the candidate's symbols, that were compared with zero in the analysis
+    /// starting from the candidate.
     comparisons: Vec<Form>,
-    /// Whether it has been given up, and includes all states.
+    /// Whether the candidate has been given up, and so includes all states.
     is_top: bool,
     guesses: u32,
 }
@@ -62,7 +63,8 @@ impl Candidate {
         self.state.includes(context, state, self.first_own, None)
     }
 
-    /// Makes the candidate include a state, and returns the values with which it does.
+    /// Makes the candidate include `state`. Returns the substitution of the candidate's symbols
+    /// under which `state` is an instance of the candidate.
     pub(crate) fn extend(
         &mut self,
         context: &Context,
@@ -103,7 +105,8 @@ impl Candidate {
             comparisons.iter().filter(is_own).take(MAX_COMPARISONS).copied().collect();
     }
 
-    /// The comparisons as the first state makes them, for an enclosing candidate.
+    /// The recorded comparisons, restated in terms of the candidate's first state, for use by an
+    /// enclosing candidate.
     pub(crate) fn first_comparisons(&mut self, context: &Context) -> Vec<Form> {
         let values = if self.comparisons.is_empty() {
             None
@@ -116,8 +119,9 @@ impl Candidate {
             .collect()
     }
 
-    /// Guesses that the compared forms keep the sign that they have in the first state. Returns
-    /// whether that has strengthened the candidate, which may then exclude states that it had.
+    /// Guesses that the compared forms keep the sign that they have in the candidate's first state.
+    /// Returns whether the guess has strengthened the candidate, which may then exclude states that
+    /// it included before.
     pub(crate) fn guess(&mut self, context: &Context, round: Round) -> bool {
         if context.is_coarse() || self.guesses == MAX_GUESSES || round.count > round.delay + 3 {
             return false;

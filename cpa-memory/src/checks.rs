@@ -128,7 +128,7 @@ impl State {
         }
     }
 
-    /// The state with the intervals of another case of it added, for a description.
+    /// Adds the intervals of `other`, another case of the same state, for use in a description.
     fn with_ranges_of(mut self, other: &Self) -> Self {
         self.constraints.relations = Default::default();
         for range in Arc::make_mut(&mut self.constraints.ranges) {
@@ -177,7 +177,7 @@ impl State {
         }
     }
 
-    /// Whether a pointer has no object of another kind.
+    /// Whether all objects that `pointee` allows are of the given `kind`.
     fn has_only(&self, context: &Context, pointee: &Pointee, kind: Kind) -> bool {
         let is_of_kind = |&object: &Object| context.kind(object) == kind;
         !pointee.flags.intersects(Flags::NUMBER | Flags::DEAD)

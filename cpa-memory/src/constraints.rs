@@ -10,7 +10,7 @@ use numeric::Interval;
 use crate::bits::Bits;
 use crate::form::{Form, Symbol};
 
-/// The bound of what is unbounded.
+/// The upper bound of an unbounded value.
 pub(crate) const INFINITY: i128 = Interval::TOP.high;
 /// Greater bounds of symbols count as infinite.
 const MAX_BOUND: i128 = 1 << 80;
@@ -28,7 +28,7 @@ pub(crate) struct Infeasible;
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(crate) struct Range {
     pub(crate) symbol: Symbol,
-    /// Not empty.
+    /// The bounds of the symbol. The interval is never empty.
     pub(crate) interval: Interval,
     pub(crate) excludes_zero: bool,
     pub(crate) bits: Bits,
@@ -38,14 +38,14 @@ pub(crate) struct Range {
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(crate) struct Relation {
     pub(crate) signature: u64,
-    /// The signatures of its negative and of its positive terms.
+    /// Bloom filters of the symbols with negative and with positive coefficients, in this order.
     signs: [u64; 2],
     pub(crate) form: Form,
 }
 
 #[derive(Clone, Default, Debug)]
 pub(crate) struct Constraints {
-    /// In ascending order of the symbols.
+    /// The range of each symbol, in ascending order of the symbols.
     pub(crate) ranges: Arc<Vec<Range>>,
     pub(crate) relations: Arc<Vec<Relation>>,
 }
@@ -319,7 +319,8 @@ impl Constraints {
         range.lower().map_or(Ok(()), |low| self.assume(&form.negated().shifted(low)))
     }
 
-    /// Bounds each symbol of `form <= 0` by the others; returns the signature of those that change.
+    /// Tightens the interval of each symbol in `form <= 0` using the intervals of the other
+    /// symbols. Returns a Bloom filter of the symbols whose intervals change.
     fn tighten(&mut self, form: &Form) -> Result<u64, Infeasible> {
         let mut changed = 0;
         for &(symbol, factor) in form.terms() {

@@ -105,7 +105,7 @@ impl Places {
 pub(crate) struct Segment {
     pub(crate) grid: Grid,
     pub(crate) end: Form,
-    /// `None` if there is no such element.
+    /// The possible values of the segment's elements. `None` if the segment has no element.
     pub(crate) values: Option<Hull>,
 }
 
@@ -139,7 +139,8 @@ impl Zeros {
         (0..period).filter(is_set).fold(0, |mask, bit| mask | 1 << bit)
     }
 
-    /// Whether the mask has the bytes of the first element of a grid, or of all its elements.
+    /// Whether the mask marks the first element of `grid` as zero or, if `all` is set, every
+    /// element.
     pub(crate) fn has(self, grid: Grid, all: bool) -> bool {
         let is_set = |at: i64| self.mask >> at.rem_euclid(self.period) & 1 == 1;
         self.is_solid()
@@ -159,7 +160,7 @@ impl Zeros {
             .within(other.start..other.end)
     }
 
-    /// The zeros within the extent of `places` that lie between them.
+    /// The known zero bytes that lie in the gaps between the elements of `places`.
     fn between(self, places: Places) -> Option<Self> {
         let Grid { start, stride: period, bytes } = places.grid;
         if places.is_one() || bytes >= period || period > MAX_PERIOD {
@@ -172,21 +173,23 @@ impl Zeros {
 
 #[derive(Clone, PartialEq, Default, Debug)]
 pub(crate) struct Contents {
-    /// Disjoint and in ascending order. An abstract object with `is_many` has none.
+    /// The values at constant offsets, disjoint and in ascending order. Empty for an abstract
+    /// object with `is_many`.
     pub(crate) cells: Vec<Cell>,
     pub(crate) segments: Vec<Segment>,
-    /// Disjoint and in ascending order.
+    /// The ranges with known zero bytes, disjoint and in ascending order.
     pub(crate) zeros: Vec<Zeros>,
     /// The offset of a byte that is zero.
     pub(crate) terminator: Option<Form>,
     /// Whether the last byte is zero. Unlike a terminator, this can hold for many objects.
     pub(crate) ends_with_zero: bool,
-    /// The objects whose addresses may be stored here, whether or not a fact says so. With one
-    /// abstract object of an allocation site it has the other.
+    /// The objects whose addresses may be stored in this object, whether or not a fact says so. For
+    /// each allocation site, the set has both abstract objects (most recent and older) or neither.
     pub(crate) referenced: Targets,
     /// Whether the abstract object may stand for several live ones. The facts hold for each.
     pub(crate) is_many: bool,
-    /// All bytes of a constant table. It has no other facts, and is in no state.
+    /// If the object is a constant table, all its bytes. Such contents have no other facts and are
+    /// not stored in any state.
     pub(crate) table: Option<Arc<Table>>,
 }
 
@@ -255,7 +258,8 @@ impl Contents {
         first..first + self.zeros[first..].partition_point(|zeros| zeros.start < range.end)
     }
 
-    /// The unsigned number that constant cells and zeros give some bytes.
+    /// The unsigned value of `bytes` bytes at `offset`, if constant cells and known zeros determine
+    /// it.
     pub(crate) fn constant(&self, offset: i64, bytes: i64) -> Option<i128> {
         if let Some(table) = &self.table {
             return table.read(offset as u64, IntTy { bits: 8 * bytes as u32, signed: false });
@@ -340,7 +344,7 @@ impl Contents {
         covered >= fact.end
     }
 
-    /// The forms other than those of cells.
+    /// The linear forms in these contents, except for the values of cells.
     pub(crate) fn bounds(&self) -> impl Iterator<Item = &Form> {
         self.segments.iter().map(|segment| &segment.end).chain(&self.terminator)
     }
@@ -358,7 +362,8 @@ pub(crate) fn clamped(offset: i128) -> i64 {
     offset.clamp(0, END.into()) as i64
 }
 
-/// The places of `bytes` bytes at a form whose values lie in `range`; `None` if none is in an object.
+/// The places that an access of `bytes` bytes may touch if the value of `offset` lies in `range`.
+/// `None` if no such place can lie within an object.
 pub(crate) fn places(offset: &Form, range: Interval, bytes: i64) -> Option<Places> {
     let stride = offset.content().max(1) as i64;
     let phase = offset.constant.rem_euclid(stride.into()) as i64;

@@ -34,7 +34,7 @@ pub(crate) enum Kind {
     Stream,
     /// Storage that the C library hands out and takes back, such as a mapping.
     Library,
-    /// The same, but read-only.
+    /// Read-only storage that the C library hands out and takes back.
     ReadOnly,
 }
 
@@ -43,8 +43,9 @@ pub(crate) enum Kind {
 pub(crate) struct Site {
     pub(crate) edge: EdgeId,
     pub(crate) calls: Vec<EdgeId>,
-    /// Where the first pointer argument of the function points that makes those calls (compare
-    /// Milanova, Rountev and Ryder, *Parameterized Object Sensitivity*, 2005).
+    /// The target of the first pointer argument of the function that makes the calls of this
+    /// allocation site (compare Milanova, Rountev and Ryder, *Parameterized Object Sensitivity*,
+    /// 2005).
     pub(crate) owner: Option<Owner>,
 }
 
@@ -56,7 +57,8 @@ pub(crate) type Owner = (Object, i128);
 pub(crate) struct Selector {
     pub(crate) object: Object,
     pub(crate) places: Places,
-    /// Whether it only matters if it is zero. Otherwise it holds the state of a state machine.
+    /// Whether states are partitioned only by whether the cell is zero. Otherwise the cell holds
+    /// the state of a state machine.
     pub(crate) is_condition: bool,
 }
 
@@ -99,7 +101,7 @@ impl Ranges {
 /// The bytes of an object that a function uses.
 #[derive(Clone, PartialEq, Default, Debug)]
 pub(crate) struct Use {
-    /// They include those that are written.
+    /// The byte ranges that are read or written.
     pub(crate) accessed: Ranges,
     pub(crate) written: Ranges,
 }
@@ -108,7 +110,7 @@ pub(crate) struct Use {
 #[derive(Clone, PartialEq, Default, Debug)]
 pub(crate) struct Footprint {
     pub(crate) objects: IndexMap<Object, Use, FxBuildHasher>,
-    /// Whether each variable is written.
+    /// The global variables that are used, each with whether it is written.
     pub(crate) globals: IndexMap<VarId, bool, FxBuildHasher>,
 }
 
@@ -136,7 +138,8 @@ pub(crate) struct Context {
     /// The type of pointers and sizes.
     pub(crate) word: IntTy,
     pub(crate) next_symbol: Cell<Symbol>,
-    /// Older symbols occur at an enclosing loop head or function entry and are never collected.
+    /// The first symbol that is not pinned. Older symbols occur at an enclosing loop head or
+    /// function entry and are never garbage-collected.
     pub(crate) pinned: Cell<Symbol>,
     /// The comparisons of pinned symbols.
     pub(crate) comparisons: RefCell<Comparisons>,
@@ -145,7 +148,7 @@ pub(crate) struct Context {
     pub(crate) hints: RefCell<Hints>,
     /// The contents of read-only objects, which states omit.
     pub(crate) constants: OnceCell<Arc<FxHashMap<Object, Arc<Contents>>>>,
-    /// The results of reads of those at variable offsets.
+    /// Caches the results of reads from read-only objects at variable offsets.
     pub(crate) constant_hulls: RefCell<FxHashMap<(Object, Places), Option<Hull>>>,
     /// A placeholder for contents that are being changed.
     pub(crate) no_contents: Arc<Contents>,
@@ -185,7 +188,8 @@ impl Context {
         Self { setting, hints: hints.into(), ..new }
     }
 
-    /// The object here for one of a fork of this context.
+    /// Translates `object` of `fork`, a fork of this context, into the corresponding object of this
+    /// context.
     pub(crate) fn adopted(&self, fork: &Self, object: Object) -> Object {
         let Some(index) = fork.site_index(object) else { return object };
         let hints = fork.hints.borrow();
@@ -279,7 +283,8 @@ impl Context {
         Pointee { targets: Targets::from_iter([object]), flags }
     }
 
-    /// The abstract object for the most recent allocation at a site. The next one is for the others.
+    /// The abstract object for the most recent allocation at `site`. The object with the next index
+    /// stands for all older allocations.
     pub(crate) fn recent(&self, site: Site, kind: Kind) -> Object {
         let (index, _) = self.hints.borrow_mut().sites.insert_full(site, kind);
         Object::new(self.module().objects.len() + 2 * index)
@@ -314,7 +319,8 @@ impl Context {
         object.index().checked_sub(self.module().objects.len()).map(|index| index / 2)
     }
 
-    /// The set with both abstract objects of each site that it has one of.
+    /// Extends `targets` by both abstract objects (most recent and older) of each allocation site
+    /// that occurs in the set.
     pub(crate) fn whole_sites(&self, targets: &Targets) -> Targets {
         let both = |&object: &Object| match self.site_index(object) {
             Some(site) => {

@@ -19,7 +19,7 @@ use crate::form::Form;
 use crate::state::State;
 use crate::value::{Base, Flags, Hull, Object, Pointee, Value};
 
-/// The most objects that are named for a pointer, and the most facts about one object.
+/// The maximum number of objects that a description names as targets of a pointer.
 const MAX_TARGETS: usize = 4;
 const MAX_FACTS: usize = 12;
 
@@ -38,7 +38,7 @@ struct Description<'s> {
     checked: &'s CheckedModule,
     /// The variables in scope.
     names: BTreeMap<VarId, Name>,
-    /// Those of them that the state has, with their values.
+    /// The variables in scope that the state tracks, with their values.
     values: Vec<(VarId, Value)>,
 }
 
@@ -83,7 +83,7 @@ impl Description<'_> {
         self.values.iter().map(line).collect()
     }
 
-    /// A pointer of which only the address is known.
+    /// Describes a pointer of which only the numeric address is known.
     fn address(&self, value: &Value) -> String {
         let range = self.state.hull(self.context, value).range;
         match range.as_constant() {

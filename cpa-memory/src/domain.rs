@@ -31,7 +31,8 @@ pub struct MemoryDomain {
     pub(crate) outer_footprints: Vec<Footprint>,
     /// The union of the footprints of the summaries of each function.
     pub(crate) footprints: FxHashMap<FuncId, Footprint>,
-    /// The hints from before this pass, if it is modular. Its own are of no use to later ones.
+    /// During a modular pass, the hints from before the pass. The hints that a modular pass
+    /// collects are of no use to later passes.
     earlier_hints: Option<Hints>,
 }
 
@@ -113,7 +114,8 @@ impl Domain for MemoryDomain {
         state.branch(&self.context, cond, next);
     }
 
-    /// It takes all symbols of `greater` as its own, so it fails if that has views or operations.
+    /// Tests inclusion with all symbols of `greater` open to substitution. The test therefore fails
+    /// if `greater` has views or nonlinear operations.
     fn leq(&mut self, lesser: &State, greater: &State) -> bool {
         greater.operations.is_empty()
             && greater.includes(&self.context, &mut lesser.clone(), Symbol::FIRST, None).is_some()
@@ -195,5 +197,5 @@ impl Passes for MemoryDomain {
     }
 }
 
-/// It compiles only if states and summaries are plain data, which any thread may hold.
+/// Asserts at compile time that states and summaries are plain data, which any thread may hold.
 const _: fn((crate::State, crate::Summary, Candidate)) -> Box<dyn Send + Sync> = |it| Box::new(it);

@@ -16,7 +16,7 @@ use crate::form::Form;
 use crate::state::{Operation, State};
 use crate::value::{Base, Flags, Object, Value};
 
-/// The most symbols in a value, and their greatest coefficient.
+/// The maximum number of symbols in the linear form of a value.
 pub(crate) const MAX_TERMS: usize = 3;
 const MAX_COEFFICIENT: i32 = 1 << 24;
 /// The most operations that a state remembers from one iteration of a loop.
@@ -26,13 +26,15 @@ pub(crate) const LARGE_EXPRESSION: u32 = 200;
 /// The greatest difference between two factors from which their products are related.
 const MAX_GAP: i128 = 16;
 
-/// The multiples of `2^bits` by which the values of a range lie off a type.
+/// The numbers `k` for which `range` meets quadrant `k`: the values of `ty` shifted by
+/// `k * 2^bits`.
 pub(crate) fn quadrants(range: Interval, ty: IntTy) -> Option<RangeInclusive<i128>> {
     let quadrant = |value: i128| (value.abs() < 1 << 80).then(|| (value - ty.min()) >> ty.bits);
     Some(quadrant(range.low)?..=quadrant(range.high)?)
 }
 
-/// The form shifted into the type, if all of its `range` lies in one quadrant.
+/// Shifts `form` into the values of `ty`, if the same multiple of `2^bits` does so for its whole
+/// `range`.
 fn shifted_into(form: &Form, range: Interval, ty: IntTy) -> Option<Form> {
     let (first, last) = quadrants(range, ty)?.into_inner();
     (first == last).then(|| form.shifted(-(first << ty.bits)))
@@ -252,9 +254,9 @@ impl State {
         }
     }
 
-    /// Whether the bytes that are added to an address may be its distance from another object. The
-    /// computation of such a distance exposes both objects. A test may have bounded it since, so only
-    /// a sum within the object certainly belongs to it.
+    /// Whether `bytes`, which is added to `address`, may be the distance from the address to
+    /// another object. Computing such a distance exposes both objects. A test may have bounded the
+    /// distance since, so only a sum within the original object certainly belongs to that object.
     fn may_change_object(&self, context: &Context, address: &Value, bytes: &Form) -> bool {
         let referent = self.referent(context, address);
         let targets = &referent.pointee.targets;
@@ -343,7 +345,7 @@ impl State {
         if range.fits(ty) { form } else { shifted_into(&form, range, ty).unwrap_or(form) }
     }
 
-    /// The form that equals the value in the type.
+    /// A form that equals the value of `form` after wrap-around into `ty`.
     pub(crate) fn exact(&mut self, context: &Context, form: Form, ty: IntTy) -> Form {
         let range = self.constraints.bounds_within(&form, Interval::of_type(ty));
         shifted_into(&form, range, ty).unwrap_or_else(|| self.reduced(context, form, range, ty))
@@ -509,8 +511,8 @@ impl State {
         result
     }
 
-    /// A bound within `limits` of the product of non-negative factors, if one is at most the quotient
-    /// of that bound by the other, as after the usual test for overflow.
+    /// An upper bound of `a * b` within `limits`, for non-negative factors. A bound `n` is found if
+    /// one factor is at most `n` divided by the other, as after the usual test for overflow.
     fn dividend_above(&self, [a, b]: [&Form; 2], limits: Interval) -> Option<Form> {
         let mut divisions = self.operations.iter().filter(|it| it.op == Some(BinOp::Div));
         let bounds = |division: &&Operation| {

@@ -10,12 +10,12 @@ use num_integer::{div_ceil, gcd};
 pub struct Symbol(u32);
 
 impl Symbol {
-    /// It comes before all symbols. As the first own symbol, it marks the entry of a function.
+    /// A sentinel that precedes all symbols. Used as `first_own`, it marks the entry of a function.
     pub(crate) const ORIGIN: Self = Self(0);
     pub(crate) const FIRST: Self = Self(1);
-    /// A pass gives up when it has made this one.
+    /// The limit on symbols: a pass gives up once it has created this symbol.
     pub(crate) const LIMIT: Self = Self(1 << 30);
-    /// It comes after all symbols.
+    /// A sentinel that follows all symbols.
     pub(crate) const MAX: Self = Self(u32::MAX);
 
     pub(crate) fn next(self) -> Self {
@@ -27,7 +27,7 @@ impl Symbol {
         Self(self.0 | 1 << 31)
     }
 
-    /// Its bit in a [signature](Form::signature).
+    /// The bit of this symbol in a [signature](Form::signature).
     pub(crate) fn bit(self) -> u64 {
         1 << (self.0 % 64)
     }
@@ -42,7 +42,8 @@ const MAX_CONSTANT: u128 = 1 << 90;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct Form {
     length: u8,
-    /// In ascending order of the symbols, padded with zeros.
+    /// The symbols with their coefficients, in ascending order of the symbols and padded with
+    /// zeros.
     terms: [(Symbol, i32); CAPACITY],
     pub(crate) constant: i128,
 }

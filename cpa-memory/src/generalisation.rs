@@ -16,7 +16,8 @@ use crate::value::Base;
 
 const MAX_STRIDE: i128 = 1 << 16;
 
-/// A form over new symbols, and the difference of its instances.
+/// A row of the Gaussian elimination in a join: a form over new symbols, and the difference between
+/// its values in the two joined states.
 pub(crate) struct Row {
     form: Form,
     difference: Form,
@@ -32,7 +33,8 @@ impl Join<'_> {
         Form::symbol(symbol)
     }
 
-    /// The general form for an offset on one side, where the other side has no object.
+    /// The form in the join for a pointer `offset` in operand `side`, if the pointer has no object
+    /// in the other operand.
     pub(crate) fn offset_or_zero(&mut self, side: usize, offset: Form, base: Base) -> Form {
         let stride = offset.content().clamp(1, MAX_STRIDE);
         let mut instances = [Form::constant(offset.constant.rem_euclid(stride)); 2];
@@ -40,7 +42,8 @@ impl Join<'_> {
         self.form(instances, self.context.signed_word(), base)
     }
 
-    /// A form of the result whose instance on one side is given, and on the other of no concern.
+    /// A form of the joined state that equals `form` in operand `side` of the join. Its value in
+    /// the other operand does not matter.
     pub(crate) fn expressed(&mut self, side: usize, form: &Form) -> Form {
         if form.symbols().all(|symbol| self.is_shared(symbol))
             && (self.first_own == Symbol::MAX || form.is_older(self.first_own))
@@ -152,7 +155,7 @@ impl Join<'_> {
         form
     }
 
-    /// A form that keeps the congruence of two instances.
+    /// Generalises the forms `a` and `b` to a form that keeps their common congruence.
     fn with_stride(&mut self, [a, b]: [Form; 2]) -> Option<Form> {
         let first_own = self.first_own;
         let is_common = |symbol, factor| {
@@ -177,7 +180,8 @@ impl Join<'_> {
         common.plus(stride, &index)
     }
 
-    /// A form of at most `terms` terms over earlier new symbols if there is one, or else a new symbol.
+    /// Generalises two `instances` to a form of at most `terms` terms over the symbols that the
+    /// join has already introduced, or to a new symbol if there is no such form.
     fn eliminated(&mut self, instances: [Form; 2], terms: usize) -> Form {
         let Some((scale, known, rest)) = self.reduced(instances) else {
             return self.new_symbol(instances);
@@ -201,8 +205,9 @@ impl Join<'_> {
         symbol
     }
 
-    /// A factor, and a form over new symbols such that the difference of the instances of that
-    /// multiple minus the form is the third result, which no row reduces further.
+    /// Reduces `b - a` by Gaussian elimination. Returns `(scale, known, rest)`, where `known` is a
+    /// form over new symbols, and `rest` is `scale * (b - a)` minus the difference between the two
+    /// instances of `known`. No row reduces `rest` further.
     fn reduced(&self, [a, b]: [Form; 2]) -> Option<(i128, Form, Form)> {
         if self.widening.is_some_and(|widening| !widening.keeps_equalities) {
             return None;
@@ -230,7 +235,7 @@ impl Join<'_> {
     }
 }
 
-/// The value that a symbol takes on a side where it is of no concern.
+/// The value chosen for a symbol in an operand of a join where its value does not matter.
 pub(crate) fn witness(range: Interval) -> i128 {
     0.clamp(range.low, range.high)
 }

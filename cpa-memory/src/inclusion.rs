@@ -25,7 +25,8 @@ struct Matching<'s> {
     equations: Vec<[Form; 2]>,
     values: Substitution,
     doubt: Doubt,
-    /// The segments of the general state that are compared last, with the contents of the other.
+    /// The segments of the general state that are compared last, each with the contents of the same
+    /// object in the specific state.
     postponed: Vec<(Segment, Contents)>,
 }
 
@@ -34,7 +35,8 @@ struct Matching<'s> {
 pub(crate) enum Doubt {
     /// Values are guessed, and the fact must hold for them.
     Guess,
-    /// It is taken to hold. That may accept too much, but does not fail by a bad guess.
+    /// The fact is assumed to hold. The test may then accept too much, but cannot fail because of a
+    /// bad guess.
     Accept,
 }
 
@@ -43,8 +45,9 @@ fn require(holds: bool) -> Option<()> {
 }
 
 impl State {
-    /// Values of the symbols from `first_own` on with which this state includes `specific`. That only
-    /// gets names for some of its values. With a footprint, nothing outside it is compared.
+    /// Finds values for the symbols from `first_own` on under which this state includes `specific`.
+    /// The only change to `specific` is that some of its values get symbols. If `footprint` is
+    /// given, nothing outside the footprint is compared.
     pub(crate) fn includes(
         &self,
         context: &Context,
@@ -55,7 +58,8 @@ impl State {
         self.matches(context, specific, first_own, footprint, Doubt::Guess)
     }
 
-    /// The same, with a choice for the facts that are not determined.
+    /// Tests inclusion as [`Self::includes`] does. `doubt` selects how to treat facts about symbols
+    /// that the variables and cells do not determine.
     pub(crate) fn matches(
         &self,
         context: &Context,

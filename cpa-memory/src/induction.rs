@@ -12,8 +12,9 @@ use crate::state::State;
 /// The solutions of a state's constraints that are tried if its inclusion is not evident.
 const SAMPLES: u64 = 12;
 
-/// Whether `general` includes `specific`, as for [`State::includes`]. Entailment between constraints
-/// is incomplete, so where it fails, solutions of those of `specific` are tried one by one.
+/// Whether `general` includes `specific`, as for [`State::includes`]. Entailment between
+/// constraints is incomplete, so if it fails, sample solutions of the constraints of `specific` are
+/// tested one by one.
 pub(crate) fn is_included(
     context: &Context,
     specific: &State,
@@ -31,9 +32,9 @@ pub(crate) fn is_included(
     })
 }
 
-/// The constraints of a state with one value for each symbol: that of its operation if it is the
-/// result of one, and otherwise its least or its greatest, as the seed says.
-/// `None` if those choices do not lead to a solution.
+/// The constraints of `state`, narrowed to one value for each symbol. The result of an operation
+/// gets the computed value, and any other symbol its least or greatest value, as chosen by `seed`.
+/// `None` if these choices do not lead to a solution.
 fn solution(state: &State, seed: u64) -> Option<Constraints> {
     let mut solved = state.constraints.clone();
     for range in state.constraints.ranges.iter() {
@@ -61,8 +62,8 @@ fn fxhash(value: impl std::hash::Hash) -> u64 {
 }
 
 impl State {
-    /// Whether this state at the exit of a function has the values that the `entry` has outside of
-    /// what the footprint writes. Callers keep theirs there.
+    /// Whether this exit state of a function agrees with `entry` on everything that `footprint`
+    /// does not write. Callers keep their own values for that part of the state.
     pub(crate) fn respects_frame(&self, entry: &Self, footprint: &Footprint) -> bool {
         if self.effects.damage != cfa_analysis::Damage::None {
             return true;

@@ -40,7 +40,7 @@ impl State {
         }
     }
 
-    /// Lets the code run that may do so at any time.
+    /// Applies the effects of code that may run at any time, in another thread or as a handler.
     pub(crate) fn interleave(&mut self, context: &Context) {
         self.clobber(context, self.concurrent);
         let may_free = match self.concurrent {

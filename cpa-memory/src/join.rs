@@ -25,14 +25,15 @@ use crate::value::{Base, Flags, Hull, Object, Referent, Value};
 /// What a base of a general state stands for in an instance of it.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(crate) enum BaseInstance {
-    /// Nothing: it occurs only in objects that do not exist there.
+    /// The base has no counterpart: it occurs only in objects that do not exist in the instance.
     Absent,
     Null,
     Number,
     Base(Base),
 }
 
-/// The values that make a general state an instance. Symbols that are not listed stand for themselves.
+/// The values of symbols that turn a general state into one of its instances. Symbols that are not
+/// listed stand for themselves.
 #[derive(Clone, Default, Debug)]
 pub struct Substitution {
     pub(crate) forms: FxHashMap<Symbol, Form>,
@@ -59,33 +60,36 @@ pub(crate) struct Generalised {
 pub(crate) struct Join<'s> {
     pub(crate) context: &'s Context,
     pub(crate) sides: [&'s mut State; 2],
-    /// The symbols from this one on may have different values on the two sides.
+    /// The first symbol that may have different values in the two joined states. All later symbols
+    /// may differ too.
     pub(crate) first_own: Symbol,
     pub(crate) widening: Option<&'s Widening<'s>>,
-    /// The new symbols in ascending order, and their values on each side.
+    /// The symbols that the join introduces, in ascending order.
     pub(crate) symbols: Vec<Symbol>,
     pub(crate) instances: [Substitution; 2],
     pub(crate) generalised: Vec<Generalised>,
-    /// The forms that are to be bounded from above, and those to be bounded on both sides.
+    /// The forms for which the joined state is to get an upper bound.
     pub(crate) overhangs: Vec<Form>,
     pub(crate) equalities: Vec<Form>,
     /// The known bits of the new symbols that stand for packed values, and their types.
     pub(crate) bits: FxHashMap<Symbol, (Bits, IntTy)>,
-    /// In echelon form, by the latest symbol of the difference.
+    /// The rows of the Gaussian elimination in echelon form, keyed by the latest symbol of each
+    /// row's difference.
     pub(crate) rows: FxHashMap<Option<Symbol>, Row>,
     pub(crate) known: FxHashMap<[Form; 2], Form>,
     bases: Vec<([BaseInstance; 2], Base)>,
     pub(crate) referents: Vec<(Symbol, Referent)>,
-    /// Set while forms that have no value on one side are put off, once there has been such a form.
+    /// `Some` while the join postpones forms that have no value in one operand. The flag tells
+    /// whether a form has been postponed.
     pub(crate) postponed: Option<bool>,
 }
 
 /// The result of [`State::generalise`].
 pub(crate) struct Joined {
     pub(crate) state: State,
-    /// Makes it the second side.
+    /// The substitution that instantiates the joined state to the second operand.
     pub(crate) instance: Substitution,
-    /// The comparisons of the widening over its symbols.
+    /// The comparisons of the widening, restated over the symbols of the joined state.
     pub(crate) comparisons: Vec<Form>,
 }
 
@@ -105,8 +109,8 @@ impl State {
         }
     }
 
-    /// An upper bound of two states, in which all symbols from `first_own` on are new. The states only
-    /// get names for some of their values.
+    /// An upper bound of two states, in which all symbols from `first_own` on are new. The only
+    /// change to the operands is that some of their values get symbols.
     pub(crate) fn generalise(
         &mut self,
         context: &Context,
@@ -146,7 +150,8 @@ impl State {
         Joined { state, instance, comparisons }
     }
 
-    /// What a resolved value makes of a general base.
+    /// What a base of a general state stands for when it is matched with the resolved `value` of
+    /// this state.
     pub(crate) fn base_instance(&self, context: &Context, value: &Value) -> BaseInstance {
         match value.base {
             Base::None if self.referent(context, value).pointee.flags == Flags::NULL => {
@@ -220,7 +225,7 @@ impl Join<'_> {
         base < self.first_own && self.sides.iter().all(|side| side.referents.get(base).is_some())
     }
 
-    /// The result without its referents and constraints.
+    /// The joined state, still without its referents and constraints.
     fn locations(&mut self) -> State {
         let scopes = (0..self.sides[0].scopes.len()).map(|depth| self.scope(depth)).collect();
         let (memory, views) = (self.memory(), self.views());
@@ -563,8 +568,8 @@ impl Join<'_> {
         Base::Symbol(symbol)
     }
 
-    /// The general form for the size of an object on one side. If the other has a null pointer, that
-    /// is preferably a multiple of a number that is 0 there.
+    /// The form in the join for the `size` of an object in operand `side`. If the pointer is null
+    /// in the other operand (`is_null`), prefers a multiple of a number that is 0 in that operand.
     fn capacity(&mut self, side: usize, size: Form, is_null: bool) -> Form {
         if let Some(bytes @ 1..) = size.as_constant().filter(|_| is_null) {
             if self.postponed.is_some() {
@@ -593,7 +598,8 @@ impl Join<'_> {
         self.expressed(side, &size)
     }
 
-    /// The least size of the object of a general pointer, if its general size is 0 where it is null.
+    /// The least size of the object of a joined pointer, provided that the joined `size` is 0
+    /// whenever the pointer is null.
     fn least_size(&self, referents: &[Option<Referent>; 2], size: &Form) -> Option<i128> {
         let flags =
             referents.iter().flatten().fold(Flags::empty(), |all, it| all | it.pointee.flags);

@@ -116,7 +116,7 @@ fn symbols() -> [Symbol; 3] {
     [Symbol::FIRST, Symbol::FIRST.next(), Symbol::FIRST.next().next()]
 }
 
-/// A form over those symbols.
+/// Generates random linear forms over the test symbols.
 fn form() -> impl Strategy<Value = Form> {
     ([-3..=3i128, -3..=3, -3..=3], -8..=8i128).prop_map(|(factors, constant)| {
         let terms = symbols().map(Form::symbol).into_iter().zip(factors);

@@ -39,13 +39,14 @@ struct Membership<'s> {
     context: &'s Context,
     state: &'s State,
     execution: &'s Execution<'s>,
-    /// Those of the state, with the equations that have one solution.
+    /// The constraints of the abstract state, together with the equations that have a unique
+    /// solution.
     constraints: Constraints,
-    /// The other equations.
+    /// The equations that do not yet have a unique solution.
     open: Vec<Equation>,
     /// The object of each base; `None` for a null pointer.
     bases: FxHashMap<Symbol, Option<Instance>>,
-    /// The abstract objects with the instances that they must describe, and the same as a set.
+    /// The abstract objects, each paired with a concrete object that it must describe.
     described: Vec<(Object, Instance)>,
     seen: FxHashSet<(Object, Instance)>,
 }
@@ -102,7 +103,8 @@ impl Membership<'_> {
         Ok(())
     }
 
-    /// Matches the cells of the declared objects, and of all that those and the variables lead to.
+    /// Matches the cells of the declared objects, and of all objects reachable from declared
+    /// objects or variables, against the concrete memory.
     fn cells(&mut self) -> Result<(), Mismatch> {
         let state = self.state;
         for &(object, _) in state.memory.iter() {
@@ -271,7 +273,8 @@ impl Membership<'_> {
         }
     }
 
-    /// Repeats the open equations while others narrow them, and tests the constraints.
+    /// Retries the unsolved equations as long as other equations narrow their solutions, and then
+    /// tests the constraints.
     fn solve(&mut self) -> Result<(), Mismatch> {
         let mut count = usize::MAX;
         let mut is_solvable = true;

@@ -106,8 +106,8 @@ impl State {
         }
     }
 
-    /// The hull of the values at some places, if facts cover them all. Those from `offset` on need
-    /// no cover, where that is given as the offset of the access.
+    /// The hull of the values at `places`; `None` unless facts cover all places. If the symbolic
+    /// `offset` of the access is given, the facts need to cover the places only up to that offset.
     pub(crate) fn read_hull(
         &self,
         context: &Context,
@@ -145,7 +145,8 @@ impl State {
         None
     }
 
-    /// The values of a segment that has the first of some places, and where it stops covering them.
+    /// The values of a segment that contains the first of `places`, and the offset at which the
+    /// segment stops covering the places.
     fn read_segment(
         &self,
         context: &Context,
@@ -298,7 +299,7 @@ impl State {
         value
     }
 
-    /// The value at one place, if that lies within a wider number.
+    /// The value at a single place, extracted from a wider numeric cell that contains the place.
     fn part_of_cell(
         &mut self,
         context: &Context,
@@ -319,7 +320,8 @@ impl State {
         Some(self.converted(context, Value { form, ..cell.value }, ty))
     }
 
-    /// A stored value as it is read. What may be a number, and is read as one, becomes one.
+    /// Converts a stored `value` to the type with which it is read. A value that may be a number
+    /// becomes a plain number unless it is read as a pointer.
     fn retyped(&mut self, context: &Context, value: Value, ty: IntTy, is_pointer: bool) -> Value {
         let value = self.resolved(context, value);
         if value.base == Base::None && value.ty != ty {

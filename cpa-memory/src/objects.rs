@@ -13,7 +13,7 @@ use crate::memory::{Access, is_on_grid};
 use crate::state::{State, View};
 use crate::value::{Base, Flags, Hull, Object, Pointee, Targets, Value};
 
-/// Larger ranges at variable offsets are not written member by member.
+/// The maximum size in bytes of a range at a variable offset that is written member by member.
 const MAX_PIECEWISE: i64 = 256;
 
 impl State {
@@ -353,8 +353,9 @@ impl State {
         });
     }
 
-    /// Writes a small range whose place is not certain as stores to the elements that segments
-    /// describe there, which then survive. Returns whether it has.
+    /// Writes a small range at an uncertain address as separate stores to the elements that
+    /// segments describe, so that the segments survive. Returns whether the range was written in
+    /// this way.
     fn store_piecewise(
         &mut self,
         context: &Context,
@@ -495,7 +496,8 @@ impl State {
         }
     }
 
-    /// The facts about `bytes` bytes of a source, at least `size`, with offsets from their start.
+    /// The facts about the `bytes` bytes that a copy reads at `source`, with offsets relative to
+    /// the first copied byte. `size` is a lower bound of `bytes`.
     fn facts_at(
         &mut self,
         context: &Context,

@@ -22,7 +22,7 @@ pub(crate) enum Feature {
     EndOfString,
 }
 
-/// The constant of a pointer, if it is certainly not null.
+/// The constant that represents `pointer` in a partition key, if the pointer is certainly not null.
 fn non_null(state: &State, pointer: &Value) -> Option<i128> {
     (!state.flags(pointer).contains(Flags::NULL)).then_some(1)
 }
@@ -83,8 +83,9 @@ impl MemoryDomain {
         features
     }
 
-    /// The objects of the arguments, with their offsets where these select a member; the constant
-    /// arguments, and the selectors that the function is known to use.
+    /// The key that selects the calling context. It consists of the objects of the arguments (with
+    /// offsets if these select a member), the constant arguments, and the selector cells that
+    /// `func` is known to use.
     pub(crate) fn key_of_call(&self, func: FuncId, entry: &State) -> CallKey {
         let (context, mut objects, mut constants) = (&self.context, Vec::new(), Vec::new());
         for &(var, value) in entry.frame().iter() {

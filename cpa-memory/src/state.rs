@@ -91,7 +91,8 @@ pub(crate) struct View {
     pub(crate) offset: Form,
     pub(crate) region: RegionId,
     pub(crate) value: Value,
-    /// Whether it is a character of which it is not yet known if it ends a string.
+    /// Whether the viewed value is a character that is not yet known to be zero or nonzero, and so
+    /// may end a string.
     pub(crate) is_pending: bool,
 }
 
@@ -111,7 +112,8 @@ impl View {
 /// A nonlinear operation whose result has been given a symbol.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(crate) struct Operation {
-    /// `None` for the reduction of the first operand into the type, divided by its preserved stride.
+    /// The operator. `None` stands for wrapping the first operand into the type and dividing by its
+    /// preserved stride.
     pub(crate) op: Option<BinOp>,
     pub(crate) ty: IntTy,
     pub(crate) operands: [Form; 2],
@@ -129,7 +131,8 @@ impl Operation {
 /// pointers of its callers.
 #[derive(Clone, PartialEq, Default, Debug)]
 pub(crate) struct Effects {
-    /// The most recent objects that may have been succeeded by others.
+    /// The most recent objects of allocation sites that may have allocated again since the function
+    /// entry.
     pub(crate) aged: Targets,
     pub(crate) freed: Targets,
     pub(crate) out_of_scope: Targets,
@@ -143,18 +146,20 @@ pub struct State {
     /// The global variables, and then the live ones of each active function. An absent variable is
     /// uninitialised, or holds any number.
     pub(crate) scopes: Vec<Map<VarId, Value>>,
-    /// An absent declared object has arbitrary contents. An absent allocated one does not exist.
+    /// The contents of each object. An absent declared object has arbitrary contents. An absent
+    /// allocated object does not exist.
     pub(crate) memory: Map<Object, Arc<Contents>>,
     pub(crate) referents: Map<Symbol, Referent>,
     pub(crate) constraints: Constraints,
-    /// The latest ones come last.
+    /// The known values at pointers that cells cannot express, the latest one last.
     pub(crate) views: Arc<Vec<View>>,
     pub(crate) operations: Arc<Vec<Operation>>,
     /// The objects whose address a number may be (the model PNVI-ae of ISO/IEC TS 6010).
     pub(crate) exposed: Targets,
     /// Whether code has run that was not analysed, so that whatever is absent may be anything.
     pub(crate) is_open: bool,
-    /// What such code may change at any time, since it runs in another thread or as a handler.
+    /// What unanalysed code may change at any time, because it runs in another thread or as a
+    /// handler.
     pub(crate) concurrent: Damage,
     pub(crate) effects: Effects,
     /// The size after the last garbage collection.

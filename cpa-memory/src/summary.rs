@@ -26,12 +26,13 @@ pub struct Summary {
     pub(crate) entry: State,
     /// The symbols from this one on arise within the function.
     first_local: Symbol,
-    /// They have only what may have been written.
+    /// The exit states, restricted to what the function may have written.
     exits: Vec<State>,
     pub(crate) footprint: Footprint,
     /// What the function compares, over the symbols of the entry.
     pub(crate) comparisons: Vec<Form>,
-    /// Whether the entry has only what the footprint needs. One that is only assumed has more.
+    /// Whether the entry state has been reduced to what the footprint needs. The entry state of a
+    /// summary that is only assumed contains more.
     pub(crate) is_reduced: bool,
 }
 
@@ -123,8 +124,9 @@ impl Summary {
         entry.constraints.project(|symbol| needed.contains(&symbol));
     }
 
-    /// Removes from a state within the function what it has inherited from outside the footprint.
-    /// That holds for the first call, but need not for the others that use the summary.
+    /// Removes from `state`, a state within the function, the facts inherited from outside the
+    /// footprint. Such facts hold for the first call, but not necessarily for other calls that use
+    /// the summary.
     pub(crate) fn restrict(&self, state: &mut State) {
         state.scopes[0].retain(|var, _| self.footprint.globals.contains_key(&var));
         for &(object, _) in self.entry.memory.iter() {
@@ -141,7 +143,8 @@ impl Summary {
         state.is_open = true;
     }
 
-    /// The exit states for a caller, given the values with which the entry state includes its state.
+    /// The exit states in terms of `caller`. `values` is the substitution under which the summary's
+    /// entry state includes the caller's state.
     pub(crate) fn apply(
         &self,
         context: &Context,
@@ -222,12 +225,13 @@ fn symbols_of(
 /// The symbols that some values of a state depend on.
 struct Dependences {
     needed: FxHashSet<Symbol>,
-    /// Those that one of the values determines alone.
+    /// The symbols that a single one of the values determines on its own.
     defined: FxHashSet<Symbol>,
 }
 
 impl Dependences {
-    /// The closure under relations, and under the other values that determine a needed symbol.
+    /// Collects the symbols of the `values` marked `true`, and closes the set under the relations
+    /// of `state` and under the unmarked values that determine a needed symbol.
     fn of(context: &Context, state: &State, values: &[(bool, Value)]) -> Self {
         let (mut needed, mut defined) = (FxHashSet::default(), FxHashSet::default());
         for (_, value) in values.iter().filter(|value| value.0) {
@@ -264,7 +268,7 @@ struct Expansion<'s> {
     state: State,
     /// The caller's values of the symbols of the exit state.
     values: Substitution,
-    /// The caller's bases for those that arise in the function.
+    /// Maps each base that arises within the function to a base of the caller.
     bases: FxHashMap<Symbol, Base>,
 }
 

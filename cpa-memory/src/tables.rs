@@ -24,13 +24,14 @@ const MIN_CASES: usize = 3;
 pub(crate) enum Role {
     #[default]
     Data,
-    /// It only takes constants and results of calls.
+    /// The variable is only assigned constants and results of calls.
     Flag,
-    /// It is tested for zero.
+    /// The variable is tested for zero.
     Condition,
-    /// It is the subject of a `switch`.
+    /// The variable is the subject of a `switch`.
     Subject,
-    /// It is such a subject and is assigned constants: the state of a state machine. Or it is a stride.
+    /// The variable is a stride, or holds the state of a state machine: it is the subject of a
+    /// `switch` and is assigned constants.
     Selector,
 }
 
@@ -40,7 +41,7 @@ pub(crate) struct Writes {
     pub(crate) globals: bool,
     pub(crate) memory: bool,
     pub(crate) frees: bool,
-    /// Whether they may let other code run at any later time.
+    /// Whether the function or its callees may start code that can run at any later time.
     pub(crate) starts: bool,
 }
 
@@ -58,7 +59,7 @@ pub(crate) struct Tables {
     pub(crate) is_arithmetic: Vec<bool>,
     /// The edges that execute before the entry function.
     startup: FixedBitSet,
-    /// For the edges that multiply by a stride, its variable.
+    /// For each edge that multiplies by a stride, the variable that holds the stride.
     pub(crate) strides: FxHashMap<EdgeId, VarId>,
     pub(crate) writes: Vec<Writes>,
     /// The contents of the objects that have a [`cfa::Table`].
@@ -252,8 +253,8 @@ fn roles(module: &Module, edges: &[usize]) -> Vec<Role> {
     (0..module.vars.len()).map(role).collect()
 }
 
-/// The assignments that multiply a variable by a *stride*: one that is added to others, but is never
-/// advanced itself, as the bytes per pixel of an image.
+/// The assignments that multiply a variable by a *stride*. A stride is a variable that is added to
+/// other variables but is never advanced itself, such as the bytes per pixel of an image.
 fn strides(module: &Module, edges: &[usize]) -> FxHashMap<EdgeId, VarId> {
     let exprs = &module.exprs;
     let (mut added, mut advanced) = (FxHashSet::default(), FxHashSet::default());

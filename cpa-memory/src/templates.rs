@@ -22,7 +22,8 @@ use crate::value::Base;
 const MAX_VARIANTS: usize = 4;
 /// The most terms of a template.
 const MAX_TERMS: usize = 4;
-/// The differences of values are templates if at most this many others lie between them.
+/// The difference of two values becomes a template only if at most this many other values lie
+/// between the two.
 const MAX_DISTANCE: usize = 4;
 
 /// How a join is accelerated when it is repeated.
@@ -39,15 +40,17 @@ pub(crate) struct Widening<'a> {
     pub(crate) keeps_relations: bool,
 }
 
-/// The forms of the result that equal each symbol of one side there.
+/// For each symbol of one operand of a join, the forms of the joined state that equal the symbol in
+/// that operand.
 #[derive(Default)]
 struct Restatements(FxHashMap<Symbol, ArrayVec<Form, 3>>);
 
 #[derive(Clone, Copy, Default)]
 struct Template {
-    /// An upper bound on each side, where one is known without a search.
+    /// An upper bound of the template in each operand of the join, if a bound is known without a
+    /// search.
     known: [Option<i128>; 2],
-    /// Whether it is a mere guess, which is kept only if it is at most 0.
+    /// Whether the template is a mere guess, which is kept only if its upper bound is at most 0.
     is_guess: bool,
 }
 
@@ -108,7 +111,8 @@ impl Restatements {
         }
     }
 
-    /// The forms of the result that equal a form of this side there.
+    /// Restates `form`, which belongs to one operand of a join, as forms of the joined state that
+    /// have the same value in that operand.
     fn variants(
         &self,
         form: &Form,
@@ -128,7 +132,8 @@ impl Restatements {
 }
 
 impl Join<'_> {
-    /// Gives the result its constraints. Returns the comparisons of the widening over its symbols.
+    /// Computes the constraints of the joined `state`. Returns the comparisons of the widening,
+    /// restated over the symbols of `state`.
     pub(crate) fn constrain(&mut self, state: &mut State) -> Vec<Form> {
         let (live, pinned) = (state.sweep(self.context), self.context.pinned.get());
         let [a, b] = [0, 1].map(|side| &self.sides[side].constraints);
@@ -224,7 +229,8 @@ impl Join<'_> {
         self.generalised.iter().any(|value| value.form.signature() == template.signature())
     }
 
-    /// Solves the instances on one side for its symbols. Equalities that are left over become templates.
+    /// Expresses the symbols of operand `side` by forms of the joined state, by solving the
+    /// equations of its instance. Equalities that are left over become templates.
     fn restatements(
         &self,
         side: usize,

@@ -13,7 +13,8 @@ use crate::state::{State, View};
 use crate::value::{Object, Targets, Value};
 
 impl State {
-    /// Up to two offsets of zero bytes in the object of a pointer, if possible not before it.
+    /// Up to two offsets of zero bytes in the object of `pointer`, preferably at or after the
+    /// pointer.
     fn terminators(&self, context: &Context, pointer: &Value) -> [Option<Form>; 2] {
         let last = clamped(self.constraints.interval(&pointer.form).high);
         if let Some(object) = self.only_object(context, pointer) {
@@ -66,8 +67,9 @@ impl State {
         Some(offset)
     }
 
-    /// Draws the conclusions from characters that have been found to be zero or not: the first is a
-    /// terminator, and the second is none. This keeps the scan of a string within it.
+    /// Draws conclusions from the characters that have been tested: a zero character is a string
+    /// terminator, and a nonzero character lies at a different offset than each known terminator.
+    /// This keeps the scan of a string within the string.
     pub(crate) fn locate_terminators(&mut self, context: &Context) -> Result<(), Infeasible> {
         for at in 0..self.views.len() {
             let View { base, offset, value, is_pending: true, .. } = self.views[at] else {

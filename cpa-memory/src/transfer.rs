@@ -133,7 +133,7 @@ impl Transfer<'_, '_> {
         }
     }
 
-    /// The operations that have at most one successor.
+    /// Applies an operation that has at most one successor to `state`.
     fn update(&mut self, op: &Op, state: &mut State) -> Result<(), Infeasible> {
         let module = self.context.module();
         match *op {

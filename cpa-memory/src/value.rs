@@ -16,7 +16,8 @@ use crate::form::{Form, Symbol};
 pub(crate) struct Object(u32);
 
 impl Object {
-    /// The declared objects come first, and then the recent and the older ones of each site.
+    /// The abstract object with this `index`. Declared objects are numbered first, followed by the
+    /// most recent and the older objects of each allocation site.
     pub(crate) fn new(index: usize) -> Self {
         Self(u32::try_from(index).expect("fewer than 2^32 objects"))
     }
@@ -43,7 +44,7 @@ impl Object {
 /// A set of abstract objects.
 #[derive(Clone, PartialEq, Eq, Hash, Default, Debug)]
 pub(crate) struct Targets {
-    /// In ascending order.
+    /// The explicitly listed objects, in ascending order.
     listed: Option<Arc<[Object]>>,
     /// Whether the set has all objects, also those that the analysis has not seen.
     pub(crate) is_all: bool,
@@ -107,13 +108,13 @@ bitflags::bitflags! {
     #[derive(Clone, Copy, PartialEq, Eq, Hash, Default, Debug)]
     pub(crate) struct Flags: u8 {
         const NULL = 1;
-        /// It is uninitialised.
+        /// The pointer may be uninitialised.
         const INVALID = 1 << 1;
-        /// It is a number, which may be the address of an exposed object.
+        /// The pointer may be a number, which may be the address of an exposed object.
         const NUMBER = 1 << 2;
         const FREED = 1 << 3;
         const OUT_OF_SCOPE = 1 << 4;
-        /// Its object is read-only.
+        /// The pointer may point to a read-only object.
         const CONSTANT = 1 << 5;
 
         const NO_OBJECT = Self::NULL.bits() | Self::INVALID.bits() | Self::NUMBER.bits();
@@ -124,7 +125,7 @@ bitflags::bitflags! {
 /// What a pointer may point to.
 #[derive(Clone, PartialEq, Eq, Hash, Default, Debug)]
 pub(crate) struct Pointee {
-    /// Its object is among these if it is live.
+    /// The live objects that the pointer may point to.
     pub(crate) targets: Targets,
     pub(crate) flags: Flags,
 }
@@ -191,9 +192,11 @@ pub(crate) struct Value {
     /// The number or the offset, modulo `2^bits`. It says nothing about a pointer without an object.
     pub(crate) form: Form,
     pub(crate) ty: IntTy,
-    /// Whether an offset was added while the base may have been null, so that it need not be 0 then.
+    /// Whether an offset was added while the base may have been null. A null base then does not
+    /// imply that the value is 0.
     pub(crate) is_displaced: bool,
-    /// Whether it is a number that is composed of flags or bit-fields, so that joins keep its bits.
+    /// Whether the value is a number composed of flags or bit-fields, whose known bits joins should
+    /// keep.
     pub(crate) is_packed: bool,
 }
 
@@ -238,7 +241,7 @@ const THRESHOLDS: [i128; 9] =
 pub(crate) struct Hull {
     /// The numbers or offsets, modulo `2^bits`.
     pub(crate) range: Interval,
-    /// They are congruent to the lower bound modulo this; 0 for a constant.
+    /// All values are congruent to the lower bound of `range` modulo this stride; 0 for a constant.
     pub(crate) stride: i128,
     pub(crate) pointer: Option<PointerHull>,
 }
@@ -247,7 +250,7 @@ pub(crate) struct Hull {
 pub(crate) struct PointerHull {
     pub(crate) pointee: Pointee,
     pub(crate) size: Interval,
-    /// A lower bound of the size minus the offset.
+    /// A lower bound of the bytes from the pointer to the end of its object.
     pub(crate) room: i128,
 }
 
@@ -256,7 +259,8 @@ impl Hull {
         Self { range, stride: (range.low != range.high).into(), pointer: None }
     }
 
-    /// The hull as one of pointers; its range and size are meaningless without objects.
+    /// What the values of the hull may point to when read as pointers. If there are no target
+    /// objects, the hull's range and size are meaningless.
     fn pointee(&self) -> Pointee {
         match &self.pointer {
             Some(pointer) => pointer.pointee.clone(),

@@ -17,9 +17,9 @@ pub enum MergeKind {
     /// Merge-sep: states are never combined.
     #[default]
     Separate,
-    /// By join, which may not terminate.
+    /// States are merged by join, so the analysis may not terminate.
     Join,
-    /// By widening.
+    /// States are merged by widening.
     Widening,
 }
 
@@ -28,7 +28,7 @@ pub enum MergeKind {
 pub struct OctagonOptions {
     /// How states are merged.
     pub merge: MergeKind,
-    /// Whether they are merged at loop heads only.
+    /// Whether states are merged at loop heads only.
     pub only_at_loop_heads: bool,
     /// Whether the precision starts empty, to be refined; otherwise all variables are tracked.
     pub refineable: bool,

@@ -11,7 +11,7 @@ pub(crate) const MAX_COEFFICIENT: i128 = 1 << 32;
 /// A linear combination of dimensions plus some element of an interval.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Linear {
-    /// Its constant term is zero.
+    /// The linear combination of dimensions, with a constant term of zero.
     sum: Affine<usize, i128>,
     pub(crate) offset: Interval,
 }

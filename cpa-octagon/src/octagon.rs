@@ -16,7 +16,7 @@ use crate::bound::{Bound, LIMIT};
 pub struct Signed {
     /// The dimension.
     pub dim: usize,
-    /// Whether it is negated.
+    /// Whether the dimension is negated.
     pub negative: bool,
 }
 
@@ -368,7 +368,7 @@ impl Octagon<i64> {
     }
 }
 
-/// A bound as an entry.
+/// Converts `bound` to a matrix entry, within the limits of integer bounds.
 fn clamp(bound: i128) -> i64 {
     let least = i128::from(-LIMIT);
     if bound >= i128::from(LIMIT) { i64::INF } else { bound.max(least) as i64 }
@@ -425,7 +425,7 @@ mod tests {
         (octagon, points().filter(|point| constraints.iter().all(|c| holds(c, point))).collect())
     }
 
-    /// The octagon is exactly the tightest one around the points.
+    /// Asserts that `octagon` is exactly the tightest octagon around `points`.
     fn check_tight(octagon: &Octagon, points: &[[i64; DIMS]]) {
         assert_eq!(octagon.is_empty(), points.is_empty());
         if points.is_empty() {

@@ -34,7 +34,7 @@ impl OctagonRefiner {
         Self { transfer, handle, max_steps }
     }
 
-    /// The precision of the target with more variables.
+    /// The precision of the ARG node `target`, extended by `vars`.
     pub fn track(
         handle: Handle<OctagonCpa>,
         arg: &Arg,
@@ -66,7 +66,8 @@ impl OctagonRefiner {
         Ok(None)
     }
 
-    /// The variables of the assumptions on a path, and those that these depend on.
+    /// The variables of the assumptions on a path, together with the variables on which they
+    /// depend.
     fn relevant(&self, steps: &[Step]) -> BTreeSet<VarId> {
         let program = self.transfer.program();
         let mut vars = BTreeSet::new();

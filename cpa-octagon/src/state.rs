@@ -22,7 +22,8 @@ pub struct OctagonState {
     widened: Option<Arc<Element>>,
     /// The floating-point variables, which have no dimensions in `octagon`.
     pub(crate) floats: Arc<Floats>,
-    /// Values that have no dimensions; only a refined precision yields any.
+    /// The lvalues that are tracked as constants and have no dimension. Only a refined precision
+    /// yields any.
     pub(crate) constants: Constants,
     /// Whether states are merged at this location.
     pub(crate) merging: bool,
@@ -107,7 +108,7 @@ impl OctagonState {
         found.into_iter().for_each(|(var, value)| self.constants.insert(Lvalue::Var(var), value));
     }
 
-    /// The same state with dimensions for the constant variables that `select` accepts.
+    /// A copy of this state with dimensions for the constant variables that `select` accepts.
     fn with_dims(&self, program: &Program, select: impl Fn(VarId, i128) -> bool) -> Self {
         let mut state = self.clone();
         for (var, _) in self.constants.vars().filter(|&(var, value)| select(var, value)) {

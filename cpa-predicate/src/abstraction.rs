@@ -36,7 +36,7 @@ enum Literal {
         slot: usize,
         negated: bool,
     },
-    /// Ignored because queries about the predicate timed out earlier.
+    /// The predicate is ignored because queries about it timed out earlier.
     Hard,
 }
 

@@ -21,7 +21,8 @@ pub struct BlockOptions {
     pub at_functions: bool,
     /// Abstract at control-flow joins.
     pub at_joins: bool,
-    /// The block length in edges from which the next three options apply; 0 disables them.
+    /// The block length in edges from which `from_threshold`, `loops_from_threshold` and
+    /// `functions_from_threshold` apply; 0 disables these options.
     pub threshold: u32,
     /// Abstract everywhere from the threshold on.
     pub from_threshold: bool,
@@ -48,7 +49,8 @@ impl BlockOptions {
         at_targets: false,
         unrolled: true,
     };
-    /// Only at targets and at borders: the locations of a summarised automaton.
+    /// Blocks end only at targets and at borders, which are the locations of a summarised
+    /// automaton.
     pub const BORDERS: BlockOptions = BlockOptions { at_targets: true, ..Self::NEVER };
     /// blk^l: large blocks from loop head to loop head, calls are inlined.
     pub const LOOPS: BlockOptions =

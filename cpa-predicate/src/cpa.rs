@@ -47,7 +47,8 @@ pub struct PredicateState {
     checked: u32,
     /// Iterations of loops inside the block.
     counts: Iterations,
-    /// The predicates that ψ was computed with. The precision of the node may have grown since.
+    /// The predicates that the abstraction formula was computed with. The precision of the node may
+    /// have grown since.
     tracked: Rc<[PredId]>,
     /// The active functions.
     calls: Activations,
@@ -178,7 +179,7 @@ pub struct PredicateCpa {
     options: PredicateOptions,
     /// Partitions loop iterations if blocks may span several.
     counts: Option<IterationCounter>,
-    /// Present under block-abstraction memoization.
+    /// The relevant predicates of each BAM block; `None` without block-abstraction memoization.
     bam: Option<Rc<BlockPredicates>>,
     next_block: u64,
 }

@@ -25,8 +25,9 @@ use crate::stats::Times;
 /// which over-approximates the prefix.
 const MAX_STATEMENTS: u32 = 400;
 
-/// Forced covering only saves refinements, so it gets this time and one in `PARTS` parts of the run.
-/// Coverings that strengthen no other state are free.
+/// The base step budget of forced covering, to which `1 / PARTS` of the run's steps is added. The
+/// budget is limited because forced covering only saves refinements. Coverings that strengthen no
+/// other state are not charged.
 const ALLOWANCE: Steps = Steps::mega(100);
 const PARTS: u32 = 3;
 

@@ -92,7 +92,7 @@ pub struct Manager {
     pub(crate) feasible: FxHashMap<TermId, bool>,
     /// Blocks to targets whose feasibility the solver did not decide.
     pub(crate) undecided: FxHashSet<TermId>,
-    /// Created on first use by symbolic execution.
+    /// The incremental solver for the branches of symbolic execution, created on first use.
     pub(crate) branches: Option<IncrementalSolver>,
     /// The number of unknown answers per predicate.
     pub(crate) hard: FxHashMap<u32, u32>,

@@ -48,10 +48,11 @@ impl Predicates {
 /// The scope of a predicate that refinement discovers at a location.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Sharing {
-    /// That location, in the subtree of the pivot.
+    /// The predicate is tracked at the location of its discovery, but only in the subtree of the
+    /// pivot.
     #[default]
     Path,
-    /// At that location.
+    /// The predicate is tracked at the location of its discovery, on all paths.
     Location,
     /// Everywhere in the function.
     Function,
@@ -100,7 +101,7 @@ impl Precision {
         }
     }
 
-    /// Equal for a precision and its unchanged clones.
+    /// An identity that is equal for a precision and its unchanged clones.
     pub(crate) fn address(&self) -> usize {
         Rc::as_ptr(&self.scopes).addr()
     }

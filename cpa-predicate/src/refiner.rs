@@ -31,12 +31,12 @@ use crate::unwinding::Unwinder;
 /// How interpolants are used.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Strategy {
-    /// Their atoms become predicates.
+    /// The atoms of the interpolants become predicates.
     #[default]
     Predicate,
-    /// They strengthen the states of the path.
+    /// The interpolants strengthen the states of the path.
     Impact,
-    /// Both.
+    /// The interpolants strengthen the states of the path, and their atoms become predicates.
     Both,
 }
 
@@ -52,8 +52,9 @@ pub struct RefinerOptions {
     /// An interpolant with more atoms than this becomes a predicate as a whole, except in
     /// Cartesian abstraction.
     pub max_atoms: usize,
-    /// The same for invariants of the path program. They need no combination with other predicates
-    /// to be inductive, whereas their atoms would have to be enumerated in every iteration.
+    /// An invariant of the path program with more atoms than this becomes a predicate as a whole,
+    /// except in Cartesian abstraction. Such an invariant is inductive without other predicates,
+    /// whereas its atoms would have to be enumerated in every iteration.
     pub max_invariant_atoms: usize,
     /// Whether abstract counterexamples are also tried with more iterations of their loops.
     pub unwind: bool,
@@ -254,8 +255,8 @@ impl PredicateRefiner {
         Refinement::Spurious { cuts: cuts.into_iter().collect() }
     }
 
-    /// Adds the predicates that were found for other paths through the pivot. Its subtree is removed,
-    /// and they would have to be found again.
+    /// Adds to `precision` the predicates that were found for other paths through `pivot`. The
+    /// subtree of the pivot is removed, so these predicates would otherwise have to be found again.
     fn with_subtree(&self, arg: &Arg, pivot: ArgId, precision: Precision) -> Precision {
         let subtree = arg.reachable(&[pivot]).into_iter();
         let all = subtree.map(|node| arg.precision(node).get(self.handle));
@@ -346,8 +347,8 @@ impl PredicateRefiner {
     }
 }
 
-/// Whether abstractions are conjunctions of predicates. With whole interpolants as predicates they
-/// would express disjunctions after all, so that happens only on request.
+/// Whether abstractions are Cartesian, that is, conjunctions of predicates. Whole interpolants as
+/// predicates would let such abstractions express disjunctions, and so are used only on request.
 fn is_cartesian(manager: &Manager) -> bool {
     manager.settings.computation == crate::manager::Computation::Cartesian
 }

@@ -39,13 +39,13 @@ pub struct Statistics {
     pub strengthened: u64,
     /// Attempted forced coverings.
     pub forced_attempts: u64,
-    /// Attempts that succeeded.
+    /// Successful forced coverings.
     pub forced: u64,
     /// Longest path in a block.
     pub max_block: u32,
     /// Sum of the longest paths of all blocks.
     pub total_block: u64,
-    /// Blocks.
+    /// The number of blocks.
     pub blocks: u64,
     /// Longest abstract counterexample, in blocks.
     pub max_path: usize,

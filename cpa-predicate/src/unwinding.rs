@@ -17,16 +17,18 @@ use steps::Steps;
 use crate::abstract_path::Block;
 use crate::manager::limits;
 
-/// The search gets one part in this many of the time of the analysis.
+/// The search for longer counterexamples by loop unwinding gets `1 / SHARE` of the time of the
+/// analysis.
 const SHARE: u32 = 3;
 /// The most statements of an unwound path.
 const MAX_STATEMENTS: usize = 50_000;
 /// The CPU time for the first query; it doubles when it does not suffice.
 const FIRST_STEPS: Steps = Steps::mega(100);
 
-/// The progress of the search.
+/// The progress of the search for a feasible counterexample with more loop iterations.
 pub(crate) struct Unwinder {
-    /// By the contexts of a cycle and of the rest of the path.
+    /// The unwindings tried so far, keyed by the contexts of the cycle and the contexts of the rest
+    /// of the path.
     tried: FxHashMap<(Vec<u32>, Vec<u32>), Tried>,
     budget: Budget,
 }

@@ -33,7 +33,8 @@ pub(crate) fn shadow_place(
     Ok(Some(Place { object, offset: offset + region.index() as u64 * SHADOW_STRIDE }))
 }
 
-/// An object after it was freed. The constants in its shadow remain, since they record that.
+/// What remains of `object` after it is freed. The constants in its shadow state are kept, since
+/// they record the deallocation.
 pub(crate) fn freed(object: &Object) -> Object {
     let shadow =
         object.cells.range(SHADOW_STRIDE..).filter(|(_, cell)| matches!(cell.value, Value::Int(_)));

@@ -16,7 +16,7 @@ pub(crate) type Letter = BTreeMap<u64, (u64, Range)>;
 /// A strictly 2-testable language over indices into `letters`. Every letter occurs in some word.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Language {
-    /// Sorted and distinct.
+    /// The alphabet, sorted and without duplicates.
     letters: Vec<Letter>,
     first: BTreeSet<usize>,
     last: BTreeSet<usize>,

@@ -25,11 +25,12 @@ pub(crate) struct Reference {
 /// How much the data of folded nodes may differ.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum DataTolerance {
-    /// Only as far as an existing content language allows.
+    /// The data of folded nodes may differ only as far as an existing content language allows.
     Alike,
-    /// Up to a bounded number of letters.
+    /// The data of folded nodes may differ, up to a bounded number of letters in the content
+    /// language.
     Letters,
-    /// Arbitrarily.
+    /// The data of folded nodes may differ arbitrarily.
     Any,
 }
 
@@ -117,7 +118,8 @@ pub(crate) struct Folding<'a> {
 /// Two neighbours and their replacement.
 struct Folded {
     ids: [ObjectId; 2],
-    /// Lacks the per-node data, which is in `language`.
+    /// The list segment that replaces the two neighbours, without the per-node data, which is in
+    /// `language`.
     segment: Object,
     language: Language,
     parts: Parts,

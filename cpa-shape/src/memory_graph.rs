@@ -49,7 +49,7 @@ pub(crate) struct Address {
     pub(crate) object: cfa::ObjectId,
     /// In bytes; may be out of bounds.
     pub(crate) offset: i64,
-    /// Its value in the program.
+    /// The numeric value of the address in the program.
     pub(crate) number: i128,
 }
 
@@ -67,7 +67,8 @@ pub(crate) enum Value {
 pub(crate) struct Link {
     /// The offset of the forward link, and the offset within the next node that it points to.
     pub(crate) next: (u64, i64),
-    /// The same for the backward link.
+    /// The offset of the backward link, and the offset within the previous node that it points to.
+    /// `None` for a singly linked segment.
     pub(crate) prev: Option<(u64, i64)>,
 }
 
@@ -109,7 +110,7 @@ pub(crate) struct Object {
     pub(crate) site: Option<EdgeId>,
     /// For a nested object: the object whose nodes each have a private copy.
     pub(crate) owner: Option<ObjectId>,
-    /// By offset; they do not overlap.
+    /// The cells of the object by offset. Cells do not overlap.
     pub(crate) cells: BTreeMap<u64, Cell>,
     /// Value sets by offset, disjoint from the cells.
     pub(crate) value_sets: BTreeMap<u64, ValueSet>,

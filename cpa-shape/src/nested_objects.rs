@@ -82,7 +82,7 @@ pub(crate) struct NestedJoin<'a> {
 struct Part {
     id: ObjectId,
     object: Object,
-    /// Its per-node data: offset, size and interval.
+    /// The per-node data of the nested object, as offset, size and interval of each field.
     own: Vec<(u64, u64, Range)>,
 }
 

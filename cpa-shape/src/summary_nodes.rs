@@ -30,7 +30,7 @@ impl ValueSet {
         Self { bytes, numbers: None, pointers: BTreeSet::new(), addresses: BTreeSet::new() }
     }
 
-    /// Its members that are no plain numbers.
+    /// The pointers and addresses in the set, without the plain numbers.
     fn references(&self) -> impl Iterator<Item = Value> {
         let pointers = self.pointers.iter().copied().map(Value::Pointer);
         pointers.chain(self.addresses.iter().copied().map(Value::Address))

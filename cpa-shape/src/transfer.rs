@@ -92,7 +92,7 @@ impl Transfer {
         Ok(graphs)
     }
 
-    /// Splits on those of the values that are Boolean expressions.
+    /// Splits `graph` by the truth value of each Boolean expression among `values`.
     fn decided(&self, graph: Graph, values: &[ExprId]) -> Vec<Graph> {
         let mut graphs = vec![graph];
         for cond in values.iter().filter_map(|&value| self.condition(value)) {

@@ -68,7 +68,7 @@ pub(crate) struct Lvalues {
 #[derive(Debug)]
 struct InternedCell {
     cell: Cell,
-    /// The other numbered cells that share a byte with it.
+    /// The other numbered cells that share a byte with this cell.
     overlapping: Vec<Slot>,
 }
 
@@ -150,7 +150,7 @@ impl Lvalues {
         &self.known(slot).overlapping
     }
 
-    /// The numbered cells that share a byte with the given ones.
+    /// The numbered cells that overlap the bytes `start..end` of `region`.
     pub(crate) fn within(&self, region: RegionId, start: u64, end: u64) -> Vec<Slot> {
         let range = self.starts.range((region, start.saturating_sub(7))..(region, end));
         let slots = range.flat_map(|(_, slots)| slots.iter().copied());

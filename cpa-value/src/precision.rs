@@ -51,7 +51,7 @@ impl FromIterator<Slot> for SlotSet {
 pub enum Precision {
     /// Everything.
     Full,
-    /// The same lvalues at all locations.
+    /// One fixed set of lvalues is tracked at all locations.
     Everywhere(Rc<SlotSet>),
 }
 

@@ -27,7 +27,7 @@ struct Zeros {
 pub struct ValueState {
     /// Values as bits, without sign extension, or [`NON_ZERO`].
     map: RadixMap,
-    /// Ascending and disjoint.
+    /// The zeroed blocks of memory, disjoint and in ascending order.
     zeros: Rc<[Zeros]>,
 }
 

@@ -48,12 +48,12 @@ impl<'s> Builder<'s> {
         self.term(|exprs| exprs.constant(ty, value))
     }
 
-    /// Any variable, whether or not C can name it.
+    /// A term that reads `var`, whether or not C can name the variable.
     pub(crate) fn read(&self, var: VarId, ty: IntTy) -> Term<'_> {
         self.term(|exprs| exprs.var(var, ty))
     }
 
-    /// Any expression of the program, whether or not C can express it.
+    /// A term for the program's expression `id`, whether or not C can express it.
     pub(crate) fn copy(&self, id: ExprId) -> Term<'_> {
         self.term(|exprs| exprs.import(&self.site.program.exprs, id, &|var| var))
     }

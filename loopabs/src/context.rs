@@ -22,7 +22,8 @@ pub(crate) struct Site<'p> {
 }
 
 impl<'p> Site<'p> {
-    /// Fails with the reason if no strategy can apply to the loop.
+    /// Prepares a loop `statement` for the strategies. Fails with the reason if no strategy can
+    /// apply to the loop.
     pub(crate) fn new(
         facts: &'p Facts<'p>,
         statement: &'p LoopSite,

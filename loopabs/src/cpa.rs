@@ -24,7 +24,8 @@ use crate::strategy::Strategy;
 /// After this many local exclusions a strategy is excluded on all paths.
 const GLOBAL_THRESHOLD: u32 = 4;
 
-/// At a branch of a choice: whether its strategy, and whether a later one, is selected.
+/// The state of the strategy analysis. At a branch between the strategies for a loop, the state
+/// records whether the branch's strategy is selected, and whether a later strategy is.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct StrategyState {
     decision: Option<(bool, bool)>,
@@ -93,7 +94,8 @@ impl StrategyCpa {
         Rc::clone(&self.exclusions)
     }
 
-    /// The function `select` of the paper at a choice, for the strategies from a position on.
+    /// The function `select` of Beyer, Lingsch Rosenfeld and Spiessl (2022) at `choice`, for the
+    /// strategies from the position `from` on.
     fn select(
         &self,
         choice: ChoiceId,

@@ -40,15 +40,15 @@ pub(crate) struct Effects {
     pub(crate) callees: BTreeSet<FuncId>,
     /// A construct whose effects are unknown.
     pub(crate) unknown: Option<String>,
-    /// Whether it contains a target.
+    /// Whether the loop contains a target.
     pub(crate) violates: bool,
-    /// Whether it reads inputs.
+    /// Whether the loop reads inputs.
     pub(crate) inputs: bool,
-    /// Whether it accesses, allocates or frees memory.
+    /// Whether the loop accesses, allocates or frees memory.
     pub(crate) memory: bool,
-    /// Whether it allocates or frees memory.
+    /// Whether the loop allocates or frees memory.
     pub(crate) allocates: bool,
-    /// Whether it accesses variables with static storage duration.
+    /// Whether the loop accesses variables with static storage duration.
     pub(crate) globals: bool,
 }
 
@@ -72,7 +72,7 @@ pub(crate) struct Facts<'p> {
     pub(crate) pervasive: Option<String>,
     /// The locations at which each ghost variable is read.
     ghost_reads: BTreeMap<VarId, Vec<NodeId>>,
-    /// For emission, it includes dead stores.
+    /// The mod/ref analysis of the program. For emission, the analysis includes dead stores.
     mod_ref: ModRef,
     pointers: OnceCell<Vec<bool>>,
 }

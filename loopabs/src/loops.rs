@@ -15,18 +15,20 @@ use crate::summary::{Fidelity, Summary};
 /// What summaries must over-approximate.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Purpose {
-    /// The CFA, under the assumptions that it states. The summaries can only be grafted.
+    /// Summaries over-approximate the CFA, under the assumptions that it states. They can only be
+    /// inserted into the CFA.
     Analysis,
-    /// The C program, as other tools read it. The summaries can be grafted and emitted.
+    /// Summaries over-approximate the C program, as other tools read it. They can be inserted into
+    /// the CFA and emitted as C.
     Emission,
 }
 
 /// Who answers for the invariants that an emitted summary assumes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Obligations {
-    /// The summary asserts that they hold initially and after an iteration.
+    /// The summary asserts that the invariants hold initially and after an iteration.
     Emitted,
-    /// They have been proved, and the summary only assumes them.
+    /// The invariants have been proved, and the summary only assumes them.
     Trusted,
 }
 
@@ -180,13 +182,13 @@ impl Loops {
 /// Which strategies apply to one loop.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Report {
-    /// Its index in [`cfa::LoopSites::sites`].
+    /// The index of the loop in [`cfa::LoopSites::sites`].
     pub site: usize,
-    /// Its source location.
+    /// The source location of the loop.
     pub location: cfa::Location,
     /// The strategies that apply, the most abstract one first.
     pub applicable: Vec<(Strategy, Fidelity)>,
-    /// The other strategies, each with the reason.
+    /// The strategies that do not apply, each with the reason.
     pub refused: Vec<(Strategy, String)>,
 }
 

@@ -14,7 +14,7 @@ use crate::context::Site;
 #[derive(Clone, Debug)]
 pub(crate) struct Modified {
     pub(crate) storage: Storage,
-    /// The lvalues that overlap it.
+    /// The lvalues that overlap the storage.
     pub(crate) parts: Vec<Part>,
 }
 

@@ -14,7 +14,8 @@ pub struct Order {
 }
 
 impl Default for Order {
-    /// b < p < i < o < c < n < h.
+    /// From the most precise strategy to the most abstract: base, phases, invariant, output,
+    /// constant, naive, havoc (`b < p < i < o < c < n < h`).
     fn default() -> Self {
         Self::parse("b<p<i<o<c<n<h").expect("a chain")
     }

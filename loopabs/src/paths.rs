@@ -27,7 +27,7 @@ pub(crate) enum Cond {
     Not(Rc<Cond>),
     And(Rc<Cond>, Rc<Cond>),
     Or(Rc<Cond>, Rc<Cond>),
-    /// Nothing is known about it.
+    /// A condition about which nothing is known.
     Unknown,
 }
 
@@ -236,7 +236,7 @@ impl Path {
         }
     }
 
-    /// A comparison; without a right side with 0.
+    /// The comparison of `left` with `right`, or with 0 if `right` is `None`.
     fn cmp(
         &self,
         program: &Program,

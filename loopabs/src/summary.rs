@@ -57,12 +57,12 @@ pub(crate) enum Guard {
 /// What a strategy puts in place of a loop. It runs after the first clause of a `for`.
 #[derive(Clone, Debug)]
 pub struct Summary {
-    /// How it relates to the loop.
+    /// How the summary relates to the loop.
     pub fidelity: Fidelity,
     pub(crate) stmts: Vec<Stmt>,
     pub(crate) exprs: Exprs,
-    /// The C names of the variables that it mentions. Auxiliary variables are numbered after those
-    /// of the program.
+    /// The C names of the variables that the summary mentions. Auxiliary variables are numbered
+    /// after those of the program.
     pub(crate) names: BTreeMap<VarId, Name>,
 }
 

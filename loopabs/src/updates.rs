@@ -34,7 +34,7 @@ impl LinearForm {
         Self::constant(0, bits.min(self.bits)).add_scaled(1, self)
     }
 
-    /// Requires `self.bits <= other.bits`.
+    /// `self + factor * other`. Requires `self.bits <= other.bits`.
     fn add_scaled(&self, factor: i128, other: &Self) -> Self {
         let sum = self.affine.add_scaled(Modular(self.bits), factor.cast_unsigned(), &other.affine);
         Self { affine: sum.expect("modular arithmetic is total"), bits: self.bits }
@@ -75,7 +75,8 @@ pub(crate) struct Updates {
 }
 
 impl Updates {
-    /// Requires that the loop contains no construct with unknown effects.
+    /// Computes the effect of one iteration of a loop, which must contain no construct with unknown
+    /// effects.
     pub(crate) fn of(site: &Site<'_>) -> Self {
         let (program, effects, head) = (site.program, &site.effects, site.graph.head);
         let global = |var: &VarId| program.var(*var).scope == Scope::Global;

@@ -12,11 +12,11 @@ use cpa_core::{Check, CheckKind};
 /// How well a check describes a failure. The best comes first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Fit {
-    /// It forbids just that.
+    /// The check forbids exactly this kind of failure.
     SameKind,
-    /// It stands for faults that the analyses cannot tell apart.
+    /// The check stands for faults that the analyses cannot tell apart.
     Limitation,
-    /// It forbids another fault of the same category.
+    /// The check forbids another fault of the same category.
     SameCategory,
 }
 
@@ -32,7 +32,7 @@ fn fit(check: &Check, failure: FailureKind) -> Option<Fit> {
     }
 }
 
-/// Whether a check forbids just that failure, so that no proof of the check can hold.
+/// Whether `check` forbids exactly the kind of `failure`, so that no proof of the check can hold.
 pub(crate) fn is_exact(check: &Check, failure: &Failure) -> bool {
     check.span == failure.span && fit(check, failure.kind) == Some(Fit::SameKind)
 }

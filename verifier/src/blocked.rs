@@ -21,9 +21,11 @@ use crate::unsequenced::hiding_checks;
 use crate::vacuity::goal_kind;
 use crate::{AlarmCause, DeadCode, Error, Until, Verifier};
 
-/// The most work for the search whether executions get to the proved checks after a violation.
+/// The step budget of the search that decides whether executions reach the proved checks that
+/// follow a violation.
 const DEAD_CODE_STEPS: Steps = Steps::giga(2);
-/// The search for dead code among other proofs gets this part of the steps so far, or else the least steps.
+/// The search for dead code among proved checks gets the steps so far divided by this number, but
+/// at least `LEAST_DEAD_CODE_STEPS`.
 const DEAD_CODE_PART: u32 = 2;
 const LEAST_DEAD_CODE_STEPS: Steps = Steps::mega(200);
 
@@ -41,7 +43,7 @@ enum Cause {
     Undecided,
 }
 
-/// An operation with such a cause.
+/// An operation after which the real program may reach code that is dead in the analysis.
 #[derive(Clone, Copy)]
 struct Blocker {
     cause: Cause,
@@ -50,10 +52,10 @@ struct Blocker {
 }
 
 impl<'a> Run<'a> {
-    /// Withdraws the proofs that an open check blocks, and restores those that it no longer does.
-    /// It follows each pass of abstract interpretation, since a run may be abandoned at any time.
-    /// Returns the checks that are blocked only because none of their tests is among the `live`
-    /// points, which an execution is known to reach.
+    /// Withdraws the proofs that an open check blocks, and restores the proofs that are no longer
+    /// blocked. Called after each pass of abstract interpretation, since a run may be abandoned at
+    /// any time. `live` holds the points that an execution is known to reach. Returns the checks
+    /// that are blocked only because none of their tests is in `live`.
     pub(crate) fn block(&mut self, live: &BTreeSet<PointId>) -> Vec<&'a Check> {
         let checked = self.decisions.checked;
         let (proved, open) = self.proved_and_open();
@@ -210,7 +212,8 @@ impl<'a> Run<'a> {
         verifier.reach(cx, &self.meter, self.loaded, goals, &self.facts)
     }
 
-    /// The checks that have a proof, even a withdrawn one, and the others except coverage goals.
+    /// Splits the checks into those with a proof, even a withdrawn one, and the rest. Coverage
+    /// goals are left out of the rest.
     fn proved_and_open(&self) -> (Vec<&'a Check>, Vec<&'a Check>) {
         let checks: &'a [Check] = self.decisions.checks;
         let (proved, mut open): (Vec<&Check>, Vec<&Check>) = checks.iter().partition(|check| {
@@ -234,7 +237,8 @@ impl<'a> Run<'a> {
         links.any(|link| self.reachable().is_none_or(|reachable| reachable.takes(link)))
     }
 
-    /// For a span in a library model, that of a call by the user which may lead there.
+    /// Maps a `span` in a library model to the span of a call in the user's code that may lead
+    /// there.
     fn users_span(&self, span: Span) -> Span {
         let checked = self.decisions.checked;
         if checked.is_users(span) {
@@ -291,8 +295,8 @@ impl<'a> Run<'a> {
         found
     }
 
-    /// What follows the `open` checks of accesses whose object may be unknown. A search ignores what
-    /// they do to other objects.
+    /// The points that follow an `open` check of an access whose object may be unknown, each
+    /// labelled with that check. A search ignores what such accesses do to other objects.
     fn after_unknown_accesses(&self, paths: &Paths<'_>, open: &[&'a Check]) -> Labels<&'a Check> {
         let guards = self.decisions.checked.guards.iter();
         let of_accesses = guards.filter(|guard| guard.subject == Subject::Access);
@@ -347,8 +351,9 @@ fn continuations<'c>(
     found
 }
 
-/// The points after the calls that executions enter and never leave, each with a check that may fail
-/// during the call. `failing` has one for each function that has any.
+/// The points after the calls that executions enter and never leave, each with a check that may
+/// fail during the call. `failing` maps each function with checks that may fail to one of these
+/// checks.
 fn dead_returns<'c>(
     checked: &CheckedModule,
     reachable: &Reachable,

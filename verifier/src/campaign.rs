@@ -34,11 +34,12 @@ const HEAD_START: Steps = Steps::giga(1);
 const HEAD_START_WITH_SAMPLES: Steps = Steps::giga(3);
 /// Without samples, the campaign gets a turn before passes only until it has had these steps.
 const STEPS_BEFORE_PASSES: Steps = Steps::mega(250);
-/// A shorter turn is not taken.
+/// The minimum number of steps for which the campaign takes a turn.
 const SHORTEST_TURN: Steps = Steps::mega(50);
-/// After a stall, it goes on for one of so many steps of its turn, or of all other analyses if those are fewer.
+/// A stalled campaign continues for the steps of its turn divided by this number. If all other
+/// analyses have used fewer steps than the turn has, their steps are divided instead.
 const PATIENCE_PART: u32 = 2;
-/// The same in steps, for its last turn.
+/// The steps without progress after which a stalled campaign ends its last turn.
 const LAST_PATIENCE: Steps = Steps::mega(300);
 /// A program without input is run only if the other analyses have not decided it in these steps.
 const DELAY_WITHOUT_INPUT: Steps = Steps::giga(2);
@@ -58,7 +59,7 @@ pub struct Testing {
 /// What the search for test cases has found out.
 #[derive(Clone, Debug, Default)]
 pub struct CampaignResults {
-    /// The test case of each check that one has failed.
+    /// For each check that a test case has failed, that test case.
     pub findings: BTreeMap<CheckId, Arc<Finding>>,
     /// The findings that belong to no check, although their fault is to be checked.
     pub unlisted: Vec<Arc<Finding>>,
@@ -66,18 +67,18 @@ pub struct CampaignResults {
     pub contradicted: BTreeSet<CheckId>,
     /// Whether the program looks at its test case.
     pub takes_input: bool,
-    /// Its samples, coverage and corpus; `None` if it has not started.
+    /// The samples, coverage and corpus of the campaign; `None` if the campaign has not started.
     pub report: Option<Arc<Report>>,
 }
 
 /// The campaign of a run.
 #[derive(Default)]
 pub(crate) struct Tests {
-    /// `None` until its first turn, and if the program cannot be started.
+    /// The campaign; `None` until its first turn, and if the program cannot be started.
     campaign: Option<Campaign>,
-    /// The limits of the whole run, from its start to that of the campaign.
+    /// The limits of the whole run, kept here until the campaign starts.
     limits: Option<Cx>,
-    /// The number of checks that it has aimed at since the program was last compiled.
+    /// The number of checks that the campaign has aimed at since the program was last compiled.
     aimed_at: Option<usize>,
     results: CampaignResults,
 }
@@ -123,7 +124,7 @@ impl<'a> Run<'a> {
         results.takes_input && campaign.is_some() && self.wants_test_cases()
     }
 
-    /// Whether it also still covers new code.
+    /// Whether the campaign wants further turns and still covers new code.
     pub(crate) fn is_campaign_progressing(&self) -> bool {
         self.campaign.campaign.as_ref().is_some_and(|it| !it.has_stalled())
             && self.is_campaign_alive()
@@ -167,7 +168,8 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// Starts the campaign unless that has happened, and fuzzes with some patience if there is any.
+    /// Starts the campaign if necessary. If `patience` is given, then fuzzes until `cx` ends or the
+    /// campaign has stalled and made no progress for that many steps.
     fn take_turn(&mut self, cx: &Cx, patience: Option<Steps>) {
         let Some(testing) = self.verifier.testing.as_ref().filter(|_| cx.check().is_ok()) else {
             return;
@@ -281,8 +283,8 @@ impl<'a> Run<'a> {
             .push(SearchReport { reached, ..SearchReport::new(BTreeSet::new(), violation) });
     }
 
-    /// Whether proofs speak of the run of a finding. They assume that no undefined behaviour has happened
-    /// before, and that the input is not too long.
+    /// Whether the run of `finding` meets the assumptions of proofs: no undefined behaviour has
+    /// happened earlier, and the input is not too long.
     fn is_within_proofs(&self, finding: &Finding) -> bool {
         let bound = self.verifier.testing.as_ref().and_then(|testing| testing.max_proved_input);
         finding.earlier_failure.is_none()

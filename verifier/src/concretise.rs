@@ -28,17 +28,18 @@ const LONG_RUN: u64 = 1 << 15;
 pub(crate) struct Concretisation<'a> {
     /// The transformed program.
     pub(crate) from: &'a Program,
-    /// Its counterexample.
+    /// The counterexample of the transformed program.
     pub(crate) run: &'a Counterexample,
     /// The original program.
     pub(crate) to: &'a Program,
-    /// Its targets.
+    /// The targets of the original program.
     pub(crate) targets: &'a BTreeSet<NodeId>,
 }
 
 impl Concretisation<'_> {
-    /// From a CFA with loop summaries, whose own inputs are `ignored`. The execution gets more time
-    /// if all summaries on the path are `exact`.
+    /// Reproduces a counterexample of a CFA with loop summaries on the original program. The inputs
+    /// of the summaries themselves are `ignored`. The execution gets more time if all summaries on
+    /// the path are `exact`.
     pub(crate) fn of_abstraction(
         &self,
         cx: &Cx,
@@ -49,17 +50,19 @@ impl Concretisation<'_> {
         Ok(self.replayed(self.execute(cx, source_in_cex, |edge| source(self.to, edge), exact)?))
     }
 
-    /// From a slice.
+    /// Reproduces a counterexample of a slice on the original program.
     pub(crate) fn of_slice(&self, cx: &Cx) -> Result<Option<Counterexample>, Stop> {
         Ok(self.replayed(self.execute(cx, Some, Some, true)?))
     }
 
-    /// From a program with the same edges, if a short execution suffices.
+    /// Reproduces a counterexample of a program that has the same edges as the original, if a short
+    /// execution suffices.
     pub(crate) fn if_short(&self, cx: &Cx) -> Result<Option<Counterexample>, Stop> {
         Ok(self.replayed(self.execute(cx, Some, Some, false)?))
     }
 
-    /// The same for the execution of a possible violation.
+    /// Reproduces a possible violation of a program that has the same edges as the original, if a
+    /// short execution suffices.
     pub(crate) fn of_possible(&self, cx: &Cx) -> Option<PossibleViolation> {
         let run = self.execute(cx, Some, Some, false).ok()??;
         replay(self.to, &run, run.end(self.to)).err()?.possible_violation(run)

@@ -30,11 +30,12 @@ pub(crate) struct Decisions<'a> {
     /// The interfering constructs, then the unwinding bounds, and then the other unsupported
     /// constructs in or after loops with contracts, that are not proved unreachable.
     obstacles: Vec<Check>,
-    /// For each point, the index of the first of them that it depends on. Empty if there are none.
+    /// For each point, the index of the first of the `obstacles` that the point depends on. Empty
+    /// if there are no obstacles.
     dependent: Vec<Option<usize>>,
     /// What threads and handlers may do, if passes of abstract interpretation can allow for that.
     interference: Option<Interference>,
-    /// The checks whose proofs hold whatever those do.
+    /// The checks whose proofs hold whatever threads and handlers do.
     independent: BTreeSet<CheckId>,
     /// The proofs that were not reported because of the obstacles.
     withheld: Vec<(Check, Outcome)>,
@@ -100,8 +101,8 @@ impl<'a> Decisions<'a> {
         }
     }
 
-    /// Records a counterexample that ends at a target of `check`. For a limitation, it is the reason
-    /// why the check is unknown.
+    /// Records a counterexample that ends at a target of `check`. If the check stands for a
+    /// limitation of the verifier, the counterexample becomes the reason why the check is unknown.
     pub(crate) fn reached(&mut self, check: &Check, violation: &Outcome) {
         self.settled.insert(check.id);
         let Some(reason) = limitation_reached(self.checked, check) else {
@@ -214,12 +215,13 @@ fn obstacles(checked: &CheckedModule) -> Vec<Check> {
     found
 }
 
-/// Whether a check is that of an unsupported construct whose effects all take place at once.
+/// Whether `check` belongs to an unsupported construct whose effects all take place at once.
 fn is_momentary(check: &Check) -> bool {
     matches!(&check.kind, CheckKind::Unsupported(construct) if !construct.may_interfere())
 }
 
-/// Such checks among `checks` that may follow the start of a loop with a contract.
+/// The `checks` of unsupported constructs whose effects all take place at once, and that may follow
+/// the start of a loop with a contract.
 fn after_cut_loops(checked: &CheckedModule, checks: &[Check]) -> Vec<Check> {
     let starts = Vec::from_iter(Mark::IterationStart.points(checked));
     if starts.is_empty() {
@@ -238,9 +240,10 @@ fn callable_from_outside(checked: &CheckedModule) -> impl Iterator<Item = PointI
     checked.flow.points().filter(move |&point| is_callable[checked.flow.func(point).index()])
 }
 
-/// The points that depend on one of the `obstacles`, each with the index of the first: those with
-/// an interprocedural path from its test, and those that a thread or handler may execute. From a
-/// momentary construct, only the paths through a cut edge count: engines cover the others.
+/// For each point, the index of the first of the `obstacles` that the point depends on. A point
+/// depends on an obstacle if an interprocedural path leads there from the obstacle's test, or if a
+/// thread or handler may execute the point. For a construct whose effects all take place at once,
+/// only the paths through [`cfa::cut_edges`] count: engines cover the others.
 fn dependent(checked: &CheckedModule, obstacles: &[Check]) -> Vec<Option<usize>> {
     let Some(first) = obstacles.first() else { return Vec::new() };
     let starts = obstacles

@@ -46,7 +46,7 @@ pub(crate) const DOMAINS: &[Domain] = &[
 /// An abstract domain. Other crates can put their own directly into [`Config::domains`].
 #[derive(Clone, Copy, Debug)]
 pub struct Domain {
-    /// Its unique name.
+    /// The unique name of the domain.
     pub name: &'static str,
     /// Adds the domain to an analysis; fails if it does not support the configuration.
     pub install: Install,

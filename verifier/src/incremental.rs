@@ -48,31 +48,32 @@ impl Limits {
     }
 }
 
-/// What a run from nothing leaves for the runs on later versions of its program. It means something only
-/// to the same build.
+/// What a run from scratch saves for the runs on later versions of its program. A record is valid
+/// only for the same build of the verifier.
 #[derive(Serialize, Deserialize)]
 pub struct Record {
     outline: Outline,
     fixpoints: Vec<Arc<SavedFixpoint>>,
     limits: Limits,
-    /// The number of its passes that have ended.
+    /// The number of passes that the recorded run completed.
     passes: usize,
     decided: BTreeSet<Name>,
     violations: Vec<SavedRun>,
     open: BTreeSet<Name>,
-    /// The functions that have those.
+    /// The functions that have open checks.
     unsettled: BTreeSet<FuncId>,
     /// The functions that have the [origin](Alarm::origin) of an open check.
     blamed: BTreeSet<FuncId>,
 }
 
 impl Record {
-    /// Whether the run has decided all checks. One that resumes from it then sets none aside.
+    /// Whether the recorded run decided all checks. A run that resumes from such a record postpones
+    /// no checks.
     pub fn is_complete(&self) -> bool {
         self.open.is_empty()
     }
 
-    /// Why a run after an edit must start from nothing, if so.
+    /// Why a run after `edit` cannot resume from this record; `None` if it can.
     fn obstacle(
         &self,
         checked: &CheckedModule,
@@ -101,10 +102,10 @@ fn is_users(checked: &CheckedModule, func: FuncId) -> bool {
 /// What a run that resumes knows about its checks.
 #[derive(Default)]
 pub(crate) struct Expectations {
-    /// Those that were open, and the new ones in edited functions that had such checks. The run does not wait
-    /// for them.
+    /// The checks that were open in the recorded run, and the new checks in edited functions that
+    /// had open checks. The run does not wait for these checks to be decided.
     pub(crate) open: BTreeSet<CheckId>,
-    /// The targets of those of them that are not in edited functions.
+    /// The targets of the `open` checks that lie outside edited functions.
     pub(crate) ignored: BTreeSet<PointId>,
     /// The number of passes that had ended. They are repeated before any search.
     pub(crate) passes: usize,
@@ -113,21 +114,21 @@ pub(crate) struct Expectations {
 }
 
 impl Expectations {
-    /// Takes one of those inputs.
+    /// Removes and returns the inputs of one earlier violation that no stage has tried yet.
     pub(crate) fn next_violation(&self) -> Option<SavedRun> {
         self.violations.lock().ok()?.pop()
     }
 }
 
-/// The part of one run that concerns earlier and later ones.
+/// The state with which a run resumes from an earlier record, or prepares a record for later runs.
 pub struct IncrementalRun {
     outline: Outline,
     limits: Limits,
-    /// By the checks, in their order.
+    /// The name under which a record identifies each check, in the order of the checks.
     names: Vec<Name>,
     definitions: cfa::Definitions,
     pub(crate) store: Arc<FixpointStore>,
-    /// `None` unless the run resumes.
+    /// What the earlier record says about the checks; `None` unless the run resumes.
     pub(crate) expectations: Option<Expectations>,
     note: Option<String>,
 }
@@ -198,8 +199,9 @@ impl IncrementalRun {
         self.note.as_deref()
     }
 
-    /// The record of the run, given the outcome of each of its `checks`, the alarms of the open ones, and its
-    /// facts. There is none if it has resumed, so that what one edit has made possible does not outlive it.
+    /// The record of the run, given the `outcome` of each of its `checks`, the `alarms` of the open
+    /// checks, and its `facts`. `None` if the run has resumed, so that behaviour which one edit
+    /// made possible does not outlive that edit.
     pub fn record<'o>(
         &self,
         loaded: &Loaded,

@@ -15,12 +15,13 @@ use crate::resources::Meter;
 use crate::search::Run;
 use crate::{Error, Verifier};
 
-/// The runs of the fuzzer, and those of them against which each pass is tested.
+/// The number of fuzzer runs for the self-check. Each pass is tested against `KEPT_RUNS` of these
+/// runs.
 const FUZZED_RUNS: u64 = 2_000;
 const KEPT_RUNS: usize = 64;
-/// The longest of them, in back edges and calls.
+/// The maximum length of a fuzzer run for the self-check, in back edges and calls.
 const RUN_LENGTH: u64 = 1 << 12;
-/// The most work for finding them.
+/// The step budget for finding the fuzzer runs of the self-check.
 const FUZZING_STEPS: Steps = Steps::giga(1);
 /// The passes that describe a line: those over the whole program, up to the one with modes.
 const DESCRIBING_PASSES: RangeInclusive<usize> = 2..=4;

@@ -32,9 +32,9 @@ pub struct Work<'a> {
     pub stage: &'a str,
     /// The pass of abstract interpretation to which the steps belong, if any.
     pub pass: Option<&'static str>,
-    /// Their number.
+    /// The number of steps.
     pub steps: Steps,
-    /// Whether they complete that pass.
+    /// Whether these steps complete `pass`.
     pub ends_pass: bool,
 }
 
@@ -66,7 +66,8 @@ pub trait Observer: Send + Sync {
     /// [decided](Self::decided) by a test case. Called on the caller's thread.
     fn tested(&self, _results: &CampaignResults) {}
 
-    /// The run has another outlook. Called on the caller's thread.
+    /// The run's estimate of what more time would achieve has changed. Called on the caller's
+    /// thread.
     fn expects(&self, _outlook: &Outlook) {}
 
     /// The run turns to another activity. Called on the caller's thread.

@@ -17,14 +17,16 @@ use steps::Steps;
 use crate::Error;
 use crate::search::{Run, is_limitation};
 
-/// The most work of that analysis.
+/// The step budget of the analysis that finds the checks which may fail before any unsupported
+/// construct.
 const MAX_STEPS: Steps = Steps::giga(1);
-/// The number of its passes.
+/// The number of passes of the analysis that finds the checks which may fail before any unsupported
+/// construct.
 const PASSES: usize = 4;
 
 impl Run<'_> {
-    /// The checks that no execution fails without passing an unsupported construct, as far as the
-    /// passes show that end in time.
+    /// The checks that no execution fails without first passing an unsupported construct, according
+    /// to the passes that finish in time.
     fn find_obstructed(&self, cx: &Cx) -> Result<BTreeSet<CheckId>, Error> {
         let mut program = Program::clone(self.program());
         let module = &mut Arc::make_mut(&mut program.checked).module;

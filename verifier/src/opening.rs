@@ -32,12 +32,12 @@ const REPETITION_STEPS: Steps = Steps::giga(60);
 const SET_ASIDE_STEPS: Steps = Steps::giga(1);
 /// The work that it takes to slice a program and to start all stages on it.
 struct SetUp {
-    /// It is no concern up to this many edges.
+    /// The number of edges up to which the cost of setting up a search is ignored.
     small_program: usize,
     steps_per_edge: Steps,
 }
 
-/// For few open checks, whose slice may be small.
+/// The cost of setting up a search for few open checks, whose slice may be small.
 const SET_UP_FOR_FEW: SetUp = SetUp { small_program: 100_000, steps_per_edge: Steps::new(30_000) };
 /// From so many open checks on, the slice is most of the program, which each stage has to take in.
 const MANY_CHECKS: usize = 500;
@@ -46,7 +46,7 @@ const SET_UP_FOR_MANY: SetUp = SetUp { small_program: 40_000, steps_per_edge: St
 const EDGES_PER_OPERATION: usize = 2;
 /// A search of a large program is expected to prove no more checks than this.
 const FEW_CHECKS: usize = 16;
-/// A pass gains if it proves this percentage of the open checks.
+/// A pass counts as making progress if it proves this percentage of the open checks.
 const GAIN: usize = 1;
 
 /// How far abstract interpretation has come in a run.
@@ -59,13 +59,13 @@ pub(crate) struct Passes<'a> {
     repeated: Option<usize>,
     /// The result of the latest pass of the opening.
     pub(crate) latest: Option<Arc<PassResult>>,
-    /// The checks that they have proved.
+    /// The checks that the passes have proved.
     pub(crate) proved: Vec<&'a Check>,
-    /// Those of them that no execution gets to.
+    /// The proved checks that no execution reaches.
     pub(crate) dead: BTreeSet<CheckId>,
     pub(crate) alarms: BTreeMap<CheckId, Alarm>,
-    /// Whether the slice for most of the open checks is [large](Feature::Large). Until there is one,
-    /// whether the program is.
+    /// Whether the slice for most of the open checks is [large](Feature::Large). Until that slice
+    /// exists, whether the whole program is large.
     pub(crate) is_large: bool,
 }
 
@@ -188,7 +188,8 @@ impl Run<'_> {
         result
     }
 
-    /// Whether [that](Self::repeat_passes) is under way, and all those passes have ended.
+    /// Whether [`Self::repeat_passes`] is under way, and all passes of the earlier run have been
+    /// repeated.
     pub(crate) fn has_repeated_passes(&self) -> bool {
         self.passes
             .repeated
@@ -268,8 +269,9 @@ impl Run<'_> {
         self.passes.dead.extend(dead.map(|check| check.id));
     }
 
-    /// Notes which proofs by the memory domain hold whatever threads and handlers do. Only the modular
-    /// pass analyses the functions that those may run for all arguments and all memory.
+    /// Notes which proofs by the memory domain hold whatever threads and handlers do. Only the
+    /// modular pass analyses the functions of threads and handlers for all arguments and all
+    /// contents of memory.
     fn note_independent(&mut self, result: &PassResult, proved: &[&Check]) {
         let checked = self.decisions.checked;
         let is_modular = |result: &Arc<PassResult>| {

@@ -24,7 +24,8 @@ impl<T: Copy> Labels<T> {
 }
 
 impl<'m> Paths<'m> {
-    /// A path that starts in a function returns only to the calls that `may_be_reached`.
+    /// The paths of `checked`. A path that starts in a function returns only to the calls that
+    /// satisfy `may_be_reached`.
     pub(crate) fn new(
         checked: &'m CheckedModule,
         may_be_reached: impl Fn(PointId) -> bool,

@@ -52,7 +52,8 @@ const SHUTDOWN_GRACE: Duration = Duration::from_millis(500);
 /// After a violation, the stages get as many steps again as they have had, and at least these,
 /// before the program is sliced for the remaining checks.
 const SLICING_DELAY: Steps = Steps::mega(250);
-/// That slice replaces the program if it has less than this percentage of its operations.
+/// The slice for the remaining checks replaces the analysed program if the slice has less than this
+/// percentage of the program's operations.
 const SMALLER_SLICE: usize = 75;
 
 /// Why a portfolio has ended.
@@ -60,7 +61,7 @@ const SMALLER_SLICE: usize = 75;
 pub(crate) enum Ending {
     /// No target is open, all stages have given up, or a limit is reached.
     Finished,
-    /// A counterexample of the slice is none of the program.
+    /// A counterexample of the slice is not a counterexample of the whole program.
     Spurious,
     /// The checks that are still open depend on much less of the program.
     SmallerSlice,
@@ -71,7 +72,8 @@ pub(crate) enum Ending {
 /// What a proof covers.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Coverage {
-    /// Only some targets. An unsupported construct may still affect a check that has none.
+    /// The proof covers only some targets. An unsupported construct may still affect a check that
+    /// has no targets.
     Targets,
     /// All that is left of the problem.
     Program,
@@ -81,16 +83,16 @@ enum Coverage {
 #[derive(Default)]
 pub(crate) struct Runner {
     stage: Stage,
-    /// From its first time slice until its last event.
+    /// The thread of the stage, from its first time slice until its last event.
     coroutine: Option<Coroutine>,
-    /// The facts of that coroutine.
+    /// The facts of the stage's coroutine.
     facts: Facts,
     /// See [`cpa_core::Engine::is_incremental`].
     is_incremental: bool,
-    /// The growth of the process in bytes while that coroutine ran.
+    /// The growth of the process in bytes while the stage's coroutine ran.
     memory: u64,
     report: StageReport,
-    /// Why the scheduler has cancelled it.
+    /// Why the scheduler has cancelled the stage, if it has.
     dropped: Option<Stop>,
     /// The problem of the resident stage, which is not that of the portfolio.
     own_problem: Option<Problem>,
@@ -118,7 +120,8 @@ impl Runner {
         self.coroutine.as_ref().is_some_and(Coroutine::is_busy)
     }
 
-    /// Whether a spare core may start its next quantum. The resident stage uses such cores itself.
+    /// Whether a spare core may start the next quantum of this stage early. The resident stage uses
+    /// spare cores itself.
     fn may_run_ahead(&self) -> bool {
         self.stage.takes_turns()
             && !self.is_resident()
@@ -141,13 +144,14 @@ pub(crate) struct Portfolio<'a, 'd> {
     /// The number of closed targets when proofs were last collected.
     closed: usize,
     collected: Collected,
-    /// Whether its only stage is the [fallback]. It then does not end in favour of a smaller slice.
+    /// Whether the only stage is the [fallback]. Such a portfolio does not end in favour of a
+    /// smaller slice.
     is_fallback: bool,
     /// When to slice for the open checks, as the sum of the stages' steps.
     slice_at: Option<Steps>,
-    /// The number of passes after which it ends, if the resident stage runs alone.
+    /// The number of passes after which the portfolio ends, if the resident stage runs alone.
     goal: Option<usize>,
-    /// Set as soon as no stage is to go on.
+    /// Why the portfolio ends; set as soon as no stage is to continue.
     ending: Option<Ending>,
     result: SearchReport,
 }
@@ -465,8 +469,9 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         self.ending = Some(Ending::Finished);
     }
 
-    /// After a violation, lets the stages start again that its targets may keep from a proof: those
-    /// that have given up, and those that cannot drop a target. The finder sees to itself.
+    /// After a violation, restarts the stages that the violated targets may keep from a proof: the
+    /// stages that have given up, and those that cannot drop a target. The stage `finder`, which
+    /// found the violation, handles this itself.
     fn restart_stages(&mut self, finder: usize) {
         for index in 0..self.runners.len() {
             let runner = &self.runners[index];

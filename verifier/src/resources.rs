@@ -82,7 +82,8 @@ pub(crate) struct Meter {
     wall_limit: Option<Duration>,
     step_limit: Steps,
     pub(crate) start: Instant,
-    /// Set by the scheduler; measuring memory is too slow for every step.
+    /// Whether the memory limit is exceeded. Set by the scheduler, since measuring memory is too
+    /// slow for every step.
     memory_out: AtomicBool,
     nanos: AtomicU64,
     threads: Mutex<Vec<Weak<ThreadAccount>>>,

@@ -15,9 +15,10 @@ use crate::CampaignResults;
 /// In which sense no execution gets to a proved check.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum DeadCode {
-    /// It follows no check that may fail.
+    /// The check is unreachable, and follows no check that may fail.
     Unreachable,
-    /// No execution gets there that passes all checks, as for `if (i >= 10)` after `a[i]`.
+    /// No execution that passes all earlier checks reaches the check, as for `if (i >= 10)` after
+    /// `a[i]`.
     IfChecksHold,
 }
 
@@ -35,8 +36,8 @@ pub struct Verification {
     /// What abstract interpretation knows about the checks that it did not prove. A search may have
     /// decided such a check since.
     pub alarms: BTreeMap<CheckId, Alarm>,
-    /// Executions that fail a check if unmodelled values are as they need them. A search may have
-    /// found a counterexample for such a check since.
+    /// For each check that has one, an execution that fails the check for suitable unmodelled
+    /// values. A search may have found a counterexample for such a check since.
     pub possible: BTreeMap<CheckId, Arc<PossibleViolation>>,
     /// The test cases that fail checks, and what else the search for them has found out.
     pub campaign: CampaignResults,
@@ -60,7 +61,8 @@ pub fn object_invariants(facts: &Facts) -> Vec<(cfa::Span, String)> {
     latest.map(|result| result.object_invariants.clone()).unwrap_or_default()
 }
 
-/// The ranking functions that it has proved: each a phrase, with the place of its loop or recursion.
+/// The ranking functions that abstract interpretation has proved in a run with these `facts`: each
+/// a phrase, with the place of its loop or recursion.
 pub fn rankings(facts: &Facts) -> Vec<(cfa::Span, String)> {
     let latest = facts.results::<algo_absint::PassResult>().last();
     latest.map(|result| result.rankings.clone()).unwrap_or_default()
@@ -123,7 +125,7 @@ pub struct SearchReport {
     pub reached: BTreeMap<CheckId, String>,
     /// The outcome of the checks that were open last.
     pub outcome: Outcome,
-    /// The name of the stage that found that verdict.
+    /// The name of the stage that found the verdict of `outcome`.
     pub found_by: Option<String>,
     /// The invariants of a proof, if they were requested.
     pub invariants: Invariants,
@@ -138,15 +140,15 @@ pub struct SearchReport {
 pub struct StageReport {
     /// The name of the stage.
     pub name: String,
-    /// `None` if its engine has not returned.
+    /// The outcome of the stage; `None` if its engine has not returned.
     pub outcome: Option<Outcome>,
     /// Fallbacks and failures that the user should know about.
     pub notes: Vec<String>,
-    /// The statistics of its engine.
+    /// The statistics of the stage's engine.
     pub statistics: Statistics,
-    /// What its engine has last expected from more time.
+    /// The engine's latest estimate of whether more time would lead to a result.
     pub convergence: Convergence,
-    /// The CPU time of all its time slices.
+    /// The CPU time of all time slices of the stage.
     pub cpu_time: Duration,
 }
 

@@ -243,7 +243,8 @@ impl Run<'_> {
         self.add_invariants(cx)
     }
 
-    /// If the run was cut off, gives that as the reason for the checks whose next search has not come.
+    /// If a limit has cut off the run, records that limit as the reason for the checks that were
+    /// still waiting for their next search.
     fn name_limit(&mut self, cx: &Cx) {
         let Err(limit) = cx.check() else { return };
         let is_waiting = |check: &&Check| {

@@ -21,27 +21,29 @@ const DEFAULT: &str = include_str!("../schedules/default.toml");
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Stage {
-    /// Its name in results and logs.
+    /// The name of the stage in results and logs.
     pub name: String,
     preset: String,
     #[serde(default)]
     options: Vec<String>,
-    /// Its preset with its options applied.
+    /// The preset of the stage, with the stage's options applied.
     #[serde(skip)]
     pub config: Config,
-    /// Its first time slice, which precedes the rounds unless there is a `first_round`.
+    /// The first time slice of the stage, which precedes the rounds unless there is a
+    /// `first_round`.
     #[serde(default, deserialize_with = "amount")]
     pub probe: Option<Steps>,
-    /// Its steps in each round, while its convergence is unknown. `None` runs to completion.
+    /// The steps of the stage in each round, while its convergence is unknown. With `None` the
+    /// stage runs to completion.
     #[serde(default, deserialize_with = "amount")]
     pub time_slice: Option<Steps>,
-    /// The number of rounds that pass before it starts.
+    /// The number of rounds that pass before the stage starts.
     #[serde(default)]
     pub first_round: u32,
-    /// Whether it gets only one regular time slice.
+    /// Whether the stage gets only one regular time slice.
     #[serde(default)]
     pub once: bool,
-    /// The programs on which it runs.
+    /// The programs on which the stage runs.
     #[serde(default)]
     pub when: Conditions,
 }
@@ -96,17 +98,17 @@ impl Stage {
         Ok(Self { name: "abstract interpretation".into(), config, ..Self::default() })
     }
 
-    /// Whether it alternates with other stages.
+    /// Whether the stage alternates with other stages.
     pub(crate) fn takes_turns(&self) -> bool {
         self.time_slice.is_some() && !self.once
     }
 
-    /// The steps after which it is ended.
+    /// The number of steps after which the stage is ended.
     pub(crate) fn max_steps(&self) -> Steps {
         self.time_slice.filter(|_| self.once).unwrap_or(Steps::MAX)
     }
 
-    /// The same stage without time slices.
+    /// A copy of the stage that runs to completion, without time slices.
     pub(crate) fn to_completion(&self) -> Self {
         Self { time_slice: None, ..self.clone() }
     }
@@ -135,7 +137,8 @@ impl fmt::Display for Stage {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Opening {
-    /// The name of that stage. It keeps its state from turn to turn and from search to search.
+    /// The name of the stage of abstract interpretation. This stage keeps its state from turn to
+    /// turn and from search to search.
     pub stage: String,
     /// The programs that get the opening.
     #[serde(default)]
@@ -158,8 +161,8 @@ pub struct Turn {
     /// The most steps. Without a limit, the passes run until they have ended.
     #[serde(default, deserialize_with = "amount")]
     pub steps: Option<Steps>,
-    /// The most steps on a large program. A smaller one gets a part of them, in proportion to its size,
-    /// if that part exceeds `steps`.
+    /// The step limit on a large program. A smaller program gets a part of these steps in
+    /// proportion to its size, if that part exceeds `steps`.
     #[serde(default, deserialize_with = "amount")]
     pub if_large: Option<Steps>,
     /// The programs that get this turn.
@@ -168,7 +171,7 @@ pub struct Turn {
 }
 
 impl Turn {
-    /// The same turn with a multiple of its steps.
+    /// A copy of the turn with its steps multiplied by `factor`.
     fn times(&self, factor: u32) -> Self {
         let [steps, if_large] = [self.steps, self.if_large].map(|steps| Some(steps? * factor));
         Self { steps, if_large, ..self.clone() }

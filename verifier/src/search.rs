@@ -31,7 +31,8 @@ use crate::run::targets;
 use crate::schedule::{Opening, Schedule, Stage};
 use crate::{Activity, DeadCode, Error, Outlook, PossibleViolation, SearchReport, Until, Verifier};
 
-/// The steps of the first epoch, and the factor by which each is longer than the one before.
+/// The steps of the first epoch. Each later epoch is `EPOCH_FACTOR` times as long as the previous
+/// one.
 const FIRST_EPOCH: Steps = Steps::giga(2);
 const EPOCH_FACTOR: u32 = 4;
 /// The first epoch if all stages decide checks one by one anyway, and would only lose their work.
@@ -43,7 +44,7 @@ const MIN_SHARE: Steps = Steps::mega(250);
 #[derive(Default)]
 struct Group<'c> {
     checks: Vec<&'c Check>,
-    /// The steps in which their search has failed.
+    /// The steps that a search of this group has used without a result.
     spent: Steps,
 }
 
@@ -77,7 +78,7 @@ pub(crate) struct Run<'a> {
     pub(crate) searches: Vec<SearchReport>,
     /// What is known about the whole program: the results of passes.
     pub(crate) facts: Facts,
-    /// What the resident stage is to publish there.
+    /// The results that the resident stage is to publish in `facts`.
     pub(crate) wanted: Wanted,
     pub(crate) passes: Passes<'a>,
     /// The resident stage, while no portfolio has it.
@@ -138,8 +139,9 @@ impl<'a> Run<'a> {
         self.decisions.open().filter(|check| !self.set_aside.contains(&check.id)).collect()
     }
 
-    /// Those of them that a search is given. The guard of an output fails whenever it is reached, so a search would
-    /// settle it before the passes can prove it.
+    /// The pending checks that are given to a search. During the opening, the checks for unchecked
+    /// output are left out: their guards fail whenever they are reached, so a search would settle
+    /// these checks before the passes can prove them.
     pub(crate) fn searchable(&self) -> Vec<&'a Check> {
         let is_for_passes = |check: &Check| {
             self.passes.awaited > 0 && check.kind == CheckKind::Fault(cfa::Fault::UncheckedOutput)

@@ -107,7 +107,8 @@ impl Task {
         }
     }
 
-    /// The same problem for the nested analysis that `option` names.
+    /// A task with this program and these targets for the nested analysis `preset`, which the
+    /// configuration option `option` has selected.
     pub(crate) fn nested(&self, option: &str, preset: &str) -> Result<Self, Error> {
         let config = Config::single_analysis(preset).map_err(|error| error.within(option))?;
         Ok(Self { config, spare_core: None, ..self.clone() })

@@ -29,11 +29,12 @@ use crate::{
     Alarm, AlarmCause, Error, SearchReport, StageReport, Until, Verification, Verifier, Work,
 };
 
-/// The names of the first two analyses in reports.
+/// The name under which the exploration of thread schedules appears in reports.
 const SCHEDULES: &str = "schedules";
 const THREAD_MODULAR: &str = "thread-modular";
 
-/// The steps of the turns of the first epoch, in their order.
+/// The steps of the first turn of the first epoch. The following constants give the later turns in
+/// order.
 const FIRST_SEARCH: Steps = Steps::mega(200);
 const MODULAR_PASSES: Steps = Steps::giga(3);
 const SECOND_SEARCH: Steps = Steps::mega(1500);
@@ -41,7 +42,7 @@ const PORTFOLIO: Steps = Steps::giga(2);
 const THIRD_SEARCH: Steps = Steps::giga(4);
 /// The steps of the portfolio if no execution has started a thread by then.
 const PORTFOLIO_WITHOUT_THREADS: Steps = Steps::giga(20);
-/// The turns of an epoch have so many times the steps of those before.
+/// The factor by which the steps of each turn grow from one epoch to the next.
 const EPOCH_FACTOR: u32 = 4;
 
 /// The precision of the last thread-modular pass, which follows short counted loops iteration by iteration.
@@ -92,17 +93,18 @@ struct ThreadRun<'a> {
     explorer: Explorer<'a>,
     /// Whether the explorer has nothing left to do.
     is_explored: bool,
-    /// The same for the thread-modular passes.
+    /// Whether the thread-modular passes have nothing left to do.
     is_interpreted: bool,
-    /// The same for the portfolio.
+    /// Whether the portfolio has nothing left to do.
     is_searched: bool,
     /// The results of the turns of the portfolio.
     sequential: Option<Verification>,
-    /// The stage of abstract interpretation, between those turns.
+    /// The stage of abstract interpretation, kept between the turns of the portfolio.
     resident: Option<Runner>,
     /// The outcomes that are final.
     settled: BTreeMap<CheckId, Outcome>,
-    /// The proofs of checks that no execution gets to. They count once no other check may be the reason.
+    /// The proofs of checks that no execution reaches. Such a proof counts once no other check may
+    /// be the reason why the code is unreachable.
     vacuous: BTreeMap<CheckId, Outcome>,
     alarms: BTreeMap<CheckId, Alarm>,
     /// What has made the thread-modular pass give up.
@@ -188,7 +190,8 @@ impl<'a> ThreadRun<'a> {
         self.verifier.until == Until::FirstViolation && !self.reached.is_empty()
     }
 
-    /// Without any check, some analysis must still show that no unsupported construct hides one.
+    /// Whether the run has nothing left to decide. Even without any check, some analysis must show
+    /// that no unsupported construct hides a check.
     fn is_finished(&self) -> bool {
         self.is_refuted() || self.open().next().is_none() && !self.is_empty_and_unproved()
     }
@@ -316,7 +319,8 @@ impl<'a> ThreadRun<'a> {
         self.stages[1].cpu_time += cx.elapsed() - start;
     }
 
-    /// Runs one of them, and returns whether it has covered all executions.
+    /// Runs one thread-modular pass at `precision`, and returns whether the pass has covered all
+    /// executions.
     fn modular_pass(
         &mut self,
         cx: &Cx,

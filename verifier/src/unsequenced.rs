@@ -19,8 +19,9 @@ use rustc_hash::FxHashMap;
 /// call, or have replaced one through a pointer by several.
 type Calls = FxHashMap<Span, Vec<usize>>;
 
-/// For each of the `proved` checks that has one, an `open` check in an operand to its left, or to the
-/// left of a call that leads to it.
+/// Maps each `proved` check to an `open` check that may hide its failure under another evaluation
+/// order, if there is one: a check in an operand to its left, or to the left of a call that leads
+/// to it.
 pub(crate) fn hiding_checks<'c>(
     checked: &CheckedModule,
     proved: &[&'c Check],
@@ -87,7 +88,8 @@ pub(crate) fn hiding_checks<'c>(
     found
 }
 
-/// The functions that a graph leads to from some others, each with the check of one of those.
+/// The functions that are reachable in `graph` from the functions in `waiting`, each with the check
+/// of a function from which it is reached.
 fn spread<'c>(
     graph: &CallGraph,
     mut waiting: Vec<(FuncId, &'c Check)>,
@@ -102,8 +104,8 @@ fn spread<'c>(
     reached
 }
 
-/// Those of some checks that end an execution, by the edges of the module that they guard. The edge
-/// for a check in a library model is the user's call.
+/// Groups the `checks` whose failure ends an execution by the edge of the module that they guard.
+/// The edge for a check in a library model is the user's call.
 fn fatal_checks_by_edge<'c>(
     checked: &CheckedModule,
     calls: &Calls,

@@ -27,18 +27,18 @@ pub struct Vacuity {
     pub unsatisfiable: Vec<Condition>,
 }
 
-/// A construct with marks.
+/// A construct, such as an assumption or a coverage goal, whose locations carry a `Mark`.
 #[derive(Clone, Debug)]
 pub struct Condition {
-    /// Its kind.
+    /// The kind of the construct.
     pub mark: Mark,
-    /// Its text.
+    /// The source text of the construct.
     pub span: Span,
-    /// The function that contains it.
+    /// The function that contains the construct.
     pub func: FuncId,
     /// The locations of `mark`.
     marked: Vec<NodeId>,
-    /// The locations at which it has held.
+    /// The locations that an execution reaches if the condition holds.
     satisfied: Vec<NodeId>,
 }
 
@@ -64,7 +64,8 @@ fn conditions(program: &Program, marks: &[Mark]) -> Vec<Condition> {
     found.into_values().filter(|it| it.marked.iter().any(is_called)).collect()
 }
 
-/// The locations at which the program ends; without one, it must at least get to its loops.
+/// The locations at which the program ends. If the entry function never returns, one of its loop
+/// heads stands for its exit.
 fn ends(program: &Program) -> Vec<NodeId> {
     let exit = program.func(program.main).body.map(|body| body.exit);
     let exit = exit.filter(|&exit| !program.node(exit).entering.is_empty());
@@ -79,7 +80,8 @@ pub(crate) fn goal_kind() -> CheckKind {
     CheckKind::Call(Mark::Satisfied.to_string().into())
 }
 
-/// The unwinding bounds of a proved program suffice, so they do not weaken the result.
+/// Whether `outcome` shows unreachability. A bounded proof counts, because the unwinding bounds of
+/// a proved program suffice.
 fn is_unreachable(outcome: &Outcome) -> bool {
     matches!(outcome.verdict(), Verdict::True | Verdict::Unknown(Reason::Bounded(_)))
 }

@@ -21,7 +21,7 @@ const QUICK: &str = "--quick";
 struct Suite {
     of: String,
     name: String,
-    /// Its module documentation.
+    /// The file's module documentation.
     about: String,
 }
 

@@ -32,7 +32,7 @@ struct Outcome {
     /// Programs whose result depends on unspecified behaviour, such as object placement.
     unspecified: u32,
     not_compiled: u32,
-    /// The numbers of verdicts and of UNKNOWN answers of the other presets.
+    /// The numbers of verdicts and of UNKNOWN answers of the presets other than [`DECIDING`].
     answers: [u32; 2],
     different: Vec<String>,
 }

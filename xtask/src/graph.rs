@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use crate::{Finding, manifests::Workspace};
 
-/// Any crate may charge its work to this one.
+/// The crate that counts work in steps. Any crate may depend on it.
 const STEPS: &str = "steps";
 
 /// Each crate with its permitted dependencies, in topological order. Tests may use any crate.

@@ -26,9 +26,9 @@ const ALLOWED: &[&str] = &[
 
 /// A third-party crate.
 pub(crate) struct Package {
-    /// Its name and version.
+    /// The crate's name and version.
     pub(crate) name: String,
-    /// Its SPDX expression; empty if it declares none.
+    /// The crate's SPDX expression; empty if it declares none.
     pub(crate) licence: String,
     folder: PathBuf,
 }
@@ -81,7 +81,7 @@ pub(crate) fn check(packages: &[Package]) -> Vec<Finding> {
 }
 
 impl Package {
-    /// Its licence files, and those of the libraries that it bundles.
+    /// The crate's licence files, and those of the libraries that it bundles.
     pub(crate) fn licence_files(&self) -> Result<Vec<PathBuf>, String> {
         let mut files = system::list(&self.folder)?;
         for folder in files.clone().into_iter().filter(|path| path.is_dir()) {

@@ -24,11 +24,11 @@ pub(crate) struct Workspace {
 #[derive(Debug)]
 pub(crate) struct Crate {
     pub(crate) name: String,
-    /// Relative to the root.
+    /// The crate's folder, relative to the workspace root.
     pub(crate) folder: String,
     /// Normal, development and build dependencies.
     pub(crate) dependencies: Vec<Dependency>,
-    /// Relative to the root.
+    /// The path of the crate's build script, if any, relative to the workspace root.
     pub(crate) build_script: Option<String>,
 }
 
@@ -36,9 +36,9 @@ pub(crate) struct Crate {
 #[derive(Debug)]
 pub(crate) struct Dependency {
     pub(crate) name: String,
-    /// Whether it is a workspace member.
+    /// Whether the dependency is a workspace member.
     pub(crate) local: bool,
-    /// Whether only tests and benchmarks use it.
+    /// Whether only tests and benchmarks use the dependency.
     pub(crate) dev: bool,
 }
 

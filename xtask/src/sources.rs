@@ -23,7 +23,7 @@ const IO_CRATES: &[&str] = &[
     "xtask",
 ];
 
-/// Names forbidden in all other crates.
+/// Names that are forbidden in all crates other than `IO_CRATES`.
 const IO_NAMES: &[&str] = &[
     "print!",
     "println!",
@@ -40,7 +40,8 @@ const IO_NAMES: &[&str] = &[
     "Instant",
 ];
 
-/// Exceptions, each with its reason.
+/// Pairs of a file and a name from `IO_NAMES` that the file may use nevertheless. A comment gives
+/// the reason for each.
 const EXCEPTIONS: &[(&str, &str)] = &[
     // The timing decorator.
     ("solvers/smt/src/solver/timed.rs", "Instant"),
@@ -49,7 +50,7 @@ const EXCEPTIONS: &[(&str, &str)] = &[
 /// A source file.
 #[derive(Debug)]
 pub(crate) struct Source {
-    /// Relative to the root.
+    /// The path of the file, relative to the workspace root.
     pub(crate) path: String,
     pub(crate) text: String,
 }

@@ -6,7 +6,7 @@
 
 use cfa::NodeId;
 
-/// The results of these tests in a part of a pass.
+/// The results of testing that the invariants and summaries in a part of a pass are inductive.
 #[derive(Clone, Default)]
 pub(crate) struct Induction {
     /// The number of invariants and summaries.

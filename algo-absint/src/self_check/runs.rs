@@ -17,7 +17,8 @@ use crate::blocks::Functions;
 use crate::erased::{AnyDomain, State};
 use crate::findings::{Findings, Log};
 
-/// The visits of all locations together that are compared before they are only sampled.
+/// How many visits, summed over all locations, are each compared with the abstract states. Later
+/// visits are only sampled.
 const DENSE_VISITS: usize = 4_000;
 /// After comparisons with states of this total size, only the first visit of a location is compared.
 const MAX_WORK: usize = 2_000_000;
@@ -27,13 +28,13 @@ pub(crate) struct Claims<'a> {
     pub(crate) domain: &'a dyn AnyDomain,
     pub(crate) functions: &'a Functions,
     pub(crate) checked: &'a CheckedModule,
-    /// Its flattened log.
+    /// The flattened log of the pass.
     pub(crate) log: &'a Log,
-    /// The functions about which that says nothing.
+    /// The functions whose states the log does not record.
     pub(crate) unanalysed: &'a BTreeSet<FuncId>,
     /// The results of this pass and the earlier ones.
     pub(crate) findings: &'a Findings,
-    /// What it exports.
+    /// The loop invariants that the pass exports.
     pub(crate) invariants: &'a Invariants,
 }
 
@@ -44,7 +45,7 @@ struct Comparison<'a, D: Interpretable> {
     claims: &'a Claims<'a>,
     /// The states at each location. The one that has matched last comes first.
     states: FxHashMap<NodeId, Vec<&'a State>>,
-    /// How often each location has been visited, and up to which count each visit is compared.
+    /// How often the concrete runs have visited each location.
     visits: Vec<usize>,
     dense: usize,
     compared: u64,
@@ -72,7 +73,8 @@ impl SelfCheck {
         Ok(())
     }
 
-    /// The same, but a pass over the module must also agree with the runs.
+    /// Accepts a pass if its invariants and summaries are inductive. A pass over the module must
+    /// also agree with the concrete runs.
     ///
     /// # Errors
     /// Also if the budget is exhausted.
@@ -187,7 +189,8 @@ impl<D: Interpretable + Concretisation> Comparison<'_, D> {
         }
     }
 
-    /// Tests that not all guards of an edge are proved, at which a run fails.
+    /// Given an `edge` at which a concrete run fails, tests that the pass has left at least one
+    /// guard of the edge unproved.
     fn require_alarm(&self, edge: usize) -> Result<(), Mismatch> {
         let op = &self.check.program.checked.module.graph.edges[edge].op;
         let obligations = self.claims.findings.obligations.iter();

@@ -14,9 +14,10 @@ use rustc_hash::FxBuildHasher;
 use super::runs::is_decisive;
 
 const RUNS: usize = 6;
-/// A run may take so many edges, and one more for each operation of the module.
+/// The base limit on the edges of a concrete run. Each operation of the module adds one edge to the
+/// limit.
 const MIN_EDGES: usize = 200;
-/// For each of these edges, it may also copy or fill so many bytes.
+/// The bytes that a concrete run may copy or fill, per edge of its edge limit.
 const BYTES_PER_EDGE: u64 = 8;
 
 /// One of the `proved` targets that a run reaches after all. The result depends only on the arguments.
@@ -62,7 +63,8 @@ pub fn spot_check(checked: &CheckedModule, proved: &BTreeSet<PointId>) -> Option
     None
 }
 
-/// Whether the runs vary the value of a havoc. A failure of the library would mostly cut them short.
+/// Whether the concrete runs vary the value of a havoc with this origin. Failures of library
+/// functions are not varied, since they would mostly cut the runs short.
 fn is_data(origin: &HavocOrigin) -> bool {
     match origin {
         HavocOrigin::Nondet { function } => Choice::of(function).is_none(),

@@ -8,7 +8,7 @@ use algo_absint::{Analyser, PRECISIONS, Precision};
 use cfa::{Category, Fault, MachineModel, Property};
 use cpa_core::{Budget, Cx, Unlimited, Workers};
 
-/// `@` in the code is replaced by `safe`, and then by `faulty`.
+/// Tests two variants of a program: `@` in the code is replaced by `safe`, and then by `faulty`.
 fn check(functions: &str, body: &str, safe: &str, faulty: &str) {
     let text = format!(
         "{functions} int main(void) {{ int n = nondet_int(); __VERIFIER_assume(0 < n && n < 30000);

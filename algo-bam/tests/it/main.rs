@@ -67,15 +67,15 @@ fn until_refined(setup: &mut Setup) {
     assert_eq!(setup.bam.counters().refinements, 1);
 }
 
-/// Figure 2: `h` is used at s2 by `main` and at s4 by `k`, which begins at s3; s2 and s4 are the
-/// same when reduced. The value that refutes the error in `k` arises in `h`, so the cut is in the
-/// graph that both use.
+/// The program of Figure 2 of Beyer and Friedberger (2018): `h` is used at the state s2 by `main`
+/// and at s4 by `k`, which begins at s3; s2 and s4 are equal when reduced. The value that refutes
+/// the error in `k` arises in `h`, so the refinement cuts the graph that both callers use.
 const FIGURE_2: &str = "void reach_error(void);
     int h(void) { int y = 4; return y; }
     int k(void) { int b = h(); if (b != 4) { reach_error(); } return b; }
     int main(void) { int r = h(); int s = k(); if (r != 4) { reach_error(); } return s; }";
 
-/// The graph that a call in another one uses.
+/// The block graph that the graph `by` uses for its call of `callee`.
 fn used(setup: &Setup, by: GraphId, callee: &str) -> Option<GraphId> {
     let block = setup.bam.blocks().of_function(setup.program.find_func(callee).unwrap()).unwrap();
     let uses = setup.bam.store().get(by).uses.values().flatten();

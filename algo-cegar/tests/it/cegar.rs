@@ -71,7 +71,8 @@ fn toy_cegar(toys: &Toys, variables: usize, targets: &[usize]) -> Cegar {
     cegar_with(toys, variables, targets, |setup| toy_refiner(setup, variables))
 }
 
-/// Variable 0 is noise; variable 1 decides whether n3 is reached.
+/// A toy automaton in which variable 0 is irrelevant and variable 1 decides whether the location n3
+/// is reached.
 fn guarded(value: u8) -> Toys {
     let mut builder = Builder::new(5);
     builder.edge(0, 1, Toy::Set(0, 3));

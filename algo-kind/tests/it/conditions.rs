@@ -38,7 +38,7 @@ fn differences_of_ordered_variables_do_not_wrap() {
     assert!(!proves(&text("check(y - x > 0); x = x - y;", "1")));
 }
 
-/// The branch at the loop head is not the exit condition.
+/// Proves a loop in which the branch at the loop head is not the exit condition.
 #[test]
 fn up_and_down_again() {
     let text = |test: &str| {

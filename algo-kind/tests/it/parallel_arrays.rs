@@ -17,7 +17,7 @@ fn unused_slots_are_zero() {
     assert!(!proves(&text("used[i] = 0; if (i != 7) held[i] = 0;")));
 }
 
-/// A separate loop allocates the slots.
+/// Proves invariants of the used slots of a pool, where a separate loop allocates the slots.
 #[test]
 fn members_of_structures_that_are_in_use() {
     let text = "struct place { int used, owner, refs; } pool[16];
@@ -34,7 +34,8 @@ fn members_of_structures_that_are_in_use() {
     assert!(proves(text));
 }
 
-/// The index -1 means none; few executions reach the last states.
+/// Proves an invariant of a task table, in which the index -1 means that no task runs. Few
+/// executions reach the last task states.
 #[test]
 fn index_of_running_task() {
     let text = "int state[8], level[8], waits[8]; int main(void) { int cur = -1; while (__VERIFIER_nondet_int()) {

@@ -7,7 +7,8 @@
 
 use super::Outcome;
 
-/// The multiple of the standard error that the votes must exceed.
+/// Each task votes for or against a claimed comparison. The margin of the votes must exceed this
+/// multiple of the standard error.
 const STANDARD_ERRORS: f64 = 2.0;
 
 /// Measurements that differ by at most this share of the larger one are tied.
@@ -21,7 +22,7 @@ pub(super) const MIN_TASKS: usize = 5;
 pub(super) struct Sides {
     /// The value that the claim says is the smaller one.
     pub smaller: f64,
-    /// The other value.
+    /// The value that the claim says is the larger one.
     pub larger: f64,
 }
 

@@ -25,7 +25,7 @@ pub struct Claim {
     pub id: String,
     /// The statement in prose.
     pub says: String,
-    /// The figures of the publication that support it.
+    /// The figures of the publication that support the claim.
     #[serde(default)]
     pub published: String,
     /// The checks, all of which must hold.
@@ -66,7 +66,7 @@ enum Predicate {
     NothingWrong { columns: Option<Vec<String>> },
     /// The configuration solves all tasks.
     SolvesAll { column: String },
-    /// Each of the others leaves a task unsolved.
+    /// Each configuration other than `column` leaves a task unsolved.
     OthersDoNotSolveAll { column: String },
     /// The aggregate is increasing along the columns.
     Order { what: String, columns: Vec<String> },
@@ -97,7 +97,7 @@ enum Predicate {
     Exceeds { column: String, what: Vec<String>, than: Vec<String> },
     /// The aggregate is in the interval.
     Value { what: String, column: String, from: Option<f64>, to: Option<f64> },
-    /// The result of every selected task.
+    /// Every selected task has the result `is` in the configuration `column`.
     Result { column: String, is: Expectation },
     /// The other columns solve tasks that the first does not, each within the given CPU time.
     Gains { columns: Vec<String>, at_least: usize, within_s: Option<f64> },
@@ -116,13 +116,13 @@ enum Expectation {
 /// The result of a check or claim, from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Outcome {
-    /// The observations agree with it.
+    /// The observations agree with the claim.
     Holds,
     /// The sample is too small, or the margin too narrow, to tell.
     Inconclusive,
     /// A tool, task or statistic is missing.
     NotMeasured,
-    /// An observation refutes it.
+    /// An observation refutes the claim.
     Fails,
 }
 
@@ -233,7 +233,7 @@ impl Check {
 }
 
 impl Predicate {
-    /// The configurations and sweeps that it names.
+    /// The configurations and sweeps that the predicate names.
     fn columns(&self) -> Vec<&String> {
         match self {
             Predicate::NothingWrong { columns } => columns.iter().flatten().collect(),
@@ -324,7 +324,8 @@ impl Predicate {
     }
 }
 
-/// The worst outcome of some comparisons, and what was `seen` followed by their votes.
+/// Returns the worst outcome among `tallies`, and the text `seen` followed by the numbers of tasks
+/// for and against each comparison.
 fn conclude(tallies: &[Tally], seen: &str) -> (Outcome, String) {
     let outcome = tallies.iter().map(|tally| tally.outcome).max().unwrap_or(Outcome::NotMeasured);
     let votes = tallies.iter().map(|tally| format!("{}:{}", tally.agree, tally.disagree));
@@ -478,7 +479,7 @@ impl View<'_> {
         Ok((Outcome::exactly(holds), seen))
     }
 
-    /// Pairs of correct results.
+    /// The two results for each task that both `columns` solve correctly.
     fn both(&self, columns: &[String; 2]) -> Result<Vec<[&Record; 2]>> {
         let pairs =
             self.pairs(columns)?.filter(|[a, b]| a.is_solved() && b.is_solved()).collect_vec();

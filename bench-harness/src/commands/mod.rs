@@ -115,7 +115,7 @@ pub fn execute(cli: Cli) -> Result<u8> {
     }
 }
 
-/// Returns the exit code.
+/// Executes `cpa-bench merge` and returns the exit code.
 fn merge(args: &MergeArgs) -> Result<u8> {
     let sources = ResultFile::read_all(&args.results)?;
     let records = result::deduplicate(sources.into_iter().flat_map(|source| source.records));

@@ -46,7 +46,8 @@ pub(crate) struct ReproduceArgs {
     common: RunOptions,
 }
 
-/// Returns the exit code, as for `run`.
+/// Executes `cpa-bench reproduce` and returns the exit code, which has the same meaning as for
+/// `run`.
 pub(crate) fn reproduce(mut args: ReproduceArgs) -> Result<u8> {
     let unpacked = tempfile::tempdir()?;
     if args.experiments.is_none() {

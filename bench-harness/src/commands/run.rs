@@ -88,7 +88,7 @@ pub(super) fn exit_code(records: &[Record]) -> u8 {
     if records.iter().any(|record| record.status == Status::Wrong) { 2 } else { 0 }
 }
 
-/// Returns the exit code.
+/// Executes `cpa-bench run` and returns the exit code.
 pub(crate) fn run(args: RunArgs) -> Result<u8> {
     let (work, experiment) = args.workload()?;
     for (column, reason) in &work.unavailable {
@@ -132,7 +132,7 @@ impl RunArgs {
         Ok((work, Some(path)))
     }
 
-    /// The runs, if there is no experiment.
+    /// The runs for the tasks on the command line, when no experiment file is given.
     fn work(&self) -> Result<Workload> {
         let overrides = &self.common.overrides;
         let files = [&self.set[..], &self.tasks].concat();

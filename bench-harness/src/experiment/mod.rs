@@ -34,7 +34,7 @@ const TASKS: &str = "{tasks}";
 pub struct Experiment {
     /// A one-line description.
     pub title: String,
-    /// Where it was published.
+    /// Where the experiment was published.
     pub source: String,
     /// How tasks and limits are chosen, and deviations from the publication.
     pub notes: String,
@@ -148,7 +148,7 @@ struct Run {
     name: String,
     #[serde(default = "cpa_verify")]
     tool: String,
-    /// `{NAME}` expands to the value of the parameter.
+    /// The options for the tool. `{NAME}` expands to the value of the swept parameter `NAME`.
     #[serde(default)]
     options: Vec<String>,
     /// The parameter and its values.

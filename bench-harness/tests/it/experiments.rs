@@ -210,7 +210,7 @@ struct Slurm {
 }
 
 impl Slurm {
-    /// `None`, with a message, if it cannot start.
+    /// Starts the cluster. Prints a message and returns `None` if the cluster cannot start.
     fn start() -> Option<Slurm> {
         // Names of sockets must be short.
         let folder = std::env::temp_dir().join(format!("cpa-bench-slurm.{}", std::process::id()));
@@ -238,7 +238,7 @@ impl Drop for Slurm {
     }
 }
 
-/// The same with a real SLURM, if its programs are installed.
+/// Submits an array job to a real SLURM, if SLURM is installed.
 #[test]
 fn an_array_job_of_slurm() {
     let Some(slurm) = Slurm::start() else { return };

@@ -16,9 +16,10 @@ pub(super) struct Types<'a> {
     exprs: &'a Exprs,
     vars: &'a [Var],
     funcs: &'a [Function],
-    /// `None` for a program, which must have nothing of the object-level IR.
+    /// The declared objects of a module; `None` for a program, which must have nothing of the
+    /// object-level IR.
     objects: Option<&'a [Object]>,
-    /// `None` for a module whose regions are not assigned yet.
+    /// The memory regions; `None` for a module whose regions are not assigned yet.
     regions: Option<&'a [Region]>,
     pointer: IntTy,
     /// For each expression, the scope in which it may be used, or why it may be used in none.

@@ -62,7 +62,8 @@ fn tree() -> impl Strategy<Value = Tree> {
     })
 }
 
-/// Operands are brought to the type of the left one.
+/// Builds expressions from test trees. The operands of an operator are converted to the type of the
+/// left operand.
 struct Build<'e> {
     exprs: &'e mut Exprs,
     types: [IntTy; 4],

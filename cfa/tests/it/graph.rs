@@ -6,7 +6,8 @@ use expect_test::{Expect, expect};
 
 use crate::load;
 
-/// The loops as `head {body} in parent`, and every cycle is checked to have a head.
+/// Compares the loops of `statements`, printed as `head {body} in parent`, with `expect`. Also
+/// checks that every cycle has a loop head.
 fn check(statements: &str, expect: Expect) {
     let program = load(&format!("int x, y; int main(void) {{ {statements} }}"));
     let shown: Vec<String> = program.loops.loops.iter().map(|l| shown(&program.loops, l)).collect();

@@ -26,7 +26,8 @@ fn sliced(text: &str) -> (Program, Slice) {
     (program, slice)
 }
 
-/// Compares the steps that are left, and how many branches and other steps are left out.
+/// Slices the program `text`, and compares the remaining steps and the numbers of removed branches
+/// and other steps with `expect`.
 fn check(text: &str, expect: Expect) {
     let (_, slice) = sliced(&format!("{HEAD}{text}"));
     let mut left = format!("left out: {} branches, {} steps\n", slice.branches, slice.steps);

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use c_syntax::error::ParseError;
 use c_syntax::tokens::Token;
 
-/// The notes on the pragmas of a preprocessed text that are not followed in full.
+/// Notes for the user on the floating-point pragmas in `tokens` that are not fully implemented.
 ///
 /// # Errors
 ///

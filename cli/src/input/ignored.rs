@@ -9,7 +9,7 @@ use c_syntax::promises::is_promise;
 use c_syntax::tokens::{Token, tokenize};
 use itertools::Itertools;
 
-/// The attributes that are followed or refused where they are read.
+/// The attributes that are either implemented or rejected by the code that reads them.
 const INTERPRETED: &str = "address address_space alias aligned altivec always_inline
     arm_sve_vector_bits cleanup common constructor copy destructor ext_vector_type
     gnu_inline hardbool ifunc interrupt interrupt_handler io io_low isr loader_uninitialized
@@ -41,16 +41,17 @@ const CODE_GENERATION: &str = "cdecl cf_check cold externally_visible fastcall f
 /// The attributes that `target_options` reads, even in `#pragma clang attribute`.
 const TARGETS: &str = "target target_clones";
 
-/// The first words of the pragmas that are followed, refused or harmless.
+/// The first words of the pragmas that are implemented, rejected or harmless.
 const PRAGMAS: &str = "CPROVER STDC align endregion float_control ident mark message ms_struct
     nounroll once pack pop_macro push_macro redefine_extname region scalar_storage_order unroll
     weak";
 
-/// Likewise after `#pragma GCC`. Those named after a processor declare its intrinsics.
+/// The words after `#pragma GCC` that are implemented, rejected or harmless. A pragma named after a
+/// processor declares the intrinsics of that processor.
 const GCC_PRAGMAS: &str = "aarch64 arm dependency diagnostic ivdep novector optimize poison
     pop_options push_options reset_options system_header target unroll visibility warning";
 
-/// Likewise after `#pragma clang`.
+/// The words after `#pragma clang` that are implemented, rejected or harmless.
 const CLANG_PRAGMAS: &str = "deprecated diagnostic final fp loop max_tokens_here
     max_tokens_total optimize restrict_expansion system_header unsafe_buffer_usage";
 

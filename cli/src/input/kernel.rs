@@ -12,7 +12,8 @@ use super::{Input, Parsed, Unit};
 const SYSTEM_CONTROL_SPACE: std::ops::RangeInclusive<u64> = 0xe000_e000..=0xe000_efff;
 
 impl Input {
-    /// Adds that model as the last unit. An error in the program is left to be reported when it is loaded.
+    /// If the program starts a real-time kernel, adds the model of that kernel as the last
+    /// translation unit. An error in the program is reported later, when the program is loaded.
     pub(super) fn replace_kernel(&mut self) {
         if self.options.machine.has_glibc()
             || !self.contracts.is_empty()

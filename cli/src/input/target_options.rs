@@ -96,7 +96,7 @@ pub(super) fn check_macros(
     Ok(())
 }
 
-/// Whether the last line marker of a text has the flag 3.
+/// Whether the last line marker of `text` has the flag 3, which marks a system header.
 fn ends_in_system_header(text: &str) -> bool {
     let Some(marker) = text.lines().rfind(|line| line.starts_with("# ")) else { return false };
     let flags = marker.rsplit('"').next().unwrap_or_default();

@@ -13,7 +13,7 @@ const USABLE: u64 = 80;
 /// The files of the memory controller in one version of control groups.
 struct Controller {
     mount: &'static str,
-    /// Its name in `/proc/self/cgroup`.
+    /// The name of the controller in `/proc/self/cgroup`.
     name: &'static str,
     limit: &'static str,
     usage: &'static str,
@@ -52,7 +52,7 @@ fn available(root: &Path) -> Option<u64> {
 }
 
 impl Controller {
-    /// The least room in the group of the process and in the groups above it.
+    /// The minimum of the available bytes over the cgroup of the process and its ancestors.
     fn available(&self, root: &Path, memberships: &str) -> Option<u64> {
         let group = memberships.lines().find_map(|line| {
             let (names, path) = line.split_once(':')?.1.split_once(":/")?;

@@ -12,7 +12,8 @@ use loopabs::{Emitter, same_tokens};
 
 use crate::input::Input;
 
-/// CBMC would prove the emitted program as if its loops wrote no memory.
+/// A warning about `__VERIFIER_nondet_memory`: CBMC would prove the emitted program as if its loops
+/// wrote no memory.
 const NONDET_MEMORY_NOTE: &str = "it calls __VERIFIER_nondet_memory, which CBMC 6.6 silently skips; \
     give CBMC a second file with `void __VERIFIER_nondet_memory(void *p, __CPROVER_size_t n) \
     { __CPROVER_havoc_object(p); }`";
@@ -28,7 +29,8 @@ pub(super) enum Destination<'a> {
 /// A validated text.
 pub(super) struct Emitted {
     pub(super) text: String,
-    /// Its reference form.
+    /// The emitted code in preprocessed form. The text that is written must preprocess to the same
+    /// tokens.
     pub(super) preprocessed: String,
     /// Remarks for the user.
     pub(super) notes: Vec<String>,
@@ -41,12 +43,13 @@ pub(super) struct Unit<'a> {
     /// The file as the user wrote it.
     pub(super) original: &'a str,
     pub(super) input: &'a Input,
-    /// Its position in the input.
+    /// The position of the unit among the input files.
     pub(super) index: usize,
 }
 
 impl Unit<'_> {
-    /// The valid form that is closest to the user's file, or why there is none.
+    /// Emits the unit in the valid form that is closest to the user's file. The error says why no
+    /// form is valid.
     pub(super) fn emit(
         &self,
         emitter: &Emitter<'_>,

@@ -30,15 +30,19 @@ use crate::results::Results;
 
 /// The options of the sanitizers, and the driver of a fuzz target.
 const RUNTIME: &str = include_str!("runtime.c");
-/// Without optimisation and builtins, the program makes the calls that its text has. Older runtimes collide with
-/// position-independent executables under wide randomisation.
+/// The compiler flags of a sanitizer build. Without optimisation and builtins, the program makes
+/// exactly the calls in its source. Older sanitizer runtimes collide with position-independent
+/// executables under wide address randomisation.
 const FLAGS: &str = "-w -O0 -g -fno-builtin -fno-pie \
     -fsanitize=address,undefined,float-cast-overflow,pointer-compare,pointer-subtract";
-/// Fills automatic variables as the concrete world does. Not all compilers have it.
+/// The compiler flag that fills automatic variables with the same pattern as the interpreter. Not
+/// all compilers have this flag.
 const FILL_VARIABLES: &str = "-ftrivial-auto-var-init=pattern";
-/// The run makes no call of a function that the concrete world lacks, so none need be defined.
+/// The linker flags of a sanitizer build. Undefined symbols are allowed, since a test case calls
+/// only functions that the simulated C library has.
 const LINKER_FLAGS: &str = "-no-pie -lm -Wl,--unresolved-symbols=ignore-all";
-/// The wall time of a run. The interpreter has taken about as long at most.
+/// The wall-time limit of a native run. The interpreter has taken at most about as long for the
+/// same test case.
 const RUN_LIMIT: Duration = Duration::from_secs(5);
 /// What a process reads besides its own files: its libraries, and what the sanitizers ask the system.
 const READABLE: [&str; 8] =
@@ -98,7 +102,8 @@ impl SanitizerBuild {
         }
     }
 
-    /// The executable for a test case. One without a failing call is linked only once.
+    /// Links the executable for `case`. All test cases without an injected library failure share
+    /// one executable.
     fn link(&self, case: &TestCase) -> Result<PathBuf, String> {
         let shim = case.failure.as_ref().and_then(FailureShim::of);
         let executable =

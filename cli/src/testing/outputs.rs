@@ -27,7 +27,7 @@ use crate::results::Results;
 
 /// The wall time after which no further test case is confirmed.
 const CONFIRMATION_TIME: Duration = Duration::from_secs(120);
-/// A construct that cannot be executed is mentioned if at least one of so many runs ends there.
+/// A construct that cannot be executed is reported if at least one in this many runs ends there.
 const NOTABLE_OBSTACLE: u64 = 20;
 
 impl Results<'_> {
@@ -110,7 +110,7 @@ impl Results<'_> {
         }
     }
 
-    /// The results of the sample commands. One that has not run to its end gets a warning.
+    /// The results of the sample commands. A sample that has not run to its end gets a warning.
     fn sample_results(
         &self,
         samples: &Samples,
@@ -160,7 +160,7 @@ impl Results<'_> {
         lines
     }
 
-    /// Warns of the findings that should not exist.
+    /// Warns of each test case that fails a proved check, or that fails where no check is listed.
     fn warn_of_findings(&self, summary: &mut Summary) {
         let campaign = &self.ledger.campaign;
         for check in
@@ -234,7 +234,8 @@ impl Results<'_> {
     }
 }
 
-/// Writes the files of a test case, and the code that lets its call fail.
+/// Writes the files of the test case of `finding`, and the C code that injects its failing library
+/// call.
 fn write_finding(folder: &Path, finding: &Finding, caller: Caller) -> io::Result<()> {
     if caller == Caller::Fuzzer {
         fs::write(folder.join(test_case::INPUT_FILE), &*finding.case.input)?;

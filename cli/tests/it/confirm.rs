@@ -176,7 +176,7 @@ fn verdicts_hold_for_all_orders_of_equal_elements() {
     }
 }
 
-/// The arguments end with a null pointer, and none before is one.
+/// `argv` ends with a null pointer, and no earlier element is null.
 #[test]
 fn the_arguments_of_the_program() {
     let with = |statements: &str, arguments: &[&str]| {

@@ -56,7 +56,7 @@ fn edit(root: &Path, file: &str, old: &str, new: &str) {
     fs::write(root.join(file), text.replace(old, new)).unwrap();
 }
 
-/// What a run says about the cached one, and the lines with open and with violated checks.
+/// What a run reports about its use of the cache, and the lines with open and with violated checks.
 #[derive(PartialEq, Debug)]
 struct Run {
     note: String,

@@ -293,7 +293,7 @@ fn memory_abstraction_emits_the_guesses_about_members_and_pointers() {
     }
 }
 
-/// CBMC 6.6.0 skips calls of that function (findings/cbmc-skips-nondet-memory.sh).
+/// CBMC 6.6.0 skips calls of `__VERIFIER_nondet_memory` (findings/cbmc-skips-nondet-memory.sh).
 #[test]
 fn a_note_says_how_to_give_nondet_memory_to_cbmc() {
     let folder = Folder::new("nondet-memory");

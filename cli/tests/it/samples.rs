@@ -10,7 +10,8 @@ use crate::folder::Folder;
 
 const COMMON: [&str; 3] = ["--json", "--steplimit", "600M"];
 
-/// Only the text with one hash gets to the fault in line 9. No search finds that text.
+/// A program whose fault in line 9 is reached only by an input with one particular hash. No search
+/// finds that input.
 const HIDDEN_FAULT: &str = r#"#include <stdio.h>
 #include <stdlib.h>
 int main(int argc, char **argv) {

@@ -73,7 +73,8 @@ fn validate_on(program: &str, waypoints: &[&str], options: &[&str]) -> String {
     String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
 }
 
-/// The witness is confirmed, and is not once `from` is replaced by `to` in it.
+/// Asserts that the witness with `waypoints` is confirmed, and is no longer confirmed after the
+/// first text of `mutation` is replaced by the second.
 fn check(waypoints: &[&str], mutation: (&str, &str)) {
     check_on(PROGRAM, waypoints, mutation);
 }

@@ -271,8 +271,8 @@ fn invariants_are_in_scope() {
     assert!(claims >= 2, "{claims}");
 }
 
-/// The same for the tasks of a list, which takes minutes: `CPA_SET=abe.set cargo test-crate cli --test
-/// it in_scope`.
+/// Checks that witness invariants use only variables in scope, for all tasks of a list. Takes
+/// minutes: `CPA_SET=abe.set cargo test-crate cli --test it in_scope`.
 #[test]
 fn invariants_of_tasks_are_in_scope() {
     let Some(set) = std::env::var_os("CPA_SET").map(PathBuf::from) else { return };

@@ -34,41 +34,49 @@ use crate::probes::{Prober, with_variable};
 use crate::report::{Finding, Report, SampleRun};
 
 // All amounts of work are in instructions.
-/// The most work of a sample, and of any other test case that is no mutant.
+/// The instruction limit for running a sample, or any other test case that is not a mutant.
 const SAMPLE_WORK: u64 = 10_000_000_000;
 const FIRST_WORK: u64 = 100_000_000;
-/// A mutant may take so many times the work of its seed, and some more for each of its bytes.
+/// A mutant may execute this many times the instructions of its seed, plus a fixed allowance and an
+/// allowance per byte.
 const MUTANT_FACTOR: u64 = 4;
 const MUTANT_WORK: u64 = 200_000;
 const MUTANT_WORK_PER_BYTE: u64 = 400;
-/// The work that a seed gets in one turn.
+/// The number of instructions that are spent on a seed each time it is scheduled.
 const BATCH_WORK: u64 = 400_000;
-/// The most work of a run whose comparisons are recorded, and how much slower it is.
+/// The instruction limit of a run whose comparisons are recorded. Such a run is slower by the
+/// factor `TRACING_SLOWDOWN`.
 const TRACED_WORK: u64 = 4_000_000;
 const TRACING_SLOWDOWN: u64 = 4;
 /// The most changes that the comparisons of one seed suggest.
 const MAX_PROBES: usize = 400;
-/// The most seeds that are grown to a capacity as soon as that is known.
+/// The maximum number of seeds that are grown to a buffer size of the program as soon as that size
+/// is discovered.
 const MAX_GROWTHS: u32 = 32;
-/// The work around a run, apart from that for its bytes and its counters.
+/// The fixed overhead of a run in instructions, without the cost of its input bytes and coverage
+/// counters.
 const RUN_WORK: u64 = 700;
-/// The steps for making the test case of a failure small, and the same if the failure is survived.
+/// The step budget for minimising a failing test case. `SHORT_MINIMISATION_STEPS` applies if the
+/// run continues after the failure.
 const MINIMISATION_STEPS: Steps = Steps::mega(120);
 const SHORT_MINIMISATION_STEPS: Steps = Steps::mega(20);
-/// Copying more bytes of a test case than these costs no more, since the unchanged files are shared.
+/// The maximum number of bytes that are charged for copying a test case, since unchanged files are
+/// shared.
 const MAX_CHARGED_BYTES: usize = 1 << 20;
 /// The variables that a shell usually has.
 const USUAL_VARIABLES: [&str; 10] =
     ["DISPLAY", "EDITOR", "HOME", "LANG", "LOGNAME", "PATH", "PWD", "SHELL", "TERM", "USER"];
-/// The solver gets one of so many steps.
+/// Concolic execution gets one in this many steps of the campaign.
 const SOLVER_SHARE: u32 = 8;
-/// The same for the changes of the setting of seeds that have contents, which no snapshot speeds up.
+/// One in this many steps goes to mutating the arguments, environment and file tree of seeds that
+/// read input. No snapshot speeds up such mutants.
 const SETTING_SHARE: u32 = 5;
-/// The repair of checksums gets at most one of so many steps.
+/// The repair of checksums gets at most one in this many steps of the campaign.
 const REPAIR_SHARE: u32 = 3;
 /// The most checksums that are repaired in one mutant.
 const MAX_REPAIRS: usize = 3;
-/// The most work of a run that the solver follows: of a sample, and of any other seed.
+/// The maximum number of instructions that concolic execution follows in the run of a sample.
+/// `EXPLORED_WORK` applies to other seeds.
 const EXPLORED_SAMPLE_WORK: u64 = 6_000_000;
 const EXPLORED_WORK: u64 = 1_000_000;
 /// The number of turns after which the weights of the seeds are computed anew.
@@ -79,11 +87,12 @@ const TURNS_PER_WEIGHING: u64 = 64;
 enum Origin {
     /// The sample at a position.
     Sample(usize),
-    /// It is the first test case, which is kept whatever it does.
+    /// The initial test case, which is kept whatever its run does.
     Start,
     /// The corpus of an earlier campaign.
     Earlier,
-    /// A mutant whose run has taken some work without the guards that are proved.
+    /// A mutant whose run took `work` instructions in the program without the guards of proved
+    /// checks.
     Mutant { work: u64 },
 }
 
@@ -96,12 +105,13 @@ fn symptom(failure: &Failure) -> Symptom {
 
 /// A search for the test cases that fail checks.
 pub struct Campaign {
-    /// The limits of the whole search. Unlike those of a turn, they also end a run.
+    /// The limits of the whole search. Unlike the limits of a single turn, they also interrupt a
+    /// running test case.
     limits: Cx,
     options: Options,
     read_entry: Option<fn(&Path) -> Option<test_case::Entry>>,
     takes_input: bool,
-    /// The program with all guards, and without those that are proved.
+    /// The program with all guards. `focused` omits the guards of proved checks.
     complete: Process,
     focused: Process,
     corpus: Corpus,
@@ -113,7 +123,7 @@ pub struct Campaign {
     prober: Prober,
     explorer: Explorer,
     random: Pcg64Mcg,
-    /// The checks that have failed, each with whether it has needed a failing call.
+    /// The failures seen so far, each with whether it needed an injected failure of a library call.
     failed: FxHashMap<Symptom, bool>,
     findings: Vec<Finding>,
     samples: Vec<SampleRun>,
@@ -122,11 +132,12 @@ pub struct Campaign {
     obstacles: IndexMap<(Arc<str>, Option<Span>), u64>,
     runs: u64,
     turns: u64,
-    /// The number of seeds that have been grown to a new capacity.
+    /// The number of seeds that have been grown to a newly discovered buffer size.
     growths: u32,
     /// All steps of the campaign so far.
     steps: Steps,
-    /// The parts of `steps` that went to the solver, to changes of settings and to checksums.
+    /// The part of `steps` that went to the solver. `setting_steps` went to mutating arguments,
+    /// environment and file tree, and `repair_steps` to repairing checksums.
     solver_steps: Steps,
     setting_steps: Steps,
     repair_steps: Steps,
@@ -230,8 +241,8 @@ impl Campaign {
         self.guidance.set_open(open);
     }
 
-    /// Searches until it has a finding, until `cx` ends, or until it has made no progress for `patience` steps
-    /// and has stalled.
+    /// Fuzzes until there is a finding, until `cx` ends, or until the campaign has stalled and has
+    /// made no progress for `patience` steps.
     pub fn fuzz(&mut self, cx: &Cx, patience: Steps) {
         let start = self.steps;
         while cx.check().is_ok()
@@ -249,17 +260,19 @@ impl Campaign {
         }
     }
 
-    /// Whether two thirds of its steps have passed since it last covered a new block or failed a new check.
+    /// Whether two thirds of the campaign's steps have passed since a run last covered a new block
+    /// or failed a new check.
     pub fn has_stalled(&self) -> bool {
         self.steps >= self.steps_at_progress * 3
     }
 
-    /// Its work so far.
+    /// The steps that the campaign has used so far.
     pub fn steps(&self) -> Steps {
         self.steps
     }
 
-    /// Removes the findings since the last call. A check has a second one if that needs no failing call.
+    /// Removes and returns the findings since the last call. A check gets a second finding if the
+    /// new test case needs no injected library failure.
     pub fn take_findings(&mut self) -> Vec<Finding> {
         std::mem::take(&mut self.findings)
     }
@@ -286,7 +299,7 @@ impl Campaign {
         }
     }
 
-    /// Does a little work. Returns whether there is more.
+    /// Performs one short round of fuzzing. Returns whether any work remains.
     fn take_turn(&mut self) -> bool {
         if let Some(case) = self.earlier_corpus.pop_front() {
             self.examine(Rc::new(case), FIRST_WORK, Origin::Earlier);
@@ -349,7 +362,8 @@ impl Campaign {
         self.try_and_repair(probe.apply(&self.corpus[id].case), id);
     }
 
-    /// Gives a seed its turn: first its probes, and then random mutants. Returns whether it can have another.
+    /// Runs mutants of the seed `id`: first its queued targeted changes, then random mutants.
+    /// Returns whether the seed can have another turn.
     fn mutate(&mut self, id: SeedId) -> bool {
         let deadline = Deadline::after(Cost::CONCRETE_INSTRUCTION.of(BATCH_WORK as usize));
         let (case, work) = (Rc::clone(&self.corpus[id].case), self.corpus[id].work);
@@ -389,7 +403,8 @@ impl Campaign {
         true
     }
 
-    /// Lets the mutants of the contents of a seed skip its start-up.
+    /// Takes a snapshot of the run of the seed `id`, so that mutants of its input and files can
+    /// skip the start-up of the program.
     fn take_snapshot(&mut self, id: SeedId) {
         let seed = &self.corpus[id];
         if let Some(calls) = seed.calls_before_contents.filter(|_| !seed.has_short_start) {
@@ -410,8 +425,8 @@ impl Campaign {
         }
     }
 
-    /// Runs a seed with a record of its comparisons, and adds what they suggest to its probes.
-    /// Does nothing if the seed has such a record.
+    /// Runs the seed `id` while recording its comparisons, and queues the changes that the
+    /// comparisons suggest. Does nothing if they are already recorded.
     fn record_comparisons(&mut self, id: SeedId) {
         if self.corpus[id].replacements.is_some() || !self.takes_input {
             return;
@@ -494,7 +509,8 @@ impl Campaign {
         Some(repairs.into_iter().next()?.apply(mutant))
     }
 
-    /// Runs a mutant of a seed whose own run takes some work, and keeps it if it does anything new.
+    /// Runs the mutant `case`, and keeps it if it does anything new. The instruction limit is
+    /// derived from `work_of_seed`, the instructions of the seed's own run.
     fn try_mutant(&mut self, case: Rc<TestCase>, work_of_seed: u64) {
         let size = case.size();
         steps::charge(Cost::CONCRETE_INSTRUCTION, size.min(MAX_CHARGED_BYTES) / 4);
@@ -601,7 +617,7 @@ impl Campaign {
         }
     }
 
-    /// Minimises the test case of a new failure, whose run has taken some work.
+    /// Minimises the test case of a new failure, whose run took `work` instructions.
     fn report_failure(&mut self, mut finding: Finding, work: u64) {
         let key = symptom(&finding.failure);
         let steps =
@@ -632,7 +648,8 @@ impl Campaign {
         self.findings.push(finding);
     }
 
-    /// The missing variables that a finding needs to be missing. A user's shell may have them.
+    /// The environment variables that must be unset for `finding` to occur, and that a user's shell
+    /// may have set.
     fn variables_that_matter(&mut self, finding: &Finding, work: u64) -> Vec<Bytes> {
         if Cost::CONCRETE_INSTRUCTION.of(work as usize) > SHORT_MINIMISATION_STEPS {
             return Vec::new();

@@ -12,7 +12,8 @@ use test_case::{Part, TestCase};
 use crate::comparisons::Replacement;
 use crate::corpus::Probe;
 
-/// Smaller numbers are equal by chance too often, and occur in any input.
+/// The smallest value that is considered as a checksum. Smaller numbers are equal by chance too
+/// often, and occur in any input.
 const LEAST_VALUE: u64 = 256;
 
 /// A test for equality that a seed passes, with a number that the seed may contain.

@@ -26,7 +26,8 @@ const MAX_SEARCHED: usize = 1 << 14;
 /// An interval with at most so many further values is meant as a set of values, and a longer one as a bound.
 const SHORT_INTERVAL: u64 = 256;
 
-/// An operand that a run has had, and the one that it has been compared with.
+/// A candidate substitution in the input: an operand that was observed in a comparison, and the
+/// value that it was compared with.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(crate) enum Replacement {
     Number { found: u64, wanted: u64 },
@@ -54,7 +55,8 @@ impl Recorder {
         Self { is_covered, replacements, counts, checksums, sizes, requests, current }
     }
 
-    /// Adds the replacement for entering a block.
+    /// Records that the comparison at `pc` would lead to `block` if its operand `found` were
+    /// `wanted`. At most `limit` replacements are recorded per instruction.
     fn number(&mut self, pc: Pc, found: u64, wanted: u64, block: Counter, limit: u32) {
         let count = self.counts.entry(pc).or_default();
         if *count < limit && found != wanted {
@@ -161,7 +163,8 @@ fn searched_prefix(text: &[u8]) -> &[u8] {
 }
 
 impl Replacement {
-    /// The ways in which its two operands may be written in an input.
+    /// The pairs of byte sequences by which the found and the wanted operand may be written in an
+    /// input.
     pub(crate) fn encodings(&self) -> Vec<[Vec<u8>; 2]> {
         let (found, wanted) = match *self {
             Self::Text { ref found, ref wanted } => return vec![[found.to_vec(), wanted.to_vec()]],

@@ -16,16 +16,17 @@ use test_case::{Bytes, EntryKind, FailingCall, Part, TestCase};
 use crate::checksums::Checksum;
 use crate::comparisons::Replacement;
 
-/// The number of classes of counts.
+/// The number of buckets into which the hit counts of a block are grouped, as in AFL.
 const CLASSES: usize = 8;
-/// A run takes a feature from its owner if it costs less than this percentage.
+/// A test case replaces the cheapest known seed for a coverage feature if it costs less than this
+/// percentage of that seed's cost.
 const CHEAPER: u64 = 60;
-/// The work that a byte of a test case counts as, and that any run counts as, in instructions.
+/// The cost of one byte of a test case, in instructions. `WORK_PER_RUN` is the fixed cost of a run.
 const WORK_PER_BYTE: u64 = 20;
 const WORK_PER_RUN: u64 = 1_000;
-/// The weight of a sample, in addition to that of its features.
+/// The scheduling weight of a sample, in addition to the weight of its coverage features.
 const SAMPLE_WEIGHT: f32 = 0.5;
-/// The additional weight of a sample while it has probes left.
+/// The additional scheduling weight of a sample that still has targeted changes to try.
 const PROBED_SAMPLE_WEIGHT: f32 = 100.0;
 
 /// The position of a seed in the corpus.
@@ -35,32 +36,33 @@ pub(crate) struct SeedId(usize);
 /// A test case in the corpus, with what its run has asked for.
 pub(crate) struct Seed {
     pub(crate) case: Rc<TestCase>,
-    /// The work of its run, in instructions.
+    /// The work of the seed's run, in instructions.
     pub(crate) work: u64,
     pub(crate) is_sample: bool,
     pub(crate) has_arguments_of_sample: bool,
-    /// The input and the files that it has read.
+    /// The parts of the test case that the seed's run has read: standard input and files.
     pub(crate) contents: Vec<Part>,
     pub(crate) calls_before_contents: Option<u64>,
-    /// Whether so little precedes those calls that a snapshot is of no use.
+    /// Whether the run does so little before it first reads its input that a snapshot is of no use.
     pub(crate) has_short_start: bool,
-    /// The calls that have yet to fail in its run. What follows a failure depends on the rest of the test case.
+    /// The library calls of the seed's run into which a failure has yet to be injected. What
+    /// follows a failure depends on the rest of the test case.
     pub(crate) failing_calls: Vec<FailingCall>,
     pub(crate) missing_paths: Vec<(Bytes, EntryKind)>,
     pub(crate) listed_directories: Vec<Bytes>,
     /// The changes that are tried before any random ones.
     pub(crate) probes: VecDeque<Probe>,
-    /// What it has compared; `None` until it has been traced.
+    /// The operands that the seed's run has compared; `None` until the seed has been traced.
     pub(crate) replacements: Option<Vec<Replacement>>,
-    /// The checksums in its contents; empty until the seed has been traced.
+    /// The checksums in the input and the files of the seed; empty until the seed has been traced.
     pub(crate) checksums: Vec<Checksum>,
-    /// Whether the solver has explored its path.
+    /// Whether concolic execution has explored the path of the seed.
     pub(crate) is_explored: bool,
-    /// The work of all runs of its mutants.
+    /// The total work of the runs of the seed's mutants, in instructions.
     pub(crate) spent: u64,
 }
 
-/// A change that is worth a run.
+/// A targeted change of a test case, which is tried before random mutations.
 pub(crate) enum Probe {
     /// Replaces `length` bytes at an offset.
     Splice {
@@ -82,7 +84,8 @@ impl Probe {
         if missing <= MAX_PADDING { Self::growth(case, part, wanted) } else { None }
     }
 
-    /// The same for any length.
+    /// The change that extends `part` to `wanted` bytes, with no upper bound; `None` if the part is
+    /// missing or long enough.
     pub(crate) fn growth(case: &TestCase, part: &Part, wanted: u64) -> Option<Self> {
         let offset = Some(case.part(part)?.len()).filter(|&length| (length as u64) < wanted)?;
         // Bytes that differ can be told apart in comparisons.
@@ -91,7 +94,7 @@ impl Probe {
         Some(Self::Splice { part: part.clone(), offset, length: 0, bytes: bytes.into() })
     }
 
-    /// Whether it is known to change only the input or a file.
+    /// Whether the change is known to affect only standard input or the contents of a file.
     pub(crate) fn changes_contents(&self) -> bool {
         let is_contents = |part: &Part| matches!(part, Part::Input | Part::File(_));
         match self {
@@ -116,11 +119,12 @@ impl Probe {
 
 #[derive(Clone, Copy, Default)]
 struct Feature {
-    /// The cost below which a run takes it.
+    /// The cost below which a run replaces the cheapest known seed for this coverage feature.
     price: u32,
-    /// The position of its owner, from 1; 0 if no run has had it.
+    /// The position, counted from 1, of the cheapest seed with this coverage feature; 0 if no run
+    /// has had the feature.
     owner: u32,
-    /// The number of runs that have had it.
+    /// The number of runs that have had this coverage feature.
     runs: u32,
 }
 
@@ -128,7 +132,7 @@ pub(crate) struct Corpus {
     seeds: Vec<Seed>,
     weights: Vec<f32>,
     features: Vec<Feature>,
-    /// The positions of the features with owners.
+    /// The positions of the coverage features that some seed has.
     known: Vec<u32>,
 }
 
@@ -145,7 +149,8 @@ pub(crate) fn cost(work: u64, size: usize) -> u32 {
     u32::try_from(work + WORK_PER_RUN + WORK_PER_BYTE * size as u64).unwrap_or(u32::MAX)
 }
 
-/// Calls `visit` with the position of each feature of a run.
+/// Calls `visit` with the index of each coverage feature of a run, given its block `counts`. A
+/// feature is a block with the bucket of its hit count.
 #[inline]
 fn for_each_feature(counts: &[u8], mut visit: impl FnMut(usize)) {
     for (chunk, counts) in counts.as_chunks::<8>().0.iter().enumerate() {
@@ -234,7 +239,8 @@ impl Corpus {
             self.seeds.iter().zip(merits).map(|(seed, merit)| weight(seed, merit)).collect();
     }
 
-    /// The seed that is furthest behind its share after `batch` more work, or after one run if that is more.
+    /// The seed to mutate next: the one that would be furthest behind its weighted share of the
+    /// work after `batch` more instructions, or after one run if a run takes longer.
     pub(crate) fn next(&self, batch: u64) -> Option<SeedId> {
         let are_samples_due = self.are_samples_due(|seed| seed.spent);
         self.least_by(are_samples_due, |seed, weight| {
@@ -250,7 +256,8 @@ impl Corpus {
         })
     }
 
-    /// Whether the seeds with the arguments of a sample have had at most half of some effort.
+    /// Whether the seeds that have the command-line arguments of a sample account for at most half
+    /// of the total `effort` of all seeds.
     fn are_samples_due(&self, effort: impl Fn(&Seed) -> u64) -> bool {
         let like_samples = self.seeds.iter().filter(|seed| seed.has_arguments_of_sample);
         2 * like_samples.map(&effort).sum::<u64>() <= self.seeds.iter().map(&effort).sum()
@@ -279,7 +286,7 @@ impl Corpus {
         &self.seeds[position]
     }
 
-    /// The test cases that own a feature.
+    /// The test cases that are the cheapest for at least one coverage feature.
     pub(crate) fn owners(&self) -> Vec<TestCase> {
         let mut is_owner = vec![false; self.seeds.len()];
         for &position in &self.known {

@@ -50,7 +50,7 @@ impl Dictionary {
         }
     }
 
-    /// Returns whether the size is new.
+    /// Adds a buffer size to the dictionary. Returns whether the size is new.
     pub(crate) fn add_size(&mut self, size: u64) -> bool {
         SIZES.contains(&size) && self.sizes.len() < MAX_ITEMS && self.sizes.insert(size as usize)
     }

@@ -12,10 +12,12 @@ use cfa::Span;
 use cfa_vm::{Block, Code, Counter};
 use rustc_hash::FxHashSet;
 
-/// The importance of any block, and what is added for an open check in it.
+/// The base importance of every basic block. `HAS_OPEN_CHECK` is added for an open check in the
+/// block.
 const BASE: f32 = 1.0;
 const HAS_OPEN_CHECK: f32 = 1.0;
-/// What is added for an unreached open check in a successor. It is divided by the distance.
+/// The importance that a block gains from an unreached open check in a later block, before division
+/// by the distance.
 const NEAR_UNREACHED_CHECK: f32 = 6.0;
 
 pub(crate) struct Guidance {

@@ -39,13 +39,13 @@ const BOUNDARY_NUMBERS: [i64; 22] = [
 /// What often stands between tokens.
 const SEPARATORS: &[u8] = b"  \n\n\t=,:;";
 
-/// What changes draw from.
+/// The material for random mutations of a byte sequence.
 pub(crate) struct Havoc<'a> {
     pub(crate) random: &'a mut Pcg64Mcg,
     pub(crate) dictionary: &'a Dictionary,
     /// The comparisons of the seed.
     pub(crate) replacements: &'a [Replacement],
-    /// The same part of another seed.
+    /// The corresponding bytes of another seed, for splicing.
     pub(crate) other: &'a [u8],
 }
 
@@ -150,7 +150,7 @@ impl Havoc<'_> {
         })
     }
 
-    /// A capacity of the program, or a power of two, or a little more or less.
+    /// A random size at or near a buffer size of the program or a power of two.
     pub(crate) fn size(&mut self) -> usize {
         let sizes = &self.dictionary.sizes;
         let known = sizes.get_index(self.random.random_range(0..sizes.len().max(1))).copied();
@@ -305,7 +305,8 @@ impl Havoc<'_> {
         insert(bytes, if is_after { neighbour.end } else { neighbour.start }, &line);
     }
 
-    /// A line, a byte or some bytes; never nothing, unless the sequence is empty.
+    /// A random range of `bytes`: a line, one byte or several bytes. The range is empty only if
+    /// `bytes` is.
     fn unit(&mut self, bytes: &[u8]) -> Range<usize> {
         match self.random.random_range(0..4) {
             0 => self.line(bytes),
@@ -324,7 +325,8 @@ impl Havoc<'_> {
         insert(bytes, unit.end, &new);
     }
 
-    /// Repeats a unit until the run of it, its line or the number of its copies has the size of a capacity.
+    /// Repeats a piece of `bytes` until the length of the repetition, the length of its line or the
+    /// number of copies matches a likely buffer size.
     fn grow(&mut self, bytes: &mut Vec<u8>) {
         let (unit, size) = (self.unit(bytes), self.size());
         let pattern = if unit.is_empty() { b"ab".to_vec() } else { bytes[unit.clone()].to_vec() };

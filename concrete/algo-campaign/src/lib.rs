@@ -59,7 +59,7 @@ pub use report::{Finding, Report, SampleRun, Severity};
 pub struct Plan {
     /// The program.
     pub executable: Arc<Executable>,
-    /// How it is run.
+    /// How the program is run.
     pub options: Options,
     /// The user's test cases.
     pub samples: Vec<TestCase>,
@@ -85,7 +85,8 @@ impl Plan {
         }
     }
 
-    /// Whether the program may look at its test case. If not, only its failing calls can vary.
+    /// Whether the program may read any part of a test case. If not, runs differ only in the
+    /// injected failures of library calls.
     pub fn takes_input(&self) -> bool {
         concrete_libc::takes_input(&self.executable, self.options.entry)
     }

@@ -6,7 +6,7 @@
 
 use test_case::{Bytes, EntryKind, Part, TestCase};
 
-/// The bytes that stand for any others, in the order of preference.
+/// The bytes that minimisation puts in place of irrelevant bytes, in the order of preference.
 const FILLERS: [u8; 2] = [b'a', 0];
 
 /// The longest name of a file that is kept if it does not matter.
@@ -26,7 +26,7 @@ struct Minimiser<F> {
     has_given_up: bool,
 }
 
-/// A test case that `judge` has accepted, or else the given one.
+/// Shrinks `case`. Returns a smaller test case that `judge` has accepted, or else `case` itself.
 pub(crate) fn minimise(case: TestCase, judge: impl FnMut(&TestCase) -> Verdict) -> TestCase {
     let mut minimiser = Minimiser { case, judge, has_given_up: false };
     if minimiser.case.failure.is_some() {

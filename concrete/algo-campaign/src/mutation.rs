@@ -52,7 +52,7 @@ impl Mutator<'_> {
         case.with_part(part, &bytes)
     }
 
-    /// Changes the setting, in one or two places.
+    /// Changes the arguments, the environment or the file tree, in one or two places.
     pub(crate) fn mutate_setting(&mut self) -> TestCase {
         let mut case = self.change_setting(TestCase::clone(&self.seed.case));
         if self.random.random_ratio(1, 3) {
@@ -157,7 +157,7 @@ impl Mutator<'_> {
         value
     }
 
-    /// The name of a new entry.
+    /// A name for a new entry in the file tree.
     fn name(&mut self) -> Vec<u8> {
         let mut name = vec![self.random.random_range(b'a'..=b'z')];
         match self.random.random_range(0..6) {

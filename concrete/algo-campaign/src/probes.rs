@@ -14,7 +14,8 @@ const MAX_PATHS: usize = 4;
 const VALUE: &[u8] = b"1";
 const CONTENTS: &[u8] = b"a\n";
 
-/// Remembers what has been tried.
+/// Derives variants of a test case from what its run has asked for, and remembers which variants
+/// have been tried.
 #[derive(Default)]
 pub(crate) struct Prober {
     failed_sites: FxHashSet<CallSite>,
@@ -59,7 +60,8 @@ impl Prober {
     }
 }
 
-/// A new file has the bytes of the input, since many programs read either.
+/// A copy of `case` with a new file system entry at `path`. A new file gets the bytes of standard
+/// input, since many programs read either.
 pub(crate) fn with_entry(case: &TestCase, path: &[u8], kind: EntryKind) -> TestCase {
     let contents = match kind {
         EntryKind::Directory => Bytes::default(),
@@ -71,7 +73,8 @@ pub(crate) fn with_entry(case: &TestCase, path: &[u8], kind: EntryKind) -> TestC
     variant
 }
 
-/// The option comes first, where it is no value of another one and no operand.
+/// A copy of `case` with an additional option. The option becomes the first argument, where it
+/// cannot be taken for an operand or for the value of another option.
 pub(crate) fn with_option(
     case: &TestCase,
     CommandOption { name, takes_value }: &CommandOption,

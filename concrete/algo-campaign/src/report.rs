@@ -13,13 +13,13 @@ pub struct Finding {
     pub case: TestCase,
     /// The check, and what goes wrong there.
     pub failure: Failure,
-    /// The first check that the run has failed before, and survived.
+    /// The first check that the run failed earlier and continued after, if any.
     pub earlier_failure: Option<Failure>,
     /// The call that the test case lets fail.
     pub failed_call: Option<Span>,
     /// The variables of a usual shell with which the run would not fail.
     pub unset_variables: Vec<Bytes>,
-    /// The position of the sample that has failed the check as it is.
+    /// The index of the sample that fails the check without any mutation, if there is one.
     pub sample: Option<usize>,
 }
 
@@ -28,14 +28,14 @@ pub struct Finding {
 pub enum Severity {
     /// Input alone leads to a fault that ends the run, such as a memory error.
     FromInput,
-    /// Such a fault follows a call of the library that has failed.
+    /// A fault that ends the run follows a failed library call.
     AfterFailedCall,
-    /// The machine survives the undefined behaviour, such as a signed overflow.
+    /// Execution continues after the undefined behaviour, as after a signed overflow.
     Survived,
 }
 
 impl Finding {
-    /// How much it matters.
+    /// How much the finding matters to a user.
     pub fn severity(&self) -> Severity {
         if self.failure.is_survived {
             Severity::Survived
@@ -50,16 +50,16 @@ impl Finding {
 /// The run of a sample.
 #[derive(Clone, Debug)]
 pub struct SampleRun {
-    /// How it has ended.
+    /// How the run ended.
     pub ending: Ending,
-    /// Its standard output.
+    /// The standard output of the run.
     pub output: Bytes,
 }
 
 /// What a campaign has done so far.
 #[derive(Clone, Debug, Default)]
 pub struct Report {
-    /// One for each sample that has been run, in their order.
+    /// The result of each sample that has been run, in the order of the samples.
     pub samples: Vec<SampleRun>,
     /// The operations of the program, each with whether a run has reached it.
     pub coverage: Vec<(Span, bool)>,
@@ -67,12 +67,12 @@ pub struct Report {
     pub corpus: Vec<TestCase>,
     /// The strings that the program has compared its input with.
     pub tokens: Vec<Bytes>,
-    /// The construct at which most runs have ended that could not go on, with the number of those runs.
+    /// The unsupported construct that has ended the most runs, with the number of those runs.
     pub obstacle: Option<(Ending, u64)>,
     /// The number of runs.
     pub runs: u64,
     /// The number of queries of the solver.
     pub queries: u64,
-    /// The basic blocks that some run has entered, and all of them.
+    /// The number of basic blocks that some run has entered, and the total number of blocks.
     pub blocks: (usize, usize),
 }

@@ -57,18 +57,20 @@ use test_case::{Part, TestCase};
 use crate::path::{Aim, Change};
 use crate::shadow::Shadow;
 
-/// How much slower than other instructions the followed ones are.
+/// The factor by which concolic execution of an instruction is slower than concrete execution.
 const SLOWDOWN: u64 = 15;
 /// The most work of the solver for one path.
 const SOLVING_STEPS: Steps = Steps::mega(60);
-/// How often one aim is tried, on all paths together.
+/// How often the solver tries to fail one check or to enter one block, over all paths.
 const MAX_ATTEMPTS: u32 = 6;
-/// How many fields of one branch get extreme values, on all paths together.
+/// For how many input fields (groups of bytes on which a branch depends) extreme values are tried,
+/// per branch and over all paths.
 const MAX_FIELDS_PER_BRANCH: u32 = 3;
-/// The queries after which a solver is replaced, since each pays for all its variables.
+/// The number of queries after which the solver is replaced, since the cost of a query grows with
+/// all variables in the solver.
 const QUERIES_PER_SOLVER: usize = 40;
 
-/// What is worth a query.
+/// Predicates that tell which checks and blocks are worth a solver query.
 pub struct Targets {
     /// Whether an operation has an open check.
     pub is_open: Box<dyn Fn(Span) -> bool>,
@@ -106,7 +108,7 @@ impl Candidate {
 #[derive(Default)]
 pub struct Explorer {
     attempts: FxHashMap<Aim, u32>,
-    /// The number of fields of each branch that have had extreme values.
+    /// For each branch, the number of input fields for which extreme values have been tried.
     tried_fields: FxHashMap<Counter, u32>,
     /// The number of queries so far.
     pub queries: u64,

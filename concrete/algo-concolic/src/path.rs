@@ -10,13 +10,14 @@ use sat_circuit::{Answer, Circuit, Op, Solver, Word};
 
 /// A value that depends on more bytes of the input is taken as a constant.
 const MAX_BYTES: usize = 12;
-/// The same for all further values once the circuit has so many words.
+/// Once the circuit has this many words, all further values are treated as constants.
 const MAX_WORDS: usize = 100_000;
-/// The same for a value that results from a longer chain of operations.
+/// A value that results from a longer chain of operations than this is treated as a constant.
 const MAX_DEPTH: u32 = 40;
 /// The most conditions that are kept for one byte.
 const MAX_CONDITIONS: usize = 24;
-/// How often one aim becomes a goal on one path.
+/// The maximum number of solver goals on one path for failing the same check or entering the same
+/// block.
 const MAX_GOALS_PER_AIM: u32 = 2;
 const MAX_CONFLICTS: i32 = 300;
 
@@ -24,7 +25,7 @@ const MAX_CONFLICTS: i32 = 300;
 #[derive(Clone)]
 pub(crate) struct Symbol {
     pub(crate) word: Word,
-    /// The numbers of the variables on which it depends, in ascending order.
+    /// The indices of the input bytes (variables) on which the word depends, in ascending order.
     variables: Rc<[usize]>,
     depth: u32,
 }
@@ -35,7 +36,7 @@ struct Variable {
     input: InputId,
     offset: usize,
     value: u8,
-    /// The positions of the conditions that mention it.
+    /// The indices of the path conditions that mention this input byte.
     conditions: Vec<usize>,
 }
 
@@ -46,7 +47,7 @@ impl Variable {
     }
 }
 
-/// What a goal is for.
+/// What a solver query is meant to achieve.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Aim {
     /// To fail a check of the operation.
@@ -55,11 +56,11 @@ pub(crate) enum Aim {
     Enter(Counter),
 }
 
-/// A bit that is 0 on the path, and is to be 1.
+/// A condition that is false on the executed path, and that the solver is to make true.
 pub(crate) struct Goal {
     pub(crate) aim: Aim,
     bit: Symbol,
-    /// The number of conditions before it.
+    /// The number of path conditions that precede the goal.
     conditions: usize,
 }
 
@@ -82,11 +83,12 @@ pub(crate) struct Path {
     pub(crate) circuit: Circuit,
     variables: Vec<Variable>,
     numbers: FxHashMap<(InputId, usize), usize>,
-    /// The bits that are 1 on the path, in their order.
+    /// The path conditions, in execution order. Each is a bit that is 1 in this run.
     conditions: Vec<Symbol>,
     pub(crate) goals: Vec<Goal>,
     goal_counts: FxHashMap<Aim, u32>,
-    /// The distinct fields, each with the first branch that depends on it.
+    /// The distinct groups of input bytes on which branches depend, each with the first such
+    /// branch.
     pub(crate) fields: Vec<Field>,
     known_fields: FxHashSet<Rc<[usize]>>,
 }
@@ -127,7 +129,8 @@ impl Path {
         self.circuit.value(result.word).is_none().then_some(result)
     }
 
-    /// The same symbol with another word, which has no other variables.
+    /// A copy of `symbol` whose word is transformed by `build`. The new word must not depend on
+    /// further variables.
     pub(crate) fn rewrite(
         &mut self,
         symbol: &Symbol,
@@ -174,7 +177,7 @@ impl Path {
         variables.iter().filter_map(|&number| self.variables[number].change(byte)).collect()
     }
 
-    /// Whether an aim may get another goal.
+    /// Whether this path may get another solver goal for `aim`.
     pub(crate) fn wants(&self, aim: Aim) -> bool {
         self.goal_counts.get(&aim).is_none_or(|&count| count < MAX_GOALS_PER_AIM)
     }

@@ -44,7 +44,8 @@ enum Source {
 #[derive(Default)]
 struct Frame {
     registers: FxHashMap<Register, Symbol>,
-    /// The register for the result of its current call of a function with a body.
+    /// The register that receives the result of this frame's current call of a function with a
+    /// body.
     awaited: Option<Register>,
 }
 
@@ -53,7 +54,7 @@ struct LibraryCall {
     span: cfa::Span,
     depth: usize,
     result: Register,
-    /// Each with the address and the size of its object, if it is a pointer.
+    /// The arguments of the call. A pointer comes with the address and the size of its object.
     arguments: Vec<(Value, Option<(Address, u64)>)>,
 }
 
@@ -62,7 +63,8 @@ pub(crate) struct Shadow {
     pub(crate) path: Path,
     frames: Vec<Frame>,
     globals: FxHashMap<Global, Symbol>,
-    /// Each with the value that it had. The library writes without telling, and another value shows that.
+    /// The source of each input-dependent byte of memory, with the value that the byte had. The
+    /// library writes without notice, so a different value reveals a stale entry.
     memory: FxHashMap<Address, (Source, u8)>,
     /// The sizes of blocks, by their addresses.
     sizes: FxHashMap<Address, Symbol>,
@@ -214,7 +216,7 @@ impl Shadow {
         };
     }
 
-    /// The same for a symbol of any width.
+    /// Sets the symbolic value of `register` to `symbol`, extended to 64 bits.
     fn set_extended(&mut self, register: Register, symbol: Option<Symbol>, is_signed: bool) {
         let extend = |circuit: &mut Circuit, word| circuit.resize(word, 64, is_signed);
         let symbol = symbol.map(|symbol| self.path.rewrite(&symbol, extend));
@@ -331,7 +333,8 @@ impl Shadow {
         Value { bits: step.address(place), symbol }
     }
 
-    /// Aims at an access that leaves its object, which has a start and a size in this run.
+    /// Adds the solver goal that an access of `size` bytes at `address` leaves its object. In this
+    /// run the object begins at `start` and has `bytes` bytes.
     fn access(
         &mut self,
         span: cfa::Span,
@@ -356,7 +359,8 @@ impl Shadow {
         }
     }
 
-    /// The same for a load or a store. Returns the address.
+    /// Adds the solver goal that a load or store of `size` bytes at `place` leaves its object.
+    /// Returns the address.
     fn access_place(&mut self, step: &Step<'_>, place: Place, size: u64) -> Address {
         let address = self.address(step, place);
         if let Some((start, bytes, _)) = step.memory.extent(step.pointer(place)) {
@@ -388,7 +392,7 @@ impl Shadow {
         self.set_extended(result, symbol, is_signed);
     }
 
-    /// The symbol of the byte at an address, which has a value.
+    /// The symbolic value of the byte at `address`, whose concrete value is `value`.
     fn byte(&mut self, address: Address, value: u8) -> Option<Symbol> {
         let (source, _) = self.memory.get(&address).filter(|(_, stored)| *stored == value)?;
         Some(match *source {

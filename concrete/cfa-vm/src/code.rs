@@ -12,15 +12,16 @@ use crate::memory::Address;
 
 cfa::entity!(/** The position of a name in [`Code::imports`]. */ LibraryFunction, "lib");
 
-/// A compiled program.
+/// A program compiled to instructions of the interpreter.
 ///
-/// All codes of one executable have the same counters, whichever guards they leave out.
+/// All compilations of one executable have the same coverage counters, whichever guards they leave
+/// out.
 pub struct Code {
     pub(crate) executable: Arc<Executable>,
     pub(crate) instructions: Vec<Instruction>,
     /// The source of each instruction.
     pub(crate) spans: Vec<Span>,
-    /// One for each function of the module; `None` if that has no body.
+    /// The compiled form of each function of the module; `None` for a function without a body.
     pub(crate) functions: Vec<Option<Function>>,
     pub(crate) arguments: Vec<Register>,
     pub(crate) switches: Vec<Switch>,
@@ -39,9 +40,10 @@ pub struct Code {
 pub(crate) struct Function {
     pub(crate) entry: Pc,
     pub(crate) counter: Counter,
-    /// The number of its registers.
+    /// The number of registers of the function.
     pub(crate) frame_size: usize,
-    /// The registers for the addresses of its declared objects. They start as 0.
+    /// The registers for the addresses of the function's declared objects. These registers start
+    /// as 0.
     pub(crate) slots: Vec<Register>,
     pub(crate) variables: FxHashMap<VarId, Register>,
 }
@@ -53,16 +55,16 @@ pub(crate) struct Guard {
     pub(crate) operands: Operands,
 }
 
-/// Where a switch goes on.
+/// A jump target of a switch.
 #[derive(Clone, Copy)]
 pub(crate) struct Arm {
     pub(crate) target: Pc,
     pub(crate) counter: Counter,
 }
 
-/// A jump by a value.
+/// A multi-way jump that selects its target by a value.
 pub(crate) struct Switch {
-    /// In ascending order of their values.
+    /// The case values with their targets, in ascending order of the values.
     pub(crate) cases: Vec<(u64, Arm)>,
     pub(crate) default: Arm,
     /// The arms for the values from 0 on, as far as a table is worthwhile.
@@ -93,7 +95,7 @@ impl Switch {
 /// The instructions that follow the increment of a counter, up to the next branch or call.
 #[derive(Clone, Default)]
 pub struct Block {
-    /// Their source.
+    /// The source spans of the block's instructions.
     pub spans: Vec<Span>,
     /// The blocks that may follow, also in a called function.
     pub successors: Vec<Counter>,

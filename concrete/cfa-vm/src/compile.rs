@@ -212,7 +212,7 @@ impl Compiler<'_> {
         self.emit(Instruction::Unsupported);
     }
 
-    /// The first of some consecutive new counters.
+    /// Allocates `count` consecutive coverage counters and returns the first.
     fn new_counters(&mut self, count: usize) -> Counter {
         self.code.counters += count;
         Counter::new(self.code.counters - count)

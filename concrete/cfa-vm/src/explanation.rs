@@ -9,7 +9,7 @@ use crate::interpreter::number;
 use crate::machine::Machine;
 use crate::memory::{InvalidAccess, Kind, Object, Overrun};
 
-/// "1 byte", "2 bytes".
+/// Formats a number with a noun in the singular or plural: "1 byte", "2 bytes".
 fn count(number: impl Into<i128>, noun: &str) -> String {
     match number.into() {
         1 => format!("1 {noun}"),
@@ -64,8 +64,8 @@ impl Machine {
         });
     }
 
-    /// Stops [watching](crate::Memory::watch_members) member arrays. If the call `has_returned` and has left one of
-    /// them, records that failure.
+    /// Stops [watching](crate::Memory::watch_members) member arrays. If the library call
+    /// `has_returned` and has overrun one of these arrays, records that failure.
     pub fn check_members(&mut self, has_returned: bool) {
         self.memory.members.clear();
         if let Some(Overrun { fault, room, needed }) =

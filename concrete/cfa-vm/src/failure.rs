@@ -19,7 +19,7 @@ pub enum Stop {
     Signal(i32),
     /// The execution has come to a construct that cannot be executed, which a noun phrase names.
     Unsupported(Arc<str>),
-    /// It needs more than it may use.
+    /// The execution has exceeded its limit for a resource.
     Exhausted(Resource),
     /// The library has refused a call, which [`Machine::resume`](crate::Machine::resume) makes again.
     Paused,
@@ -39,7 +39,7 @@ impl Stop {
 /// What an execution may run out of.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Resource {
-    /// Its budget of work.
+    /// The budget of instructions.
     Work,
     /// Bytes or objects.
     Memory,

@@ -18,7 +18,7 @@ cfa::entity!(/** A global variable that is no object. */ Global, "g");
 pub struct Register(pub(crate) u32);
 
 impl Register {
-    /// It always holds 0.
+    /// The register that always holds 0.
     pub(crate) const ZERO: Self = Self(0);
     /// The most registers of one function.
     pub(crate) const LIMIT: usize = 1 << 20;
@@ -28,7 +28,7 @@ impl Register {
         Self(1 + position as u32)
     }
 
-    /// Its position in the activation.
+    /// The position of the register in its activation.
     #[inline(always)]
     pub fn index(self) -> usize {
         // The remainder spares the interpreter a check of bounds.
@@ -101,19 +101,20 @@ pub struct Place {
     pub scale: i32,
 }
 
-/// The values from `low` to `low + length`, modulo 2^64. Any comparison with a constant is one.
+/// The values from `low` to `low + length`, modulo 2^64. Any comparison with a constant is a test
+/// for membership in such an interval.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Interval {
     /// The first value.
     pub low: u64,
-    /// The number of further values; less than 2^64 - 1.
+    /// The number of values after `low`; less than 2^64 - 1.
     pub length: u64,
 }
 
 impl Interval {
     pub(crate) const ZERO: Self = Self { low: 0, length: 0 };
 
-    /// Whether it has a value.
+    /// Whether the interval contains `value`.
     #[inline(always)]
     pub fn contains(self, value: u64) -> bool {
         value.wrapping_sub(self.low) <= self.length
@@ -124,7 +125,7 @@ impl Interval {
         self.low.wrapping_add(self.length)
     }
 
-    /// All other values.
+    /// The interval of all values outside this interval.
     pub fn complement(self) -> Self {
         Self { low: self.high().wrapping_add(1), length: u64::MAX - self.length - 1 }
     }
@@ -137,7 +138,8 @@ pub struct Relation {
     pub op: CmpOp,
     /// Whether the operands are signed.
     pub is_signed: bool,
-    /// Bit 0 is set if it holds for a smaller left operand, bit 1 for an equal one, bit 2 for a greater one.
+    /// Bit 0 is set if the relation holds for a smaller left operand, bit 1 for an equal one, bit 2
+    /// for a greater one.
     truth_table: u8,
 }
 
@@ -152,7 +154,7 @@ impl Relation {
         Self { op, is_signed, truth_table }
     }
 
-    /// Whether it holds for two values.
+    /// Whether the relation holds between `left` and `right`.
     #[inline(always)]
     pub fn holds(self, left: u64, right: u64) -> bool {
         let sign = u64::from(self.is_signed) << 63;

@@ -18,7 +18,7 @@ use crate::tracer::Step;
 
 /// The work of a call and its return, and of leaving the inner loop otherwise, in instructions.
 const CALL_WORK: u64 = 6;
-/// The same for an operator without an instruction of its own.
+/// The work of an operator that has no instruction of its own, in instructions.
 const APPLY_WORK: u64 = 6;
 
 /// The registers of an activation, and whatever follows them.
@@ -171,7 +171,8 @@ impl Machine {
         Pc::new(call.index() + 1)
     }
 
-    /// Completes the long jump, unless it also leaves the activations of this loop.
+    /// Completes a pending `longjmp`, unless its target lies outside the activations that this
+    /// invocation of the interpreter loop executes.
     fn land(&mut self, code: &Code, depth_of_caller: usize) -> Result<Pc, Stop> {
         let is_here = |jump: &mut Jump| jump.depth > depth_of_caller;
         let Jump { depth, call, value } = self.jump.take_if(is_here).ok_or(Stop::Jump)?;

@@ -14,7 +14,7 @@ use crate::instruction::{Instruction, Pc, Register, Width};
 use crate::memory::{Address, Contents, Kind, Memory, MemoryCheckpoint};
 use crate::tracer::{Event, Tracer};
 
-/// The most active calls, and the most registers of all of them.
+/// The maximum number of active calls. `MAX_REGISTERS` limits the total number of their registers.
 const MAX_DEPTH: usize = 20_000;
 const MAX_REGISTERS: usize = 1 << 21;
 /// The most calls by the library that are active at once. Each uses the stack of the host.
@@ -47,14 +47,14 @@ pub trait Library {
 #[derive(Clone, Copy)]
 pub(crate) struct Frame {
     pub(crate) function: FuncId,
-    /// Its registers among those of all activations.
+    /// The position of the frame's first register among the registers of all activations.
     pub(crate) first_register: usize,
     pub(crate) end_of_registers: usize,
-    /// The call that has started it; `None` for the first one.
+    /// The call that created the frame; `None` for the outermost frame.
     pub(crate) call: Option<Pc>,
-    /// The position of its first object among the locals.
+    /// The position of the frame's first object among the live stack objects.
     pub(crate) first_local: usize,
-    /// The number of activations before it in this execution.
+    /// The number of activations that this execution started before this one.
     serial: u64,
 }
 
@@ -78,7 +78,7 @@ pub(crate) struct State {
     pub(crate) work: u64,
     activations: u64,
     failures: Vec<Failure>,
-    /// The instructions of those failures.
+    /// The instructions at which the recorded failures occurred.
     failed_at: Vec<Pc>,
 }
 
@@ -89,7 +89,7 @@ pub struct Checkpoint {
     memory: MemoryCheckpoint,
 }
 
-/// A long jump on its way.
+/// A `longjmp` that is unwinding the stack.
 #[derive(Clone, Copy)]
 pub(crate) struct Jump {
     /// The number of activations that stay.
@@ -107,7 +107,8 @@ pub struct Machine {
     pub(crate) registers: Vec<u64>,
     pub(crate) state: State,
     work_limit: u64,
-    /// The work after which the interpreter looks at that limit and at `should_stop`.
+    /// The instruction count at which the interpreter next checks its work limit and calls
+    /// `should_stop`.
     pub(crate) next_poll: u64,
     should_stop: Box<dyn Fn() -> bool>,
     pub(crate) tracer: Option<Rc<RefCell<dyn Tracer>>>,
@@ -307,8 +308,9 @@ impl Machine {
         [self.state.frames.len() as u64, self.frame().serial, self.pc().index() as u64]
     }
 
-    /// Starts a long jump to a [target](Self::jump_target), where the call returns `value`. The library
-    /// must return the result. `None` if the activation has ended, or if the target is none.
+    /// Starts a long jump to a [target](Self::jump_target), where `setjmp` returns `value`. The
+    /// library must return the resulting `Stop`. `None` if the target's activation has ended, or if
+    /// the target is invalid.
     pub fn jump(&mut self, [depth, serial, call]: [u64; 3], value: u64) -> Option<Stop> {
         let frame = self.state.frames.get((depth as usize).checked_sub(1)?)?;
         let instruction = self.code.instructions.get(call as usize)?;
@@ -319,7 +321,7 @@ impl Machine {
         Some(Stop::Jump)
     }
 
-    /// The current instruction: within the library, its call.
+    /// The current instruction. During a library function, this is the call instruction.
     pub fn pc(&self) -> Pc {
         self.state.pc.expect("a function is active")
     }
@@ -350,7 +352,7 @@ impl Machine {
         }
     }
 
-    /// Gives such a variable a value.
+    /// Stores `value` in a scalar variable of the library that has `size` bytes.
     pub fn write_variable(&mut self, storage: Storage, size: u64, value: u64) -> Result<(), Stop> {
         let module = &self.code.executable.module;
         match storage {
@@ -365,7 +367,8 @@ impl Machine {
         }
     }
 
-    /// The checks that have failed, in their order. Each instruction has at most one that is survived.
+    /// The checks that have failed, in execution order. At most one non-fatal failure is recorded
+    /// per instruction.
     pub fn failures(&self) -> &[Failure] {
         &self.state.failures
     }
@@ -376,7 +379,7 @@ impl Machine {
         Stop::Failed
     }
 
-    /// Records that it fails a check, but goes on.
+    /// Records that the current instruction fails a check, and that the execution continues.
     pub fn survive(&mut self, fault: Fault, detail: impl FnOnce(&Self) -> String) {
         if !self.state.failed_at.contains(&self.pc()) {
             self.record(FailureKind::Fault(fault), true, detail(self), Vec::new());
@@ -413,7 +416,7 @@ impl Machine {
         self.state.work += instructions;
     }
 
-    /// Adds the work of memory to that of the instructions.
+    /// Adds the cost of bulk memory operations to the instruction count.
     pub(crate) fn settle_work(&mut self) {
         self.state.work = self.work();
         self.memory.moved_bytes = 0;
@@ -425,7 +428,8 @@ impl Machine {
         self.next_poll = instructions.min(self.work() + POLL_INTERVAL);
     }
 
-    /// Lets long executions ask `should_stop` now and then. If it agrees, their work is exhausted.
+    /// Makes long executions call `should_stop` periodically. If it returns true, the execution
+    /// stops as if its work limit were reached.
     pub fn stop_when(&mut self, should_stop: impl Fn() -> bool + 'static) {
         self.should_stop = Box::new(should_stop);
     }

@@ -31,10 +31,12 @@ const MAX_WINDOWS: usize = 1 << 20;
 /// The most bytes of one object that have storage, and of all objects.
 const MAX_STORED_BYTES: u64 = 64 << 20;
 const MAX_TOTAL_BYTES: usize = 512 << 20;
-/// How many dead objects of the stack and of the heap keep their windows.
+/// How many dead stack objects keep their address ranges before a range is reused.
+/// `HEAP_QUARANTINE` applies to the heap.
 const STACK_QUARANTINE: usize = 512;
 const HEAP_QUARANTINE: usize = 1 << 17;
-/// A dead object keeps a buffer up to this size for the next object in its window.
+/// A dead object keeps a buffer of up to this many bytes for the next object that reuses its
+/// address range.
 const MAX_KEPT_BUFFER: usize = 1024;
 /// The bytes of storage with which an object starts, unless it is smaller.
 const INITIAL_BYTES: u64 = 256;
@@ -48,20 +50,22 @@ const HEAP_PATTERN_BYTES: u64 = 4096;
 /// Where an object comes from.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Kind {
-    /// The window has no object.
+    /// No object occupies this window of the address space.
     #[default]
     None,
-    /// It has static storage duration.
+    /// An object with static storage duration.
     Static(ObjectId),
-    /// It is a variable that no file defines, so its contents are unknown.
+    /// A variable that no file defines, so that its contents are unknown.
     Undefined(ObjectId),
-    /// It is a local; the module may declare it.
+    /// A local object, with its identifier if the module declares the object.
     Stack(Option<ObjectId>),
-    /// It comes from `malloc` or a relative.
+    /// A block from `malloc` or a related function.
     Heap,
-    /// It belongs to the library. The noun phrase says what it is, such as "a stream".
+    /// An object that belongs to the C library. The noun phrase describes the object, such as "a
+    /// stream".
     Library(&'static str),
-    /// The window continues the large object in the window with this number.
+    /// This window of the address space continues the large object that starts in the window with
+    /// the given number.
     Continuation(u32),
 }
 
@@ -70,7 +74,7 @@ pub enum Kind {
 pub enum Contents {
     /// Zeros.
     Zeroed,
-    /// A pattern.
+    /// A fixed byte pattern that stands for uninitialised memory.
     Uninitialised,
 }
 
@@ -79,7 +83,7 @@ pub(crate) struct Object {
     /// The prefix that has storage; empty if the object is dead.
     bytes: Vec<u8>,
     pub(crate) address: Address,
-    /// Whether it may be written, and the undo log has no need of it.
+    /// Whether the object is writable and need not be saved to the undo log first.
     is_ready_for_writes: bool,
     is_constant: bool,
     pub(crate) is_live: bool,
@@ -87,7 +91,8 @@ pub(crate) struct Object {
     padding: u8,
     pub(crate) size: u64,
     pub(crate) kind: Kind,
-    /// The instructions that have started and ended its lifetime.
+    /// The instruction that started the lifetime of the object. `ended_at` is the instruction that
+    /// ended the lifetime.
     pub(crate) created_at: Option<Pc>,
     pub(crate) ended_at: Option<Pc>,
 }
@@ -113,7 +118,8 @@ pub(crate) struct MemoryCheckpoint {
 
 /// All objects.
 pub struct Memory {
-    /// By window. Those from `windows` on are unused, and only keep their buffers.
+    /// The objects, indexed by their window of the address space. The entries from `windows` on are
+    /// unused, and only keep their buffers.
     objects: Vec<Object>,
     windows: usize,
     dead_locals: VecDeque<u32>,
@@ -129,7 +135,8 @@ pub struct Memory {
     pub(crate) moved_bytes: u64,
     /// The member arrays that the current call of the library has been given.
     pub(crate) members: Vec<Range<Address>>,
-    /// Its first access that has left one of them, but not the object.
+    /// The first access of the current library call that has overrun a watched member array but
+    /// stayed within the object.
     pub(crate) overrun: Option<Overrun>,
 }
 
@@ -137,7 +144,8 @@ pub struct Memory {
 #[derive(Clone, Copy)]
 pub(crate) struct Overrun {
     pub(crate) fault: Fault,
-    /// The bytes that are left in the member from the argument on, and those that would be needed.
+    /// The number of bytes from the pointer argument to the end of the member array. The access
+    /// would take `needed` bytes.
     pub(crate) room: u64,
     pub(crate) needed: u64,
 }
@@ -245,7 +253,8 @@ impl Memory {
         object.bytes.get(offset..)?.first_chunk().copied()
     }
 
-    /// The same for a write.
+    /// The `N` writable bytes at `address` in the object of `pointer`; `None` if the write needs
+    /// more than a bounds check.
     #[inline(always)]
     pub(crate) fn store_quickly<const N: usize>(
         &mut self,
@@ -278,7 +287,8 @@ impl Memory {
         object.is_live.then_some((object.address, object.size, object.kind))
     }
 
-    /// Whether a pointer is at most `margin` bytes outside its object. One without an object passes.
+    /// Whether `pointer` is at most `margin` bytes outside its object. True for a pointer without
+    /// an object.
     #[inline(always)]
     pub(crate) fn is_near(&self, pointer: Address, margin: u64) -> bool {
         let Some(object) = self.objects.get(window_of(pointer)) else { return true };
@@ -348,7 +358,8 @@ impl Memory {
         Err(invalid(fault, Some(window)))
     }
 
-    /// What would be wrong with an access, which is not made.
+    /// Checks an access without making it. Returns what would be wrong, or `None` if the access is
+    /// valid.
     #[inline]
     pub fn probe(&self, address: Address, size: u64, is_write: bool) -> Option<InvalidAccess> {
         let is_stored = self.stored(address).len() as u64 >= size;
@@ -402,7 +413,7 @@ impl Memory {
         Ok(&self.objects[window].bytes[offset as usize..][..size as usize])
     }
 
-    /// The same for writing.
+    /// The `size` bytes at `address` in the object of `pointer`, for writing.
     pub(crate) fn range_mut(
         &mut self,
         pointer: Address,

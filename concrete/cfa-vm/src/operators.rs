@@ -78,8 +78,9 @@ fn convert_nan(from: FloatTy, bits: u64) -> u64 {
     sign | quiet_nan(from.other()) | payload
 }
 
-/// The processor converts only to signed integers of 32 or 64 bits, and gives the least value if the number
-/// does not fit. Compilers take the low bits of that result for the other types.
+/// The result of converting an out-of-range floating-point number to the type `to`. The processor
+/// converts only to signed integers of 32 or 64 bits, and gives the least value if the number does
+/// not fit. Compilers take the low bits of that result for the other types.
 fn convert_out_of_range(from: FloatTy, bits: u64, to: IntTy) -> Option<u64> {
     let register_bits = match (to.bits, to.signed) {
         (8 | 16, _) | (32, true) => 32,

@@ -52,20 +52,20 @@ impl Step<'_> {
 /// What the library does with data.
 #[derive(Clone, Copy)]
 pub enum Event<'a> {
-    /// It compares two sequences of bytes, or looks for the second in the first.
+    /// The library compares two sequences of bytes, or looks for the second in the first.
     Compared([&'a [u8]; 2]),
-    /// It has stored bytes of an input in memory.
+    /// The library has stored bytes of an input in memory.
     Read {
         /// The input.
         input: InputId,
-        /// The position of the first byte in it.
+        /// The position of the first byte in the input.
         offset: usize,
         /// The bytes.
         bytes: &'a [u8],
-        /// Where they are.
+        /// The address at which the bytes were stored.
         to: Address,
     },
-    /// Its result is the byte at `offset` in an input.
+    /// The library call returns the byte at `offset` in an input.
     ReturnsByte {
         /// The input.
         input: InputId,
@@ -74,36 +74,38 @@ pub enum Event<'a> {
         /// The byte.
         byte: u8,
     },
-    /// The program has asked for the bytes of an input up to `end`, which it may not have.
+    /// The program has asked for the bytes of an input up to `end`. The input may be shorter.
     Requested {
         /// The input.
         input: InputId,
         /// The position after the last byte.
         end: u64,
     },
-    /// It has copied bytes.
+    /// The library has copied bytes.
     Copied {
         /// The destination.
         to: Address,
         /// The source.
         from: Address,
-        /// Their number.
+        /// The number of copied bytes.
         size: u64,
     },
-    /// It has allocated an object whose size in bytes is the product of some of its arguments.
+    /// The library has allocated an object whose size in bytes is the product of some arguments of
+    /// the call.
     Allocated {
         /// The object.
         address: Address,
-        /// Its size.
+        /// The size of the object in bytes.
         size: u64,
-        /// The positions of the factors.
+        /// The positions of the arguments whose product is the size.
         factors: &'a [usize],
     },
-    /// It is about to access as many bytes as one of its arguments says.
+    /// The library is about to access memory, and an argument of the call gives the number of
+    /// bytes.
     Accesses {
-        /// The position of the pointer.
+        /// The position of the pointer among the arguments.
         pointer: usize,
-        /// The position of the number of bytes.
+        /// The position of the byte count among the arguments.
         size: usize,
     },
 }

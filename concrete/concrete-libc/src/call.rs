@@ -13,9 +13,9 @@ pub(crate) struct Errno(pub(crate) i32);
 
 /// Why a function has no ordinary result.
 pub(crate) enum Error {
-    /// It sets `errno`, and returns its result for errors.
+    /// The function sets `errno` and returns its error value.
     Errno(Errno),
-    /// It does not return.
+    /// The function does not return.
     Stop(Stop),
 }
 
@@ -39,7 +39,8 @@ pub(crate) fn error<T>(errno: i32) -> Outcome<T> {
     Err(Errno(errno).into())
 }
 
-/// Ends the run at something that the world does not have, which a noun phrase names.
+/// Ends the run at a feature that the simulated system lacks. `what` names the feature with a noun
+/// phrase.
 pub(crate) fn unsupported<T>(what: &str) -> Outcome<T> {
     Err(Stop::unsupported(what).into())
 }
@@ -83,7 +84,7 @@ impl Call<'_> {
         self.bounded_string(address, u64::MAX)
     }
 
-    /// The same, of at most `limit` bytes.
+    /// The string at `address` without its terminator, cut off after `limit` bytes.
     pub(crate) fn bounded_string(&mut self, address: Address, limit: u64) -> Result<&[u8], Stop> {
         self.machine.memory.scan(address, limit, |byte| byte == 0)
     }
@@ -108,7 +109,7 @@ impl Call<'_> {
         self.machine.memory.write(address, &value.to_le_bytes()[..size])
     }
 
-    /// The same unless the address is null.
+    /// Stores the low `size` bytes of `value` at `address`, unless the address is null.
     pub(crate) fn store_if_wanted(
         &mut self,
         address: Address,
@@ -138,7 +139,8 @@ impl Call<'_> {
         self.machine.memory.allocate(size, 16, Kind::Library(what), Contents::Zeroed)
     }
 
-    /// The same for a string.
+    /// Creates an object of the library that holds the string `text`. `what` describes the object
+    /// to the user.
     pub(crate) fn create_string(
         &mut self,
         what: &'static str,
@@ -149,7 +151,8 @@ impl Call<'_> {
         Ok(address)
     }
 
-    /// The same for a string that the program must not change.
+    /// Creates an object of the library that holds the string `text`, which the program must not
+    /// change.
     pub(crate) fn constant_string(&mut self, text: &[u8]) -> Result<Address, Stop> {
         let address = self.create_string("a string of the library", text)?;
         self.machine.memory.protect(address);
@@ -172,7 +175,8 @@ impl Call<'_> {
         storage.map(|storage| self.machine.read_variable(storage, size)).transpose()
     }
 
-    /// Gives such a variable a value, if the program declares it.
+    /// Stores `value` in the library variable `name` of `size` bytes, if the program declares that
+    /// variable.
     pub(crate) fn set_variable(&mut self, name: &str, size: u64, value: u64) -> Result<(), Stop> {
         let storage = self.machine.code().executable().symbols.library_variables.get(name).copied();
         storage.map_or(Ok(()), |storage| self.machine.write_variable(storage, size, value))

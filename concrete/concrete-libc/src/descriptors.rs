@@ -94,7 +94,7 @@ pub(crate) struct OpenFile {
     pub(crate) node: NodeId,
     pub(crate) position: usize,
     pub(crate) flags: i32,
-    /// Where it is, if it is a directory.
+    /// The path of the open file, if the file is a directory.
     pub(crate) directory: Option<Rc<Path>>,
 }
 
@@ -166,7 +166,7 @@ impl Descriptors {
 /// The bytes of a file from its position on.
 pub(crate) struct Unread<'a> {
     pub(crate) bytes: &'a [u8],
-    /// Which input they are a part of, and their position in it.
+    /// The input of the test case that the bytes belong to, and their offset in that input.
     pub(crate) input: Option<(InputId, usize)>,
 }
 

@@ -34,7 +34,8 @@ fn run_driver(call: &mut Call<'_>) -> Outcome {
 }
 
 impl Call<'_> {
-    /// Gives the macros of AFL++ a place for the length. Their pointer to shared memory stays null.
+    /// Provides the variable in which the macros of AFL++ keep the input length. Their pointer to
+    /// shared memory stays null.
     pub(crate) fn initialise_drivers(&mut self) -> Result<(), Stop> {
         const LENGTH: &str = "__afl_fuzz_len";
         if self.variable(LENGTH, 8)?.is_some() {

@@ -16,7 +16,7 @@ pub fn is_allocation(symbol: &str) -> bool {
 }
 
 impl Call<'_> {
-    /// Fails if this is the call that the test case names.
+    /// Returns an error if the test case injects a failure into this call.
     #[inline]
     pub(crate) fn inject_failure(
         &mut self,
@@ -65,7 +65,7 @@ impl Call<'_> {
 pub struct FailureShim {
     /// A C file that is linked with the program.
     pub source: String,
-    /// The option of the compiler driver that sends the program's calls to it.
+    /// The option of the compiler driver that redirects the program's calls to the shim.
     pub linker_flag: String,
 }
 

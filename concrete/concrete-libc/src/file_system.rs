@@ -25,7 +25,7 @@ const MAX_LINKS: usize = 40;
 const MAX_NAME: usize = 255;
 const MAX_PATH: usize = 4095;
 
-/// What `/dev/urandom` has. No program should tell them from other bytes.
+/// The contents of `/dev/urandom`. No program should be able to tell these bytes from random ones.
 static RANDOM_BYTES: LazyLock<Bytes> = LazyLock::new(|| {
     let scramble =
         |position: u64| (position.pow(2).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 56) as u8;
@@ -40,7 +40,8 @@ pub(crate) type Path = Vec<u8>;
 pub struct RealFiles {
     /// Reads the entry at a path, which is absolute or relative to the directory of the samples.
     pub read: fn(&std::path::Path) -> Option<Entry>,
-    /// Whether those in that directory are included, or only those with absolute paths.
+    /// Whether files in the directory of the samples may be copied, or only files with absolute
+    /// paths.
     pub has_working_directory: bool,
 }
 
@@ -53,7 +54,7 @@ pub(crate) enum NodeKind {
     File,
     Directory,
     Link,
-    /// It discards what is written.
+    /// A device that discards what is written.
     Device,
 }
 
@@ -61,9 +62,10 @@ pub(crate) enum NodeKind {
 enum Data {
     /// A part of the test case that the process has not looked at.
     Unread(Part),
-    /// The same afterwards, or bytes that are no input.
+    /// Unmodified bytes: a part of the test case that the process has looked at, or, with `None`,
+    /// bytes that are not an input.
     Shared(Bytes, Option<InputId>),
-    /// The process has written to it.
+    /// The contents of a file to which the process has written.
     Written(Rc<Vec<u8>>),
 }
 
@@ -104,7 +106,7 @@ pub(crate) struct FileSystem {
     pub(crate) nodes: Vec<Node>,
     /// The paths that have been looked up or changed; `None` if there is nothing any more.
     paths: BTreeMap<Path, Option<NodeId>>,
-    /// `None` until the process changes it.
+    /// The working directory; `None` until the process changes the directory.
     working_directory: Option<Path>,
     pub(crate) creation_mask: u32,
 }
@@ -130,7 +132,7 @@ impl FileSystem {
         &mut self.nodes[id.0]
     }
 
-    /// Gives a path a node, or takes it away.
+    /// Binds `path` to `node`, or removes the entry if `node` is `None`.
     pub(crate) fn bind(&mut self, path: Path, node: Option<NodeId>) {
         self.paths.insert(path, node);
     }

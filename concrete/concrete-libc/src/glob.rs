@@ -31,7 +31,7 @@ const GLOB_MAGCHAR: i32 = 1 << 8;
 const VECTOR_OFFSET: u64 = 8;
 const RESERVED_OFFSET: u64 = 16;
 const FLAGS_OFFSET: u64 = 24;
-/// A pattern such as `*/../*/../*` has exponentially many matches.
+/// The maximum number of matches of `glob`. A pattern such as `*/../*/../*` has exponentially many.
 const MAX_MATCHES: usize = 10_000;
 
 pub(crate) const FUNCTIONS: &[Definition] =

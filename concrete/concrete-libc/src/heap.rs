@@ -49,7 +49,7 @@ fn posix_memalign(call: &mut Call<'_>) -> Outcome {
 }
 
 impl Call<'_> {
-    /// The product of some arguments; the greatest number if that overflows.
+    /// The product of the arguments at the positions `factors`, saturating on overflow.
     fn product(&self, factors: &[usize]) -> u64 {
         factors.iter().fold(1, |product, &position| product.saturating_mul(self.argument(position)))
     }
@@ -86,7 +86,7 @@ impl Call<'_> {
         self.allocate_aligned(size, 16, Contents::Uninitialised)
     }
 
-    /// The same for a string.
+    /// Copies the string `text` into a new heap block, which the program is to free.
     pub(crate) fn allocate_string(&mut self, text: &[u8]) -> Outcome {
         let block = self.allocate(text.len() as u64 + 1)?;
         self.write_string(block, text)?;

@@ -87,10 +87,10 @@ pub(crate) fn print_double(flags: &[u8], precision: i32, conversion: u8, value: 
 pub(crate) struct Real {
     pub(crate) double: f64,
     pub(crate) float: f32,
-    /// Whether it is too large or too small for each of those.
+    /// Whether the number is too large or too small for a `double`.
     pub(crate) exceeds_double: bool,
     pub(crate) exceeds_float: bool,
-    /// Its length in bytes.
+    /// The length of the number's text in bytes.
     pub(crate) length: usize,
 }
 
@@ -232,7 +232,7 @@ pub(crate) struct Conversion {
 }
 
 impl Converter {
-    /// `None` if this machine lacks one of the encodings.
+    /// Opens a converter between two encodings; `None` if this machine lacks one of them.
     pub(crate) fn new(to: &[u8], from: &[u8]) -> Option<Self> {
         // SAFETY: both strings are terminated, and live during the call.
         let descriptor =
@@ -267,7 +267,7 @@ impl Drop for Converter {
 pub(crate) struct Regex(Box<libc::regex_t>);
 
 impl Regex {
-    /// The error is the code of `regcomp`.
+    /// Compiles `pattern`. The error is the code that `regcomp` returns.
     pub(crate) fn new(pattern: &[u8], flags: i32) -> Result<Self, i32> {
         let mut compiled = Box::new(MaybeUninit::zeroed());
         // SAFETY: the pattern is terminated, and a call that succeeds initialises the structure.

@@ -35,7 +35,8 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     }),
 ];
 
-/// The empty name stands for the encoding of the locale.
+/// Whether `name` is a known encoding without shift states. The empty name stands for the encoding
+/// of the locale.
 fn is_stateless(name: &[u8]) -> bool {
     let name = String::from_utf8_lossy(name).to_ascii_uppercase();
     let name = name.trim_end_matches("//IGNORE").trim_end_matches("//TRANSLIT");

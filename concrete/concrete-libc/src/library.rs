@@ -32,7 +32,8 @@ use crate::{
 /// The work of a call, in instructions, apart from the bytes that it moves.
 const CALL_WORK: u64 = 12;
 
-/// What the checks of a function's entry must know about the types of the parameters.
+/// What the checks of a library function's specification must know about the types of the
+/// parameters.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Parameters {
     /// Strings and buffers consist of bytes.
@@ -46,19 +47,20 @@ pub(crate) enum Parameters {
 /// A function of the library.
 #[derive(Clone, Copy)]
 pub(crate) struct Definition {
-    /// Its names, separated by spaces.
+    /// The names of the function, separated by spaces.
     names: &'static str,
     pub(crate) run: fn(&mut Call<'_>) -> Outcome,
     pub(crate) parameters: Parameters,
-    /// Whether glibc's function has a known result even if a `requires` of its entry is false.
+    /// Whether glibc's function has a known result even if a `requires` clause of its specification
+    /// is false.
     pub(crate) is_tolerant: bool,
-    /// Whether each call accesses all places that the function's entry names.
+    /// Whether each call accesses all memory that the function's specification names.
     pub(crate) accesses_all: bool,
-    /// What it returns when it sets `errno`.
+    /// The value that the function returns when it sets `errno`.
     pub(crate) result_on_error: i64,
-    /// The `errno` with which a test case may let it fail.
+    /// The `errno` with which a test case may make the function fail.
     pub(crate) injected_error: Option<Errno>,
-    /// The position of the stream whose error indicator it then sets.
+    /// The position of the stream argument whose error indicator is set by an injected failure.
     pub(crate) failing_stream: Option<usize>,
 }
 
@@ -81,7 +83,8 @@ impl Definition {
         Self { parameters, ..self }
     }
 
-    /// A run goes on after a call for which a `requires` of the function's entry is false.
+    /// Lets a run continue after a call that violates a `requires` clause of the function's
+    /// specification.
     pub(crate) const fn tolerant(self) -> Self {
         Self { is_tolerant: true, ..self }
     }
@@ -91,17 +94,18 @@ impl Definition {
         Self { accesses_all: true, ..self }
     }
 
-    /// It returns 0 or a null pointer for an error.
+    /// Declares that the function returns 0 or a null pointer on an error.
     pub(crate) const fn null_on_error(self) -> Self {
         Self { result_on_error: 0, ..self }
     }
 
-    /// A test case may let it fail with an error.
+    /// Declares that a test case may make the function fail with `error` as `errno`.
     pub(crate) const fn may_fail(self, error: i32) -> Self {
         Self { injected_error: Some(Errno(error)), ..self }
     }
 
-    /// It then sets the error indicator of the stream at a position.
+    /// Declares that an injected failure sets the error indicator of the stream argument at
+    /// `position`.
     pub(crate) const fn on_stream(self, position: usize) -> Self {
         Self { failing_stream: Some(position), ..self }
     }
@@ -159,7 +163,8 @@ pub fn provides(symbol: &str) -> bool {
     definition(symbol).is_some()
 }
 
-/// Whether a program may depend on more of a test case than its failing call.
+/// Whether the program may depend on any part of a test case other than the injected library
+/// failure.
 pub fn takes_input(executable: &Executable, entry: Entry) -> bool {
     const READING: &str = "read pread fread fgetc getc getchar fgets gets getline getdelim scanf fscanf \
         vscanf vfscanf mmap open openat fopen freopen access stat lstat opendir scandir glob getenv secure_getenv LLVMFuzzerRunDriver";
@@ -186,7 +191,7 @@ pub fn takes_input(executable: &Executable, entry: Entry) -> bool {
         })
 }
 
-/// Whether the library can stand for that of a target.
+/// Whether the simulated C library can stand in for the C library of the target `machine`.
 pub fn supports(machine: MachineModel) -> bool {
     machine.has_glibc()
         && machine.architecture == Architecture::X86
@@ -201,7 +206,8 @@ pub(crate) struct Libc {
     pub(crate) imports: Rc<[Import]>,
     pub(crate) case: Rc<TestCase>,
     pub(crate) observations: Observations,
-    /// The number of calls so far, and the one before which the process is to pause.
+    /// The number of library calls so far. `pause_before` is the number of the call before which
+    /// the process is to pause.
     pub(crate) calls: u64,
     pub(crate) pause_before: Option<u64>,
     /// How often the program has called each import that may fail.
@@ -229,7 +235,8 @@ pub(crate) struct Libc {
     pub(crate) random: numbers::Random,
     /// The time since the start, in nanoseconds.
     pub(crate) clock: u64,
-    /// The part of it that the process has slept, and the time at which its alarm is due.
+    /// The time that the process has slept, in nanoseconds. `alarm` is the time at which its alarm
+    /// is due.
     pub(crate) slept: u64,
     pub(crate) alarm: Option<u64>,
 }

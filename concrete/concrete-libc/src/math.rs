@@ -7,10 +7,11 @@ use crate::call::{Call, Errno, Outcome};
 use crate::host;
 use crate::library::{Definition, Parameters, function};
 
-/// The work of one of these functions, in instructions.
+/// The work of one call of a mathematical function, in instructions.
 const WORK: u64 = 15;
 
-/// The table of the functions of numbers, each for `double` and for `float`, and then of some others.
+/// Builds the table of the mathematical functions, each for `double` and for `float`, followed by
+/// further definitions.
 macro_rules! table {
     (unary { $($unary:literal => $f:expr,)* } binary { $($binary:literal => $g:expr,)* } $($other:expr,)*) => {
         &[

@@ -36,7 +36,7 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     function("openlog closelog setlogmask", |_| Ok(0)),
 ];
 
-/// Evaluates the format at a position, unless it is null.
+/// Evaluates the format string in the argument at `position`, unless that argument is null.
 fn report(call: &mut Call<'_>, position: usize, values: Values) -> Outcome {
     if call.argument(position) != 0 {
         call.format(position, values)?;

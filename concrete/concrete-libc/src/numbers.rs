@@ -81,9 +81,9 @@ impl Random {
 /// An integer at the start of a text.
 pub(crate) struct Integer {
     is_negative: bool,
-    /// `None` if it has more than 64 bits.
+    /// The absolute value; `None` if it needs more than 64 bits.
     magnitude: Option<u64>,
-    /// The number of its bytes; 0 if there is none.
+    /// The length of the integer's text in bytes; 0 if the text does not start with an integer.
     pub(crate) length: usize,
 }
 
@@ -109,7 +109,8 @@ impl Integer {
         Self { is_negative: text.starts_with(b"-"), magnitude, length }
     }
 
-    /// The result of `strtol` or `strtoul`. It is an error if that is only the nearest value.
+    /// The result of `strtol` or `strtoul`. If the integer is out of range, the error holds the
+    /// nearest representable value.
     pub(crate) fn value(&self, is_signed: bool) -> Result<u64, u64> {
         let limit =
             if is_signed { i64::MAX as u64 + u64::from(self.is_negative) } else { u64::MAX };
@@ -118,8 +119,9 @@ impl Integer {
     }
 }
 
-/// Skips white space, and returns what may be a number with its address. That text may end with its
-/// object, since only the number and the byte after it are accessed.
+/// Skips white space, and returns the address and the bytes of the text that may be a number. The
+/// text may extend to the end of its object without a terminator, since only the number and the
+/// byte after it are accessed.
 fn candidate(call: &mut Call<'_>) -> Outcome<(Address, Vec<u8>)> {
     let memory = &mut call.machine.memory;
     let text = call.arguments.first().copied().unwrap_or(0);

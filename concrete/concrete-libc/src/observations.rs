@@ -17,17 +17,19 @@ pub struct Observations {
     pub inputs: Vec<Part>,
     /// The number of calls of the library before the first that has looked at the contents of a file.
     pub(crate) calls_before_contents: Option<u64>,
-    /// Whether the following fields are filled.
+    /// Whether the run also records details such as its output, missing paths and accepted options.
     pub(crate) is_detailed: bool,
     /// Standard output.
     pub output: Vec<u8>,
-    /// The relative paths at which it has found nothing, each with what it has expected there.
+    /// The relative paths at which the process has found nothing, each with the kind of entry that
+    /// it expected.
     pub missing_paths: Vec<(Bytes, EntryKind)>,
-    /// The relative paths of the directories that it has listed; the working directory is the empty path.
+    /// The relative paths of the directories that the process has listed; the working directory is
+    /// the empty path.
     pub listed_directories: Vec<Bytes>,
-    /// The environment variables that it has looked for in vain.
+    /// The unset environment variables that the process has looked up.
     pub missing_variables: Vec<Bytes>,
-    /// The options that it has told `getopt` or `getopt_long` about.
+    /// The options that the program has declared to `getopt` or `getopt_long`.
     pub options: Vec<CommandOption>,
     /// The first call that could have failed, for each calling context.
     pub fallible_calls: Vec<(CallSite, FailingCall)>,

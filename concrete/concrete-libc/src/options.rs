@@ -28,7 +28,7 @@ enum Syntax {
     LongWithOneDash,
 }
 
-/// What is kept from call to call.
+/// The state that `getopt` keeps from call to call.
 #[derive(Clone, Default)]
 pub(crate) struct Scanner {
     /// The value of `optind`, or 0 before the first call.
@@ -55,7 +55,7 @@ struct LongOption {
     code: u64,
 }
 
-/// One call.
+/// The state of one call of `getopt` or one of its variants.
 struct Parser<'c, 'a> {
     call: &'c mut Call<'a>,
     scanner: Scanner,
@@ -127,7 +127,8 @@ impl Parser<'_, '_> {
         Ok(())
     }
 
-    /// `order` is `+` if the first operand ends the options, and `-` if operands are returned in place.
+    /// Parses the next option. `order` is `+` if the first operand ends the options, and `-` if
+    /// operands are returned in place.
     fn parse(&mut self, syntax: Syntax, order: Option<u8>) -> Outcome {
         if self.scanner.next_letter != 0 && self.call.load(self.scanner.next_letter, 1)? != 0 {
             return self.short_option();
@@ -229,7 +230,8 @@ impl Parser<'_, '_> {
         Ok(options)
     }
 
-    /// Parses `name` or `name=value`, which is at an address. `None` if it is a group of short options.
+    /// Parses the long option `text`, of the form `name` or `name=value`, which is stored at
+    /// `address`. `None` if the text is a group of short options.
     fn long_option(
         &mut self,
         text: &[u8],

@@ -14,7 +14,7 @@ use crate::system::USER_ID;
 /// The work of resolving a path, in instructions.
 const LOOKUP_WORK: u64 = 250;
 
-/// The starts of the paths that every real system has, and that the concrete world lacks.
+/// The prefixes of the paths that every real system has, and that the simulated file system lacks.
 const SYSTEM_STATE: [&[u8]; 5] = [b"/proc/", b"/sys/", b"/dev/zero", b"/dev/full", b"/dev/fd/"];
 
 pub(crate) const FUNCTIONS: &[Definition] = &[
@@ -139,7 +139,8 @@ impl Call<'_> {
         Ok((path, node))
     }
 
-    /// Gives a node the second of two times, each of `size` bytes. Null stands for the present.
+    /// Sets the time of `node` to the second of the two timestamps at `times`, each of `size`
+    /// bytes. A null pointer stands for the current time.
     fn set_time(&mut self, node: NodeId, times: Address, size: u64) -> Outcome {
         let fraction =
             if times != 0 && size > 8 { self.load(times + size + 8, 8)? as i64 } else { 0 };

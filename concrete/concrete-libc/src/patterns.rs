@@ -14,7 +14,8 @@ use crate::call::{Call, Outcome, unsupported};
 use crate::host::{self, Regex};
 use crate::library::{Definition, function};
 
-/// The layout of `regex_t`. Its first word holds the number of the expression here.
+/// The size of `regex_t` in bytes. In this library, its first word holds the index of the compiled
+/// expression.
 const REGEX_SIZE: u64 = 64;
 const GROUP_COUNT_OFFSET: u64 = 48;
 /// `REG_STARTEND`.
@@ -52,15 +53,15 @@ struct Pattern {
 /// Compiled expressions by their text and their flags.
 type Cache = FxHashMap<(Vec<u8>, i32), Rc<Pattern>>;
 
-/// The expressions of a process.
+/// The compiled regular expressions of a process.
 #[derive(Clone, Default)]
 pub(crate) struct Patterns {
     compiled: Vec<Rc<Pattern>>,
-    /// It is shared by all runs.
+    /// The cache of compiled regular expressions, which all runs share.
     cache: Rc<RefCell<Cache>>,
 }
 
-/// What the cost of an expression depends on.
+/// The properties of a regular expression on which its cost depends.
 #[derive(Default)]
 struct Shape {
     groups: u64,

@@ -13,7 +13,8 @@ use crate::streams::Standard;
 const MAX_LENGTH: usize = 16 << 20;
 /// The greatest precision of a floating-point number.
 const MAX_PRECISION: usize = 10_000;
-/// The work of a conversion, and of one of a floating-point number, in instructions.
+/// The work of one `printf` conversion, in instructions. `REAL_WORK` applies to floating-point
+/// numbers.
 const CONVERSION_WORK: u64 = 40;
 const REAL_WORK: u64 = 200;
 
@@ -35,9 +36,9 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
 /// Where the values for a format are.
 #[derive(Clone, Copy)]
 pub(crate) enum Values {
-    /// They are the arguments after it.
+    /// The values are the arguments that follow the format.
     Following,
-    /// The argument after it is a `va_list`.
+    /// The argument after the format is a `va_list`.
     List,
 }
 
@@ -53,7 +54,8 @@ impl ValueReader {
         Self { values, format_position, taken: 0 }
     }
 
-    /// The value with a number from 1 on, or else the next one.
+    /// Takes the value at the position `number`, counted from 1 as in `%2$d`, or the next value if
+    /// `number` is `None`.
     pub(crate) fn take(&mut self, call: &mut Call<'_>, number: Option<usize>) -> Outcome {
         let index = number.map_or(self.taken, |number| number - 1);
         self.taken += usize::from(number.is_none());

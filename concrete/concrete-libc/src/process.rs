@@ -40,17 +40,17 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
 /// How a program gets its test case.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Entry {
-    /// It starts at `main`.
+    /// The program starts at `main`.
     #[default]
     Main,
     /// `LLVMFuzzerTestOneInput` is called once, with the input as its data.
     FuzzTarget,
 }
 
-/// What is the same in all runs.
+/// The settings that all runs of a process share.
 #[derive(Clone, Copy, Default, Debug)]
 pub struct Options {
-    /// Where they start.
+    /// The function at which the runs start.
     pub entry: Entry,
     /// Whether an allocation may fail although it fits into the address space.
     pub may_allocation_fail: bool,
@@ -67,7 +67,7 @@ pub enum Ending {
     Failed,
     /// At a construct that cannot be executed, which a noun phrase names.
     Unsupported(Arc<str>, Option<Span>),
-    /// It has needed more than it may use.
+    /// The run has exceeded its limit for a resource, at the given place if that is known.
     Exhausted(Resource, Option<Span>),
 }
 
@@ -80,7 +80,7 @@ struct Snapshot {
 /// A state within a run.
 struct Paused {
     snapshot: Snapshot,
-    /// The work that it has taken to get there, in instructions.
+    /// The number of instructions that the run took to reach this state.
     work: u64,
 }
 
@@ -90,10 +90,11 @@ pub struct Process {
     libc: Libc,
     entry: FuncId,
     initial: Snapshot,
-    /// The state before the first look at the contents of a file, for the test case in that state.
+    /// A snapshot from just before a run first read the contents of a file. The snapshot includes
+    /// the test case of that run.
     paused: Option<Paused>,
     is_observed: bool,
-    /// The work that the latest run has skipped.
+    /// The number of instructions that the latest run skipped by starting from a snapshot.
     skipped_work: u64,
 }
 
@@ -155,7 +156,8 @@ impl Process {
         self.machine.set_tracer(tracer);
     }
 
-    /// Lets the following runs ask `should_stop` now and then. If it agrees, their work is exhausted.
+    /// Makes later runs call `should_stop` periodically. If it returns true, the run stops as if
+    /// its work limit were reached.
     pub fn stop_when(&mut self, should_stop: impl Fn() -> bool + 'static) {
         self.machine.stop_when(should_stop);
     }
@@ -197,9 +199,10 @@ impl Process {
         (ending, Rc::clone(&self.libc.case))
     }
 
-    /// Takes a snapshot for the runs that differ from a test case only in the contents of their files and
-    /// of their input. It lasts until another run comes. `calls` is [`Self::calls_before_contents`] for the
-    /// test case. Returns whether there is a snapshot; a short start-up gets none.
+    /// Takes a snapshot for the runs that differ from `case` only in the contents of their files
+    /// and of standard input. The snapshot lasts until a test case with other differences is run.
+    /// `calls` is [`Self::calls_before_contents`] for `case`. Returns whether there is a snapshot;
+    /// none is taken if the start-up is short.
     pub fn prepare(&mut self, case: &Rc<TestCase>, calls: u64, max_work: u64) -> bool {
         if self
             .paused
@@ -220,8 +223,8 @@ impl Process {
         self.paused.is_some()
     }
 
-    /// The number of calls of the library before the latest run has first looked at contents; `None` if it
-    /// has not, or cannot pause there.
+    /// The number of library calls before the latest run first read a file or standard input;
+    /// `None` if the run read neither, or cannot pause there.
     pub fn calls_before_contents(&self) -> Option<u64> {
         self.libc
             .observations
@@ -267,7 +270,8 @@ impl Process {
         Err(Stop::Exit(0))
     }
 
-    /// A return from `main` is a call of `exit`.
+    /// Ends a run whose entry function has the result `status`. A return from `main` is treated as
+    /// a call of `exit`.
     fn finish(&mut self, status: Result<u64, Stop>) -> Stop {
         self.libc.pause_before = None;
         let mut call = Call { machine: &mut self.machine, libc: &mut self.libc, arguments: &[] };

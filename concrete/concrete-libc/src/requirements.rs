@@ -18,7 +18,8 @@ use crate::call::{Call, Error, Outcome};
 use crate::library::{Definition, Parameters, definition};
 use crate::wide_strings::WIDE_SIZE;
 
-/// A function of the library under one of its names, whose entries may differ.
+/// A library function under one of its names. Different names may have different specification
+/// entries.
 pub(crate) struct Import {
     pub(crate) definition: &'static Definition,
     requirements: Vec<Requirement>,
@@ -233,7 +234,8 @@ impl Checker<'_, '_> {
         Some(if self.parameters == Parameters::Int { bits as i32 as u64 } else { bits })
     }
 
-    /// All numbers are taken as signed. A `size_t` that is negative then is left to the function's accesses.
+    /// Evaluates `expr`, treating all numbers as signed. A `size_t` that thus appears negative is
+    /// left to the checks of the function's own accesses.
     #[inline(always)]
     fn value(&mut self, expr: &Expr) -> Option<i64> {
         match expr {

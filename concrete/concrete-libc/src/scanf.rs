@@ -25,7 +25,7 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
 
 /// What a conversion stores.
 struct Assignment {
-    /// The number of its argument, if the format gives one.
+    /// The number of the argument that receives the value, if the format gives one.
     position: Option<usize>,
     bytes: Vec<u8>,
     /// Whether the bytes go to a new block, whose address is stored.
@@ -47,10 +47,11 @@ struct Scan {
     /// The result of the function, unless it is `EOF`.
     converted: u64,
     consumed: usize,
-    /// Whether it has looked for a byte after the last one.
+    /// Whether the scan has tried to read past the end of the text.
     has_seen_end: bool,
     failure: Option<Failure>,
-    /// What it has found where it has expected literal characters, and those.
+    /// If literal characters of the format did not match, the text that was found and the expected
+    /// characters.
     mismatch: Option<[Vec<u8>; 2]>,
 }
 
@@ -151,7 +152,7 @@ impl Scan {
         Ok(())
     }
 
-    /// Consumes a number of `length` bytes; if there is none, its sign.
+    /// Consumes a number of `length` bytes. If there is no number, consumes only a leading sign.
     fn consume_number(&mut self, text: &[u8], limit: usize, length: usize) -> Result<(), Failure> {
         if length == 0 {
             self.take_while(text, 1, |byte| matches!(byte, b'+' | b'-'));

@@ -70,7 +70,7 @@ impl Signals {
         found.copied().unwrap_or(Action { signal, handler: DEFAULT, flags: 0 })
     }
 
-    /// Returns the earlier action.
+    /// Installs `action` for its signal and returns the previous action.
     fn replace(&mut self, action: Action) -> Action {
         let earlier = self.action(action.signal);
         self.actions.retain(|other| other.signal != action.signal);
@@ -154,7 +154,8 @@ fn raise(call: &mut Call<'_>, signal: i32) -> Outcome {
     }
 }
 
-/// The buffer gets the target, whether the mask of signals is saved, and that mask.
+/// Implements `setjmp`. The buffer receives the jump target, whether the signal mask is saved, and
+/// that mask.
 fn setjmp(call: &mut Call<'_>, saves_mask: bool) -> Outcome {
     let [depth, serial, place] = call.machine.jump_target();
     call.store_words(

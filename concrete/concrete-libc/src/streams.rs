@@ -12,9 +12,10 @@ use crate::library::{Definition, function};
 
 /// The size of glibc's `FILE`.
 const STREAM_SIZE: u64 = 216;
-/// The offset of its member `_fileno`.
+/// The offset of the member `_fileno` in glibc's `FILE`.
 const DESCRIPTOR_OFFSET: u64 = 112;
-/// The bits of its first member, `_flags`. Inline functions of glibc and gnulib read and change them.
+/// The magic bits of `_flags`, the first member of glibc's `FILE`. Inline functions of glibc and
+/// gnulib read and change the bits of that member.
 const MAGIC_NUMBER: u64 = 0xfbad_0000;
 const NO_READS: u64 = 0x4;
 const NO_WRITES: u64 = 0x8;
@@ -121,7 +122,8 @@ pub(crate) struct Stream {
     descriptor: i32,
     /// The access mode of `open`.
     access: i32,
-    /// The bytes of `ungetc` that the file does not have there; the next one is the last.
+    /// The bytes pushed back by `ungetc` that differ from the file's contents. The last element is
+    /// read next.
     pushed: Vec<u8>,
 }
 

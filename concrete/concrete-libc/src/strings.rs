@@ -148,7 +148,7 @@ impl Call<'_> {
         Ok(())
     }
 
-    /// Returns the address of the terminator of the copy.
+    /// Copies the string at `from` to `to`. Returns the address of the terminator of the copy.
     fn copy_string(&mut self, to: Address, from: Address) -> Outcome {
         let length = self.length(from, UNBOUNDED)?;
         self.copy(to, from, length + 1)?;
@@ -203,7 +203,7 @@ impl Call<'_> {
     }
 }
 
-/// Returns the end of the copy.
+/// Copies bytes as `mempcpy` does. Returns the address after the copy.
 fn copy_bytes(call: &mut Call<'_>) -> Outcome {
     let [to, from, size] = call.arguments();
     call.machine.notify(Event::Accesses { pointer: 0, size: 2 });
@@ -277,7 +277,8 @@ fn append(call: &mut Call<'_>, limit: u64) -> Outcome {
     Ok(to)
 }
 
-/// Copies as much of a string as fits behind the `used` bytes of a buffer. Returns the length of all.
+/// Copies as much of a string as fits behind the `used` bytes of a buffer. Returns the total length
+/// without truncation, as `strlcat` does.
 fn copy_truncated(call: &mut Call<'_>, used: u64) -> Outcome {
     let [to, from, size] = call.arguments();
     let text = call.string(from)?.to_vec();

@@ -99,7 +99,8 @@ fn user(call: &mut Call<'_>, exists: bool) -> Outcome {
     Ok(entry)
 }
 
-/// The same for a `struct group`, which lists no members.
+/// The `struct group` of the user's group, which lists no members; a null pointer unless the group
+/// `exists`.
 fn group(call: &mut Call<'_>, exists: bool) -> Outcome {
     if !exists {
         return Ok(0);

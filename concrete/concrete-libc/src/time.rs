@@ -13,7 +13,8 @@ use crate::host::{self, CalendarTime};
 use crate::library::{Definition, function};
 
 const SECOND: u64 = 1_000_000_000;
-/// In seconds since 1970. The nanoseconds of a later time might not fit into 64 bits.
+/// The latest start time of a process, in seconds since 1970. The nanoseconds of a later time might
+/// not fit into 64 bits.
 const LATEST_START: i64 = 1 << 33;
 const MAX_SLEEP: u64 = 60 * SECOND;
 const TICK: u64 = 1_000_000;
@@ -96,7 +97,8 @@ fn now(call: &mut Call<'_>) -> u64 {
     start as u64 * SECOND + elapsed(call)
 }
 
-/// Sleeping takes no time here, but a real run has to wait for it.
+/// Advances the simulated clock without waiting. The total is limited, because a native run of the
+/// test case does have to wait.
 fn sleep(call: &mut Call<'_>, nanoseconds: u64) -> Outcome {
     call.libc.slept = call.libc.slept.saturating_add(nanoseconds);
     if call.libc.slept > MAX_SLEEP {

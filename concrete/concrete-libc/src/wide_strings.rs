@@ -94,7 +94,7 @@ impl Call<'_> {
     }
 }
 
-/// Returns the end of the copy.
+/// Copies an array of wide characters. Returns the address after the copy.
 fn copy_array(call: &mut Call<'_>) -> Outcome {
     let [to, from, count] = call.arguments();
     call.copy(to, from, in_bytes(count))?;

@@ -63,7 +63,7 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
 pub(crate) struct Inflation {
     stream: Address,
     format: DataFormat,
-    /// `None` until it has had input.
+    /// The state of the decompressor; `None` until the stream has had input.
     state: Option<Rc<InflateState>>,
     /// The blocks that the program's own allocator has given.
     blocks: Vec<Address>,

@@ -6,7 +6,7 @@ use std::fmt::Write;
 use crate::folder::INPUT_FILE;
 use crate::{Bytes, Entry, EntryKind, TestCase};
 
-/// A byte that is repeated so often is written by a command of its own.
+/// A run of at least this many equal bytes is written by a shell command of its own.
 const LONG_RUN: usize = 48;
 /// Longer commands are left out.
 const MAX_COMMAND: usize = 600;

@@ -14,7 +14,7 @@ use crate::Bytes;
 #[derive(Debug, thiserror::Error)]
 #[error("expected name=\"value\" or \"value\", with the escapes \\\\, \\\" and \\xAB")]
 pub struct MalformedLine {
-    /// Its number, from 1.
+    /// The line number, counted from 1.
     pub line: usize,
 }
 

@@ -14,9 +14,9 @@ use crate::{EntryKind, TestCase};
 
 /// The name of the file with standard input, in the folder of a test case.
 pub const INPUT_FILE: &str = "input";
-/// The name of the working directory there.
+/// The name of the working directory in the folder of a test case.
 pub const WORKING_DIRECTORY: &str = "files";
-/// The name of the script that runs a program on it.
+/// The name of the script that runs a program on a saved test case.
 const SCRIPT: &str = "run.sh";
 
 impl TestCase {

@@ -56,7 +56,7 @@ pub struct TestCase {
     pub system_files: Arc<BTreeMap<Bytes, Entry>>,
     /// When standard input was last changed, in seconds since 1970.
     pub input_modified: i64,
-    /// The same for the working directory itself.
+    /// When the working directory itself was last changed, in seconds since 1970.
     pub directory_modified: i64,
     /// The call of the library that fails although it could succeed, if there is one.
     pub failure: Option<FailingCall>,
@@ -65,13 +65,13 @@ pub struct TestCase {
 /// A file, a directory or a symbolic link.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Entry {
-    /// Which of them it is.
+    /// Whether the entry is a file, a directory or a symbolic link.
     pub kind: EntryKind,
     /// The bytes of a file, or the target of a link.
     pub contents: Bytes,
     /// The permission bits, such as `0o644`.
     pub permissions: u32,
-    /// When it was last changed, in seconds since 1970.
+    /// When the entry was last changed, in seconds since 1970.
     pub modified: i64,
 }
 
@@ -91,7 +91,7 @@ pub enum EntryKind {
 pub struct FailingCall {
     /// The symbol that the program calls.
     pub function: Arc<str>,
-    /// Which of the program's own calls of it fails, counted from 1.
+    /// Which of the program's own calls of `function` fails, counted from 1.
     pub occurrence: u32,
 }
 
@@ -209,7 +209,8 @@ impl TestCase {
         parts
     }
 
-    /// The number of its bytes, with a few for each argument and entry.
+    /// The size of the test case in bytes, plus a few bytes for each argument and file system
+    /// entry.
     pub fn size(&self) -> usize {
         let strings = self.arguments.iter().chain(&self.environment).map(|string| string.len() + 1);
         let files = self.files.iter().map(|(path, entry)| path.len() + entry.contents.len() + 1);

@@ -23,16 +23,16 @@ pub enum SampleError {
     /// A quotation mark has no partner.
     #[error("a quotation mark is not closed")]
     Quoting,
-    /// It has no word for the program.
+    /// The command has no word that names the program.
     #[error("it names no program; write it as 'NAME=VALUE program ARGUMENTS < FILE'")]
     NoProgram,
-    /// It uses more of a shell than `<`.
+    /// The command uses a shell operator other than `<`.
     #[error("'{0}' needs a shell; a sample is one command, and may only end with '< FILE'")]
     Operator(String),
     /// A file cannot be read.
     #[error("cannot read {0}: {1}")]
     File(PathBuf, io::Error),
-    /// It names too much.
+    /// The files that the command names exceed the limit on bytes or entries.
     #[error("{0} has more than 256 MB or 50,000 files; name a smaller folder")]
     TooLarge(PathBuf),
 }

@@ -22,20 +22,20 @@ impl<D: Passes + Summaries + Modular + 'static> Interpretable for D {}
 pub enum Detail {
     /// Convergence comes first: no guesses, and few thresholds.
     Coarse,
-    /// All its kinds of facts.
+    /// The domain tracks all the kinds of facts that it supports.
     Full,
     /// The states of state machines are kept apart.
     Modes,
-    /// So are the outcomes of conditions that the program tests again.
+    /// States are also kept apart by the outcomes of conditions that the program tests again.
     Conditions,
 }
 
 /// What a domain is told about a pass.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Setting {
-    /// How much it is to distinguish.
+    /// How much the domain is to distinguish.
     pub detail: Detail,
-    /// The number of states at a location beyond which it should not split them further.
+    /// The number of states at a location beyond which the domain should not split them further.
     pub partitions: usize,
     /// Whether functions are analysed without their callers.
     pub is_modular: bool,
@@ -43,7 +43,8 @@ pub struct Setting {
 
 /// A domain over several passes, each of which analyses the program anew, and its results.
 pub trait Passes: Domain + Sized {
-    /// The domain for a program in one of its forms; `None` if it does not analyse that form.
+    /// Creates the domain for `cfg`, which is either `program` or its module; `None` if the domain
+    /// does not analyse that representation.
     fn new(program: &Arc<Program>, cfg: &Cfg) -> Option<Self>;
 
     /// Starts a pass. No state of an earlier one is used again.
@@ -57,18 +58,19 @@ pub trait Passes: Domain + Sized {
         0
     }
 
-    /// Whether the pass must give up, since the domain has run out of something.
+    /// Whether the pass must give up, since the domain has run out of some resource.
     fn is_exhausted(&self) -> bool {
         false
     }
 
-    /// Whether all that the domain has assumed in this pass has held. Otherwise it proves nothing.
+    /// Whether all that the domain has assumed in this pass has held. Otherwise the pass proves
+    /// nothing.
     fn is_valid(&self) -> bool {
         true
     }
 
     /// Whether the domain raises this fault at each edge of a module where it may occur. Only then
-    /// does silence prove a check.
+    /// does the absence of an alarm prove a check.
     fn decides(&self, _fault: Fault) -> bool {
         false
     }
@@ -94,23 +96,26 @@ pub trait Passes: Domain + Sized {
 pub struct Round {
     /// How often the candidate has grown by a state that follows from it.
     pub count: u32,
-    /// How many of those rounds only join.
+    /// The number of initial rounds that join instead of widening.
     pub delay: u32,
 }
 
 /// Candidate invariants of loop heads, and of the entries and exits of functions.
 ///
-/// Methods that take a state as `&mut` may restate it, but do not change its meaning.
+/// Methods that take a state as `&mut` may change its representation, but do not change its
+/// meaning.
 pub trait Candidates: Domain {
-    /// A state that grows, with what the domain notes about it.
+    /// A candidate invariant: an abstract state that grows, with the domain's bookkeeping for it.
     type Candidate;
-    /// A time in a pass. Names that are made later may take new values in each iteration or call.
-    /// The default comes before all names, and is for the entry of a function.
+    /// A point in time within a pass. Symbols that are created later may take new values in each
+    /// iteration or call. The default precedes all symbols, and is used for the entry of a
+    /// function.
     type Epoch: Copy + Default;
-    /// The values of those names with which a candidate includes a state.
+    /// The values of a candidate's own symbols (those created since its epoch) with which the
+    /// candidate includes a state.
     type Instance;
 
-    /// The present time.
+    /// The current point in time, which separates the existing symbols from those created later.
     fn epoch(&self) -> Self::Epoch;
 
     /// A candidate that includes a first state.
@@ -132,15 +137,16 @@ pub trait Candidates: Domain {
         widens: bool,
     ) -> Self::Instance;
 
-    /// Whether an instance of a candidate has stayed one while that has grown.
+    /// Whether the instances that were computed for `candidate` have remained valid while the
+    /// candidate has grown.
     fn keeps_instances(&self, candidate: &Self::Candidate) -> bool;
 
     /// One descending step: tightens an inductive candidate, given all states that reach it, which
     /// it must still include. Returns whether another iteration from it is worth while.
     fn narrow(&mut self, candidate: &mut Self::Candidate, arrivals: Vec<Self::State>) -> bool;
 
-    /// May strengthen a candidate by facts that its first state has, finitely often. Returns whether
-    /// it has; the candidate may then exclude states that it had.
+    /// May strengthen `candidate`, finitely often, by facts that hold in its first state. Returns
+    /// whether the candidate was strengthened; it may then exclude states that it included before.
     fn guess(&mut self, _candidate: &mut Self::Candidate, _round: Round) -> bool {
         false
     }
@@ -152,8 +158,8 @@ pub trait Candidates: Domain {
     /// Ends an iteration from a candidate, which may learn from it.
     fn end_iteration(&mut self, _candidate: &mut Self::Candidate) {}
 
-    /// Ends a trial iteration from the entry state of a loop. Returns states that cover that one, and
-    /// are worth an invariant each.
+    /// Ends a trial iteration from the entry state of a loop. Returns states that cover `entry`,
+    /// and are worth an invariant each.
     fn cases(&mut self, entry: Self::State) -> Vec<Self::State> {
         vec![entry]
     }
@@ -161,14 +167,16 @@ pub trait Candidates: Domain {
     /// Called with each final candidate of a loop, so that those of enclosing loops may learn.
     fn end_loop(&mut self, _candidate: Self::Candidate) {}
 
-    /// Drops what a state can no longer use.
+    /// Garbage collection: drops the parts of a state that can no longer be used.
     fn collect(&mut self, _state: &mut Self::State) {}
 
-    /// The same at the start of each block, where it must be cheap on average.
+    /// Drops the parts of a state that can no longer be used. Called at the start of each block, so
+    /// it must be cheap on average.
     fn collect_if_grown(&mut self, _state: &mut Self::State) {}
 
-    /// For the self-check: `false` only if `general`, as a candidate since `epoch`, lacks a state of
-    /// `specific`. It should rely on nothing that the search has noted.
+    /// For the self-check: returns `false` only if `general`, as a candidate with the given
+    /// `epoch`, lacks a concrete state of `specific`. The test should rely on nothing that the
+    /// search for the invariant has recorded.
     fn may_include(
         &mut self,
         general: &Self::State,
@@ -179,22 +187,25 @@ pub trait Candidates: Domain {
     }
 }
 
-/// What tells the calls of a function apart that get summaries of their own. Any key is sound.
+/// Distinguishes the calls of a function: calls with different keys get separate summaries. Any key
+/// is sound.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Default, Debug)]
 pub struct CallKey {
     /// The objects of the arguments.
     pub objects: PartitionKey,
-    /// The constants among them and in state machines. These are given up first.
+    /// A hash of the constants among the arguments and in state machines. This part of the key is
+    /// given up first.
     pub constants: PartitionKey,
-    /// Whether state machines contribute, which earns more summaries.
+    /// Whether state machines contribute to the key, in which case the function may have more
+    /// summaries.
     pub has_modes: bool,
 }
 
-/// Calls (Cousot and Cousot, *Modular Static Program Analysis*, 2002).
+/// The analysis of function calls (Cousot and Cousot, *Modular Static Program Analysis*, 2002).
 ///
-/// Between [`Step::Enter`](cfa::Step::Enter) and [`Step::Leave`](cfa::Step::Leave), an *entry* state
-/// becomes *exit* states in one of four ways: by a model, by skipping the call, by an analysis of the
-/// body from that state, or by a summary. A summary is made like this:
+/// Between [`Step::Enter`](cfa::Step::Enter) and [`Step::Leave`](cfa::Step::Leave), an *entry*
+/// state becomes *exit* states in one of four ways: by a model, by skipping the call, by an
+/// analysis of the body from that state, or by a summary. A summary is made like this:
 ///
 /// ```text
 /// begin_summary
@@ -203,7 +214,8 @@ pub struct CallKey {
 /// end_summary
 /// ```
 pub trait Summaries: Candidates {
-    /// The exit states of a function for all the entry states that a general one includes.
+    /// The exit states of a function for all the entry states that one general entry state
+    /// includes.
     type Summary: Send + Sync + 'static;
 
     /// Called first with each entry state. The last of [`Env::calls`] is its call.
@@ -225,7 +237,8 @@ pub trait Summaries: Candidates {
     /// An entry state without what belongs to the callers.
     fn without_callers(&self, func: FuncId, entry: &Self::State) -> Self::State;
 
-    /// The key of such a state.
+    /// The key that selects a summary for an entry state from which the callers' part has been
+    /// removed.
     fn call_key(&self, _func: FuncId, _entry: &Self::State) -> CallKey {
         CallKey::default()
     }
@@ -233,12 +246,13 @@ pub trait Summaries: Candidates {
     /// Starts to record what a function uses.
     fn begin_summary(&mut self) {}
 
-    /// The state from which the body is analysed; the names since `epoch` are its own.
+    /// The state from which a function's body is analysed. The symbols created since `epoch` are
+    /// local to the body.
     fn begin_body(&mut self, entry: &Self::Candidate, _epoch: Self::Epoch) -> Self::State {
         self.state(entry)
     }
 
-    /// The summary with these states, and with what the function has used so far.
+    /// Creates a summary from `entry`, `exits` and the record of what the function has used so far.
     fn summary(
         &mut self,
         entry: Self::State,
@@ -246,19 +260,22 @@ pub trait Summaries: Candidates {
         exits: Vec<Self::State>,
     ) -> Self::Summary;
 
-    /// Whether the function has used no more than when a summary was made.
+    /// Whether the footprint of the current function (what it has used) has not grown since the
+    /// given summary was made.
     fn has_same_footprint(&self, _assumed: &Self::Summary) -> bool {
         true
     }
 
-    /// Called before the entry grows by the states of recursive calls.
+    /// Called before the candidate for a function's entry is extended by the entry states of
+    /// recursive calls.
     fn reopen(&mut self, _entry: &mut Self::Candidate) {}
 
     /// Makes a state within the function hold for all calls that the summary will cover.
     fn restrict(&self, _summary: &Self::Summary, _state: &mut Self::State) {}
 
-    /// Ends the recording, with the final summary unless the analysis was stopped. That may drop from
-    /// its entry what the function does not depend on.
+    /// Ends the recording of what a function uses. The final summary is given unless the analysis
+    /// was stopped. The domain may drop from the summary's entry state what the function does not
+    /// depend on.
     fn end_summary(
         &mut self,
         _func: FuncId,
@@ -267,7 +284,8 @@ pub trait Summaries: Candidates {
     ) {
     }
 
-    /// The instance with which a summary covers an entry state without its callers, if it does.
+    /// The values of symbols with which `summary` covers `entry`, an entry state without its
+    /// callers' part; `None` if the summary does not cover the state.
     fn covers(
         &mut self,
         summary: &Self::Summary,
@@ -304,7 +322,7 @@ pub trait Resumable: Interpretable {
     /// What the domain value notes about the function that it analyses, such as its footprint. The
     /// default is that of a function before [`begin_body`](Summaries::begin_body).
     type Recording: Default;
-    /// What it notes about an iteration of a loop. That affects only precision.
+    /// What the domain records about an iteration of a loop. The recording affects only precision.
     type Iteration;
 
     /// Exchanges the recording of the current function with another one.
@@ -328,11 +346,11 @@ pub trait Modular: Domain {
     /// The arguments in an entry state.
     fn arguments(&self, func: FuncId, entry: &Self::State) -> Self::Arguments;
 
-    /// All arguments.
+    /// The set of all possible arguments of `func`.
     fn any_arguments(&self, func: FuncId) -> Self::Arguments;
 
-    /// Makes `known` include `new`, after so many `analyses` of the function. Returns whether it has
-    /// grown, which it may do only finitely often as that number rises.
+    /// Makes `known` include `new`; `analyses` counts the analyses of the function so far. Returns
+    /// whether `known` has grown, which may happen only finitely often as `analyses` rises.
     fn add_arguments(known: &mut Self::Arguments, new: &Self::Arguments, analyses: u32) -> bool;
 
     /// An entry state with some arguments and any memory.
@@ -346,7 +364,8 @@ pub trait Modular: Domain {
 
 /// A modular analysis of several functions at the same time, each on a thread with a domain of its own.
 pub trait Parallel: Modular + Send {
-    /// A domain for the same pass, in which the arguments that this one knows mean the same.
+    /// Creates a domain for the same pass, in which the argument sets known to this domain have the
+    /// same meaning.
     #[must_use]
     fn fork(&self) -> Self;
 

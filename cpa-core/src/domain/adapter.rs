@@ -23,7 +23,7 @@ pub struct DomainCpa<D> {
 pub struct Reached<S> {
     /// The state of the domain.
     pub state: S,
-    /// How often it has been widened; `None` where states are not merged.
+    /// How often the state has been widened; `None` where states are not merged.
     widenings: Option<u32>,
 }
 
@@ -34,7 +34,7 @@ impl<S: fmt::Debug> fmt::Display for Reached<S> {
 }
 
 impl<D: Domain> DomainCpa<D> {
-    /// `None` unless the domain analyses a [`Cfg::Program`].
+    /// Wraps `domain` as a CPA; `None` unless the domain analyses a [`Cfg::Program`].
     pub fn new(domain: D) -> Option<Self> {
         let is_program = matches!(domain.cfg(), Cfg::Program(_));
         is_program.then(|| Self { domain: Rc::new(domain.into()), widens: false })
@@ -47,7 +47,7 @@ impl<D: Domain> DomainCpa<D> {
         Self { widens: true, ..self }
     }
 
-    /// Its reducer, which restricts states to the variables that a block accesses.
+    /// The BAM reducer of this CPA, which restricts states to the variables that a block accesses.
     pub fn reducer(&self, blocks: Rc<Blocks>) -> DomainReducer<D> {
         DomainReducer { domain: Rc::clone(&self.domain), blocks }
     }

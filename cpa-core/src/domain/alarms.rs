@@ -12,13 +12,14 @@ pub trait Alarms {
     /// Reports that the fault may occur.
     fn raise(&mut self, fault: Fault, cause: Cause, known: Known);
 
-    /// The same, if an operand has its range from what an edge has stored.
+    /// Reports that the fault may occur, together with the edge whose store gave an operand its
+    /// range, if there is one.
     fn raise_from(&mut self, fault: Fault, cause: Cause, known: Known, _store: Option<EdgeId>) {
         self.raise(fault, cause, known);
     }
 }
 
-/// For code without guards.
+/// Ignores all alarms; for code without guards.
 impl Alarms for () {
     fn is_guarded(&self, _: Fault) -> bool {
         false
@@ -53,9 +54,9 @@ pub enum Cause {
 /// Where an object comes from, as the user knows it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Origin {
-    /// It is declared.
+    /// The object is declared.
     Declared(ObjectId),
-    /// It is allocated, or returned by a wrapper of an allocation, at this edge.
+    /// The object is allocated, or returned by a wrapper of an allocation, at this edge.
     Allocated(EdgeId),
 }
 
@@ -78,20 +79,21 @@ impl Origin {
 /// What an edge has done to a pointer that a later check needs.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Loss {
-    /// It may have made it null.
+    /// The edge may have made the pointer null.
     Null,
-    /// It may have left it uninitialised.
+    /// The edge may have left the pointer uninitialised.
     Uninitialised,
-    /// It may have ended the lifetime of its object.
+    /// The edge may have ended the lifetime of the pointer's object.
     Released,
-    /// It may have replaced it by a number, or by a pointer from outside of the program.
+    /// The edge may have replaced the pointer by a number, or by a pointer from outside of the
+    /// program.
     Unknown,
 }
 
 /// The values at a check that may fail.
 #[derive(Clone, Copy, Debug)]
 pub enum Known {
-    /// There is nothing to tell.
+    /// No values are known that would explain the alarm.
     Nothing,
     /// What is wrong with a pointer, and an edge that has caused it.
     Lost(Loss, EdgeId),
@@ -110,14 +112,15 @@ pub enum Known {
     Race {
         /// The other access, or the call of the library that makes it.
         other: EdgeId,
-        /// For this access and for that one, the call that has taken one of its locks, if it holds any.
+        /// For the checked access and for `other`, the call that has taken one of the locks held at
+        /// the access; `None` if no lock is held.
         locks: [Option<EdgeId>; 2],
     },
     /// An access to memory. All numbers count bytes.
     Access {
-        /// Its offset in the object.
+        /// The offset of the access in the object, in bytes.
         offset: Interval,
-        /// Its length.
+        /// The length of the access in bytes.
         bytes: Interval,
         /// The size of the object.
         size: Interval,
@@ -127,7 +130,7 @@ pub enum Known {
 }
 
 impl Known {
-    /// What holds in both cases.
+    /// A description that covers the values of both `self` and `other`.
     #[must_use]
     pub fn join(self, other: Self) -> Self {
         match (self, other) {

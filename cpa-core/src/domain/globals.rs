@@ -31,16 +31,16 @@ impl Lattice for bool {
 
 /// The name of a fact about all executions at all times. An analysis must use finitely many.
 pub trait Unknown: Eq + Hash + Send + Sync + 'static {
-    /// What it stands for.
+    /// The lattice of the unknown's values.
     type Value: Lattice;
 }
 
 #[derive(Default)]
 struct Entry<V> {
     value: V,
-    /// The last round in which it has been read.
+    /// The last round in which the unknown has been read.
     read_in: Option<u32>,
-    /// How often it has grown after that.
+    /// How often the unknown has grown after being read.
     updates: u32,
 }
 
@@ -69,7 +69,8 @@ impl Globals {
         table.entry(unknown).or_default()
     }
 
-    /// An upper bound of all that extends an unknown anywhere; `None` if it may have any value.
+    /// An upper bound of all values that are added to `unknown` anywhere; `None` if the unknown may
+    /// have any value.
     pub fn get<U: Unknown>(&mut self, unknown: U) -> Option<U::Value> {
         if self.is_untracked {
             return None;

@@ -9,7 +9,7 @@ use numeric::Interval;
 
 /// A kind of question about a state.
 pub trait Query: Any {
-    /// A fact that holds in all its concrete states.
+    /// The answer to the query: a fact that holds in all concrete states of the abstract state.
     type Answer: Any;
 
     /// What follows from two answers.
@@ -36,7 +36,8 @@ pub struct Question<'a> {
 }
 
 impl Question<'_> {
-    /// Puts a question to somebody, such as [`Domain::ask`](super::Domain::ask) on a state.
+    /// Passes `query` as a question to `ask`, such as [`Domain::ask`](super::Domain::ask) on a
+    /// state, and returns the answer, if any.
     pub fn put<Q: Query>(query: &Q, ask: impl FnOnce(&mut Question<'_>)) -> Option<Q::Answer> {
         let mut answer = None::<Q::Answer>;
         ask(&mut Question { query, answer: &mut answer });

@@ -31,14 +31,16 @@ pub struct Schedule {
     counts: Vec<u32>,
 }
 
-/// The analyses that one schedule has taken over from another.
+/// The analyses of units that a [`Schedule`] has taken over from the schedule of a fork.
 pub struct AdoptedAnalyses {
-    /// By the index of each unit there, its latest analysis and what that has become, if it is one of them.
+    /// For each unit of the fork, by index, its latest analysis in the fork and the corresponding
+    /// adopted analysis; `None` if the analysis was not adopted.
     analyses: Vec<Option<(Analysis, Analysis)>>,
 }
 
 impl AdoptedAnalyses {
-    /// Adds those of them that have read an unknown there to the readers of its counterpart.
+    /// Adds the adopted analyses among `theirs`, the readers of an unknown in the fork, to `own`,
+    /// the readers of the corresponding unknown in the adopting schedule.
     pub fn add_readers(&self, Readers(own): &mut Readers, Readers(theirs): &Readers) {
         for reader in theirs {
             if let Some((old, new)) = self.analyses[reader.unit.index()]
@@ -64,8 +66,9 @@ impl Schedule {
         std::mem::replace(&mut self.current, unit)
     }
 
-    /// Makes the latest analyses of some units in a `fork` the latest ones here. Each pair has the number of
-    /// a unit there and here. It is then stale if it is so there, and has no reads until they are added.
+    /// Adopts the latest analyses of some units from `fork`. Each pair in `units` has the number of
+    /// a unit in the fork and in this schedule. An adopted unit is stale if it is stale in the
+    /// fork, and has no recorded reads until they are added.
     pub fn adopt(&mut self, fork: &Self, units: &[(Unit, Unit)]) -> AdoptedAnalyses {
         let mut analyses = vec![None; fork.counts.len()];
         for &(theirs, own) in units {

@@ -5,7 +5,7 @@ use cfa::{FuncId, Scope, VarId};
 
 use super::{Candidates, Domain, Env, Modular, Round, Summaries};
 
-/// A domain whose states have no names of their own, such as signs, intervals or octagons. Its
+/// A domain whose states have no symbols of their own, such as signs, intervals or octagons. Its
 /// candidates are states, and its summaries are pairs of an entry state and exit states.
 ///
 /// By default a summary is about the callers' variables too, and so serves few calls. Override both
@@ -20,7 +20,8 @@ pub trait Simple: Domain {
         entry.clone()
     }
 
-    /// A state at the end of that code, with what `entry` says about the other variables.
+    /// Combines `exit`, a state at the end of a function or loop, with what `entry` says about the
+    /// variables that are not `shared` with that function or loop.
     fn expand(
         &self,
         _entry: &Self::State,
@@ -39,11 +40,13 @@ pub trait Simple: Domain {
         self.leq(specific, general)
     }
 
-    /// Drops what a state can no longer use. Unless that `is_forced`, it must be cheap on average.
+    /// Drops the parts of a state that can no longer be used. Unless `is_forced` is set, this must
+    /// be cheap on average.
     fn collect_garbage(&mut self, _state: &mut Self::State, _is_forced: bool) {}
 }
 
-/// Whether a variable belongs to a function or to all. The locals of its callees are set anew.
+/// Whether `var` is global or local to `func`. The locals of the function's callees are set anew in
+/// each call.
 fn is_shared(domain: &impl Domain, func: FuncId, var: VarId) -> bool {
     [Scope::Global, Scope::Local(func)].contains(&domain.cfg().var(var).scope)
 }

@@ -10,14 +10,14 @@ use serde::{Deserialize, Serialize};
 
 use super::Modular;
 
-/// The number of a unit.
+/// Identifies an analysis unit: a function in one calling context.
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug, Serialize, Deserialize,
 )]
 pub struct Unit(u32);
 
 impl Unit {
-    /// The initialisers and the entry function. It is stale at the start of a pass.
+    /// The unit of the initialisers and the entry function, which is stale at the start of a pass.
     pub const START: Self = Self(0);
 
     /// The unit with an index.
@@ -25,7 +25,7 @@ impl Unit {
         Self(index as u32)
     }
 
-    /// Its index. Those in use have no gaps.
+    /// The index of the unit. The indices in use have no gaps.
     pub fn index(self) -> usize {
         self.0 as usize
     }
@@ -37,19 +37,21 @@ pub trait Units<S> {
     /// for different callers are told apart.
     fn is_allocator(&self, func: FuncId) -> bool;
 
-    /// States that include all exit states of a library model, if the domain has a summary of it, and
-    /// none of its checks can fail in an entry state.
+    /// Over-approximates the exit states of the library model `func`. Returns `None` unless the
+    /// domain has a summary of the model and none of the model's checks can fail from `entry`.
     fn apply_model(&mut self, func: FuncId, entry: &S) -> Option<Vec<S>>;
 
-    /// States that include all in which the loop with a head is left, if the domain has a summary of it,
-    /// and none of its checks can fail after an entry state. Such a loop has one exit.
+    /// Over-approximates the states in which the loop at `head` is left. Returns `None` unless the
+    /// domain has a summary of the loop and none of the loop's checks can fail from `entry`. A
+    /// summarised loop has one exit.
     fn apply_loop(&mut self, head: NodeId, entry: &S) -> Option<Vec<S>>;
 
-    /// Makes the unit for the call on an edge cover an entry state. If it `is_exclusive`, no other edge
-    /// has that unit.
+    /// Returns the unit for the call of `func` on `edge`, and makes the unit cover `entry`. If
+    /// `is_exclusive` is set, no other edge shares the unit.
     fn call(&mut self, edge: EdgeId, func: FuncId, entry: &mut S, is_exclusive: bool) -> Unit;
 
-    /// The exit states for such an entry state, as far as they are known.
+    /// The exit states of `unit` that are known so far, for an `entry` state that was passed to
+    /// [`call`](Self::call).
     fn returns(&mut self, unit: Unit, entry: S) -> Vec<S>;
 
     /// After a pass, what holds of objects whenever they are not being changed: each condition in C, with
@@ -65,7 +67,7 @@ pub trait Units<S> {
     /// Whether a unit must be analysed again.
     fn is_stale(&self, unit: Unit) -> bool;
 
-    /// All those units, callers before callees where that is possible.
+    /// All stale units, callers before callees where that is possible.
     fn stale(&self) -> Vec<Unit>;
 
     /// Ends a round, in which each stale unit was analysed. That may make further ones stale.
@@ -95,8 +97,9 @@ pub trait ParallelUnits: Modular + Send + Sized {
 
 /// What has become of the units of a fork.
 pub struct Merged {
-    /// By the index of each, the same unit in the domain that has received it.
+    /// For each unit of the fork, by index, the corresponding unit in the domain into which the
+    /// fork was merged.
     pub units: Vec<Unit>,
-    /// Those whose analyses have been taken over, as the fork numbers them.
+    /// The units whose analyses have been taken over, as the fork numbers them.
     pub adopted: Vec<Unit>,
 }

@@ -21,7 +21,7 @@ use cpa_core::{
 /// Variables take the values 0 to MODULUS - 1.
 pub const MODULUS: u8 = 5;
 
-/// An operation of the toy.
+/// An operation of the toy language of the tests.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Toy {
     Skip,
@@ -212,7 +212,7 @@ impl Known {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Mode {
     Separate,
-    /// Separate, and states are only compared with equal ones.
+    /// States are never merged, and are only compared with equal states.
     Flat,
     Join,
     /// Joins states that agree on this variable.

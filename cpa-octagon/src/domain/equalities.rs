@@ -57,7 +57,7 @@ impl Lattice for Equalities {
         other.system.rows().iter().all(|row| self.system.spans(row))
     }
 
-    /// The lattice has finite height.
+    /// Widening needs no extrapolation, since the lattice has finite height.
     fn widen(&self, other: &Self, _thresholds: &[i64]) -> Self {
         self.join(other)
     }

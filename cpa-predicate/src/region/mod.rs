@@ -28,9 +28,9 @@ pub enum RegionNode {
     Decision {
         /// The number of the predicate.
         var: u32,
-        /// The region where it holds.
+        /// The cofactor in which the predicate holds.
         high: RegionId,
-        /// The region where it does not hold.
+        /// The cofactor in which the predicate does not hold.
         low: RegionId,
     },
 }
@@ -128,9 +128,10 @@ const CONSTANTS: usize = 2;
 
 /// Interns the functions of a back end.
 struct Interned<L: BddLibrary> {
-    /// It takes several megabytes, which an analysis that has only constant regions does without.
+    /// The BDD library, created on first use. It takes several megabytes, which an analysis with
+    /// only constant regions does not need.
     library: LazyCell<L>,
-    /// Those that are not constant.
+    /// The interned BDDs, other than the two constants.
     functions: IndexSet<L::Bdd>,
     implications: FxHashMap<(RegionId, RegionId), bool>,
 }

@@ -214,7 +214,8 @@ fn embedded_links() {
     check(&text("i->links.next == &list"), false);
 }
 
-/// Such loads yield top, and such stores have no effect.
+/// Loads through null or dangling pointers yield top, and stores through such pointers have no
+/// effect.
 #[test]
 fn null_and_dangling_accesses() {
     check(

@@ -46,8 +46,8 @@ fn form_within(circuit: &Circuit, word: Word, depth: u32) -> Form {
     decomposed.unwrap_or_else(|| Form::var(word))
 }
 
-/// The quotient of a form by the magnitude of a number, rounded down and with the sign of that
-/// number, as a word of a width.
+/// Divides `form` by the magnitude of `divisor`, rounding down, and negates the quotient if
+/// `divisor` is negative. The result has `width` bits.
 pub(crate) fn quotient(circuit: &mut Circuit, form: &Form, divisor: i128, width: u32) -> Word {
     let (magnitude, sign) = (divisor.saturating_abs(), divisor.signum());
     let mut sum = circuit.constant(0, width);

@@ -24,7 +24,7 @@ struct Transfer {
     to: ExprId,
     /// A loop-invariant value, or the address of a load.
     value: ExprId,
-    /// The region of that load.
+    /// The region from which the stored value is loaded; `None` if the value is loop-invariant.
     from: Option<RegionId>,
 }
 

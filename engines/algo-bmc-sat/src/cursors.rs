@@ -129,7 +129,7 @@ impl Executor<'_> {
         words.into_iter().filter_map(|(at, word)| Some((at, self.position(word)?))).collect()
     }
 
-    /// False for a local of a function that has returned.
+    /// Whether the object of `location` is live. False for a local of a function that has returned.
     fn is_live(&self, location: Location) -> bool {
         let Scope::Local(func) = self.objects[&location.base].scope else { return true };
         self.calls.iter().any(|&entry| self.program.node(entry).func == func)

@@ -17,9 +17,11 @@ use crate::oracle::Oracle;
 
 /// The most states at one location.
 const BREADTH: usize = 128;
-/// An unrolling of at most this cost is taken without a comparison.
+/// An unrolling of at most this cost is accepted without comparing the encodings with and without
+/// state partitioning.
 const SMALL_COST: usize = 1 << 13;
-/// The first limit on the cost while the encodings are compared, and its growth.
+/// The initial limit on the cost of an unrolling while the encodings with and without state
+/// partitioning are compared.
 const FIRST_LIMIT: usize = 1 << 17;
 const GROWTH: usize = 4;
 
@@ -27,7 +29,8 @@ const GROWTH: usize = 4;
 pub(crate) struct Problem {
     pub(crate) program: Arc<Program>,
     pub(crate) targets: BTreeSet<NodeId>,
-    /// Whether paths continue through targets. Until one is reached, it is cheaper to end them.
+    /// Whether paths continue through targets. As long as no target has been reached, ending paths
+    /// at targets is cheaper.
     pub(crate) passes_targets: bool,
     pub(crate) dead: DeadVars,
     pub(crate) cursors: Cursors,
@@ -39,7 +42,8 @@ pub(crate) struct Encoding {
     pub(crate) oracle: Oracle,
     /// The most states at one location.
     pub(crate) breadth: usize,
-    /// Whether it has won the comparison.
+    /// Whether this encoding has won the cost comparison between partitioning states and merging
+    /// all states.
     is_chosen: bool,
 }
 
@@ -54,7 +58,8 @@ impl Encoding {
         Self { circuit: Circuit::default(), oracle: Oracle::default(), breadth, is_chosen: false }
     }
 
-    /// Whether bits can all be set, within a number of conflicts.
+    /// Checks whether all `bits` can be true at once. The SAT solver gives up after `conflicts`
+    /// conflicts, if a limit is given.
     pub(crate) fn check(&mut self, bits: &[Word], conflicts: Option<i32>) -> Answer {
         self.oracle.check(&self.circuit, bits, conflicts)
     }
@@ -98,7 +103,7 @@ impl Encoding {
         }
     }
 
-    /// `None` if the cost exceeds `limit`.
+    /// Unrolls the program up to `bounds`. Returns `None` if the cost exceeds `limit`.
     fn unroll_within(
         &mut self,
         cx: &mut Cx,

@@ -21,7 +21,7 @@ use crate::oracle::FEW_CONFLICTS;
 
 /// The most counterexamples that may fail their replay.
 const MAX_SPURIOUS: u64 = 4;
-/// The limits of a replay.
+/// The memory limit for the replay of a counterexample, in bytes.
 const REPLAY_BYTES: usize = 1 << 30;
 const REPLAY_STEPS: u64 = 1 << 27;
 
@@ -41,7 +41,7 @@ pub(crate) struct Bounds {
 impl Bounds {
     /// The weight of an iteration that may leave its loop; see [`crate::loops`].
     pub(crate) const ITERATION: u64 = 1 << 10;
-    /// Greater bounds are not raised again.
+    /// The largest bound that may still be raised.
     const MAX: u64 = 512 * Self::ITERATION;
     /// The weight of a recursive call.
     pub(crate) const CALL: u64 = 6 * Self::ITERATION;
@@ -55,8 +55,8 @@ impl Bounds {
         self.weights.keys().copied()
     }
 
-    /// The search converges while all loops seem bounded, and diverges if one does not although
-    /// bounds were raised.
+    /// Estimates the progress of the search: converging while all loops seem bounded, and diverging
+    /// if a loop seems unbounded although bounds were raised.
     pub(crate) fn convergence(&self, seems_unbounded: bool) -> Progress {
         Progress::Convergence(match seems_unbounded {
             false => Convergence::Converging,
@@ -73,14 +73,14 @@ pub struct SatBmc {
     facts: Facts,
     encoding: Encoding,
     bounds: Bounds,
-    /// The unrolling for the current bounds, without the ends that are dealt with.
+    /// The unrolling for the current bounds, without the path ends that have already been handled.
     current: Option<Unrolling>,
     /// The first reason why there is no proof.
     obstacle: Option<Reason>,
     unrollings: u64,
     unrolling_time: Duration,
     spurious: u64,
-    /// The targets for which it has published a possible violation.
+    /// The targets for which this engine has published a possible violation.
     possible: BTreeSet<NodeId>,
 }
 
@@ -193,7 +193,7 @@ impl SatBmc {
         matches!(end, End::Target(node) if !self.facts.is_open(node))
     }
 
-    /// Whether a proof of the open targets must refute an end.
+    /// Whether a proof of the open targets must show that no execution reaches the path end `end`.
     fn matters(&self, end: End) -> bool {
         !self.is_dropped(end) || self.hides_paths(end)
     }
@@ -229,8 +229,9 @@ impl SatBmc {
         Ok(Some((reached.ok_or(Stop::Internal("the model reaches no end".into()))?.0, model)))
     }
 
-    /// Asks for the ends one by one, with growing budgets. The whole path condition of each is then
-    /// propagated, and each refutation is a lemma for the later ones.
+    /// Queries the solver for the path ends one by one, with growing budgets. The solver can then
+    /// propagate the whole path condition of each end, and each refutation is a lemma for later
+    /// queries.
     fn reach_each(&mut self, cx: &Cx, unrolling: &mut Unrolling) -> Result<Option<Model>, Stop> {
         let mut open = VecDeque::from_iter(unrolling.ends.iter().map(|&e| (e, 8 * FEW_CONFLICTS)));
         while let Some(((end, bit), conflicts)) = open.pop_front() {
@@ -266,7 +267,8 @@ impl SatBmc {
         Ok(())
     }
 
-    /// Shares the targets at which a complete unrolling no longer ends, unless it hides paths.
+    /// Publishes as proved the targets at which no path of the complete `unrolling` ends any more,
+    /// unless executions may continue beyond a remaining path end.
     fn publish_proofs(&self, unrolling: &Unrolling) {
         if self.obstacle.is_some() || unrolling.ends.iter().any(|&(end, _)| self.hides_paths(end)) {
             return;

@@ -22,7 +22,7 @@ use crate::pointers::{Object, Targets};
 use crate::quantifiers::{Quantifier, ReadOnlyLoop};
 use crate::state::State;
 
-/// Counterexamples preferably have objects and copies of fewer bytes.
+/// The size in bytes below which the objects and copies of a counterexample preferably stay.
 const SMALL: u64 = 1 << 8;
 /// The most words of a circuit.
 const MAX_WORDS: usize = 1 << 22;
@@ -55,7 +55,7 @@ pub(crate) struct Unrolling {
     pub(crate) arrays: Arrays,
     /// The loop heads and entries of recursive functions at which a path has reached its bound.
     pub(crate) cuts: BTreeSet<NodeId>,
-    /// The conditions of those paths.
+    /// The conditions of the paths that were cut off at the bound of a loop or recursion.
     cut_paths: Vec<Word>,
     /// Whether the result of a floating-point operation was left arbitrary.
     pub(crate) is_approximate: bool,
@@ -86,7 +86,7 @@ pub(crate) struct Executor<'e> {
     /// Whether guards end all executions that would make an invalid access.
     pub(crate) accesses_are_checked: bool,
     pub(crate) unrolling: Unrolling,
-    /// By base address.
+    /// The objects in memory, by base address.
     pub(crate) objects: BTreeMap<u64, Object>,
     pub(crate) targets: FxHashMap<Word, Rc<Targets>>,
     /// The inputs that stand for uninitialised storage.
@@ -172,7 +172,8 @@ impl<'e> Executor<'e> {
         self.circuit.size() + self.oracle.solver.gates() + self.blocks
     }
 
-    /// Whether its cost matters. Until it partitions states, both encodings agree.
+    /// Whether the cost of this unrolling counts for the comparison of the encodings with and
+    /// without state partitioning. Both encodings agree until states are first partitioned.
     fn is_compared(&self) -> bool {
         self.limit < usize::MAX && (self.merges_all || self.unrolling.is_partitioned)
     }
@@ -181,7 +182,8 @@ impl<'e> Executor<'e> {
         self.is_compared() && self.cost() > self.limit
     }
 
-    /// The result; `None` if it merges all states and the gates of the final query exceed the limit.
+    /// The finished unrolling. `None` if this executor merges all states and the gates of the final
+    /// query exceed the cost limit.
     pub(crate) fn finish(self) -> Option<Unrolling> {
         if self.is_compared() {
             let Unrolling { ends, cut_paths, .. } = &self.unrolling;
@@ -194,7 +196,8 @@ impl<'e> Executor<'e> {
         (!is_rejected).then_some(Unrolling { cost: self.cost(), ..self.unrolling })
     }
 
-    /// A new input. Unrollings number theirs alike, and so share their common prefix.
+    /// A new circuit input of `width` bits. All unrollings number their inputs in the same way, and
+    /// so share their common prefix.
     pub(crate) fn fresh(&mut self, width: u32) -> Word {
         self.inputs += 1;
         self.circuit.input(self.inputs, width)
@@ -289,7 +292,8 @@ impl<'e> Executor<'e> {
         Ok(exits)
     }
 
-    /// Runs states from one location. They share the breadth that is left for the calls they make.
+    /// Executes each of `states` from `node`. In the calls that the states make, they share what is
+    /// left of the limit on states per location.
     pub(crate) fn run_all(
         &mut self,
         node: NodeId,

@@ -7,7 +7,7 @@ use sat_circuit::{Op, Word};
 use crate::executor::Executor;
 use crate::state::State;
 
-/// Deeper expressions are memoised, since they may share operands.
+/// The depth beyond which expressions are memoised, since they may share operands.
 const SHALLOW: u32 = 4;
 
 impl Executor<'_> {

@@ -34,7 +34,8 @@ pub(crate) struct Scans {
     clock: u64,
     /// The time of the latest access to each address.
     latest: FxHashMap<u64, u64>,
-    /// The earliest of the times that the accesses of the current iteration have replaced.
+    /// The earliest previous access time among the addresses that the current iteration has
+    /// accessed.
     earliest: u64,
     /// The heads of the loops that a query has ended.
     refuted: FxHashSet<NodeId>,
@@ -58,8 +59,9 @@ impl Scans {
         }
     }
 
-    /// Whether a scanning loop may go on without a query. Constants end most of them, so queries are
-    /// spaced geometrically until one of them has ended the loop.
+    /// Whether the scanning loop at `head` may continue without a solver query. Constant
+    /// propagation ends most such loops, so queries are spaced geometrically until a query has
+    /// ended this loop.
     fn may_skip_query(&self, head: NodeId, words: usize) -> bool {
         !self.refuted.contains(&head) && words < self.queried + self.queried / 2
     }
@@ -77,7 +79,7 @@ struct Iteration {
 }
 
 impl Iteration {
-    /// Its share of the loop's bound.
+    /// How much of the loop's bound this iteration uses up.
     fn weight(&self) -> u64 {
         match (self.scans, self.may_exit) {
             (true, _) => self.words / SCAN_DISCOUNT,

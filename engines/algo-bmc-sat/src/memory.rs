@@ -16,7 +16,8 @@ use crate::state::State;
 
 /// An access with at most this many possible offsets is split into cases.
 pub(crate) const MAX_CASES: usize = 64;
-/// A read of more consecutive cells is a binary decision on the bits of the offset.
+/// A read that may hit more consecutive cells than this is encoded as a binary decision tree on the
+/// bits of the offset.
 const MAX_CHAIN: usize = 16;
 
 /// The part of an object that lies in one region.
@@ -31,9 +32,9 @@ type ArrayId = Option<usize>;
 
 #[derive(Clone, Default)]
 pub(crate) struct Block {
-    /// By byte offset.
+    /// The values of the cells at constant byte offsets.
     cells: BTreeMap<u64, Word>,
-    /// The contents at all other offsets.
+    /// The contents at all offsets that are not in `cells`.
     rest: ArrayId,
 }
 
@@ -79,9 +80,10 @@ pub(crate) struct Arrays {
     reads: FxHashMap<(Location, ArrayId, Word), Word>,
     /// The offsets at which the initial contents were read, with the inputs for them.
     pub(crate) initial: BTreeMap<Location, Vec<(Word, Word)>>,
-    /// Those reads in their order, until quantifiers are matched against them.
+    /// The reads of initial memory contents, in execution order, kept until quantifiers are matched
+    /// against them.
     pub(crate) triggers: Vec<(Location, Word)>,
-    /// The extents of the objects of those reads.
+    /// The extents of the objects whose initial contents were read.
     pub(crate) extents: BTreeMap<u64, u64>,
 }
 

@@ -11,7 +11,7 @@ const MAX_CONJUNCTS: usize = 64;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 struct Step {
     cond: Word,
-    /// The conjunction up to here.
+    /// The conjunction of all conditions on the path up to this step.
     all: Word,
     /// The lengths of [`PathCondition::known`] before this step.
     known: [u32; 2],
@@ -90,8 +90,9 @@ impl PathCondition {
         self.upper_bound(circuit, word).map_or(word, |most| low_bits(circuit, word, most))
     }
 
-    /// The same for a signed input, as in `if (0 < x && x < 10) sum += x`. What is computed from it
-    /// then has a small range also after a merge, which needs few gates and cannot overflow.
+    /// Drops the high bits of a signed input that are zero on the path, as in
+    /// `if (0 < x && x < 10) sum += x`. Values computed from the input then have a small range even
+    /// after a merge, and so need few gates and cannot overflow.
     pub(crate) fn narrow_signed(&self, circuit: &mut Circuit, word: Word) -> Word {
         let Kind::Input(_) = circuit.kind(word) else { return word };
         // A signed comparison is an unsigned one with inverted sign bits.
@@ -122,7 +123,8 @@ impl PathCondition {
         self.steps.iter().zip(&other.steps).take_while(|(a, b)| a.cond == b.cond).count()
     }
 
-    /// Becomes the disjunction with a disjoint path, and returns a bit that is set on this one only.
+    /// Replaces this condition by its disjunction with the disjoint path `other`. Returns a bit
+    /// that is set on the original path and not on `other`.
     pub(crate) fn merge(&mut self, circuit: &mut Circuit, other: &Self) -> Word {
         let common = self.common_prefix(other);
         let suffixes = [&self.steps[common..], &other.steps[common..]];

@@ -16,22 +16,24 @@ use crate::state::State;
 #[derive(Clone, Copy)]
 pub(crate) struct Object {
     pub(crate) size: Word,
-    /// The number of addresses that belong to it alone.
+    /// The number of addresses that are reserved for this object alone.
     pub(crate) extent: u64,
-    /// The time of its allocation, on the clock of [`Scans`](crate::loops::Scans).
+    /// The time of the object's allocation, on the clock of [`Scans`](crate::loops::Scans).
     pub(crate) created: u64,
-    /// That of a variable; [`Scope::Global`] for a dynamic object.
+    /// The scope of the variable that declares the object; [`Scope::Global`] for a dynamic object.
     pub(crate) scope: Scope,
-    /// Whether the environment supplies its initial contents.
+    /// Whether the environment supplies the initial contents of the object.
     pub(crate) is_external: bool,
 }
 
 /// What a word points to.
 #[derive(Clone)]
 pub(crate) struct Targets {
-    /// By base address: the condition under which it points into the object, and its offset there.
+    /// For each object, by base address: the condition under which the pointer points into the
+    /// object, and the offset in the object.
     objects: BTreeMap<u64, (Word, Word)>,
-    /// The condition under which its structure shows no object although it may have one.
+    /// The condition under which the pointer may point into an object that the structure of its
+    /// word does not reveal.
     opaque: Word,
 }
 

@@ -32,7 +32,7 @@ const MAX_INSTANCES: usize = 300;
 /// An innermost loop without effects, whose counter is not used afterwards.
 pub(crate) struct ReadOnlyLoop {
     counter: VarId,
-    /// The other variables that it assigns.
+    /// The variables that the loop assigns, other than its counter.
     temporaries: Vec<VarId>,
 }
 
@@ -78,7 +78,8 @@ struct Pattern {
 }
 
 impl Pattern {
-    /// The `k` that reads at an offset, as a word of a width; `None` on overflow.
+    /// The number of the iteration that reads at `offset`, as a word of `width` bits; `None` on
+    /// overflow.
     fn iteration(&self, circuit: &mut Circuit, offset: Word, width: u32) -> Option<Word> {
         let distance = form_of(circuit, offset).add_scaled(Integers, -1, &self.base)?;
         Some(quotient(circuit, &distance, self.stride, width))
@@ -90,7 +91,7 @@ impl Pattern {
 struct Execution<'e> {
     it: &'e Loop,
     counter: VarId,
-    /// The state at its head, and the value of the counter there.
+    /// The state at the loop head.
     state: State,
     start: Word,
 }
@@ -168,7 +169,9 @@ impl<'e> Executor<'e> {
         Ok(arrivals.iter().fold(Word::FALSE, |any, state| self.circuit.or(any, state.path.word())))
     }
 
-    /// Likewise if memory has any contents, which leaves the bounds of the counter.
+    /// The condition under which the iteration with the counter at `value` gets back to the loop
+    /// head if loads yield arbitrary values. Only the bounds of the counter remain in this
+    /// condition.
     fn may_continue(&mut self, execution: &Execution<'e>, value: Word) -> Result<Word, Stop> {
         self.ignores_memory = true;
         let holds = self.continues(execution, value);

@@ -41,7 +41,8 @@ impl Executor<'_> {
         };
     }
 
-    /// One state for disjoint paths. Those that parted last are merged first.
+    /// Merges the states of disjoint paths into one state. The paths that diverged last are merged
+    /// first.
     pub(crate) fn merge_all(&mut self, mut states: Vec<State>) -> Option<State> {
         states.sort_by(|a, b| a.path.cmp(&b.path));
         let mut prefixes =

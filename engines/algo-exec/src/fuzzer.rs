@@ -78,9 +78,9 @@ pub struct FuzzerCounters {
     pub queries: u64,
 }
 
-/// The inputs of up to `count` runs that cover much of a program: those of a campaign of at most
-/// `options.max_runs` runs that have taken new branches, the latest first, and then others. There
-/// are fewer if the budget of `cx` is exhausted, but at least one.
+/// The inputs of up to `count` runs that cover much of `program`, taken from a campaign of at most
+/// `options.max_runs` runs. Runs that took new branches come first, latest first, followed by other
+/// runs. If the budget of `cx` is exhausted, returns fewer runs, but at least one.
 pub fn sample_runs(
     cx: &Cx,
     program: Arc<Program>,

@@ -10,7 +10,8 @@ use cpa_core::{Cx, Stop};
 
 use crate::verdicts::Problem;
 
-/// The most prefixes that are tried, and the most steps of each attempt.
+/// The maximum number of input prefixes that are tried in order to remove late signals from a
+/// counterexample.
 const MAX_ATTEMPTS: usize = 8;
 const MAX_STEPS: u64 = 100_000;
 

@@ -35,12 +35,13 @@ const FLAGS: Precision = Precision {
     max_steps: 2_000_000,
     ..WHOLE
 };
-/// The same, and by small counters.
+/// Inlines all calls, follows a few paths separately, and keeps loop invariants apart by flags and
+/// by small counters.
 const COUNTERS: Precision = Precision { detail: Detail::Modes, ..FLAGS };
-/// Has room for the paths of each part of a subdivided state.
+/// A precision with enough separate paths for each part of a subdivided state.
 const SUBDIVIDED: Precision = Precision { paths: 512 * FLAGS.paths, ..COUNTERS };
 const ZONOTOPES: Precision = Precision { delay: 0, max_steps: 20_000_000, ..FLAGS };
-/// The most steps for one part of the inputs, and for all of them.
+/// The step limit for analysing one part of the bisected inputs.
 const MAX_PART_STEPS: u64 = 150_000;
 const MAX_BISECTION_STEPS: u64 = 10_000_000;
 
@@ -49,7 +50,8 @@ const MAX_BISECTION_STEPS: u64 = 10_000_000;
 pub enum Strategy {
     /// Widening and narrowing with trace partitioning.
     Widening,
-    /// The same, subdividing the operands of nonlinear floating-point operations, if there are any.
+    /// Widening and narrowing with trace partitioning, in which the operands of any nonlinear
+    /// floating-point operations are subdivided.
     SubdivideFactors,
     /// Zonotopes whose old noise symbols are condensed after this many iterations.
     Zonotopes(u32),

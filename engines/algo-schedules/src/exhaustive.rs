@@ -14,9 +14,9 @@ use crate::{Decision, Executor, Gap};
 
 /// The most values of an input that are all tried.
 const MAX_VALUES: i128 = 1024;
-/// Of an input with more values, so many are tried on each side of 0.
+/// If an input has too many values to try them all, this many are tried on each side of 0.
 const FEW_VALUES: i128 = 3;
-/// Executions with more threads or switches are cut off.
+/// Executions with more threads than this are cut off.
 const MAX_THREADS: usize = 128;
 const MAX_SWITCHES: usize = 20_000;
 /// The search ends with so many states, which take 16 bytes each.
@@ -33,7 +33,7 @@ enum Choice {
 /// A decision with outcomes that are still to be tried.
 struct Branching<'p> {
     world: World<'p>,
-    /// The next one is last.
+    /// The outcomes that are still to be tried, the next one last.
     untried: Vec<Choice>,
     /// The length of the schedule that has led here.
     switches: usize,
@@ -47,7 +47,8 @@ pub(crate) struct Search<'p> {
     visited: FxHashSet<Fingerprint>,
     /// The first reason why executions have been left out.
     pub(crate) gap: Option<Gap>,
-    /// Whether some executions are covered only by ones that count as no violation.
+    /// Whether some executions are covered only by more general executions that cannot count as
+    /// violations.
     pub(crate) has_generalised: bool,
 }
 
@@ -71,7 +72,8 @@ impl<'p> Search<'p> {
         self.visited.len()
     }
 
-    /// Takes so many decisions, or fewer if there is a violation or the search is over.
+    /// Continues the search for `decisions` decisions, or fewer if a violation is found or the
+    /// search is over.
     pub(crate) fn run(
         &mut self,
         cx: &Cx,

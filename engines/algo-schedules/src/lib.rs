@@ -40,7 +40,8 @@ use steps::Cost;
 use self::exhaustive::Search;
 use self::sampling::Sampler;
 
-/// The decisions in one turn of the search that is favoured, and in one of the other.
+/// The number of decisions in one turn of the favoured search, which is either the exhaustive or
+/// the random one.
 const LONG_TURN: u64 = 3000;
 const SHORT_TURN: u64 = 1000;
 /// So many steps count as one more decision of a turn.
@@ -51,8 +52,8 @@ const STEPS_OF_DECISION: u64 = 250;
 pub enum Progress {
     /// An execution reaches a target, which is no longer looked for.
     Violation(Counterexample),
-    /// All executions have been explored. The targets that are left are unreachable, except for the
-    /// [doubtful](Explorer::doubt) ones. A violation of one of those may still be found.
+    /// All executions have been explored. The remaining targets are unreachable, except for the
+    /// [doubtful](Explorer::doubt) ones. A violation of a doubtful target may still be found.
     Exhausted,
     /// No further violation can be found, although that proves nothing; [`Explorer::gap`] may say why.
     Finished,
@@ -75,18 +76,19 @@ pub enum Gap {
 
 /// What an execution needs in order to go on.
 enum Decision {
-    /// One of these threads, of which there is at least one.
+    /// The choice of the thread that runs next, from a non-empty list.
     Thread(Vec<ThreadId>),
     Input(Question),
 }
 
-/// What both searches share.
+/// The state that the exhaustive search and the random search share.
 struct Executor<'p> {
     program: &'p Program,
     runner: Runner<'p>,
     /// The targets that are looked for.
     open: BTreeSet<NodeId>,
-    /// Those that an execution reaches which does not count as a violation, each with what it depends on.
+    /// The targets reached by an execution that does not count as a violation, each with the
+    /// obstacle on which the execution depends.
     doubtful: BTreeMap<NodeId, Obstacle>,
     violations: VecDeque<Counterexample>,
     /// The first obstacle of any execution.
@@ -225,7 +227,8 @@ impl<'p> Explorer<'p> {
         self.executor.runner.decides(target)
     }
 
-    /// What the first execution depends on that reaches a target and does not count as a violation.
+    /// If executions have reached `target` without counting as violations, the obstacle on which
+    /// the first such execution depends.
     pub fn doubt(&self, target: NodeId) -> Option<&Obstacle> {
         self.executor.doubtful.get(&target)
     }

@@ -14,13 +14,14 @@ use rustc_hash::FxHashMap;
 
 use crate::{Decision, Executor};
 
-/// The decisions of the shortest executions. Half as many executions have twice that, and so on.
+/// The smallest limit on the decisions of a sampled execution. Each doubling of the limit is used
+/// for half as many executions.
 const SHORTEST: u64 = 400;
 
 /// How the next thread is chosen.
 #[derive(Clone, Copy)]
 enum Policy {
-    /// The current thread goes on with this probability, and otherwise any.
+    /// The current thread continues with this probability; otherwise a random thread runs.
     Sticky(f64),
     /// The threads take turns.
     RoundRobin,
@@ -35,11 +36,12 @@ struct Execution<'p> {
     schedule: Vec<ThreadId>,
     policy: Policy,
     priorities: Vec<i64>,
-    /// Beyond so many threads, the first one runs only if no other can, so that it does not only create more.
+    /// Beyond this many threads, the main thread runs only if no other thread can, so that the
+    /// execution does more than create threads.
     wanted_threads: usize,
     /// For the edges that have read inputs, the probability of the simplest answer.
     biases: FxHashMap<usize, f64>,
-    /// The decisions after which it is cut off.
+    /// The number of decisions left before the execution is cut off.
     left: u64,
 }
 
@@ -58,7 +60,7 @@ impl<'p> Sampler<'p> {
         self.current = None;
     }
 
-    /// Takes so many decisions, or fewer if there is a violation.
+    /// Continues sampling for `decisions` decisions, or fewer if a violation is found.
     pub(crate) fn run(
         &mut self,
         cx: &Cx,

@@ -14,24 +14,25 @@ use crate::value::{Offsets, ThreadName, Value, Widening};
 /// What the bytes of an object are before they are written.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Debug)]
 pub(crate) enum Initial {
-    /// None, since they are in another block.
+    /// This block provides no initial values, since they are recorded in another block.
     #[default]
     Nothing,
     Zero,
-    /// Any, and no pointers.
+    /// The bytes are arbitrary, but hold no pointers.
     Uninitialised,
-    /// Any, also pointers.
+    /// The bytes are arbitrary, and may hold pointers.
     Opaque,
 }
 
-/// What has kept other threads away from a location ever since this one has last read or written it.
+/// The synchronisation that has kept other threads away from a location since the current thread
+/// last read or wrote the location.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub(crate) struct Quiet {
-    /// The locks that it has held all that time.
+    /// The locks that the thread has held continuously since its last access to the location.
     pub(crate) locks: BTreeSet<Lock>,
-    /// The threads that had ended before.
+    /// The threads that had ended before the last access to the location.
     pub(crate) ended: BTreeSet<ThreadName>,
-    /// The latches that it was after.
+    /// The latches that the thread knew to be set at its last access to the location.
     pub(crate) after: BTreeSet<Scalar>,
 }
 
@@ -41,7 +42,8 @@ pub(crate) struct Cell {
     pub(crate) width: i128,
     pub(crate) value: Value,
     pub(crate) quiet: Quiet,
-    /// Whether the write of that value happens before.
+    /// Whether the write that produced the value happens before the thread's access, in the sense
+    /// of the C memory model.
     pub(crate) is_acquired: bool,
 }
 
@@ -69,7 +71,8 @@ impl Cell {
 /// Writes that may or may not have taken place, each at one of some offsets.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub(crate) struct WeakWrites {
-    /// By their width, and the modulus, residue and stride of their offsets.
+    /// The offsets and values of the writes, grouped by width and by the modulus, residue and
+    /// stride of the offsets.
     groups: BTreeMap<[i128; 4], (Offsets, Value)>,
 }
 
@@ -106,7 +109,7 @@ pub(crate) struct Reading {
     offsets: Offsets,
     ty: IntTy,
     value: Value,
-    /// Whether it may combine the bytes of several writes.
+    /// Whether the loaded value may combine the bytes of several writes.
     pub(crate) is_mixed: bool,
 }
 
@@ -125,7 +128,8 @@ impl Reading {
         self.value = self.value.combine(&Value { numbers, ..value.clone() }, Widening::NONE);
     }
 
-    /// Adds a write if it may overlap, and returns whether it may.
+    /// Adds a write of `width` bytes at `offsets` if it may overlap the load. Returns whether it
+    /// may overlap.
     pub(crate) fn add(&mut self, offsets: Offsets, width: i128, value: &Value) -> bool {
         let Some(distances) = self.offsets.overlap(self.width(), offsets, width) else {
             return false;
@@ -140,7 +144,7 @@ impl Reading {
         true
     }
 
-    /// The same for several writes.
+    /// Adds each of `writes` that may overlap the load. Returns whether any may overlap.
     pub(crate) fn add_all(&mut self, writes: &WeakWrites) -> bool {
         writes.iter().filter(|&(offsets, width, value)| self.add(offsets, width, value)).count() > 0
     }
@@ -158,11 +162,13 @@ impl Reading {
 pub(crate) struct Block {
     pub(crate) initial: Initial,
     pub(crate) weak: WeakWrites,
-    /// Disjoint locations, by their offsets. They take precedence over the above.
+    /// The values of disjoint locations, by offset. Cells take precedence over the initial contents
+    /// and the weak writes.
     pub(crate) cells: BTreeMap<i128, Cell>,
     pub(crate) may_be_dead: bool,
-    /// Whether the block goes back to the creation of the object. A state without a block for it then has
-    /// no pointer to it either; otherwise, it has merely not used it.
+    /// Whether the block records the object's history since its creation. If so, a state without a
+    /// block for the object has no pointer to the object either. Otherwise such a state has merely
+    /// not used the object.
     pub(crate) is_own: bool,
 }
 
@@ -172,7 +178,8 @@ impl Block {
         self.cells.get(&offsets.range.as_constant()?).filter(|cell| cell.width == width)
     }
 
-    /// Adds what it may hold at the place of a load. Returns whether that is one of its cells.
+    /// Adds to `reading` the values that this block may hold at the loaded location. Returns
+    /// whether the location is one of the block's cells.
     pub(crate) fn read(&self, reading: &mut Reading) -> bool {
         if let Some(cell) = self.cell(reading.offsets, reading.width()) {
             reading.add_whole(&cell.value);
@@ -190,7 +197,8 @@ impl Block {
         false
     }
 
-    /// Its contents, as another thread gets them.
+    /// The contents of this block as another thread receives them, without this thread's access
+    /// history.
     pub(crate) fn without_history(&self) -> Self {
         let cells = self.cells.iter().map(|(&at, it)| (at, Cell::new(it.width, &it.value, false)));
         Self { cells: cells.collect(), is_own: false, ..self.clone() }
@@ -225,7 +233,7 @@ impl Block {
         self.weak.add(offsets, width, value, Widening::NONE);
     }
 
-    /// All the values that it may hold.
+    /// All values that the block may hold.
     pub(crate) fn values(&self) -> impl Iterator<Item = &Value> {
         self.weak.iter().map(|(_, _, value)| value).chain(self.cells.values().map(|it| &it.value))
     }

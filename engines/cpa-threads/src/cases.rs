@@ -14,11 +14,13 @@ const MAX_VALUES: i128 = 32;
 /// Some of the executions of a state.
 #[derive(Clone, Copy)]
 pub(crate) enum Case {
-    /// Those in which a condition that the step assigns or passes has a truth value.
+    /// The executions in which a condition that the step assigns or passes has the given truth
+    /// value.
     Condition(ExprId, bool),
-    /// Those in which the word of a spin lock lies in a range.
+    /// The executions in which the word of a spin lock lies in the given range.
     Word(Term, Interval),
-    /// Those in which a term of a variable has a value. They stay apart as long as the variable lives.
+    /// The executions in which the term of a variable has the given value. The cases stay apart as
+    /// long as the variable is live.
     Value(VarId, i128),
 }
 

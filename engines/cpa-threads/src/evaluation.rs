@@ -201,8 +201,9 @@ impl Transfer<'_, '_> {
             && matches!(self.domain.creation(object), Creation::Declared(id) if self.module.objects[id.index()].size == 0)
     }
 
-    /// Keeps the executions in which a variable is a function, or is not. Returns whether the operands of the
-    /// comparison are such; a call through a pointer is a chain of these.
+    /// Keeps the executions in which a variable equals the address of a function, or differs from
+    /// it, as `is_equal` says. Returns whether the operands are a variable and a function. A call
+    /// through a pointer is a chain of such comparisons.
     fn assume_function(&mut self, left: ExprId, right: ExprId, is_equal: bool) -> Option<bool> {
         let function =
             self.eval(right).only_target().filter(|(object, _)| self.is_function(*object));
@@ -352,7 +353,8 @@ impl Transfer<'_, '_> {
     }
 }
 
-/// How the result of an operation that does not wrap around depends on a term, given that and the range of each operand.
+/// The result of `op` as a linear function of a term, given the linear function and the range of
+/// each operand. The operation must not wrap around.
 fn linear_result(
     op: BinOp,
     [one, other]: [Option<Linear>; 2],

@@ -18,11 +18,13 @@ use crate::transfer::Transfer;
 use crate::unknowns::Flag;
 use crate::value::{ObjectName, Offsets, ThreadName, Value, spread_of};
 
-/// What the first thread knows about a family, from its first creation until all have been joined.
+/// What the main thread knows about a family, from the creation of its first member until all
+/// members have been joined.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub(crate) struct Family {
     pub(crate) identifiers: Option<Identifiers>,
-    /// Whether one of those that are claimed may have been detached instead of joined.
+    /// Whether a thread of the family that counts as claimed may have been detached instead of
+    /// joined.
     has_detached: bool,
 }
 
@@ -71,11 +73,11 @@ impl Identifiers {
 /// How a thread comes to be joined or detached.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Claim {
-    /// By the first thread, in the order of their creation.
+    /// The main thread joins or detaches the threads in the order of their creation.
     InOrder,
-    /// By itself, once.
+    /// The thread joins or detaches itself, once.
     Own,
-    /// In any other way.
+    /// The thread is joined or detached in a way that the analysis does not track.
     Unknown,
 }
 
@@ -87,14 +89,18 @@ pub(crate) struct Slot {
     place: Place,
 }
 
-/// The offsets of the bytes of an access, less the stride times a counter.
+/// The byte offsets of an access to a per-thread array, relative to the element that a counter of
+/// the family selects.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Place {
-    /// A thread of the family makes it, and the counter is its instance.
+    /// An access by a thread of the family. The offsets are relative to the element for the
+    /// thread's own instance number.
     Own(Interval),
-    /// The first thread makes it, and the counter is that of the started threads.
+    /// An access by the main thread. `first` is its first byte, relative to the element indexed by
+    /// the number of started threads.
     Unstarted { first: i128 },
-    /// Likewise for those that have been joined.
+    /// An access by the main thread. `last` is its last byte, relative to the element indexed by
+    /// the number of joined threads.
     Joined { last: i128 },
 }
 
@@ -121,7 +127,8 @@ impl Transfer<'_, '_> {
         self.state.relations.assign(counter, Linear::of(counter).plus(Interval::constant(1)));
     }
 
-    /// The identifier of a thread that the current one is, or is about to create.
+    /// The identifier of `thread`, which is either the current thread or one that the current
+    /// thread is about to create.
     pub(crate) fn identifier(&mut self, thread: ThreadName) -> Linear {
         let mut counter = Term::Instance;
         if thread != self.state.thread {
@@ -134,7 +141,7 @@ impl Transfer<'_, '_> {
         Linear { meaning: Meaning::Instance(thread), ..Linear::of(counter) }
     }
 
-    /// Counts a thread that the first one has just created.
+    /// Counts a thread that the main thread has just created.
     pub(crate) fn count_start(&mut self, thread: ThreadName) {
         if !self.state.started.insert(thread) {
             self.set(Flag::IsRepeated(thread));
@@ -145,7 +152,8 @@ impl Transfer<'_, '_> {
         self.increment(Term::Started(thread));
     }
 
-    /// The current thread is the next one of its family, and does not count others.
+    /// Makes the current thread the next instance of its family, and drops the counters of other
+    /// threads.
     pub(crate) fn join_family(&mut self) {
         let state = &mut self.state;
         state.relations.assign(Term::Instance, Linear::of(Term::Started(state.thread)));
@@ -287,7 +295,8 @@ impl Transfer<'_, '_> {
         })
     }
 
-    /// What is known about the slots that an access of at most so many bytes lies in.
+    /// What is known about the elements of per-thread arrays in which an access of at most `bytes`
+    /// bytes at `pointer` lies.
     pub(crate) fn slots(&self, pointer: &Value, bytes: i128) -> Vec<Slot> {
         let Some(offset) = pointer.linear_as(Meaning::Offset) else { return Vec::new() };
         let (state, stride) = (&self.state, offset.scale);

@@ -8,7 +8,7 @@ use crate::locks::Lock;
 use crate::relations::Scalar;
 use crate::value::ObjectName;
 
-/// The most numbers in the invariant of one lock, and the most latches and spin locks.
+/// The maximum number of shared scalars in the invariant of one lock.
 const MAX_RELATED: usize = 12;
 const MAX_LATCHES: usize = 64;
 const MAX_SPIN_LOCKS: usize = 8;
@@ -17,13 +17,14 @@ const MAX_SPIN_LOCKS: usize = 8;
 pub(crate) struct Hints {
     /// The numbers that are read under each lock.
     pub(crate) guarded: BTreeMap<Lock, BTreeSet<Scalar>>,
-    /// The objects that could not be handed over. To try that again would spoil the invariants.
+    /// The objects that could not be handed over exclusively to a new thread. Another attempt would
+    /// spoil the invariants.
     pub(crate) kept: BTreeSet<ObjectName>,
-    /// The numbers that are set under a lock, or by a release.
+    /// Candidate latches: the shared scalars that are set under a lock or by a release operation.
     latches: BTreeSet<Scalar>,
-    /// Those that are tested and set in one step.
+    /// Candidate spin locks: the shared scalars that are tested and set in one atomic step.
     taken: BTreeSet<Scalar>,
-    /// Those that are cleared by a release.
+    /// The shared scalars that are cleared by a release operation, as a spin lock is.
     released: BTreeSet<Scalar>,
 }
 

@@ -14,8 +14,8 @@ use crate::unknowns::{LockInvariant, Route, Widened};
 use crate::value::Value;
 
 impl Transfer<'_, '_> {
-    /// Guesses that the locks which the thread holds guard a number that it has loaded. To read a latch at each
-    /// acquisition would lose that it is clear.
+    /// Guesses that the locks which the thread holds guard the loaded `scalar`. Latches are
+    /// excluded, since reading a latch at each acquisition would lose the fact that it is clear.
     pub(crate) fn guess_guarded(&mut self, scalar: Scalar) {
         let is_shared = self.state.is_concurrent() && self.domain.is_shared(scalar.object);
         if !is_shared || self.state.locks.held.is_empty() || self.latches().contains(&scalar) {
@@ -68,7 +68,8 @@ impl Transfer<'_, '_> {
         }
     }
 
-    /// The same for all locks, before the first thread starts others while it is alone.
+    /// Makes the invariant of each lock include the current values. Called while the main thread
+    /// runs alone, before it starts other threads.
     pub(crate) fn establish_invariants(&mut self) {
         for lock in Vec::from_iter(self.domain.hints.guarded.keys().copied()) {
             self.extend_invariant(lock);

@@ -22,7 +22,7 @@ use crate::transfer::Transfer;
 use crate::unknowns::{Flag, Message, Route, Widened};
 use crate::value::{ObjectName, Offsets, Value, spread_of};
 
-/// An array of latches has at most so many elements that one access may have.
+/// The maximum number of elements that one access to an array of latches may refer to.
 const MAX_ELEMENTS: i128 = 32;
 
 impl Transfer<'_, '_> {
@@ -39,7 +39,7 @@ impl Transfer<'_, '_> {
             && self.observe(&Value::pointer(latch.object, latch.offset), latch.ty).value.is_zero()
     }
 
-    /// Tests the guesses at the creation of the first thread.
+    /// Tests that each guessed latch is 0 when the first thread is created.
     pub(crate) fn require_clear_latches(&mut self) {
         for latch in self.latches() {
             if !self.is_clear(latch) {
@@ -48,7 +48,8 @@ impl Transfer<'_, '_> {
         }
     }
 
-    /// Finds out which latches the thread is before and after.
+    /// Updates which latches the thread is before (no other thread can have set them yet) and after
+    /// (they are known to be set).
     pub(crate) fn review_latches(&mut self) {
         self.state.before.clear();
         let mut open = if self.state.has_clear_start { self.latches() } else { Vec::new() };
@@ -66,7 +67,7 @@ impl Transfer<'_, '_> {
         }
     }
 
-    /// The numbers that an access to a shared object may have, if they are few.
+    /// The scalars that an access to a shared object may refer to, if they are few.
     fn elements(&mut self, pointer: &Value, ty: IntTy) -> Option<Vec<Scalar>> {
         let (object, Offsets { range, class, .. }) = pointer.only_target()?;
         let step = class.modulus().max(1);
@@ -78,7 +79,7 @@ impl Transfer<'_, '_> {
         Some(offsets.map(|offset| Scalar { object, offset, ty }).collect())
     }
 
-    /// Whether a load has one of several latches.
+    /// Whether a load through `pointer` reads one of several latches.
     pub(crate) fn selects_latch(&mut self, pointer: &Value, ty: IntTy) -> bool {
         let latches = self.latches();
         !latches.is_empty()
@@ -122,14 +123,14 @@ impl Transfer<'_, '_> {
         }
     }
 
-    /// Whether threads write a number, and do so only before a latch.
+    /// Whether threads write `scalar`, and do so only before `latch` is set.
     fn is_written_before(&mut self, scalar: Scalar, latch: Scalar) -> bool {
         let mut writes = self.writes_to(scalar);
         writes.retain(|write| !matches!(write.route, Route::Published(..)));
         !writes.is_empty() && writes.iter().all(|write| write.moment.before.contains(&latch))
     }
 
-    /// Notes the final values of what is written only before a latch.
+    /// Records the final values of the scalars that are written only before `latch` is set.
     fn send_message(&mut self, latch: Scalar) {
         let mut message = BTreeMap::new();
         for (object, block) in self.state.memory.clone() {
@@ -144,7 +145,8 @@ impl Transfer<'_, '_> {
         self.env.globals.extend(Message(latch), &Widened::of(message, self.domain));
     }
 
-    /// The value of a number, if it was final when one of the latches that the thread is after was set.
+    /// The value of `scalar`, if the value was final at the setting of a latch that the thread
+    /// knows to be set.
     pub(crate) fn received(&mut self, scalar: Scalar) -> Option<Value> {
         let scalar = Scalar { ty: IntTy { signed: true, ..scalar.ty }, ..scalar };
         self.state.after.clone().into_iter().find_map(|latch| {

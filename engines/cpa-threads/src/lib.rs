@@ -101,21 +101,23 @@ pub struct ThreadDomain {
     is_synchronising: Vec<bool>,
     startup: FxHashSet<usize>,
     thread_locals: BTreeSet<ObjectId>,
-    /// Their contents after the static initialisers.
+    /// The contents of the thread-local objects after the static initialisers.
     initial_thread_locals: FxHashMap<ObjectId, Arc<Block>>,
     thresholds: Arc<[i128]>,
-    /// How often a loop is widened to those, before it is widened to the limits of types.
+    /// How often a loop is widened to the program's thresholds before it is widened to the limits
+    /// of types.
     fine_widenings: u32,
     /// The threads, by the calls that create them.
     threads: FxHashMap<Vec<EdgeId>, ThreadName>,
     /// The objects by their names.
     objects: Vec<(Creation, Sharing)>,
     names: FxHashMap<(Creation, Sharing), ObjectName>,
-    /// What the passes try, and what they guess meanwhile.
+    /// The guesses about lock invariants, latches and spin locks that the passes of this domain
+    /// try.
     hints: Hints,
     guesses: Hints,
     obstacle: Option<(cfa::Construct, Span)>,
-    /// Those of all pairs of accesses to each object.
+    /// For each object, the synchronisation disciplines found among all pairs of its accesses.
     disciplines: FxHashMap<ObjectName, BTreeSet<Discipline>>,
 }
 
@@ -132,15 +134,17 @@ impl ThreadDomain {
         Self { hints: self.guesses.clone(), fine_widenings: LATER_FINE_WIDENINGS, ..self.clone() }
     }
 
-    /// Whether that would try anything that this one has not.
+    /// Whether the [refined](Self::refined) domain would try any guess that this domain has not
+    /// tried.
     pub fn has_new_guesses(&self) -> bool {
         self.guesses != self.hints
     }
 }
 
-/// The fine widenings in the first pass.
+/// How often a loop is widened to the program's thresholds in the first pass.
 const FIRST_FINE_WIDENINGS: u32 = 3;
-/// Those in the others. A counter that is reset when it equals a constant must get to just that one.
+/// How often a loop is widened to the program's thresholds in later passes. The bound of a counter
+/// that is reset when it equals a constant must reach exactly that constant.
 const LATER_FINE_WIDENINGS: u32 = 24;
 const LIMITS: [i128; 7] =
     [i32::MIN as i128, -1, 0, 1, i32::MAX as i128, u32::MAX as i128, i64::MAX as i128];
@@ -166,7 +170,8 @@ impl Domain for ThreadDomain {
         &self.cfg
     }
 
-    /// No state stands for any thread and any memory, so a pass that needs one proves nothing.
+    /// The domain has no state that covers every thread and all memory, so a pass that asks for top
+    /// proves nothing.
     fn top(&mut self) -> State {
         let span = self.cfg.func(self.cfg.main()).span;
         self.obstacle.get_or_insert(("calls that are nested too deeply".into(), span));

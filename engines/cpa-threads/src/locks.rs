@@ -11,9 +11,9 @@ use crate::value::{Anchor, ObjectName, Offsets, Value, Widening};
 /// One lock, as the thread that holds it names it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) enum Lock {
-    /// The one at an offset in an object of which there is only one.
+    /// The lock at an offset in an abstract object that stands for a single concrete object.
     Fixed(ObjectName, i128),
-    /// The one at a distance in bytes from an anchor.
+    /// The lock at a distance in bytes from an anchor.
     Anchored(Anchor, i128),
     /// The word at an offset, which the program itself uses as a lock.
     Spinning(ObjectName, i128),
@@ -22,7 +22,8 @@ pub(crate) enum Lock {
 }
 
 impl Lock {
-    /// Whether a thread that waits for it counts for a deadlock. One that spins can always go on.
+    /// Whether waiting for this lock can be part of a deadlock. A thread that spins can always
+    /// continue.
     pub(crate) fn blocks(&self) -> bool {
         !matches!(self, Self::Spinning(..))
     }
@@ -31,7 +32,7 @@ impl Lock {
 /// A lock as all threads name it, for the accesses to one object.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum Guardian {
-    /// That lock, which is not anchored.
+    /// A specific lock, which is never a [`Lock::Anchored`].
     Lock(Lock),
     /// The lock at an offset in the element that is accessed. With a `size` of 0, that is the whole object.
     InElement { size: i128, offset: i128 },
@@ -40,22 +41,23 @@ pub(crate) enum Guardian {
 /// What is known about a lock that is held.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Hold {
-    /// How many times it has been taken.
+    /// How many times the thread has taken the lock.
     pub(crate) depth: u32,
-    /// Whether it is held for reading.
+    /// Whether the lock is held for reading.
     pub(crate) is_shared: bool,
-    /// Whether it keeps other threads out. It may be a thread's own, or be released by one that does not hold it.
+    /// Whether the lock keeps other threads out. A lock may fail to do so if each thread has its
+    /// own, or if a thread releases the lock without holding it.
     pub(crate) is_effective: bool,
-    /// Its offsets are `offset` plus a multiple of `stride`.
+    /// The possible offsets of the lock are `offset` plus a multiple of `stride`.
     pub(crate) stride: i128,
     pub(crate) offset: i128,
-    /// Where it may be.
+    /// The objects and offsets at which the lock may lie.
     pub(crate) places: BTreeMap<ObjectName, Offsets>,
-    /// The call that has taken it.
+    /// The call that has taken the lock.
     pub(crate) call: EdgeId,
 }
 
-/// The guardians of an access, each with whether it is shared.
+/// The locks that protect an access, each with whether it is held only for reading.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Default, Debug)]
 pub(crate) struct Protection(BTreeMap<Guardian, bool>);
 
@@ -72,12 +74,13 @@ impl Protection {
         self.0.get(&Guardian::Lock(lock)) == Some(&false)
     }
 
-    /// Whether there is such a lock.
+    /// Whether a common lock makes two accesses with these protections mutually exclusive.
     pub(crate) fn excludes(&self, other: &Self) -> bool {
         self.in_common(other).is_some()
     }
 
-    /// The same by a lock that both name as a [`Guardian::Lock`]. Only those publish writes.
+    /// Whether two accesses are mutually exclusive through a lock that both name as a
+    /// [`Guardian::Lock`]. Only such locks publish writes.
     pub(crate) fn excludes_by_name(&self, other: &Self) -> bool {
         let named = self.0.iter().filter(|(guardian, _)| matches!(guardian, Guardian::Lock(_)));
         Self(named.map(|(&guardian, &is_shared)| (guardian, is_shared)).collect()).excludes(other)
@@ -87,12 +90,13 @@ impl Protection {
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub(crate) struct Locks {
     pub(crate) held: BTreeMap<Lock, Hold>,
-    /// Whether the thread may hold others that block, or these more often.
+    /// Whether the thread may hold blocking locks that are not listed, or hold the listed locks
+    /// more often than recorded.
     pub(crate) may_hold_more: bool,
 }
 
 impl Locks {
-    /// How those of the locks that are `selected` protect `width` bytes of an `object` at a pointer.
+    /// How the held locks that pass `selected` protect the `width` bytes of `object` at `pointer`.
     pub(crate) fn protection(
         &self,
         selected: impl Fn(&Lock) -> bool,
@@ -128,7 +132,7 @@ impl Locks {
         self.held.values().next().map(|hold| hold.call)
     }
 
-    /// Those that may block other threads.
+    /// The held locks that may block other threads.
     pub(crate) fn blocking(&self) -> impl Iterator<Item = Lock> {
         self.held.keys().copied().filter(Lock::blocks)
     }

@@ -17,15 +17,16 @@ use crate::transfer::Transfer;
 use crate::unknowns::{Flag, Interference, Route, Widened, Write, Writes};
 use crate::value::{ObjectName, Offsets, ThreadName, Value, Widening};
 
-/// With so many terms in the relations, no further cell gets one.
+/// The number of terms in the relations at which further cells no longer get a term.
 const MAX_TERMS: usize = 96;
 
 /// What a load may return.
 pub(crate) struct Observation {
     pub(crate) value: Value,
-    /// Whether another thread may have written there since this one has last used the location.
+    /// Whether another thread may have written to the location since the current thread last
+    /// accessed it.
     is_disturbed: bool,
-    /// Whether it may combine the bytes of several writes.
+    /// Whether the loaded value may combine the bytes of several writes.
     pub(crate) is_mixed: bool,
 }
 
@@ -38,7 +39,7 @@ impl Transfer<'_, '_> {
         self.get(Interference(object)).value.unwrap_or_default()
     }
 
-    /// Those that may touch so many bytes at a pointer.
+    /// The writes of all threads that may touch the `width` bytes at `pointer`.
     pub(crate) fn writes_at(&mut self, pointer: &Value, width: i128) -> Vec<Write> {
         let mut found = Vec::new();
         for (&object, offsets) in &pointer.targets {
@@ -49,7 +50,7 @@ impl Transfer<'_, '_> {
         found
     }
 
-    /// The same for a number.
+    /// The writes of all threads that may touch `scalar`.
     pub(crate) fn writes_to(&mut self, scalar: Scalar) -> Vec<Write> {
         self.writes_at(&Value::pointer(scalar.object, scalar.offset), scalar.width())
     }
@@ -68,7 +69,7 @@ impl Transfer<'_, '_> {
             || writes.keys().any(|it| it.route == Route::Deallocation && self.state.may_see(it))
     }
 
-    /// Ends the lifetime of an object, or of one of that name.
+    /// Ends the lifetime of `object`, or of one of the objects if the name stands for several.
     pub(crate) fn deallocate(&mut self, object: ObjectName) {
         if self.domain.sharing(object) == Sharing::Private
             && !self.state.memory.contains_key(&object)
@@ -93,7 +94,7 @@ impl Transfer<'_, '_> {
         pointer.targets.keys().try_for_each(|&object| self.use_object(object))
     }
 
-    /// How many bytes of an object follow those that end so many `bytes` after a pointer.
+    /// How many bytes of `object` remain after the range of `bytes` bytes at `pointer`.
     pub(crate) fn room_after(
         &mut self,
         pointer: &Value,
@@ -113,7 +114,8 @@ impl Transfer<'_, '_> {
         room
     }
 
-    /// Checks an access of so many bytes. Returns the pointer of the executions in which it is valid.
+    /// Checks an access of `count` bytes. Returns `pointer`, restricted to the executions in which
+    /// the access is valid.
     pub(crate) fn checked(
         &mut self,
         pointer: &Value,
@@ -154,7 +156,7 @@ impl Transfer<'_, '_> {
         (!valid.is_empty()).then_some(valid)
     }
 
-    /// The one location that a checked pointer has.
+    /// The location that a checked `pointer` refers to, if the location is unique.
     pub(crate) fn location(&mut self, pointer: &Value) -> Option<Location> {
         if let Some((object, offsets)) = pointer.only_target()
             && let Some(offset) = offsets.range.as_constant()
@@ -169,12 +171,14 @@ impl Transfer<'_, '_> {
         pointer.targets.keys().any(|&object| self.domain.is_shared(object))
     }
 
-    /// Whether the current edge belongs to the workings of a lock or the like.
+    /// Whether the current edge belongs to the implementation of a lock or another synchronisation
+    /// object.
     pub(crate) fn is_synchronising(&self) -> bool {
         self.domain.is_synchronising[self.module.func_of(self.edge.index()).index()]
     }
 
-    /// Whether it does, and accesses an object that is shared.
+    /// Whether the current edge belongs to the implementation of a synchronisation object, such as
+    /// a lock, and `pointer` may refer to shared memory.
     fn is_internal(&self, pointer: &Value) -> bool {
         let op = &self.module.graph.edges[self.edge.index()].op;
         // What a call of a primitive reads is the data of the program.
@@ -273,8 +277,8 @@ impl Transfer<'_, '_> {
         }
     }
 
-    /// Whether each write that a load may get its value from happens before it. Otherwise the thread may get to the
-    /// objects that such a write points to before it can see their contents.
+    /// Whether each write that a load may read from happens before the load. Otherwise the thread
+    /// may obtain pointers to objects whose contents are not yet visible to it.
     fn acquire(&mut self, pointer: &Value, width: i128) -> bool {
         let (moment, mut is_acquired) = (self.state.moment(), true);
         let acquires =
@@ -376,7 +380,8 @@ impl Transfer<'_, '_> {
         }
     }
 
-    /// Stores through a checked pointer. If that may be shared, all that the value points to must be.
+    /// Stores `value` through a checked `pointer`. If the destination may be shared, all objects
+    /// that `value` points to must be shared too.
     pub(crate) fn write(&mut self, pointer: &Value, ty: IntTy, value: &Value) -> Option<()> {
         let (width, is_internal) = (i128::from(ty.bits / 8), self.is_internal(pointer));
         let (location, stored) = (self.location(pointer), &value.stored());

@@ -33,20 +33,20 @@ use crate::value::{ObjectName, ThreadName, Value};
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(crate) enum Creation {
     Declared(ObjectId),
-    /// The allocation on the last of these edges, within the calls on the others.
+    /// An allocation. The last edge allocates, and the preceding edges are the active calls.
     Allocated(Vec<EdgeId>, AllocKind),
 }
 
 /// Which threads may have pointers to the objects of a name.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) enum Sharing {
-    /// All of them, from the start.
+    /// All threads, from the start of the program.
     Static,
-    /// Only the current one.
+    /// Only the current thread.
     Private,
-    /// Only one that the current one has created.
+    /// Only a thread that the current thread has created.
     HandedOver,
-    /// All of them, since this one has published it.
+    /// All threads, since the given thread has published the object.
     PublishedBy(ThreadName),
 }
 
@@ -69,7 +69,7 @@ impl ThreadDomain {
         self.objects[object.index()].1
     }
 
-    /// The name of the same objects at another time of their lives.
+    /// The name that the objects called `object` have while their sharing status is `sharing`.
     pub(crate) fn renamed(&mut self, object: ObjectName, sharing: Sharing) -> ObjectName {
         self.name(self.creation(object).clone(), sharing)
     }
@@ -117,7 +117,8 @@ impl Transfer<'_, '_> {
         self.get(Allocation(private)).value.unwrap_or(Interval::NATURAL)
     }
 
-    /// What the thread itself has done to an object, or its creator before.
+    /// The thread's own view of `object`: the effects of the thread itself, and the earlier effects
+    /// of its creator.
     pub(crate) fn block(&self, object: ObjectName) -> Arc<Block> {
         if let Some(block) = self.state.memory.get(&object) {
             return Arc::clone(block);
@@ -137,7 +138,8 @@ impl Transfer<'_, '_> {
         Arc::make_mut(self.state.memory.entry(object).or_insert(block))
     }
 
-    /// What an object has been published with, unless the thread's own block has that.
+    /// The contents that `object` had when it was published, unless the thread's own block already
+    /// includes them.
     pub(crate) fn published_block(&mut self, object: ObjectName) -> Option<Arc<Block>> {
         let is_published = matches!(self.domain.sharing(object), Sharing::PublishedBy(_));
         if !is_published || self.block(object).is_own {
@@ -146,7 +148,8 @@ impl Transfer<'_, '_> {
         self.get(Publication(object)).value
     }
 
-    /// Starts the lifetime of an object, of whose name the thread can reach no other.
+    /// Starts the lifetime of `object`. The thread must be unable to reach another object of the
+    /// same name.
     pub(crate) fn create(&mut self, object: ObjectName, initial: Initial) {
         self.state.forget_contents(object);
         self.state
@@ -186,7 +189,7 @@ impl Transfer<'_, '_> {
         Some(())
     }
 
-    /// The objects that are not shared, among some and those that they lead to.
+    /// The unshared objects among `roots` and the objects reachable from `roots`.
     fn reachable(&self, roots: impl IntoIterator<Item = ObjectName>) -> BTreeSet<ObjectName> {
         let is_unshared = |object: &ObjectName| !self.domain.is_shared(*object);
         let pointees = |object| {
@@ -197,7 +200,8 @@ impl Transfer<'_, '_> {
         cfa::reachable(roots.into_iter().filter(is_unshared), pointees).into_iter().collect()
     }
 
-    /// Notes that the thread uses an object. `None` if it has handed that over, so that the pass is repeated.
+    /// Notes that the thread uses `object`. Returns `None` if the thread has handed the object over
+    /// to another thread, in which case the pass is repeated.
     pub(crate) fn use_object(&mut self, object: ObjectName) -> Option<()> {
         if self.domain.sharing(object) != Sharing::HandedOver {
             return Some(());
@@ -208,8 +212,8 @@ impl Transfer<'_, '_> {
         None
     }
 
-    /// Gives shared names to some objects, and to all that they lead to. Values that are not in the state keep
-    /// the old names.
+    /// Gives shared names to `roots` and to all objects reachable from them. Values that are not in
+    /// the state keep the old names.
     pub(crate) fn publish_objects(
         &mut self,
         roots: impl IntoIterator<Item = ObjectName>,
@@ -246,7 +250,8 @@ impl Transfer<'_, '_> {
         Some(())
     }
 
-    /// No other thread has seen an object up to its publication, and the locks in it count from then on.
+    /// Records that no other thread has seen `object` before its publication, and that the locks in
+    /// the object protect from now on.
     fn protect_published(&mut self, object: ObjectName) {
         let is_effective = self.trusts_locks(object);
         for (lock, hold) in &mut self.state.locks.held {
@@ -281,12 +286,12 @@ impl Transfer<'_, '_> {
         self.state.rename(&renaming);
     }
 
-    /// The objects in the state that have some sharing.
+    /// The objects in the state whose sharing status is `sharing`.
     fn objects_that_are(&self, sharing: Sharing) -> Vec<ObjectName> {
         self.state.memory.keys().copied().filter(|&it| self.domain.sharing(it) == sharing).collect()
     }
 
-    /// Removes them from it.
+    /// Removes the objects whose sharing status is `sharing` from the state.
     pub(crate) fn drop_objects(&mut self, sharing: Sharing) {
         for object in self.objects_that_are(sharing) {
             self.state.forget_contents(object);

@@ -21,17 +21,18 @@ use crate::value::{ObjectName, Offsets, ThreadName, Value};
 const WORD: IntTy = IntTy { bits: 32, signed: false };
 const WORD_WIDTH: i128 = 4;
 
-/// The numbers that the models have for the threads other than the first.
+/// The thread identifiers that the library models use for threads other than the main thread.
 const NUMBERS: Interval = Interval::new(2, i32::MAX as i128);
 
 impl Transfer<'_, '_> {
-    /// The threads that a model creates within some calls.
+    /// The name of the threads that a library model creates under the call stack `calls`.
     fn thread_name(&mut self, calls: &[EdgeId]) -> ThreadName {
         let next = ThreadName(self.domain.threads.len() as u32 + 1);
         *self.domain.threads.entry(calls.to_vec()).or_insert(next)
     }
 
-    /// Completes the call of a primitive. Returns its result if its body does not say that.
+    /// Completes the call of a primitive. Returns the result of the call, unless the body of
+    /// `callee` determines the result.
     pub(crate) fn leave_primitive(&mut self, callee: FuncId) -> Option<Value> {
         match self.module.primitive(callee)? {
             Primitive::NextThread => Some(Value {
@@ -253,7 +254,7 @@ impl Transfer<'_, '_> {
         Some(())
     }
 
-    /// Tells the next holders of a lock what the thread leaves behind.
+    /// Publishes to the next holders of `lock` the shared state that the thread leaves behind.
     fn give_back(&mut self, lock: Lock) {
         self.publish_writes(lock);
         if !self.state.moment().is_alone() {
@@ -274,7 +275,8 @@ impl Transfer<'_, '_> {
         true
     }
 
-    /// The thread releases a lock that any thread may hold, so those in its objects protect nothing.
+    /// Handles the release of a lock that any thread may hold: the locks in the objects that
+    /// `pointer` may refer to no longer count as protection.
     fn release_unknown(&mut self, pointer: &Value) {
         self.set(Flag::MayBlock);
         pointer.targets.keys().for_each(|&object| self.distrust_locks(object));
@@ -295,8 +297,8 @@ impl Transfer<'_, '_> {
         }
     }
 
-    /// Adds the locks that the thread holds while it waits for one to the order of locks. Returns whether that
-    /// has no cycle through this one.
+    /// Records in the lock order that the held locks precede the lock at `pointer`, for which the
+    /// thread waits. Returns whether the order has no cycle through the awaited lock.
     fn is_in_order(&mut self, pointer: &Value) -> bool {
         let locks = &self.state.locks;
         let (held, may_hold_more) = (Vec::from_iter(locks.blocking()), locks.may_hold_more);

@@ -10,10 +10,10 @@ use crate::value::{Offsets, Value};
 
 pub(crate) const BYTE: IntTy = IntTy { bits: 8, signed: false };
 
-/// The most bytes that are taken apart.
+/// The maximum size in bytes of a memory range that is split into scalar accesses.
 const MAX_BYTES: i128 = 256;
 
-/// A number within a range.
+/// One of the scalars into which a range of memory is split.
 struct Piece {
     offset: i128,
     ty: IntTy,
@@ -27,7 +27,8 @@ fn types_at(offset: i128, bytes: i128) -> impl Iterator<Item = IntTy> {
     widths.map(|width| IntTy { bits: 8 * width as u32, signed: false })
 }
 
-/// A pointer to each of at most so many bytes. It has two offsets at least, so that no update is strong.
+/// A pointer that may refer to any of the first `bytes` bytes at `pointer`. The result has at least
+/// two offsets, so that no update is strong.
 fn spread(pointer: &Value, bytes: i128) -> Value {
     let all =
         |offsets: &Offsets| Offsets::within(offsets.range + Interval::new(0, bytes.max(1) - 1));

@@ -12,12 +12,13 @@ use numeric::Interval;
 
 use crate::value::{ObjectName, Offsets, ThreadName, Widening};
 
-/// Where two states have different ranges, a join looks for relations among so many of those terms.
+/// Among the terms whose ranges differ in two states, the maximum number between which a join looks
+/// for relations.
 const MAX_CHANGED_TERMS: usize = 12;
-/// The bounds of a difference that a widening tries before it gives that up.
+/// The bounds that widening tries for a difference of two terms before it drops the constraint.
 const THRESHOLDS: [i128; 3] = [-1, 0, 1];
 
-/// A number in an object of which there is only one.
+/// The location of an integer in an abstract object that stands for a single concrete object.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) struct Scalar {
     pub(crate) object: ObjectName,
@@ -30,39 +31,41 @@ impl Scalar {
         (self.ty.bits / 8).into()
     }
 
-    /// Whether an access of `width` bytes may touch it.
+    /// Whether an access of `width` bytes at `offsets` in `object` may touch this scalar.
     pub(crate) fn overlaps(self, object: ObjectName, offsets: Offsets, width: i128) -> bool {
         self.object == object
             && offsets.overlap(width, Offsets::exactly(self.offset), self.width()).is_some()
     }
 }
 
-/// What a number in the relations belongs to.
+/// An integer quantity that the difference constraints in [`Relations`] can mention.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) enum Term {
     /// How many threads of a family have been started.
     Started(ThreadName),
-    /// How many of the first ones have been joined or detached.
+    /// How many threads of a family, counted from its first thread, have been joined or detached.
     Claimed(ThreadName),
-    /// How many of the first ones have their identifiers in the family's array.
+    /// How many threads of a family, counted from its first thread, have their identifiers stored
+    /// in the family's array.
     Recorded(ThreadName),
     /// How many threads of its family were started before the current one.
     Instance,
     Variable(VarId),
     /// The size of an object in bytes.
     Size(ObjectName),
-    /// What the thread has last read there, or written.
+    /// The value that the thread has last read from the scalar or written to it.
     Cell(Scalar),
 }
 
 /// What a [`Linear`] says about a value.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Meaning {
-    /// It is that number.
+    /// The value equals the linear expression.
     Number,
-    /// If it points into an object, it has that offset.
+    /// If the value points into an object, its offset equals the linear expression.
     Offset,
-    /// It identifies the thread of a family that has that [`Term::Instance`].
+    /// The value identifies the thread of the family whose [`Term::Instance`] equals the linear
+    /// expression.
     Instance(ThreadName),
 }
 
@@ -76,7 +79,7 @@ pub(crate) struct Linear {
 }
 
 impl Linear {
-    /// The number of a term itself.
+    /// The linear expression that equals `term`.
     pub(crate) fn of(term: Term) -> Self {
         Self { meaning: Meaning::Number, term, scale: 1, rest: Interval::constant(0) }
     }
@@ -85,18 +88,19 @@ impl Linear {
         Self { rest: self.rest + summand, ..self }
     }
 
-    /// `None` unless the factor is positive, and the scale remains that of an element.
+    /// This expression multiplied by `factor`. `None` unless the factor is positive and the scale
+    /// stays small enough to be the size of an element.
     pub(crate) fn times(self, factor: i128) -> Option<Self> {
         let scale = self.scale.checked_mul(factor).filter(|it| (1..1 << 32).contains(it))?;
         Some(Self { scale, rest: self.rest * Interval::constant(factor), ..self })
     }
 
-    /// Its values, if the term has some.
+    /// The values of this expression if its term lies in `range`.
     fn at(self, range: Interval) -> Interval {
         range * Interval::constant(self.scale) + self.rest
     }
 
-    /// The values of the term for which it may lie in a range.
+    /// The values of the term for which this expression may lie in `range`.
     fn solve(self, range: Interval) -> Interval {
         let multiples = range - self.rest;
         let low = multiples.lower().map(|low| -(-low).div_euclid(self.scale));
@@ -109,7 +113,8 @@ impl Linear {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct Entry {
     range: Interval,
-    /// The value of its variable, cell or size. For the pointer `&items[i]`, the term is `i`.
+    /// The value of the term's variable, cell or size, as a linear expression in the term. For the
+    /// pointer `&items[i]`, the term is `i`.
     value: Linear,
 }
 
@@ -125,11 +130,11 @@ impl Entry {
 /// For one term `x`, the bound of `x - y` for each `y` that has one.
 type Bounds = BTreeMap<Term, i128>;
 
-/// A term that is missing may be any number.
+/// Ranges of terms and bounds on their differences. A term that is missing may be any number.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub(crate) struct Relations {
     entries: BTreeMap<Term, Entry>,
-    /// None of these maps is empty.
+    /// For each term `x`, the upper bounds of the differences `x - y`. No inner map is empty.
     bounds: BTreeMap<Term, Bounds>,
 }
 
@@ -261,7 +266,8 @@ impl Relations {
         self.propagate()
     }
 
-    /// Keeps the valuations that others allow too. Both must have the same values for their common terms.
+    /// Keeps the valuations that `other` allows too. A term that occurs in both must stand for the
+    /// same value in both.
     pub(crate) fn meet(&mut self, other: &Self) -> Option<()> {
         for (&term, entry) in &other.entries {
             self.restrict(Linear::of(term), entry.range)?;
@@ -271,7 +277,7 @@ impl Relations {
         })
     }
 
-    /// Makes a term stand for a value. It may be one in terms of the old one.
+    /// Makes `term` stand for the value `source`, which may mention the old value of `term`.
     pub(crate) fn assign(&mut self, term: Term, source: Linear) {
         let (shift, rest) = match source.scale {
             1 => (source.rest, Interval::constant(0)),
@@ -306,7 +312,7 @@ impl Relations {
         }
     }
 
-    /// Removes a term, and keeps what follows through it for the others.
+    /// Removes `term`, and keeps the constraints between other terms that follow through it.
     pub(crate) fn forget(&mut self, term: Term) {
         if self.entries.remove(&term).is_none() {
             return;
@@ -329,7 +335,7 @@ impl Relations {
         }
     }
 
-    /// Gives terms new names, which no others have.
+    /// Renames the terms. The new names must not be in use by other terms.
     pub(crate) fn rename(&mut self, renamed: impl Fn(Term) -> Term) {
         let old = std::mem::take(self);
         for (&term, &entry) in &old.entries {
@@ -341,7 +347,7 @@ impl Relations {
         }
     }
 
-    /// Whether they allow all that others do.
+    /// Whether these relations allow every valuation that `other` allows.
     pub(crate) fn includes(&self, other: &Self) -> bool {
         let includes_entry = |(term, &own): (&Term, &Entry)| {
             other.entries.get(term).and_then(|&it| own.combine(it, Widening::NONE)) == Some(own)

@@ -27,11 +27,12 @@ pub(crate) enum Discipline {
 /// An object of the program that several threads may access.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct SharedObject {
-    /// Its name, or where it is allocated: "`count`", "the block of a.c:12:9".
+    /// The name of the object, or where it is allocated: "`count`", "the block of a.c:12:9".
     pub name: String,
-    /// What keeps its accesses from racing, as noun phrases: "the lock `mutex`", "atomic operations".
+    /// What keeps the accesses to the object from racing, as noun phrases: "the lock `mutex`",
+    /// "atomic operations".
     pub protections: Vec<String>,
-    /// Whether some of its accesses have none of those in common.
+    /// Whether some accesses to the object have no protection in common.
     pub has_unprotected_accesses: bool,
 }
 
@@ -55,7 +56,7 @@ impl ThreadDomain {
         all.into_iter().collect()
     }
 
-    /// `None` for the state of the library.
+    /// The name of `object` for a report; `None` for the internal state of the library.
     fn describe(&self, program: &Program, object: ObjectName) -> Option<String> {
         let module = &self.ir.module;
         match self.creation(object) {

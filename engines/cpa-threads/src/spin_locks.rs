@@ -28,7 +28,7 @@ impl Transfer<'_, '_> {
         words
     }
 
-    /// The one shared number that an access has.
+    /// The shared scalar that an access through `pointer` refers to, if the scalar is unique.
     fn word(&mut self, pointer: &Value, ty: IntTy) -> Option<Scalar> {
         match self.location(pointer)? {
             Location::Fixed(object, offset) if self.domain.is_shared(object) => {
@@ -38,7 +38,8 @@ impl Transfer<'_, '_> {
         }
     }
 
-    /// The old value of a word, if a store to it completes an indivisible operation that has acquired that.
+    /// The old value of `word`, if the current store completes an atomic operation that has read
+    /// the value with acquire semantics.
     fn acquired_value(&self, word: Scalar) -> Option<Value> {
         let block = self.block(word.object);
         let cell = block.cell(Offsets::exactly(word.offset), word.width())?;
@@ -65,7 +66,8 @@ impl Transfer<'_, '_> {
             .then_some(word)
     }
 
-    /// Takes the spin lock that a store is about to set, if it is free. Other words that are used so become guesses.
+    /// Takes the spin lock that a store is about to set, if the lock is free. Other words that are
+    /// set in the same way are guessed to be spin locks.
     pub(crate) fn take_spin_lock(
         &mut self,
         pointer: &Value,

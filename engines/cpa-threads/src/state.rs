@@ -19,18 +19,18 @@ use crate::value::{Anchor, ObjectName, Offsets, ThreadName, Value, Widening};
 /// One location in memory.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Location {
-    /// That at an offset in an object of which there is only one.
+    /// The location at an offset in an abstract object that stands for a single concrete object.
     Fixed(ObjectName, i128),
-    /// That at a distance from an anchor.
+    /// The location at a distance in bytes from an anchor.
     Anchored(Anchor, i128),
 }
 
 /// A location that a thread has written while it held some locks, which it has not all released since.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Unpublished {
-    /// The locks that it may have held all that time.
+    /// The locks that the thread may have held continuously since the write.
     pub(crate) possible: BTreeSet<Lock>,
-    /// Those that it has held for certain.
+    /// The locks that the thread has certainly held continuously since the write.
     pub(crate) certain: BTreeSet<Lock>,
 }
 
@@ -39,7 +39,7 @@ pub(crate) struct Unpublished {
 pub(crate) struct Atomic {
     pub(crate) address: ExprId,
     pub(crate) order: MemoryOrder,
-    /// That which applies if it does not write.
+    /// The memory order that applies if the operation does not write.
     pub(crate) failure_order: MemoryOrder,
     pub(crate) has_read: bool,
 }
@@ -48,21 +48,24 @@ pub(crate) struct Atomic {
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct State {
     pub(crate) thread: ThreadName,
-    /// The threads that the first one may have started. For any other, that is before its own creation.
+    /// The threads that the main thread may have started. In the state of any other thread, only
+    /// threads started before that thread's creation are listed.
     pub(crate) started: BTreeSet<ThreadName>,
-    /// Those of them that may not have been joined by then.
+    /// The started threads that may not have been joined yet. For a thread other than the main
+    /// thread, this refers to the time of its creation.
     pub(crate) running: BTreeSet<ThreadName>,
     /// Whether, on all paths, the latches have been tested at the creation of a thread.
     pub(crate) has_clear_start: bool,
     /// Whether, on all paths, the invariants of the locks have been established since the first thread was last alone.
     pub(crate) has_invariants: bool,
-    /// Only the first thread has these.
+    /// What is known about each family of threads. Empty except in the main thread.
     pub(crate) families: BTreeMap<ThreadName, Family>,
     /// Whether the thread may have detached itself.
     pub(crate) may_be_detached: bool,
-    /// Within a call that joins or detaches a thread, whether that may be undefined.
+    /// Within a call that joins or detaches a thread, whether the call may have undefined
+    /// behaviour.
     pub(crate) may_be_invalid_claim: bool,
-    /// The latches that it is before and after.
+    /// The latches that no other thread can have set yet.
     pub(crate) before: BTreeSet<Scalar>,
     pub(crate) after: BTreeSet<Scalar>,
     /// Within a call of the primitive that returns the identifier of a thread, that thread if it is known.
@@ -79,7 +82,8 @@ pub struct State {
     pub(crate) memory: BTreeMap<ObjectName, Arc<Block>>,
     /// The cells at distances from anchors, each with the objects that it may be in.
     pub(crate) anchored: BTreeMap<(Anchor, i128), (Cell, BTreeSet<ObjectName>)>,
-    /// By object, offset and width.
+    /// The writes made under locks that have not all been released yet, by object, offset and
+    /// width.
     pub(crate) unpublished: BTreeMap<(ObjectName, i128, i128), Unpublished>,
     /// The live objects that the thread has allocated on its stack, each with its slot.
     pub(crate) stack_objects: BTreeSet<(VarId, ObjectName)>,
@@ -124,7 +128,8 @@ impl State {
         self.variables.values().chain(in_memory).any(|value| value.targets.contains_key(&object))
     }
 
-    /// Gives a variable a value, and forgets all that is named by its old one.
+    /// Assigns `value` to `var`, and forgets all facts that are expressed through the variable's
+    /// old value.
     pub(crate) fn assign(&mut self, exprs: &Exprs, (var, ty): (VarId, IntTy), value: Value) {
         self.relate(Term::Variable(var), &value, ty);
         self.variables.insert(var, Value { linear: None, ..value });
@@ -175,7 +180,7 @@ impl State {
         );
     }
 
-    /// Forgets all about an object that is not in its block.
+    /// Forgets all facts about `object` that are stored outside its block.
     pub(crate) fn forget_contents(&mut self, object: ObjectName) {
         self.sources.clear();
         self.anchored.retain(|_, (_, objects)| !objects.contains(&object));
@@ -189,7 +194,8 @@ impl State {
         self.lose_locks(|lock| matches!(*lock, Lock::Fixed(own, _) if own == object));
     }
 
-    /// Gives objects new names. Their blocks replace those that had these.
+    /// Renames objects. The block of a renamed object replaces any block that was stored under the
+    /// new name.
     pub(crate) fn rename(&mut self, renaming: &Renaming) {
         if renaming.is_empty() {
             return;
@@ -239,7 +245,8 @@ impl State {
         self.change_quiet(|quiet| quiet.locks.remove(&lock));
     }
 
-    /// Applies a function to what keeps other threads away from each cell. It returns whether it has changed that.
+    /// Applies `change` to the record of what keeps other threads away from each cell. `change`
+    /// returns whether it has modified the record.
     pub(crate) fn change_quiet(&mut self, change: impl Fn(&mut Quiet) -> bool) {
         for block in self.memory.values_mut() {
             if block.cells.values().any(|cell| change(&mut cell.quiet.clone())) {
@@ -264,7 +271,7 @@ impl State {
         }
     }
 
-    /// Its relations, in which the families that only another state has are empty.
+    /// The relations of this state, with counters of 0 for the families that only `other` has.
     fn relations_beside(&self, other: &Self) -> Cow<'_, Relations> {
         let mut relations = Cow::Borrowed(&self.relations);
         for &thread in other.families.keys().filter(|&&it| self.has_no_threads_of(it)) {
@@ -273,7 +280,7 @@ impl State {
         relations
     }
 
-    /// Whether it has all the states of another one.
+    /// Whether this state includes all concrete states of `other`.
     pub(crate) fn includes(&self, other: &Self) -> bool {
         self.relations.includes(&other.relations_beside(self))
             && self.combine_with(other, Widening::NONE, self.relations.clone()) == *self
@@ -286,7 +293,8 @@ impl State {
         self.combine_with(other, widening, relations)
     }
 
-    /// The same, with given relations.
+    /// An upper bound of two states of the same thread, with `relations` as the relations of the
+    /// result.
     fn combine_with(&self, other: &Self, widening: Widening<'_>, relations: Relations) -> Self {
         let mut families = self.families.clone();
         for (&thread, &family) in &other.families {

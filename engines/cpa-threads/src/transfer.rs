@@ -39,12 +39,12 @@ pub(crate) struct Transfer<'t, 'e> {
     pub(crate) decided: Option<(ExprId, bool)>,
     /// The atomic operation that the current load or store belongs to.
     pub(crate) atomic: Option<Atomic>,
-    /// Whether the thread may have come to be before or after other latches in this step.
+    /// Whether this step may have changed which latches the thread is ordered before or after.
     pub(crate) has_new_orders: bool,
 }
 
 impl Transfer<'_, '_> {
-    /// The value of an unknown. If that may be any, the pass gives up.
+    /// The value of a flow-insensitive unknown. If the value is unconstrained, the pass gives up.
     pub(crate) fn get<U: Unknown>(&mut self, unknown: U) -> U::Value {
         let value = self.env.globals.get(unknown);
         value.or_else(|| self.give_up("a call that is not analysed")).unwrap_or_default()
@@ -61,7 +61,7 @@ impl Transfer<'_, '_> {
         edges.find(is_users).unwrap_or(self.edge)
     }
 
-    /// Makes the pass void, because of something at the current edge.
+    /// Invalidates the pass because of `construct` at the current edge, and returns `None`.
     pub(crate) fn give_up<T>(&mut self, construct: impl Into<Construct>) -> Option<T> {
         let span = self.module.graph.edges[self.users_edge().index()].span;
         self.domain.obstacle.get_or_insert((construct.into(), span));
@@ -260,7 +260,7 @@ impl Transfer<'_, '_> {
         Some(())
     }
 
-    /// Whether so many bytes from a pointer on lie in device memory, if that is known.
+    /// Whether the `bytes` bytes at `pointer` lie in device memory; `None` if unknown.
     fn is_device(&mut self, pointer: ExprId, bytes: ExprId) -> Option<bool> {
         let (pointer, bytes) = (self.eval(pointer), self.range(bytes));
         let Some(numbers) = pointer.numbers else { return Some(false) };

@@ -19,23 +19,26 @@ use crate::value::{ObjectName, Offsets, ThreadName, Value, Widening};
 /// Something that some execution may do.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Flag {
-    /// It creates several threads of this name.
+    /// Some execution creates several threads of this name.
     IsRepeated(ThreadName),
     /// One thread has several objects of this name.
     IsSummary(ObjectName),
     /// A thread uses this private object after it has passed it to a new thread.
     IsKept(ObjectName),
-    /// A thread reads a pointer to this private object, and its publication does not happen before that.
+    /// A thread reads a pointer to this private object, and the object's publication does not
+    /// happen before the read.
     IsTakenWithoutOrder(ObjectName),
-    /// It does not use this number as a latch.
+    /// Some execution uses this scalar in a way that a latch does not allow.
     IsNoLatch(Scalar),
-    /// It does not use this number as a spin lock.
+    /// Some execution uses this scalar in a way that a spin lock does not allow.
     IsNoSpinLock(Scalar),
-    /// It releases a lock that it does not hold, or overwrites one that it holds, in an object of this private name.
+    /// In an object of this private name, a thread releases a lock that it does not hold, or
+    /// overwrites a lock that it holds.
     IsReleasedByOthers(ObjectName),
-    /// It joins or detaches a thread of this name, or one that is not known.
+    /// Some execution joins or detaches a thread of this name, or an unknown thread if the name is
+    /// `None`.
     IsClaimed(Option<ThreadName>, Claim),
-    /// It waits in a way that is not known to end.
+    /// A thread waits in a way that is not known to end.
     MayBlock,
 }
 
@@ -51,16 +54,16 @@ impl Unknown for Allocation {
     type Value = Widened<Interval>;
 }
 
-/// What has upper bounds.
+/// A type whose values can be joined and widened.
 pub(crate) trait Combinable: Clone + PartialEq + Send + Sync + 'static {
-    /// An upper bound, which is `self` if that is one.
+    /// An upper bound of both values, which equals `self` if `self` already includes `other`.
     fn combined(&self, other: &Self, widening: Widening<'_>) -> Self;
 }
 
 /// The value of an unknown that is widened to the thresholds of the module.
 #[derive(Clone)]
 pub(crate) struct Widened<T> {
-    /// `None` until it is extended.
+    /// The current value; `None` until the unknown is first extended.
     pub(crate) value: Option<T>,
     thresholds: Arc<[i128]>,
 }
@@ -107,7 +110,7 @@ impl Combinable for Interval {
     }
 }
 
-/// The contents of the objects of a shared name when they get it.
+/// The unknown for the contents that the objects of a shared name have at their publication.
 #[derive(PartialEq, Eq, Hash)]
 pub(crate) struct Publication(pub(crate) ObjectName);
 
@@ -135,7 +138,8 @@ impl Combinable for Relations {
     }
 }
 
-/// The values of some numbers whenever a latch is set. Their types are signed.
+/// The unknown for the values that shared scalars have whenever the given latch is set. The scalars
+/// are keyed with signed types.
 #[derive(PartialEq, Eq, Hash)]
 pub(crate) struct Message(pub(crate) Scalar);
 
@@ -156,9 +160,10 @@ impl Combinable for BTreeMap<Scalar, Value> {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Moment {
     pub(crate) thread: ThreadName,
-    /// For the first thread, those that may run now. For any other, those that may have run at its creation.
+    /// For the main thread, the threads that may be running now. For any other thread, the threads
+    /// that may have been running at its creation.
     pub(crate) running: BTreeSet<ThreadName>,
-    /// The latches that it is before and after.
+    /// The latches that no other thread can have set at this moment.
     pub(crate) before: BTreeSet<Scalar>,
     pub(crate) after: BTreeSet<Scalar>,
 }
@@ -169,12 +174,13 @@ impl Moment {
         self.thread == ThreadName::MAIN && self.running.is_empty()
     }
 
-    /// Whether they may be in two threads that no creation or join orders.
+    /// Whether the two moments may lie in different threads without a thread creation or join that
+    /// orders them.
     pub(crate) fn is_parallel_to(&self, other: &Self) -> bool {
         self.running.contains(&other.thread) || other.running.contains(&self.thread)
     }
 
-    /// A latch that one of them is before, and the other after.
+    /// A latch that is set after one of the two moments and before the other, and so orders them.
     pub(crate) fn latch_between(&self, other: &Self) -> Option<Scalar> {
         self.before
             .intersection(&other.after)
@@ -187,15 +193,19 @@ impl Moment {
 /// How a write gets to other threads.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Route {
-    /// At once, except to those whose locks exclude this protection all the while.
+    /// The write is visible at once, except to threads whose locks have continuously excluded a
+    /// writer with this protection.
     Direct(Protection),
-    /// At once, but only to those whose locks do not exclude it. The others get what is published.
+    /// The write is visible at once, but only to threads whose locks do not exclude this
+    /// protection. Other threads see the value that is published at the release.
     Unlocked(Protection),
-    /// To the next holders of a lock that is being released, unless their locks exclude those that stay held.
+    /// The write is visible to the next holders of the lock being released, unless their locks
+    /// exclude the locks that the writer still holds.
     Published(Lock, Protection),
-    /// It belongs to the workings of a lock or the like, and all threads see it always, also its own.
+    /// The write is internal to a lock or another synchronisation object, and is always visible to
+    /// all threads, including the writer.
     Internal,
-    /// It is no write, but the end of the object's lifetime.
+    /// The event is not a write but the end of the object's lifetime.
     Deallocation,
 }
 
@@ -204,7 +214,7 @@ pub(crate) enum Route {
 pub(crate) struct Write {
     pub(crate) moment: Moment,
     pub(crate) route: Route,
-    /// Whether it is an atomic operation that releases.
+    /// Whether the write is an atomic operation with release semantics.
     pub(crate) is_release: bool,
 }
 
@@ -240,9 +250,9 @@ pub(crate) struct Access {
     pub(crate) is_atomic: bool,
     pub(crate) protection: Protection,
     pub(crate) slots: Vec<Slot>,
-    /// Its edge, or the user's call that leads there.
+    /// The edge of the access or, within a library model, the user's call of the model.
     pub(crate) edge: EdgeId,
-    /// The call that has taken one of its locks.
+    /// The call that has taken one of the locks held during the access.
     pub(crate) lock: Option<EdgeId>,
 }
 

@@ -34,7 +34,8 @@ impl ObjectName {
 /// The numbers of all types, and all offsets.
 const ALL_WORDS: Interval = Interval::new(-(1 << 64), 1 << 64);
 
-/// The sums of some offsets and distances. All are possible if one may wrap around, so a widening stabilises.
+/// The sums of `offsets` and `distances`. If a sum may wrap around, the result has all offsets, so
+/// that widening stabilises.
 pub(crate) fn displaced(offsets: Interval, distances: Interval) -> Interval {
     Some(offsets + distances).filter(|sums| sums.leq(ALL_WORDS)).unwrap_or(ALL_WORDS)
 }
@@ -54,12 +55,12 @@ impl<'t> Widening<'t> {
         self.0.is_some()
     }
 
-    /// For numbers that fit into a word.
+    /// Joins or widens two intervals of numbers that fit into a machine word.
     pub(crate) fn apply(self, old: Interval, new: Interval) -> Interval {
         self.within(ALL_WORDS, old, new)
     }
 
-    /// For any numbers.
+    /// Joins or widens two intervals of numbers of any magnitude.
     pub(crate) fn unbounded(self, old: Interval, new: Interval) -> Interval {
         self.within(Interval::TOP, old, new)
     }
@@ -82,7 +83,8 @@ pub(crate) fn spread_of(range: Interval) -> i128 {
 pub(crate) struct Offsets {
     pub(crate) range: Interval,
     pub(crate) class: Congruence,
-    /// Where they lie in the elements of an array, if their class does not say: `a[i].b[j]` stays within `b`.
+    /// Where the offsets lie within the elements of an array, if their congruence class does not
+    /// tell: `a[i].b[j]` stays within `b`.
     pub(crate) window: Option<Window>,
 }
 
@@ -94,7 +96,7 @@ pub(crate) struct Window {
 }
 
 impl Window {
-    /// `None` if that would be all offsets.
+    /// The offsets in `range` plus any multiple of `stride`; `None` if these cover all offsets.
     fn new(stride: i128, range: Interval) -> Option<Self> {
         if spread_of(range) >= stride - 1 {
             return None;
@@ -135,7 +137,7 @@ impl Offsets {
         (stride > 0).then_some(stride)
     }
 
-    /// A range that has them all, up to multiples of a stride.
+    /// A range that contains all these offsets, up to multiples of `stride`.
     fn in_window(self, stride: i128) -> Option<Interval> {
         match self.window {
             Some(window) if window.stride == stride => Some(window.range),
@@ -146,7 +148,7 @@ impl Offsets {
         }
     }
 
-    /// The sums of these and some distances.
+    /// The sums of these offsets and the distances `by`.
     pub(crate) fn moved(self, by: Self) -> Self {
         let class = self.class + by.class;
         let stride = self.window.map_or(self.class.modulus(), |window| window.stride);
@@ -156,7 +158,7 @@ impl Offsets {
         Self { range: displaced(self.range, by.range), class, window }
     }
 
-    /// Those of them that lie in a range.
+    /// The offsets of this set that lie in `range`; `None` if there are none.
     pub(crate) fn meet(self, range: Interval) -> Option<Self> {
         let Interval { mut low, mut high } = self.range.meet(range).non_empty()?;
         let (modulus, residue) = (self.class.modulus(), self.class.residue());
@@ -203,7 +205,7 @@ pub(crate) struct Anchor {
 }
 
 impl Anchor {
-    /// Whether it depends on the value of a variable.
+    /// Whether the anchor depends on the value of `var`.
     pub(crate) fn mentions(&self, exprs: &Exprs, var: VarId) -> bool {
         self.root == Root::Variable(var)
             || self.index.is_some_and(|(index, _)| exprs.vars(index).contains(&var))
@@ -212,17 +214,19 @@ impl Anchor {
 
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub(crate) struct Value {
-    /// The numbers that it may be, which point to nothing.
+    /// The plain numbers that the value may be, which point to no object.
     pub(crate) numbers: Option<Interval>,
-    /// The pointers that it may be.
+    /// The objects that the value may point to, each with its offsets.
     pub(crate) targets: BTreeMap<ObjectName, Offsets>,
-    /// Whether those numbers may be pointers after all, to any object.
+    /// Whether the `numbers` may in fact be pointers to any object.
     pub(crate) is_opaque: bool,
-    /// The thread that it identifies for certain.
+    /// The thread that the value certainly identifies, if any.
     pub(crate) thread: Option<ThreadName>,
-    /// Its distances in bytes from some anchors, the oldest first. A value in memory has none.
+    /// The distances of the pointer in bytes from some anchors, the oldest anchor first. Empty for
+    /// a value in memory.
     pub(crate) anchors: Vec<(Anchor, Interval)>,
-    /// How it depends on a term of the relations. A value in a state has that in the relations instead.
+    /// How the value depends on a term of the relations. For a value stored in a state, the
+    /// relations record the dependence instead.
     pub(crate) linear: Option<Linear>,
 }
 
@@ -252,7 +256,7 @@ impl Value {
         self.numbers.is_none() && self.targets.is_empty()
     }
 
-    /// Whether its bits may be those of a pointer.
+    /// Whether the bits of the value may represent a pointer.
     pub(crate) fn may_be_address(&self) -> bool {
         self.is_opaque || !self.targets.is_empty()
     }
@@ -261,14 +265,14 @@ impl Value {
         self.truth() == Some(false)
     }
 
-    /// Its numbers, and those of its addresses.
+    /// The numeric range of the value in `ty`, including the addresses that it may be.
     pub(crate) fn range(&self, ty: IntTy) -> Interval {
         let all = Interval::of_type(ty);
         let own = self.numbers.filter(|_| self.targets.is_empty());
         own.and_then(|range| range.meet(all).non_empty()).unwrap_or(all)
     }
 
-    /// Whether it is non-zero, if that is the same for all its elements.
+    /// Whether the value is nonzero; `None` if both outcomes are possible.
     pub(crate) fn truth(&self) -> Option<bool> {
         match self.numbers.map(Interval::truth) {
             None => Some(true),
@@ -276,18 +280,20 @@ impl Value {
         }
     }
 
-    /// The one object and offset that it points to, unless it may be anything else.
+    /// The one object that the value points to, with the offsets; `None` if the value may be
+    /// anything else.
     pub(crate) fn only_target(&self) -> Option<(ObjectName, Offsets)> {
         let (&object, &offsets) = self.targets.first_key_value()?;
         (self.numbers.is_none() && self.targets.len() == 1).then_some((object, offsets))
     }
 
-    /// The oldest anchor from which it has a known distance, with that distance.
+    /// The oldest anchor from which the pointer has an exactly known distance, with that distance
+    /// in bytes.
     pub(crate) fn exact_anchor(&self) -> Option<(Anchor, i128)> {
         self.anchors.iter().find_map(|&(anchor, distance)| Some((anchor, distance.as_constant()?)))
     }
 
-    /// The same value as it is kept in memory.
+    /// This value in the form in which it is kept in memory.
     pub(crate) fn stored(&self) -> Self {
         Self { anchors: Vec::new(), linear: None, ..self.clone() }
     }
@@ -308,7 +314,8 @@ impl Value {
         Self { linear: self.linear_as(Meaning::Offset).map(|it| it.plus(distance)), ..moved }
     }
 
-    /// Those of its elements whose numbers or offsets lie in a range; `None` if there is none.
+    /// Restricts the numbers or the offsets of this value, as `meaning` selects, to `range`. `None`
+    /// if nothing is left.
     pub(crate) fn within(&self, meaning: Meaning, range: Interval, ty: IntTy) -> Option<Self> {
         let mut value = self.clone();
         match (meaning, self.numbers) {

@@ -20,23 +20,25 @@ use steps::Steps;
 
 use self::rounds::{Refinement, Round};
 
-/// On one core, the rounds that are not waited for get this fraction of the steps.
+/// On one core, the data-flow rounds that the induction does not wait for get `1 / SHARE_DIVISOR`
+/// of the steps.
 const SHARE_DIVISOR: u32 = 5;
 /// The wall time between two checks of the budget while a round is waited for.
 const WAIT_INTERVAL: Duration = Duration::from_millis(5);
 
-/// The means to run the analysis on another thread.
+/// The resources for running the data-flow analysis on another thread.
 #[derive(Clone)]
 pub struct SpareCore {
-    /// It needs one of these.
+    /// The workers, of which the data-flow analysis needs one.
     pub workers: Workers,
     /// Cancelled as soon as the analysis has a proof, to interrupt the induction.
     pub on_proof: CancelToken,
 }
 
-/// The analysis, and the rounds that have not been taken yet.
+/// The data-flow analysis, with the completed rounds that the induction has not yet consumed.
 pub struct DataFlow {
-    /// `None` if the analysis is on its own thread or has ended.
+    /// Computes the rounds on the calling thread. `None` if the analysis is on its own thread or
+    /// has ended.
     producer: Option<Producer>,
     thread: Option<(JoinHandle<()>, CancelToken)>,
     rounds: Receiver<Report>,
@@ -54,11 +56,12 @@ struct Report {
     steps: Steps,
 }
 
-/// The side that computes.
+/// The part of the data-flow analysis that computes the rounds and sends their results.
 struct Producer {
     program: Arc<Program>,
     targets: BTreeSet<NodeId>,
-    /// Created with the first round, which many proofs do not need.
+    /// The sequence of rounds. Created only when the first round is computed, since many proofs
+    /// need no round.
     refinement: Option<Refinement>,
     rounds_left: u32,
     steps: Steps,
@@ -143,8 +146,9 @@ impl DataFlow {
         }
     }
 
-    /// The most precise round that has not been taken, without waiting for one. An interleaved
-    /// analysis first uses the steps that are due to it, once they are twice what has not sufficed.
+    /// The most precise round that has not been taken, without waiting for one. An analysis on the
+    /// calling thread first spends its share of the steps, once the share is twice the steps of its
+    /// last interrupted attempt.
     pub(crate) fn latest(&mut self, cx: &Cx) -> Result<Option<Round>, Stop> {
         if let Some(producer) = &self.producer
             && let due = (cx.steps() / SHARE_DIVISOR).saturating_sub(producer.steps)
@@ -162,7 +166,7 @@ impl DataFlow {
         Ok(latest)
     }
 
-    /// Computes a round, if that is up to this thread.
+    /// Computes a round, unless the analysis runs on its own thread or has ended.
     fn advance(&mut self, cx: &Cx) -> Result<(), Stop> {
         if let Some(producer) = &mut self.producer
             && !producer.advance(cx)?

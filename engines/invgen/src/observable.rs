@@ -56,7 +56,7 @@ impl Observable {
         self.values.iter().zip(&other.values).filter_map(|(a, b)| a.zip(*b)).collect()
     }
 
-    /// The same quantity over the samples with the given indices.
+    /// This quantity restricted to the samples with the given indices.
     pub(crate) fn select(&self, samples: impl Iterator<Item = usize>) -> Self {
         Self { values: samples.map(|at| self.values[at]).collect(), ..*self }
     }
@@ -88,8 +88,9 @@ impl Observable {
         manager.terms.eq(rest, residue)
     }
 
-    /// Those of `self op other` and `other op self` that hold in all samples, for `<` or `<=` on
-    /// mathematical integers. Operands of different types require bit-vectors.
+    /// The comparisons among `self op other` and `other op self` that hold in all samples, where
+    /// `op` is `<` or `<=` on mathematical integers. Operands of different types require
+    /// bit-vectors.
     pub(crate) fn orderings(&self, manager: &mut Manager, op: CmpOp, other: &Self) -> Vec<TermId> {
         let gap = i128::from(op == CmpOp::Lt);
         let mut found = Vec::new();

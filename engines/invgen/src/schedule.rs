@@ -15,7 +15,7 @@ use crate::system::TransitionSystem;
 /// Which generators run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Strategy {
-    /// None.
+    /// No generator runs.
     Nothing,
     /// The interval analysis, refined without end.
     DataFlow,

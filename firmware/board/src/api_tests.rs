@@ -34,7 +34,8 @@ fn a_derived_peripheral_has_registers_of_its_own() {
     assert!(device.handlers.iter().any(|handler| handler.name == "TIM1_IRQHandler"));
 }
 
-/// The file that ch32fun ships for the CH32V003 has such a field, and svd-parser rejects all of it.
+/// The SVD file that ch32fun ships for the CH32V003 has a field with a non-standard kind of access,
+/// for which svd-parser rejects the whole file.
 #[test]
 fn nothing_is_expected_of_a_field_whose_access_is_not_standard() {
     assert_eq!(device("read/clear").registers[0].writable, 0xf0);

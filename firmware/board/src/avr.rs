@@ -7,8 +7,9 @@ use std::ops::RangeInclusive;
 
 use cfa::firmware::{Bit, Handler, Origin, TwoWirePorts};
 
-/// The name of a vector without `_vect`, that of its bit, and those of the registers that may have it. `#` stands for
-/// the number of a device, or for nothing. The hardware clears none of these bits.
+/// The interrupt sources, each as (vector name without `_vect`, name of its enable bit, names of
+/// the registers that may contain the bit). `#` stands for the number of a device, or for nothing.
+/// The hardware clears none of these bits.
 const SOURCES: [(&str, &str, &str); 21] = [
     ("INT#", "INT#", "EIMSK GICR GIMSK"),
     ("PCINT#", "PCIE#", "PCICR GIMSK"),
@@ -36,16 +37,17 @@ const SOURCES: [(&str, &str, &str); 21] = [
 const SHARED_TIMER_MASK: (&str, [&str; 3]) = ("TIMSK", ["0", "1", "2"]);
 /// The number of vectors that a device can have.
 const MAX_VECTORS: u32 = 128;
-/// What starts each line of the answer.
+/// The marker that starts each line about an interrupt source in the expansion of the [`probe`].
 const MARK: &str = "cpa_source";
-/// What starts its line about the addresses of the registers.
+/// The marker of the probe's line with the addresses of the I/O registers.
 const PORTS: &str = "cpa_ports";
-/// What starts that about the two-wire interface.
+/// The marker of the probe's line about the two-wire interface.
 const TWO_WIRE: &str = "cpa_two_wire";
-/// What starts that about the analog-to-digital converter.
+/// The marker of the probe's line about the analog-to-digital converter.
 const CONVERTER: &str = "cpa_converter";
 
-/// A text whose expansion by the preprocessor [`Header::parse`] reads. That must keep the definitions of macros, as with `-dD`.
+/// A C text whose expansion by the preprocessor is the input of [`Header::parse`]. The preprocessor
+/// must keep the definitions of macros, as with `-dD`.
 pub fn probe() -> String {
     let mut text = String::from(
         "#if __has_include(<avr/io.h>)\n#define _SFR_ASM_COMPAT 1\n#include <avr/io.h>\n",
@@ -79,20 +81,21 @@ pub fn probe() -> String {
 /// What the header says about a device.
 #[derive(Clone, Debug, Default)]
 pub struct Header {
-    /// The handlers that it may have.
+    /// The interrupt handlers that the device may have.
     pub vectors: Vec<Handler>,
-    /// The addresses of its I/O registers.
+    /// The addresses of the device's I/O registers.
     pub ports: Option<RangeInclusive<u64>>,
-    /// The registers of its two-wire interface.
+    /// The registers of the device's two-wire interface.
     pub two_wire: Option<TwoWirePorts>,
-    /// The addresses of the result of its analog-to-digital converter.
+    /// The addresses of the result registers of the analog-to-digital converter.
     pub analog_result: Option<RangeInclusive<u64>>,
-    /// Whether it names a register or a bit for DMA, as that of the AT90SCR100 does.
+    /// Whether the header names a register or a bit for DMA, as the header of the AT90SCR100 does.
     pub has_dma: bool,
 }
 
 impl Header {
-    /// Reads the expansion of the [`probe`]. It says nothing if the compiler has no such header.
+    /// Reads the expansion of the [`probe`]. The result is empty if the compiler has no
+    /// `<avr/io.h>`.
     pub fn parse(expansion: &str) -> Self {
         let two_wire = addresses(expansion, TWO_WIRE);
         Self {

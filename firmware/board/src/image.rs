@@ -21,10 +21,10 @@ pub(crate) const MAX_VECTORS: usize = 512;
 /// The most bytes between two sections of static objects that count as one.
 const MAX_GAP: u64 = 1024;
 
-/// What such a file says.
+/// The information that is read from a linked ELF file.
 #[derive(Clone, Debug)]
 pub struct Image {
-    /// Its processor, if that is one for firmware.
+    /// The architecture of the ELF file, if it is that of a microcontroller.
     pub architecture: Option<Architecture>,
     /// The symbols that no translation unit defines.
     pub symbols: BTreeMap<String, LinkerSymbol>,
@@ -59,7 +59,7 @@ struct Placed {
     index: object::SectionIndex,
     name: String,
     addresses: Range<u64>,
-    /// Where its contents are at a reset, if that is elsewhere.
+    /// The load address: where the section's contents are at a reset, if not at `addresses`.
     loaded_at: Option<u64>,
     is_writable: bool,
     has_objects: bool,
@@ -129,7 +129,8 @@ fn sections<Header: FileHeader<Endian = Endianness>>(file: &ElfFile<'_, Header>)
     all
 }
 
-/// What a symbol with an address and perhaps a section stands for; `None` if that is only a number.
+/// The meaning of a linker symbol that has `address` and perhaps the section `own`; `None` if the
+/// symbol is only a number.
 fn meaning(
     sections: &[Placed],
     address: u64,

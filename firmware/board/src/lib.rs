@@ -260,7 +260,8 @@ fn presume_memory_map(firmware: &mut Firmware) {
     firmware.device_memory.push(PRIVATE_PERIPHERALS);
 }
 
-/// The register that an option means. One that is not described has the width of an `int`, or a byte on AVR.
+/// The register that an option refers to by `name`. A register without a description has the width
+/// of an `int`, or of a byte on AVR.
 fn register(
     firmware: &Firmware,
     name: &RegisterName,

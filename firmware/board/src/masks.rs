@@ -5,7 +5,8 @@ use object::Architecture;
 
 use crate::vectors::Routine;
 
-/// Notes in a routine what its machine code has of them. Data among it may hide the start of an instruction, so each halfword is tried.
+/// Records in `routine` whether its machine `code` may mask, unmask or enable interrupts. Embedded
+/// data may hide the start of an instruction, so each halfword is tried.
 pub(crate) fn note_masks(routine: &mut Routine, architecture: Architecture, code: &[u8]) {
     let halves = Vec::from_iter(code.as_chunks().0.iter().map(|&it| u16::from_le_bytes(it)));
     let mut all = (0..halves.len()).map(|at| &halves[at..]);
@@ -20,7 +21,8 @@ pub(crate) fn note_masks(routine: &mut Routine, architecture: Architecture, code
     };
 }
 
-/// The address of SysTick's control register, of the NVIC's ISER or of the start of their page, as a literal or in `movw` or `mov.w`.
+/// Whether the halfwords hold the address of SysTick's control register, of the NVIC's ISER or of
+/// the start of their page, as a literal or in `movw` or `mov.w`.
 fn is_address_of_enable_bits(halves: &[u16]) -> bool {
     // The bits that are left out select a register of the processor.
     match *halves {
@@ -31,12 +33,14 @@ fn is_address_of_enable_bits(halves: &[u16]) -> bool {
     }
 }
 
-/// `cpsie`, `cpsid`, or an `msr` to PRIMASK, BASEPRI or FAULTMASK (Arm, *ARMv7-M Architecture Reference Manual*, 2021, B5.2).
+/// Whether the halfwords encode `cpsie`, `cpsid`, or an `msr` to PRIMASK, BASEPRI or FAULTMASK
+/// (Arm, *ARMv7-M Architecture Reference Manual*, 2021, B5.2).
 fn is_for_thumb(halves: &[u16]) -> bool {
     matches!(halves, [0xb661..=0xb663 | 0xb671..=0xb673, ..] | [0xf380..=0xf38f, 0x8810..=0x8813, ..])
 }
 
-/// `mret`, or a `csr` instruction on `mstatus` (*The RISC-V Instruction Set Manual, Volume II*, 2021, 3.1.6 and 3.3.2).
+/// Whether the halfwords encode `mret`, or a `csr` instruction on `mstatus` (*The RISC-V
+/// Instruction Set Manual, Volume II*, 2021, 3.1.6 and 3.3.2).
 fn is_for_risc_v(halves: &[u16]) -> bool {
     const SYSTEM: u16 = 0x73;
     match *halves {

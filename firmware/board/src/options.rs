@@ -14,9 +14,9 @@ const MIN_IRQ: i16 = -12;
 /// A register, as an option gives it.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum RegisterName {
-    /// By its address, and perhaps its size in bytes.
+    /// The address of the register, and perhaps its size in bytes.
     At(u64, Option<u32>),
-    /// By its name in the SVD file, such as `USART1.BRR`.
+    /// The name of the register in the SVD file, such as `USART1.BRR`.
     Named(String),
 }
 
@@ -25,30 +25,31 @@ pub enum RegisterName {
 pub struct Interrupt {
     /// The handler, without its enable bit.
     pub handler: Handler,
-    /// That bit, with its number in its register.
+    /// The bit that enables the interrupt, as (register, bit number).
     pub enable: Option<(RegisterName, u32)>,
 }
 
 /// The value of `--register`.
 #[derive(Clone, Debug)]
 pub struct Statement {
-    /// The register that it is about.
+    /// The register that the option describes.
     pub register: RegisterName,
     /// The bits that keep what is written to them.
     pub kept: u64,
-    /// Its value after a reset.
+    /// The value of the register after a reset.
     pub reset: Option<u64>,
     /// The values that a read may yield.
     pub values: Option<RangeInclusive<u64>>,
 }
 
-/// One declaration for each handler, with all that several say about it. So an option can complete a project file.
+/// Merges all declarations of each handler into one, so that an option can complete a project file.
 ///
 /// # Errors
 ///
 /// Two of them give different values.
 pub(crate) fn combined(interrupts: Vec<Interrupt>) -> Result<Vec<Interrupt>, String> {
-    /// Fills in a value. Returns whether there is no other one already.
+    /// Sets `known` to `new` if `known` is `None`. Returns `false` if the two have different
+    /// values.
     fn complete<T: PartialEq>(known: &mut Option<T>, new: Option<T>) -> bool {
         if known.is_none() {
             *known = new;
@@ -76,7 +77,7 @@ pub(crate) fn combined(interrupts: Vec<Interrupt>) -> Result<Vec<Interrupt>, Str
     Ok(all)
 }
 
-/// The same addresses as sorted ranges that neither overlap nor touch.
+/// The addresses in `ranges`, as sorted ranges that neither overlap nor touch.
 pub(crate) fn merged(ranges: &[RangeInclusive<u64>]) -> Vec<RangeInclusive<u64>> {
     let sorted = ranges.iter().cloned().sorted_by_key(|range| *range.start());
     let join = |first: RangeInclusive<u64>, second: RangeInclusive<u64>| {

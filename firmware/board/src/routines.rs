@@ -20,16 +20,16 @@ enum Mapping {
     Data,
 }
 
-/// The contents and the symbols of such an image. The addresses of code are even.
+/// The contents and the symbols of a linked Cortex-M image. The addresses of code are even.
 #[derive(Default)]
 pub(crate) struct Linked<'a> {
     /// The sections that have contents, each with whether it is writable.
     sections: Vec<(Memory<'a>, bool)>,
-    /// The addresses of those that list constructors or destructors.
+    /// The addresses of the sections that list constructors or destructors.
     arrays_of_hooks: BTreeSet<u64>,
     /// The best name for each address of code that has one.
     labels: BTreeMap<u64, &'a str>,
-    /// The addresses of those that have the type of a function.
+    /// The addresses of the symbols that have the type of a function.
     functions: BTreeSet<u64>,
     mappings: BTreeMap<u64, Mapping>,
     /// The addresses of all symbols.
@@ -41,7 +41,8 @@ pub(crate) struct Linked<'a> {
 }
 
 impl<'a> Linked<'a> {
-    /// `is_writable` is given the index of a section, and yields `None` unless that takes up memory.
+    /// Reads the sections and symbols of `file`. `is_writable` is given the index of a section, and
+    /// yields `None` unless the section takes up memory.
     pub(crate) fn new(
         file: &File<'a>,
         is_writable: impl Fn(object::SectionIndex) -> Option<bool>,
@@ -86,7 +87,7 @@ impl<'a> Linked<'a> {
         this
     }
 
-    /// The section that has an address.
+    /// The section that contains `address`.
     pub(crate) fn section_at(&self, address: u64) -> Option<Memory<'a>> {
         self.sections.iter().map(|&(memory, _)| memory).find(|it| it.addresses().contains(&address))
     }
@@ -101,7 +102,8 @@ impl<'a> Linked<'a> {
         self.functions.range(address.saturating_add(1)..).next().map_or(u64::MAX, |&it| it)
     }
 
-    /// The routines that the code at an address leads to other than through `main`, by their names. The vector `table` is not followed.
+    /// The routines that are reachable from the address `reset` other than through `main`, by name.
+    /// The vector table at the address `table` is not followed.
     pub(crate) fn routines(&self, reset: u64, table: u64) -> BTreeMap<String, Routine> {
         let (mut routines, mut pending) = (BTreeMap::new(), vec![reset]);
         while let Some(address) = pending.pop() {

@@ -19,8 +19,9 @@ use crate::vectors::{Routine, VectorTable};
 /// The names that linker scripts usually give to the first instruction.
 const ENTRY_POINTS: [&str; 3] = ["_start", "Reset_Handler", "reset_handler"];
 
-/// The table in the object file with an `index`, among all that a program has in assembly. `None` unless that
-/// has the whole vector table of a Cortex-M, and defines the reset handler.
+/// The vector table in `objects[index]`, where `objects` are the object files of all assembly
+/// sources of a program. `None` unless that file has the whole vector table of a Cortex-M and
+/// defines the reset handler.
 pub fn parse(objects: &[Vec<u8>], index: usize) -> Option<VectorTable> {
     let file = File::parse(&*objects[index]).ok()?;
     let (mut table, _) = whole_table(&file)?;
@@ -39,8 +40,9 @@ pub fn parse(objects: &[Vec<u8>], index: usize) -> Option<VectorTable> {
     Some(table)
 }
 
-/// What object files for a microcontroller may run if their table is not known: any function that they name may be
-/// a handler, and the code that has an entry point or names `main` may also call its functions before that.
+/// Over-approximates what the object files for a microcontroller may run if their vector table is
+/// not known. Any function that they name may be a handler. Code that has an entry point or names
+/// `main` may also call the functions that it names before `main`.
 pub fn without_table(objects: &[Vec<u8>]) -> VectorTable {
     let mut table = VectorTable::default();
     for file in objects.iter().filter_map(|data| File::parse(&**data).ok()) {
@@ -131,7 +133,8 @@ fn has_code(file: &File<'_>, section: &Section<'_, '_>) -> bool {
     file.symbols().any(is_function)
 }
 
-/// Adds the entry for an interrupt. `None` if that shows the table to be no whole one.
+/// Adds `symbol` to `table` as the entry for `irq`. Returns `None` if the entry shows that the
+/// table is not a complete vector table.
 fn add_entry(
     table: &mut VectorTable,
     file: &File<'_>,
@@ -208,7 +211,8 @@ fn target<'data, 'file>(
     }
 }
 
-/// If the file defines a function as a branch to itself, the weak ones among its name and any other that the branch has.
+/// If `file` defines `symbol` as a branch to itself, the names of the weak symbols among `symbol`
+/// and the label of the branch; otherwise `None`.
 fn endless_loop(file: &File<'_>, symbol: &Symbol<'_, '_>) -> Option<Vec<String>> {
     let section = file.section_by_index(symbol.section_index()?).ok()?;
     if symbol.kind() == SymbolKind::Section {

@@ -9,12 +9,13 @@ use std::ops::RangeInclusive;
 use cfa::firmware::{Handler, Irq, Origin, Register};
 use svd_parser::svd::{Access, ModifiedWriteValues, RegisterInfo, ValidateLevel};
 
-/// What such a file says.
+/// The information that is read from a CMSIS-SVD file.
 #[derive(Clone, Debug, Default)]
 pub struct Device {
     /// The addresses of the peripherals.
     pub ranges: Vec<RangeInclusive<u64>>,
-    /// Their registers. Of those that share an address, it has one without expectations.
+    /// The registers of the peripherals. Registers that share an address are represented by one, of
+    /// whose value nothing is expected.
     pub registers: Vec<Register>,
     /// The addresses of the registers in which analog-to-digital converters deliver their results.
     pub analog_results: Vec<RangeInclusive<u64>>,
@@ -22,7 +23,7 @@ pub struct Device {
     pub handlers: Vec<Handler>,
     /// The number of bits of a priority.
     pub priority_bits: Option<u8>,
-    /// Whether its processor is a Cortex-M3 or M4, or is not named.
+    /// Whether the device's processor is a Cortex-M3 or M4, or is not named.
     pub may_have_bit_band: bool,
 }
 

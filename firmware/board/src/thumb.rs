@@ -42,11 +42,11 @@ enum Instruction {
 /// What some code refers to.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum Target {
-    /// The address of an instruction that it may go on to.
+    /// The address of an instruction at which the code may continue.
     Code(u64),
-    /// A number that it loads, which may be any address.
+    /// A number that the code loads, which may be any address.
     Value(u64),
-    /// The sum of such a number and the offset of one of its stores.
+    /// The sum of a number that the code loads and the offset of one of the code's stores.
     Stored(u64),
 }
 
@@ -63,7 +63,7 @@ impl<'a> Memory<'a> {
         self.start..self.start.saturating_add(self.bytes.len() as u64)
     }
 
-    /// The bytes in a range, if it has all of them.
+    /// The bytes at the addresses in `range`, if the section contains all of them.
     pub(crate) fn get(self, range: Range<u64>) -> Option<&'a [u8]> {
         let offset = |address: u64| usize::try_from(address.checked_sub(self.start)?).ok();
         self.bytes.get(offset(range.start)?..offset(range.end)?)
@@ -130,7 +130,7 @@ impl<'a> Memory<'a> {
     }
 }
 
-/// An instruction of 16 bits, for which the program `counter` has a value.
+/// Decodes a 16-bit instruction, given the value of the program `counter`.
 fn narrow(half: u64, counter: u64) -> Instruction {
     let in_pool = (counter & !3) + 4 * (half & 0xff);
     match half {
@@ -152,7 +152,7 @@ fn narrow(half: u64, counter: u64) -> Instruction {
     }
 }
 
-/// The same for one of 32 bits.
+/// Decodes a 32-bit instruction from its two halfwords, given the value of the program `counter`.
 fn wide(first: u64, second: u64, counter: u64) -> Instruction {
     let (pool, register) = (counter & !3, (second >> 8 & 0xf) as usize);
     let immediate = (first & 0x400) << 1 | (second & 0x7000) >> 4 | second & 0xff;
@@ -196,7 +196,7 @@ fn wide_branch(first: u64, second: u64, counter: u64) -> Instruction {
     if links { Instruction::Call(target) } else { Instruction::Branch(target) }
 }
 
-/// The sum of an address and a signed offset of so many bits.
+/// The sum of `address` and a signed `offset` that is `bits` wide.
 fn displaced(address: u64, offset: u64, bits: u32) -> u64 {
     let sign = offset & 1 << (bits - 1);
     (address + offset).wrapping_sub(sign << 1)

@@ -15,7 +15,7 @@ pub struct VectorTable {
     pub reset: Option<String>,
     /// The code that runs after a reset.
     pub start: Routine,
-    /// The functions that this may lead to, by their names.
+    /// The functions that are reachable from the reset code, by name.
     pub routines: BTreeMap<String, Routine>,
     /// The other functions that may be in the table, except those that certainly only spin.
     pub handlers: Vec<Handler>,
@@ -26,16 +26,19 @@ pub struct VectorTable {
 /// What is known about a piece of machine code.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Routine {
-    /// The functions that it calls, and the functions and objects whose addresses it loads.
+    /// The functions that the routine calls, and the functions and objects whose addresses it
+    /// loads.
     pub names: Vec<String>,
-    /// The names in the tables of data of its file. The functions among those count as handlers.
+    /// The names in the data tables of the routine's file. The functions among these names count as
+    /// handlers.
     pub data: Vec<String>,
-    /// The objects that only a linked file suggests it may write. One is the first of a section, whose use cannot be told
-    /// from that of the section.
+    /// The objects that the routine may write according to a linked file only. An example is the
+    /// first object of a section: a use of its address cannot be told from a use of the section's
+    /// address.
     pub suspected_objects: Vec<String>,
-    /// Whether it has an instruction that may mask or unmask interrupts.
+    /// Whether the routine has an instruction that may mask or unmask interrupts.
     pub may_change_mask: bool,
-    /// Whether it has the address of a register that enables interrupts.
+    /// Whether the routine contains the address of a register that enables interrupts.
     pub may_enable: bool,
 }
 

@@ -31,15 +31,16 @@ struct Interface {
     name: &'static str,
     /// The function that starts the scheduler.
     start: &'static str,
-    /// A name that its header declares, and that of an older interface with the same `start` does not.
+    /// A name that the header of this interface declares, but the header of an older interface with
+    /// the same `start` does not.
     declared: &'static str,
     /// A unit that defines one of these belongs to the kernel.
     markers: &'static [&'static str],
-    /// Whether a name is one of its functions.
+    /// Whether a name is a function of this interface.
     has_function: fn(&str) -> bool,
-    /// The allocator that comes with it.
+    /// The allocator that comes with the kernel.
     heap: Option<Heap>,
-    /// What precedes and follows `models/kernel.c`.
+    /// The C text that precedes `models/kernel.c` in the model; `functions` follows that file.
     prelude: &'static str,
     functions: &'static str,
     /// What the model assumes beyond [`ASSUMPTION`].
@@ -50,7 +51,8 @@ struct Interface {
 #[derive(Clone, Copy)]
 struct Heap {
     function: &'static str,
-    /// The array that the standard ones divide. Its name is a part of the interface, since the program may define it.
+    /// The array from which the kernel's standard allocators take memory. The name is a part of the
+    /// interface, since the program may define the array.
     array: &'static str,
 }
 
@@ -70,7 +72,8 @@ impl Heap {
     }
 }
 
-/// FreeRTOS comes first, since an implementation of CMSIS-RTOS2 may be built on it.
+/// The supported kernel interfaces. FreeRTOS comes first, since an implementation of CMSIS-RTOS2
+/// may be built on it.
 const INTERFACES: [Interface; 2] = [
     Interface {
         name: "FreeRTOS",
@@ -121,7 +124,8 @@ const INTERFACES: [Interface; 2] = [
     },
 ];
 
-/// The names of FreeRTOS consist of a prefix for the type of the result, a module, and a verb: `xQueueReceive`.
+/// Whether `name` has the form of a FreeRTOS function: a prefix for the type of the result, a
+/// module, and a verb, as in `xQueueReceive`.
 fn is_of_freertos(name: &str) -> bool {
     let modules = ["Task", "Queue", "Timer", "EventGroup", "StreamBuffer", "CoRoutine"];
     let rest =
@@ -145,15 +149,15 @@ const ASSUMPTION: &str = "is not analysed, and does what its interface says; eac
 
 /// The model for the kernel that a program starts.
 pub struct Model {
-    /// The kernel that it replaces.
+    /// The kernel that the model replaces.
     pub kernel: Kernel,
     /// The index of the source that starts the kernel. Its compiler options apply to the model.
     pub caller: usize,
     /// The name of the new unit.
     pub file: String,
-    /// Its text, before preprocessing.
+    /// The C text of the model, before preprocessing.
     pub text: String,
-    /// What it assumes, as a clause for the user.
+    /// What the model assumes, as a clause for the user.
     pub assumption: String,
 }
 
@@ -175,7 +179,7 @@ impl Model {
     }
 }
 
-/// Whether [`find`] may succeed. It is much cheaper.
+/// A much cheaper test of whether [`find`] may succeed.
 pub fn may_start_kernel(sources: &[Source]) -> bool {
     let is_named = |it: &Interface| sources.iter().any(|source| source.text.contains(it.start));
     INTERFACES.iter().any(is_named)

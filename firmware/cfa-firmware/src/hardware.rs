@@ -263,8 +263,8 @@ fn dispatchers_of(contexts: &[Context]) -> Vec<FuncId> {
     contexts.iter().filter_map(|context| Some(context.dispatcher.as_ref()?.func)).collect()
 }
 
-/// The registers that are described. Those that keep a value get a variable, and so do those that are expected to and
-/// that are read at their addresses.
+/// The described registers. A register gets a variable if it keeps its value, or if it is expected
+/// to do so and the program reads it at its address.
 fn registers(module: &mut Module, uses: &Uses, firmware: &Firmware, is_reset: bool) -> Registers {
     let is_new = |own: &&cfa::firmware::Register| {
         firmware.registers.iter().all(|it| it.address != own.address || it.kept == 0)

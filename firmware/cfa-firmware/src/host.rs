@@ -46,9 +46,9 @@ pub struct Software {
     pub functions: FxHashMap<ObjectId, FuncId>,
     /// Whether the program calls code that is not analysed.
     pub calls_unknown_code: bool,
-    /// The pointers that such code is given, each with an edge of the call.
+    /// The pointers that are passed to code that is not analysed, each with an edge of the call.
     pub escaping_pointers: Vec<(EdgeId, ExprId)>,
-    /// The functions that stand for such code.
+    /// The functions that stand for code that is not analysed.
     pub stubs: Vec<FuncId>,
     /// The objects that are declared with a section.
     pub objects_in_sections: Vec<ObjectId>,
@@ -72,11 +72,13 @@ pub struct Jumps {
     pub local_writes: FxHashSet<usize>,
 }
 
-/// The edges of `original`, after its startup, whose counterparts in a survey satisfy a predicate, each with that
-/// counterpart. A copy or fill with such a step is expanded, and those steps stand for it.
+/// The edges of `original`, after its startup, whose counterparts in `survey` satisfy
+/// `is_selected`, each with that counterpart. A copy or fill with a selected step is expanded, and
+/// its steps are returned in its place.
 ///
-/// One `memcpy` serves all its callers, and a pointer that is copied in bytes loses its object in most analyses. So the
-/// operation stays whole in the executions for which `needs_steps` gives a condition that does not hold. That gets its pointers.
+/// One `memcpy` serves all its callers, and a pointer that is copied in bytes loses its object in
+/// most analyses. So the operation stays whole in the executions in which the condition from
+/// `needs_steps` does not hold. `needs_steps` is given the pointer operands of the operation.
 pub(crate) fn select(
     survey: &Survey,
     original: &mut Module,
@@ -122,7 +124,8 @@ fn initialising_fills(module: &Module) -> FxHashSet<usize> {
     fills
 }
 
-/// Lets executions pass a copy or a fill by another edge with the same operation, unless they need its steps.
+/// Adds a branch that performs the copy or fill on the edge `at` as one operation, for the
+/// executions in which the condition from `needs_steps` does not hold.
 fn keep_whole(
     module: &mut Module,
     at: usize,

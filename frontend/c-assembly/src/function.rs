@@ -6,19 +6,19 @@ use cfa::Architecture;
 
 use crate::template::Template;
 
-/// What matters about it.
+/// What matters about the C function that contains an assembly statement.
 pub struct Function {
     pub(crate) name: String,
     pub(crate) is_naked: bool,
     pub(crate) is_handler: bool,
-    /// Whether the current statement is its first one in assembly.
+    /// Whether the current statement is the function's first assembly statement.
     pub(crate) is_first: bool,
-    /// The templates of its other statements.
+    /// The templates of the function's other assembly statements.
     pub(crate) others: Vec<Template>,
 }
 
 impl Function {
-    /// The function with a name, for its statement that starts at an offset in bytes.
+    /// Describes the function `name` for its assembly statement that starts at the byte `offset`.
     pub fn new(ast: &Ast<'_>, name: &str, offset: u32, architecture: Architecture) -> Self {
         let body = ast.items.iter().find_map(|item| match *item {
             Item::Function { range: (start, end), .. } => {

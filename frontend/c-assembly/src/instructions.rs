@@ -11,56 +11,58 @@ use cfa::{Architecture, BinOp, IntTy};
 /// How a value is written to a special register.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Update {
-    /// It replaces the register.
+    /// The value replaces the contents of the register.
     Assign,
-    /// Its bits are set.
+    /// The bits of the value are set in the register.
     Set,
-    /// Its bits are cleared.
+    /// The bits of the value are cleared in the register.
     Clear,
 }
 
 /// What a mnemonic means. The operands are listed in their order.
 #[derive(Clone, Copy)]
 pub(crate) enum Meaning {
-    /// It waits, orders accesses or stops in a debugger.
+    /// The instruction waits, orders accesses or stops in a debugger.
     Hint,
-    /// destination, source
+    /// Copies a value. Operands: destination, source.
     Move,
-    /// destination, source
+    /// Applies a function of bits. Operands: destination, source.
     Bits(BitFunction),
-    /// destination, source, and another source unless the destination is the first
+    /// Applies a binary operator. Operands: destination, source, and another source unless the
+    /// destination is the first source.
     Arithmetic(BinOp),
-    /// destination, address
+    /// Loads from memory. Operands: destination, address.
     Load(IntTy),
-    /// source, address
+    /// Stores to memory. Operands: source, address.
     Store(IntTy),
-    /// destination, address
+    /// An exclusive load. Operands: destination, address.
     LoadExclusive(IntTy),
-    /// status, source, address
+    /// An exclusive store. Operands: status, source, address.
     StoreExclusive(IntTy),
     ClearExclusive,
-    /// destination, `Z`
+    /// Loads from the program memory of an AVR. Operands: destination, `Z`.
     LoadFromFlash,
-    /// It masks interrupts, or else unmasks them. On Arm, the operand says which masks are meant.
+    /// Masks interrupts (`true`) or unmasks them (`false`). On Arm, the operand says which masks
+    /// are meant.
     Mask(bool),
-    /// destination, special register
+    /// Reads a special register. Operands: destination, special register.
     Read(Space),
-    /// special register, source
+    /// Writes a special register. Operands: special register, source.
     Write(Space, Update),
-    /// destination, special register, source
+    /// Reads and writes a special register. Operands: destination, special register, source.
     Exchange(Update),
-    /// port, number of a bit
+    /// Writes one bit of a port. Operands: port, bit number.
     WriteBit(Update),
 }
 
 /// How a special register is given.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Space {
-    /// By its name, or its number among the registers of the processor.
+    /// The register is given by its name, or by its number among the registers of the processor.
     Processor,
-    /// By its number among the ports of an AVR.
+    /// The register is given by its number among the ports of an AVR.
     Port,
-    /// By its address.
+    /// The register is given by its address.
     Data,
 }
 

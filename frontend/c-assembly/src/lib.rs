@@ -50,17 +50,17 @@ pub const STATE_TYPE: IntTy = IntTy { bits: 8, signed: false };
 
 /// An lvalue that has been evaluated.
 pub trait Lvalue {
-    /// Its type.
+    /// The type of the lvalue.
     fn ty(&self) -> &Type;
-    /// Its address, if it is in memory.
+    /// The address of the lvalue, if it is in memory.
     fn address(&self) -> Option<ExprId>;
-    /// Whether it is a bit-field.
+    /// Whether the lvalue is a bit-field.
     fn is_bit_field(&self) -> bool;
 }
 
 /// The lowering of one statement.
 pub trait Host: Emitter + Sized {
-    /// Its lvalues.
+    /// The host's representation of an evaluated lvalue.
     type Lvalue: Lvalue;
 
     /// Evaluates an output. Its address does not change when another one is written.
@@ -81,7 +81,7 @@ pub trait Host: Emitter + Sized {
     fn end_process(&mut self);
     /// The current function.
     fn function(&self) -> Function;
-    /// Its first arguments, as far as they are scalars.
+    /// The leading arguments of the current function, as far as they are scalars.
     fn scalar_arguments(&mut self) -> Vec<Val>;
     /// Returns from a naked function, with the value of the register for its result if that is known.
     fn return_from_naked(&mut self, result: Option<Val>);
@@ -90,7 +90,7 @@ pub trait Host: Emitter + Sized {
     fn call_with_any_arguments(&mut self, name: &str);
     /// Whether a name is that of an object or a function of the program, or of a function that does not return.
     fn is_symbol(&self, name: &str) -> bool;
-    /// Whether it is that of a function.
+    /// Whether `name` is the name of a function.
     fn is_function(&self, name: &str) -> bool;
     /// Whether a handler or a thread may interrupt the program.
     fn is_preemptible(&self) -> bool;

@@ -25,19 +25,19 @@ pub(crate) enum Special {
     /// SREG or `mstatus`, with the bit that enables interrupts.
     Status(i128),
     BasePriority,
-    /// The same, but a write only raises it.
+    /// BASEPRI_MAX: like BASEPRI, but a write can only raise the priority.
     BasePriorityMax,
     /// IPSR, which cannot be written.
     Exception,
     /// The byte at an address in device memory.
     Device(i128),
-    /// One that changes no execution that is modelled. What it holds is not known.
+    /// A register that changes no modelled execution, and whose value is not known.
     Other,
 }
 
 impl Special {
-    /// The register that an operand with this text, and perhaps a number, denotes. `None` if it may be a mask or
-    /// an object.
+    /// The special register that an operand with `text`, and perhaps a `number`, denotes. `None` if
+    /// the operand may denote an interrupt mask or an object.
     pub(crate) fn of(
         out: &impl Host,
         space: Space,
@@ -88,7 +88,7 @@ impl Special {
         }
     }
 
-    /// Its value as a `word`, if that is known.
+    /// The value of the register in the type `word`, if it is known.
     pub(crate) fn read(self, out: &mut impl Host, word: IntTy) -> Option<ExprId> {
         let current = |out: &mut _, state| current(out, state).map(|it| cast(out, it, word));
         let value = match self {
@@ -121,7 +121,7 @@ impl Special {
         Some(out.saved(value))
     }
 
-    /// Writes a value to it.
+    /// Emits a write of `value` to the register.
     pub(crate) fn write(self, out: &mut impl Host, update: Update, value: ExprId) {
         let word = out.exprs().ty(value);
         let (state, bit, masks) = match self {

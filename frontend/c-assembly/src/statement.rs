@@ -16,20 +16,20 @@ use crate::{Function, Host, Lvalue};
 
 /// An operand of a statement. The outputs come first.
 pub(crate) struct Operand {
-    /// Such as `=&r`.
+    /// The constraint of the operand, such as `=&r`.
     pub(crate) constraint: String,
-    /// Its type, if it is an output.
+    /// The type of the operand, if it is an output.
     pub(crate) output: Option<Type>,
-    /// Its value before the statement, if it is read and is not in memory.
+    /// The value of the operand before the statement, if the operand is read and is not in memory.
     pub(crate) value: Option<Val>,
-    /// Whether its constraint admits only memory.
+    /// Whether the operand's constraint admits only memory.
     pub(crate) is_in_memory: bool,
-    /// Its address, if it has one.
+    /// The address of the operand, if it has one.
     pub(crate) address: Option<ExprId>,
 }
 
 impl Operand {
-    /// Whether its constraint admits only constants.
+    /// Whether the operand's constraint admits only constants.
     pub(crate) fn is_immediate(&self) -> bool {
         self.constraint.chars().all(|it| matches!(it, 'i' | 'n' | 'I'..='P'))
     }
@@ -39,20 +39,22 @@ impl Operand {
 struct Operands<H: Host> {
     outputs: Vec<H::Lvalue>,
     inputs: Vec<Val>,
-    /// All of them, as the translation takes them.
+    /// All operands, in the form that the translation takes.
     all: Vec<Operand>,
 }
 
 /// How a template ends, unless it just goes on with the next statement.
 enum Exit {
-    /// By an AVR's `reti`, which unmasks interrupts as the return from any handler does.
+    /// The template ends with an AVR's `reti`, which unmasks interrupts as the return from any
+    /// handler does.
     FromHandler,
-    /// By the return from a naked function.
+    /// The template ends with the return from a naked function.
     Return,
     Call(TailCall),
 }
 
-/// Removes the instructions of such an end from a template.
+/// Removes from `template` the final instructions that leave the function, if any, and returns the
+/// kind of exit.
 fn split_off_exit(
     out: &impl Host,
     assembly: &Assembly<'_>,
@@ -120,8 +122,8 @@ fn return_with(out: &mut impl Host, result: Option<Val>) {
     out.return_from_naked(Some(result));
 }
 
-/// Lowers a template that goes on after its end. If it is the body of a naked function, it has `arguments`, and
-/// the result of that is returned if it is known.
+/// Lowers a template after which execution continues. If the template is the body of a naked
+/// function, `arguments` are given, and the function's result is returned if it is known.
 fn lower_template<H: Host>(
     out: &mut H,
     assembly: &Assembly<'_>,
@@ -320,7 +322,8 @@ fn over_approximate<H: Host>(
     out.clobber_reachable(&exposed);
 }
 
-/// A store that is not translated would be lost to the masks and registers.
+/// Makes it unsupported that `operand` points to a device, since the model of masks and registers
+/// would miss a store that is not translated.
 fn refuse_device(out: &mut impl Host, operand: Val) {
     let word = out.machine().size_type();
     let Val::Int(value, Type::Int(_) | Type::Pointer(_)) = operand else { return };

@@ -10,19 +10,20 @@ use cfa::Architecture;
 use crate::instructions::may_branch;
 use crate::template::{JUMPS, Statement, Template, is_in};
 
-/// The instructions after which the function comes back.
+/// The call instructions: after them, the callee returns to the template.
 const CALLS: &str = "bl call rcall jal";
 /// What may follow a jump: the constants that the code loads.
 const LITERAL_POOL: &str = ".word .long .align .balign .p2align .ltorg .pool nop";
 
-/// Such a call.
+/// The call of a C function that ends an assembly template.
 pub(crate) struct TailCall {
     pub(crate) callee: String,
     /// Whether the callee returns to the caller of the current function.
     pub(crate) is_jump: bool,
 }
 
-/// Removes the instructions of such a call from a template. The callee must be a name that `is_function`.
+/// Removes the instructions of a final call from `template`. The callee must be a name that
+/// satisfies `is_function`.
 pub(crate) fn split_off(
     template: &mut Template,
     is_function: impl Fn(&str) -> bool,

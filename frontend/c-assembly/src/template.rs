@@ -17,7 +17,7 @@ const TRANSFERS: &str = "call calll callq lcall ljmp ret retl retq iret iretq in
                          jal jalr jr mret sret tail icall eicall rcall ijmp eijmp reti bctr bctrl \
                          blrl sc rfi trap";
 
-/// The instructions that go to a name for good.
+/// The instructions that jump to a name and do not return.
 pub(crate) const JUMPS: &str = "b b.w b.n j tail jmp rjmp";
 
 const ARM_CONDITIONS: &str = "eq ne cs hs cc lo mi pl vs vc hi ls ge lt gt le al";
@@ -76,18 +76,18 @@ fn without_comments(mut template: &str, architecture: Architecture) -> String {
 
 /// An instruction or a directive.
 pub(crate) struct Statement {
-    /// The labels before it.
+    /// The labels that precede the statement.
     pub(crate) labels: Vec<String>,
-    /// In lower case.
+    /// The mnemonic or directive, in lower case.
     pub(crate) mnemonic: String,
-    /// In lower case and without blanks.
+    /// The operands, in lower case and without blanks.
     pub(crate) operands: Vec<String>,
-    /// The names and numbers in it as they are written, the mnemonic first.
+    /// The names and numbers in the statement as they are written, the mnemonic first.
     pub(crate) words: Vec<String>,
 }
 
 impl Statement {
-    /// Reads a line. Its statement, if it has one, takes the `labels` that no earlier one has.
+    /// Parses a line. If the line has a statement, the statement takes the pending `labels`.
     fn parse(mut text: &str, labels: &mut Vec<String>) -> Option<Self> {
         let is_separator = |c: char| !c.is_ascii_alphanumeric() && !"_%.=".contains(c);
         while let Some((label, rest)) = text.split_once(':')
@@ -120,7 +120,7 @@ impl Statement {
 /// The statements of a template, without comments.
 pub struct Template {
     pub(crate) statements: Vec<Statement>,
-    /// The labels after the last one.
+    /// The labels after the last statement.
     last_labels: Vec<String>,
     pub(crate) architecture: Architecture,
 }
@@ -149,17 +149,18 @@ impl Template {
         !self.writes_return_address() && self.statements.pop_if(is_return).is_some()
     }
 
-    /// Whether it is empty, or only waits or orders memory accesses on x86.
+    /// Whether the template is empty, or only waits or orders memory accesses on x86.
     pub fn is_barrier(&self) -> bool {
         self.words().flatten().all(|word| BARRIERS.contains(&word))
     }
 
-    /// Whether all its results come from the environment.
+    /// Whether all results of the template come from the environment.
     pub(crate) fn reads_inputs(&self) -> bool {
         self.words().all(|words| INPUTS.contains(&words[0]))
     }
 
-    /// Whether all that it stores to are memory operands, by the atomic instructions of RISC-V. An address in a register would need brackets.
+    /// Whether the template stores only to memory operands, by the atomic instructions of RISC-V.
+    /// An address in a register would need brackets.
     pub(crate) fn accesses_only_operands(&self) -> bool {
         let is_plain = |it: &Statement| {
             let is_atomic =
@@ -172,28 +173,28 @@ impl Template {
         self.architecture == Architecture::RiscV && self.statements.iter().all(is_plain)
     }
 
-    /// Whether it stores to the address in a register.
+    /// Whether the template stores to the address in a register.
     pub fn stores(&self) -> bool {
         self.statements.iter().any(|statement| is_store(&statement.mnemonic, self.architecture))
     }
 
-    /// Whether it ends the process at once.
+    /// Whether the template ends the process at once.
     pub(crate) fn traps(&self) -> bool {
         self.words().next().is_some_and(|words| words[0] == "ud2")
     }
 
-    /// Whether it has a label.
+    /// Whether the template defines the label `name`.
     pub(crate) fn defines(&self, name: &str) -> bool {
         let labels = self.statements.iter().flat_map(|it| &it.labels);
         labels.chain(&self.last_labels).any(|label| label == name)
     }
 
-    /// Whether it may skip or repeat an instruction.
+    /// Whether the template may skip or repeat an instruction.
     pub(crate) fn has_branch(&self) -> bool {
         self.statements.iter().any(|it| may_branch(it, self.architecture))
     }
 
-    /// Whether it may load or store at the address in a register, on Arm or RISC-V.
+    /// Whether the template may load or store at the address in a register, on Arm or RISC-V.
     pub(crate) fn accesses_memory(&self) -> bool {
         let loads = |it: &Statement| {
             it.mnemonic.contains("ldm") || it.operands.iter().any(|text| text.contains(['[', '(']))
@@ -201,7 +202,8 @@ impl Template {
         self.stores() || self.statements.iter().any(loads)
     }
 
-    /// The first label that it branches to and does not define, unless that `is_label` anyway. For `1b` and `1f`, that is `1`.
+    /// The first label that the template branches to and does not define, and that does not satisfy
+    /// `is_label`. For `1b` and `1f`, the label is `1`.
     pub(crate) fn foreign_target(&self, is_label: impl Fn(&str) -> bool) -> Option<&str> {
         self.statements.iter().enumerate().find_map(|(at, statement)| {
             let target = statement.branch_target(self.architecture)?;
@@ -224,7 +226,7 @@ impl Template {
         })
     }
 
-    /// Whether it may change the address to which the function returns.
+    /// Whether the template may change the address to which the function returns.
     fn writes_return_address(&self) -> bool {
         let is_link = |operand: &String| match self.architecture {
             Architecture::RiscV => is_in("ra x1", operand),
@@ -268,7 +270,8 @@ impl Template {
         })
     }
 
-    /// Whether it may run a function of the program: it jumps away, or has a word that `is_function`.
+    /// Whether the template may run a function of the program: it jumps away, or has a word that
+    /// satisfies `is_function`.
     fn may_run_functions(&self, is_function: impl Fn(&str) -> bool) -> bool {
         if self.writes_return_address() {
             return true;
@@ -297,7 +300,8 @@ pub(crate) fn literal(text: &str) -> Option<i128> {
 }
 
 impl Statement {
-    /// The name or number of the label to which it may branch. One that is made from an operand of the statement has none.
+    /// The name or number of the label to which the statement may branch; `None` also for a label
+    /// that is made from an operand.
     fn branch_target(&self, architecture: Architecture) -> Option<&str> {
         let stem = self.mnemonic.trim_end_matches(".w").trim_end_matches(".n");
         let is_conditional = match architecture {
@@ -319,7 +323,7 @@ impl Statement {
         (word != "." && !word.contains('%')).then_some(word)
     }
 
-    /// Whether it may write the register r1 of an AVR, as a multiplication does.
+    /// Whether the statement may write the register r1 of an AVR, as a multiplication does.
     pub(crate) fn may_change_r1(&self) -> bool {
         self.mnemonic.contains("mul")
             || self.operands.first().is_some_and(|it| matches!(&**it, "r1" | "__zero_reg__"))

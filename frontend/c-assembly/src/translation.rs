@@ -22,7 +22,7 @@ pub(crate) struct Translation {
     pub(crate) outputs: Vec<Option<Val>>,
     /// Whether the code has all effects of the template, apart from those on its outputs.
     pub(crate) is_complete: bool,
-    /// The first mnemonic that may unmask interrupts in a way that the code does not have.
+    /// The first mnemonic that may unmask interrupts in a way that the emitted code does not model.
     pub(crate) unmasking: Option<String>,
     /// The result of a naked function, if it is known.
     pub(crate) result: Option<Val>,
@@ -31,9 +31,9 @@ pub(crate) struct Translation {
 /// A register.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Register {
-    /// That of the operand with an index.
+    /// The register of the operand with this index.
     Operand(usize),
-    /// One that the template names.
+    /// A register that the template names.
     Named(String),
 }
 
@@ -79,7 +79,7 @@ enum Source<'t> {
 enum Address {
     /// The value of the input with an index, plus a number of bytes.
     Based(usize, i128),
-    /// That of the operand in memory with an index.
+    /// The address of a memory operand, as (operand index, address).
     Of(usize, ExprId),
 }
 
@@ -164,7 +164,8 @@ struct Machine<'m, H> {
     operands: &'m [Operand],
     /// The type of a register.
     word: IntTy,
-    /// The values that are known. One that is narrower than a register says nothing about the other bits.
+    /// The known values of registers. A value that is narrower than its register says nothing about
+    /// the other bits.
     registers: BTreeMap<Register, Val>,
     /// The inputs whose registers may be those of outputs that have been written.
     overwritten: BTreeSet<usize>,
@@ -251,7 +252,8 @@ impl<H: Host> Machine<'_, H> {
         }
     }
 
-    /// What the first of some statements means, and how many of them that takes.
+    /// Decodes the start of `statements`. Returns the instructions, if they are understood, and the
+    /// number of statements consumed.
     fn decode_first<'t>(
         &mut self,
         statements: &'t [Statement],
@@ -416,7 +418,8 @@ impl<H: Host> Machine<'_, H> {
         Some(self.out.scalar(value, &Type::Int(ty)))
     }
 
-    /// The same, or an unmodelled value.
+    /// The value of the source operand `text` in the type `ty` if it is known, and otherwise an
+    /// unmodelled value.
     fn any_integer(&mut self, text: &str, ty: IntTy) -> ExprId {
         self.integer(text, ty).unwrap_or_else(|| {
             let value = self.out.unmodelled("result of inline assembly", &Type::Int(ty));
@@ -560,7 +563,7 @@ impl<H: Host> Machine<'_, H> {
         register.write(self.out, update, value);
     }
 
-    /// It fails after an interrupt, and may fail at any time.
+    /// Emits an exclusive store, which fails after an interrupt and may fail at any time.
     fn store_exclusive(&mut self, place: &Place, value: ExprId, status: &Register) {
         let (begin, word) = (self.out.mark(), self.word);
         let (fails, result) =
@@ -605,7 +608,8 @@ impl<H: Host> Machine<'_, H> {
         Val::Int(out.exprs().var(var, ty), Type::Int(ty))
     }
 
-    /// Forgets what a statement may change that is not executed. It has `instructions` if it is in the table.
+    /// Forgets what a `statement` that is not translated may change. `instructions` is its
+    /// decoding, if the instruction table has one.
     fn skip(&mut self, statement: &Statement, instructions: Option<&[Instruction<'_>]>) {
         let (mnemonic, architecture) = (statement.mnemonic.as_str(), self.architecture());
         let unmasks = |instruction: &Instruction<'_>| matches!(instruction, Instruction::Special { register, update: Some(_), .. } if register.may_unmask(self.out));

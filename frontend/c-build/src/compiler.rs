@@ -32,7 +32,7 @@ pub fn is_built_in(name: &str) -> bool {
 pub enum Mode {
     /// Preprocess.
     Preprocess,
-    /// Preprocess with `-v`; the output is what it then says.
+    /// Preprocess with `-v`, and return the compiler's messages.
     Explain,
     /// Report errors only.
     CheckSyntax,

@@ -53,7 +53,7 @@ const ALIGNED_MEMBER: &str = "sizeof(struct { char a; char b __attribute__((alig
 const SMALL_ENUMERATION: &str = "sizeof(enum { NARROW })";
 const BARE_ALIGNED: &str = "__alignof__(struct { char a; } __attribute__((aligned)))";
 
-/// The other expressions.
+/// A C expression that tells whether a plain `int` bit-field is unsigned.
 const UNSIGNED_FIELD: &str =
     "(__typeof__(((struct { int a : 8 * sizeof(int); } *)0)->a + 0))-1 > 0";
 const SINGLE_CONSTANT: &str = "__builtin_types_compatible_p(__typeof__(0.5), float)";
@@ -77,16 +77,18 @@ const PROPERTIES: [&str; 18] = [
     UNSIGNED_FIELD,
     SINGLE_CONSTANT,
 ];
-/// It is small enough for the size of an array on every target.
+/// A C expression that encodes the version of the C standard in a number that is small enough for
+/// the size of an array on every target.
 const STANDARD: &str = "STANDARD % 10000 + STANDARD / 200000 * 10000";
 /// A macro that [`LIBRARY`] defines.
 const HAS_GLIBC: &str = "HAS_GLIBC";
-/// It includes no header, since those for the target need not be installed. musl and uClibc are
-/// excluded by headers of their own.
+/// Directives that define `HAS_GLIBC` if the C library is glibc. They include no header, since the
+/// headers for the target need not be installed. musl and uClibc are excluded by headers of their
+/// own.
 const LIBRARY: &str = "#if defined __linux__ && __has_include(<gnu-versions.h>) \
     && !__has_include(<bits/alltypes.h>) && !__has_include(<bits/uClibc_config.h>)\n\
     #define HAS_GLIBC 1\n#endif\n";
-/// One that is not defined counts as 0.
+/// The macros whose values the probe measures. An undefined macro counts as 0.
 const MACROS: [&str; 17] = [
     HAS_GLIBC,
     "__ARM_FEATURE_UNALIGNED",
@@ -139,7 +141,7 @@ fn source() -> String {
     text
 }
 
-/// The value of each question.
+/// The value that the compiler gives to each expression of the probe.
 struct Answers(BTreeMap<&'static str, u32>);
 
 impl Answers {

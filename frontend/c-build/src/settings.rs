@@ -27,7 +27,7 @@ pub struct Settings<'a> {
     pub lp64: bool,
     /// When the preprocessor runs.
     pub preprocess: Preprocess,
-    /// Where its output is kept between runs.
+    /// Where the output of the preprocessor is kept between runs.
     pub cache: Option<&'a dyn PreprocessorCache>,
     /// The patterns of the options in a database that are dropped.
     pub ignored_flags: &'a [String],
@@ -54,7 +54,7 @@ pub struct Settings<'a> {
 /// When files are preprocessed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Preprocess {
-    /// If they have directives, or if options such as `-D` are given.
+    /// Files are preprocessed if they have directives, or if options such as `-D` are given.
     Auto,
     /// Always.
     Always,

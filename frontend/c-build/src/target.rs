@@ -11,9 +11,9 @@ const LP64: [&str; 1] = ["-m64"];
 
 /// The target of all units.
 pub struct Target {
-    /// The sizes and alignments of its types.
+    /// The sizes and alignments of the target's types.
     pub machine: MachineModel,
-    /// `None` if no compiler was asked.
+    /// The compiler's dialect of C; `None` if no compiler was asked.
     pub dialect: Option<Dialect>,
 }
 
@@ -122,7 +122,7 @@ pub(crate) struct Measurements(Vec<Measurement>);
 /// What the probe has found out about a compiler.
 struct Measurement {
     asked: Compiler,
-    /// Its options for the target, with those for `--32` or `--64`.
+    /// The compiler's options for the target, including the options for `--32` or `--64`.
     flags: Vec<String>,
     machine: MachineModel,
     dialect: Dialect,

@@ -24,9 +24,9 @@ const CPP_EXTENSIONS: [&str; 11] =
 pub struct Unit {
     /// The source file.
     pub path: PathBuf,
-    /// Its compiler, with all options.
+    /// The compiler of the unit, with all options.
     pub compiler: Compiler,
-    /// The directory in which a build compiles it; empty without a compilation database.
+    /// The directory in which a build compiles the unit; empty without a compilation database.
     pub directory: PathBuf,
 }
 
@@ -35,23 +35,23 @@ pub struct Unit {
 pub struct Text {
     /// The contents of the file, or the output of the preprocessor.
     pub text: String,
-    /// Whether it is read through the preprocessor.
+    /// Whether the file is read through the preprocessor.
     pub is_preprocessed: bool,
-    /// Its tree, if it has been parsed to choose the files of a build.
+    /// The parse tree, if the text has been parsed to choose the files of a build.
     pub tree: Option<Arc<ParseTree>>,
 }
 
 /// The units of a program in link order, with their texts.
 pub struct Preprocessed {
-    /// At least one; all agree on `-fwrapv`.
+    /// The translation units. There is at least one, and all agree on `-fwrapv`.
     pub units: Vec<Unit>,
     /// The text of each unit.
     pub texts: Vec<Text>,
-    /// What they are compiled for.
+    /// The target for which the units are compiled.
     pub target: Target,
     /// The name of the entry function.
     pub entry: String,
-    /// What its image or its files in assembly say about the vector table.
+    /// What the program's linked image or assembly files say about the vector table.
     pub table: board::VectorTable,
 }
 

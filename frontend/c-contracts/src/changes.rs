@@ -23,7 +23,8 @@ pub(crate) struct Redirection {
     pub(crate) uses: Vec<ExprRef>,
     /// The offsets of the uses that are no calls. Generated copies of them must have the same value.
     pub(crate) addresses: BTreeSet<u32>,
-    /// The template of its declaration, and the position of the item after which that belongs.
+    /// The code template of the stand-in's declaration, which belongs after the item at the
+    /// position `item`.
     pub(crate) prototype: String,
     pub(crate) item: usize,
     /// An offset for the declared name. Only the calls after it see the prototype.
@@ -53,7 +54,7 @@ pub(crate) struct Guard {
 pub(crate) struct Measure {
     pub(crate) stmt: StmtRef,
     pub(crate) range: Range,
-    /// Its terms, each with its text as a string literal.
+    /// The terms of the clause, each with its text as a string literal.
     pub(crate) terms: Vec<(String, ExprRef)>,
 }
 
@@ -72,7 +73,7 @@ pub(crate) struct UnitChanges {
 
 /// The generated code of a unit: the prototypes of the stand-ins, the carriers, and the definitions.
 struct Appendix {
-    /// Its offset in the text.
+    /// The offset of the generated code in the text of the unit.
     start: usize,
     origins: Origins,
     changes: UnitChanges,
@@ -189,7 +190,8 @@ fn stmt_mut<'t, 'a>(ast: &'t mut Ast<'a>, at: StmtRef) -> &'t mut Stmt<'a> {
     &mut ast.stmts[at.0 as usize].0
 }
 
-/// Turns a statement into a block, in which it stands between others.
+/// Replaces the statement `at` by a block of the statements `before`, the statement itself, and the
+/// statements `after`.
 fn enclose(ast: &mut Ast<'_>, at: StmtRef, before: &[StmtRef], after: &[StmtRef]) {
     let inner = std::mem::replace(stmt_mut(ast, at), Stmt::Empty);
     let inner = push_stmt(ast, inner, ast.stmt_range(at));
@@ -234,7 +236,8 @@ fn add_guards<'a>(ast: &mut Ast<'a>, guards: &'a [Guard], origins: &Origins) {
     }
 }
 
-/// Empties the carrier at a position among the items. Returns the statements of its last block.
+/// Empties the generated function that carries the code for a loop, which is the item at the
+/// position `carrier`. Returns the statements of its last block.
 fn unload(ast: &mut Ast<'_>, carrier: usize, origins: &Origins) -> Vec<StmtRef> {
     let take = |ast: &mut Ast<'_>, block| match stmt_mut(ast, block) {
         Stmt::Block(list) => std::mem::take(list),

@@ -14,7 +14,8 @@ pub(crate) const LOOP_ENTRY: &str = "__CPROVER_loop_entry";
 pub(crate) const FORALL: &str = "__CPROVER_forall";
 pub(crate) const EXISTS: &str = "__CPROVER_exists";
 
-/// The names that only one kind of clause may use, and how that is called.
+/// The names that only one kind of clause may use, each as (name, kind of clause, description of
+/// that kind for messages).
 const RESTRICTED: [(&str, ClauseKind, &str); 4] = [
     ("__CPROVER_was_freed", ClauseKind::Ensures, "a postcondition"),
     (RESULT, ClauseKind::Ensures, "a postcondition"),
@@ -71,7 +72,8 @@ pub(crate) fn validate(unit: &Unit<'_>) -> Result<(), ParseError> {
     Ok(())
 }
 
-/// Only a statement expression, which may have variables of its own, may contain an assignment.
+/// Fails if `clause` contains an assignment outside a statement expression. A statement expression
+/// may have variables of its own.
 fn validate_effects(unit: &Unit<'_>, clause: &Clause) -> Result<(), ParseError> {
     let (mut quantifiers, mut end_of_block) = (Vec::new(), 0);
     for at in unit.exprs_of([clause]) {

@@ -10,22 +10,22 @@ use cfa::Source;
 use cfa::location::LineTable;
 use itertools::Itertools;
 
-/// The code that follows has the location of a range of the unit.
+/// A template directive that gives the following code the location of a range of the unit.
 pub(crate) fn marker((start, end): Range) -> String {
     format!("\nmarker {start} {end} \n")
 }
 
-/// The tokens in a range of the unit.
+/// A template directive that copies the tokens in a range of the unit.
 pub(crate) fn quote((start, end): Range) -> String {
     format!("\nquote {start} {end} \n")
 }
 
-/// The same, with a marker for each statement.
+/// Like [`quote`], with a location marker for each statement.
 pub(crate) fn quote_statements((start, end): Range) -> String {
     format!("\nstatements {start} {end} \n")
 }
 
-/// A generated name in place of a range of the unit.
+/// A template directive that writes the generated `name` in place of a range of the unit.
 pub(crate) fn standing_for((start, end): Range, name: &str) -> String {
     format!("\nname {start} {end} {name}\n")
 }
@@ -58,7 +58,7 @@ pub(crate) fn spelling<'t>(tokens: impl Iterator<Item = Token<'t>>) -> String {
 /// A quoted token, or the generated code between two of them.
 struct Part {
     offset: u32,
-    /// The range of the unit for which it stands.
+    /// The range of the unit for which the part stands.
     origin: Range,
     is_quoted: bool,
 }

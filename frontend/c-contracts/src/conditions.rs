@@ -34,9 +34,9 @@ pub(crate) enum Mode {
 /// How the truth of a part affects that of its condition.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Position {
-    /// The condition needs it.
+    /// The whole condition holds only if the part holds.
     Conjunct,
-    /// It can only help.
+    /// The part occurs positively: its truth can only help the condition to hold.
     Positive,
 }
 
@@ -56,7 +56,8 @@ pub(crate) struct Conditions<'u, 'a> {
     history: History<'u, 'a>,
     /// The number of `is_fresh` so far.
     fresh: usize,
-    /// Whether `__cpa_fresh` points to the set of fresh pointers, as the unit's own predicates need.
+    /// Whether `__cpa_fresh` points to the set of fresh pointers, which predicates that the unit
+    /// defines need.
     has_fresh_set: bool,
 }
 
@@ -65,14 +66,16 @@ impl<'u, 'a> Conditions<'u, 'a> {
         Self { unit, number, history: History::new(unit, number), fresh: 0, has_fresh_set: false }
     }
 
-    /// The same for the contract of a function, which may use the unit's own predicates.
+    /// Creates the translator for the contract of a function, which may use the unit's own
+    /// predicates.
     pub(crate) fn of_function(unit: &'u Unit<'a>, number: usize, clauses: &[Clause]) -> Self {
         let mut names = unit.exprs_of(clauses).filter_map(|at| unit.function_named(at));
         let has_fresh_set = names.any(|name| unit.predicates.contains_key(name));
         Self { has_fresh_set, ..Self::new(unit, number) }
     }
 
-    /// What the variant of a predicate returns in place of an expression.
+    /// The code that the generated variant of a predicate for `mode` and `position` returns in
+    /// place of `value`.
     pub(crate) fn returned(
         unit: &'u Unit<'a>,
         value: ExprRef,
@@ -143,7 +146,8 @@ impl<'u, 'a> Conditions<'u, 'a> {
         format!("__cpa_frame_push(); {checks} __cpa_frame_pop();")
     }
 
-    /// The statements that refuse the fresh pointers so far if the function `is_global` holds of an object.
+    /// The statements that make it unsupported if a pointer that was named fresh so far has an
+    /// object for which the C function `is_global` holds.
     pub(crate) fn refusal_of_globals(&self, is_global: &str) -> String {
         let refusal =
             "__cpa_unsupported(\"fresh argument that is a global which the callee uses\");";
@@ -310,7 +314,8 @@ impl<'u, 'a> Conditions<'u, 'a> {
         })
     }
 
-    /// A call of the variant of a function; an assumed one assigns some of its arguments.
+    /// A call of the generated variant of the program's predicate `name`. A variant that is assumed
+    /// assigns some of its arguments.
     fn own_predicate(
         &mut self,
         name: &str,

@@ -18,9 +18,9 @@ pub(crate) struct Definition<'u, 'a> {
     pub(crate) function: &'u Function<'a>,
     /// The names of the parameters.
     pub(crate) params: Vec<&'a str>,
-    /// Their declarations; empty for `(void)`.
+    /// The declarations of the parameters; empty for `(void)`.
     pub(crate) declarations: String,
-    /// With its braces.
+    /// The body of the function, including its braces.
     pub(crate) body: Region<'u, 'a>,
 }
 

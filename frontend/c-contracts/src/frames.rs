@@ -32,7 +32,8 @@ pub(crate) enum Extent {
 }
 
 impl Extent {
-    /// The type at its address, that address, and its size. For a bit-field they are those of its structure.
+    /// C code for the extent's (pointee type, address, size). For a bit-field, all three describe
+    /// the enclosing structure.
     pub(crate) fn parts(&self) -> (String, String, String) {
         match self {
             Self::Local(place) | Self::Lvalue(place) | Self::BitField { structure: place, .. } => (
@@ -59,11 +60,11 @@ impl Extent {
 #[derive(Clone, Debug)]
 pub(crate) struct Target {
     pub(crate) extent: Extent,
-    /// The condition under which it belongs to the frame.
+    /// The condition under which the target belongs to the frame.
     condition: String,
-    /// The statements that precede its evaluation.
+    /// The statements that precede the evaluation of the target.
     preparation: String,
-    /// Where it is written in the source.
+    /// Where the target is written in the source.
     range: Range,
 }
 

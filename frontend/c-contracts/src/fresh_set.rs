@@ -30,7 +30,7 @@ pub(crate) fn capacity(units: &[Unit<'_>]) -> usize {
     most
 }
 
-/// The same for some expressions within so many calls.
+/// An estimate of the number of ranges that `exprs` may name fresh, within `depth` nested calls.
 fn ranges(
     units: &[Unit<'_>],
     unit: &Unit<'_>,

@@ -33,7 +33,7 @@ fn contracts<'u, 'a>(unit: &'u Unit<'a>) -> impl Iterator<Item = Contract<'u, 'a
     })
 }
 
-/// Those of the function with a name.
+/// The contracts of the function `name` in `unit`.
 fn contracts_of<'u, 'a>(unit: &'u Unit<'a>, name: &str) -> impl Iterator<Item = Contract<'u, 'a>> {
     contracts(unit).filter(move |contract| contract.declaration.name == name)
 }
@@ -104,7 +104,8 @@ struct Occurrence {
 }
 
 impl Occurrence {
-    /// Whether another unit has it from the same header. Macros may still name its variables differently.
+    /// Whether `other` is the same contract from the same header in another unit. Macros may still
+    /// name its variables differently.
     fn is_shared_with(&self, other: &Self) -> bool {
         let [file, other_file] = [self, other].map(|one| Path::new(&one.place.file).file_name());
         self.unit != other.unit && file == other_file && self.place.line == other.place.line

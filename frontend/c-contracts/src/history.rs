@@ -15,7 +15,7 @@ use crate::unit::Unit;
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Kept {
     Value,
-    /// The elements to which it points.
+    /// The elements to which the expression points.
     Elements,
 }
 
@@ -31,7 +31,7 @@ pub(crate) struct History<'u, 'a> {
     unit: &'u Unit<'a>,
     /// Makes the generated names unique.
     number: usize,
-    /// No two of them are alike.
+    /// The values that are saved, without duplicates.
     saved: Vec<Saved>,
 }
 
@@ -59,7 +59,7 @@ impl<'u, 'a> History<'u, 'a> {
         })
     }
 
-    /// The statements that give those their values.
+    /// The statements that assign the variables for the earlier values.
     pub(crate) fn saves(&self) -> String {
         let save = |(at, saved): (usize, &Saved)| {
             let marker = marker(self.unit.ast.expr_range(saved.call));
@@ -125,8 +125,9 @@ impl<'u, 'a> History<'u, 'a> {
         locals.any(|local| unit.is_in_clause(local.at) && !(start..end).contains(&local.at))
     }
 
-    /// The template of an operand with such a variable, in which the other parts are earlier values.
-    /// `None` if it reads memory other than by subscripts of arrays that can be copied.
+    /// The template of an `operand` of `old` or `loop_entry` that has a bound variable, with
+    /// earlier values in place of its other parts. `None` if the operand reads memory other than by
+    /// subscripts of arrays that can be copied.
     fn in_parts(&mut self, call: ExprRef, operand: ExprRef) -> Option<String> {
         let (unit, range) = (self.unit, self.unit.ast.expr_range(operand));
         let (mut template, mut done) = (String::new(), range.0);

@@ -71,7 +71,7 @@ use crate::unit::Unit;
 pub struct Use {
     /// The function that is checked, or whose calls are replaced.
     pub function: String,
-    /// Usually the same name.
+    /// The function whose contract is used; usually the same as `function`.
     pub contract: String,
 }
 
@@ -90,13 +90,15 @@ pub struct Selection {
     pub enforced: Vec<Use>,
     /// The functions whose calls are replaced by their contracts.
     pub replaced: Vec<Use>,
-    /// Whether so are the calls of all functions that have a contract and are not enforced.
+    /// Whether the calls of all functions that have a contract and are not enforced are replaced by
+    /// their contracts.
     pub replaces_all: bool,
     /// Whether loops are replaced by their contracts.
     pub applies_loops: bool,
-    /// Whether the first iteration of such a loop runs from the real state, as in CBMC.
+    /// Whether the first iteration of a replaced loop runs from the real state, as in CBMC.
     pub peels_loops: bool,
-    /// Whether loops must end. One that is replaced then needs a clause `decreases`; for another, that is a guess.
+    /// Whether loops must terminate. A replaced loop then needs a clause `decreases`; for any other
+    /// loop, the clause is a guess at its ranking function.
     pub requires_termination: bool,
     /// The plain or mangled names of the functions that later changes remove or replace.
     pub substituted: Vec<String>,

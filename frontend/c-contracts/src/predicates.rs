@@ -48,7 +48,7 @@ pub(crate) fn may_assign_pointer(unit: &Unit<'_>, formula: Range) -> bool {
     may_use_is_fresh(unit, formula) || unit.region(formula).mentions(&names)
 }
 
-/// The name of the variant of a function.
+/// The name of the generated variant of the predicate `function` for `mode` and `position`.
 pub(crate) fn variant(function: &str, mode: Mode, position: Position) -> String {
     let purpose = match mode {
         Mode::Assume if position == Position::Conjunct => "required",
@@ -58,12 +58,14 @@ pub(crate) fn variant(function: &str, mode: Mode, position: Position) -> String 
     format!("__cpa_{purpose}_{function}")
 }
 
-/// Whether a unit has a predicate by a prototype, so that it calls the variants of another one.
+/// Whether `unit` has only a prototype of the predicate `name`, and so calls the variants that
+/// another unit defines.
 fn imports(unit: &Unit<'_>, name: &str) -> bool {
     !unit.defines(name) && unit.declarations(name).any(|it| prototype(unit, it).is_some())
 }
 
-/// The unit whose variants of a predicate serve those that import it: the only one that defines it.
+/// The only unit that defines the predicate `name`. The units that import the predicate call this
+/// unit's variants.
 fn exporter<'u, 'a>(units: &'u [Unit<'a>], name: &str) -> Option<&'u Unit<'a>> {
     let is_external = |unit: &Unit<'_>| unit.declarations(name).all(|it| !it.is_static);
     let only = units.iter().filter(|unit| unit.defines(name) && is_external(unit)).exactly_one();
@@ -103,7 +105,8 @@ pub(crate) fn define(units: &[Unit<'_>], unit: &Unit<'_>) -> String {
     prototypes + &bodies
 }
 
-/// Gives each unit its predicates: the least set of its functions that contains those which call one.
+/// Gives each unit its predicates: the least set of its functions that contains every function
+/// which calls a predicate.
 pub(crate) fn find(units: &mut [Unit<'_>]) {
     let mut has_grown = true;
     while std::mem::take(&mut has_grown) {

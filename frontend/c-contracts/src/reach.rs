@@ -17,7 +17,7 @@ use crate::unit::Unit;
 pub(crate) struct Body<'u, 'a> {
     pub(crate) name: &'a str,
     stmt: StmtRef,
-    /// The functions that it names.
+    /// The functions that the body names.
     pub(crate) named: Vec<&'a str>,
     pub(crate) region: Region<'u, 'a>,
 }
@@ -200,7 +200,7 @@ pub(crate) fn used_globals<'a>(
 /// What follows the calls of a function in the executions that start at an entry function.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Sequel {
-    /// No code of the program calls it.
+    /// No code of the program calls the function.
     NoCaller,
     /// All callers return at once.
     Return,

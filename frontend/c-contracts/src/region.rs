@@ -18,19 +18,19 @@ impl<'u, 'a> Region<'u, 'a> {
             && self.unit.is_in_clause(offset) == self.unit.is_in_clause(self.range.0)
     }
 
-    /// Its nodes among some that are in source order.
+    /// The nodes among `all` that lie in the region. `all` must be in source order.
     fn nodes<T: Copy>(self, all: &[T], range: impl Fn(T) -> Range) -> impl Iterator<Item = T> {
         let position = |offset: u32| all.partition_point(|&node| range(node).0 < offset);
         let starting = all[position(self.range.0)..position(self.range.1)].iter().copied();
         starting.filter(move |&node| range(node).1 <= self.range.1 && self.contains(range(node).0))
     }
 
-    /// Its expressions in source order, the outer ones first.
+    /// The expressions of the region in source order, the outer ones first.
     pub(crate) fn exprs(self) -> impl Iterator<Item = ExprRef> {
         self.nodes(&self.unit.exprs, move |at| self.unit.ast.expr_range(at))
     }
 
-    /// Its statements in source order.
+    /// The statements of the region in source order.
     pub(crate) fn stmts(self) -> impl Iterator<Item = StmtRef> {
         self.nodes(&self.unit.stmts, move |at| self.unit.ast.stmt_range(at))
     }
@@ -43,7 +43,7 @@ impl<'u, 'a> Region<'u, 'a> {
         self.stmts().any(|at| is_wanted(self.unit.ast.stmt(at)))
     }
 
-    /// Whether it has a loop or a jump.
+    /// Whether the region has a loop or a jump.
     pub(crate) fn may_repeat(self) -> bool {
         use Stmt::{DoWhile, For, Goto, GotoValue, While};
         self.has_stmt(|it| {
@@ -55,17 +55,17 @@ impl<'u, 'a> Region<'u, 'a> {
         self.has_expr(|expr| matches!(expr, Expr::Assembly(_)))
     }
 
-    /// Whether one of its identifiers has one of these names.
+    /// Whether an identifier in the region has one of the `names`.
     pub(crate) fn mentions(self, names: &[&str]) -> bool {
         self.has_expr(|expr| matches!(expr, Expr::Ident(name) if names.contains(name)))
     }
 
-    /// Whether it declares a variable with static storage that is not `const`.
+    /// Whether the region declares a variable with static storage that is not `const`.
     pub(crate) fn declares_state(self) -> bool {
         self.unit.static_locals.iter().any(|&offset| self.contains(offset))
     }
 
-    /// Whether it declares any variable with static storage.
+    /// Whether the region declares any variable with static storage.
     pub(crate) fn declares_static(self) -> bool {
         self.has_stmt(|stmt| matches!(stmt, Stmt::Decl(decl) if decl.storage == Storage::Static))
     }
@@ -79,12 +79,12 @@ impl<'u, 'a> Region<'u, 'a> {
         })
     }
 
-    /// Whether it may assign a variable of a name, other than through a pointer.
+    /// Whether the region may assign a variable called `name`, other than through a pointer.
     pub(crate) fn may_assign(self, name: &str) -> bool {
         self.assigned().any(|lvalue| self.unit.ast.addressed_names(lvalue).contains(&name))
     }
 
-    /// Whether it may take the address of a variable of a name.
+    /// Whether the region may take the address of a variable called `name`.
     pub(crate) fn may_address(self, name: &str) -> bool {
         self.has_expr(|expr| {
             matches!(*expr, Expr::Unary(Unary::AddrOf, operand)
@@ -97,7 +97,8 @@ impl<'u, 'a> Region<'u, 'a> {
         self.assigned().any(|lvalue| !self.is_own(lvalue))
     }
 
-    /// Whether an lvalue is a part of such a variable. The parameters belong to the body.
+    /// Whether `lvalue` is a part of one of the region's own automatic variables. The parameters
+    /// belong to the body.
     fn is_own(self, lvalue: ExprRef) -> bool {
         if let Expr::Member { object, arrow: false, .. } = *self.unit.ast.expr(lvalue) {
             return self.is_own(object);

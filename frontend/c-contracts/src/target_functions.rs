@@ -18,14 +18,15 @@ use crate::unit::Unit;
 /// The most nested calls.
 const MAX_DEPTH: usize = 8;
 
-/// The copies for one use of a function.
+/// The generated copies of functions for one use of a function as a target of a frame clause.
 #[derive(Default)]
 pub(crate) struct Expansion {
     /// Variables and functions at file scope.
     definitions: String,
     /// The statement that sets the variables.
     call: String,
-    /// The start of each target. Its size has the same name, with `_size` appended.
+    /// The name of the variable for the start of each target. The variable for the size has the
+    /// same name, with `_size` appended.
     starts: Vec<String>,
 }
 
@@ -108,7 +109,7 @@ impl Expansion {
     }
 }
 
-/// Whether a function names a target, or calls one that does within so many levels.
+/// Whether `function` names a target of a frame, directly or within `depth` levels of calls.
 fn names_targets(unit: &Unit<'_>, function: &str, depth: usize) -> bool {
     let (Some(function), 1..) = (Definition::named(unit, function), depth) else { return false };
     function.body.exprs().any(|at| {

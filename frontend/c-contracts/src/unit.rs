@@ -23,7 +23,7 @@ pub(crate) struct Function<'a> {
     pub(crate) name: &'a str,
     /// Where the name is written.
     pub(crate) range: Range,
-    /// The position of its item.
+    /// The position of the declaration among the items of the unit.
     pub(crate) item: usize,
     pub(crate) is_static: bool,
     pub(crate) declarator: &'a Declarator<'a>,
@@ -65,11 +65,12 @@ pub(crate) struct Unit<'a> {
     pub(crate) callees: BTreeSet<ExprRef>,
     /// The offsets of the static locals that are not `const`.
     pub(crate) static_locals: Vec<u32>,
-    /// The functions that it defines, but whose calls may run another body.
+    /// The functions that the unit defines, but whose calls may run another body.
     pub(crate) overridden: BTreeSet<&'a str>,
     /// The functions that clauses can use as pointer predicates.
     pub(crate) predicates: Predicates<'a>,
-    /// The capacity of the set of fresh pointers that those use. It is the same in all units.
+    /// The capacity of the set of fresh pointers that the predicates use, which is the same in all
+    /// units.
     pub(crate) fresh_capacity: usize,
     /// Whether the code that clauses run counts its steps.
     pub(crate) counts_steps: bool,
@@ -204,7 +205,7 @@ impl<'a> Unit<'a> {
         format!("{}{template}{}", "(".repeat(unopened), ")".repeat(unclosed))
     }
 
-    /// The numbers of the parentheses in a range that it does not open, and that it does not close.
+    /// The numbers of unmatched closing and of unmatched opening parentheses in `range`.
     pub(crate) fn cut_parentheses(&self, range: Range) -> (usize, usize) {
         let (mut unopened, mut unclosed) = (0, 0);
         for token in code::tokens(&self.source.text, range) {

@@ -12,7 +12,7 @@ use cfa::{Function, NodeId, Op, Span};
 pub enum Assumption {
     /// Only the program changes volatile objects.
     Volatile,
-    /// Likewise, except for those in device memory.
+    /// Only the program changes volatile objects, except for objects in device memory.
     VolatileOutsideDevices,
     /// A volatile object is an input only where a volatile scalar is read.
     VolatileScalars,

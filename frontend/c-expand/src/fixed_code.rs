@@ -4,12 +4,14 @@
 use c_sema::types::{FunctionType, Type};
 use cfa::{ExprId, Exprs, MARGIN, Options};
 
-/// The numbers that firmware has so far converted to pointers to functions, each with the type of that function.
+/// The constant addresses that firmware has so far converted to function pointers, each with the
+/// function type.
 #[derive(Default)]
 pub struct FixedCode(Vec<(i128, Type)>);
 
 impl FixedCode {
-    /// Records the result of a conversion to a type, if it is such a pointer.
+    /// Records `pointer`, the result of a conversion to `to`, if it is a function pointer made from
+    /// a number.
     pub fn note(&mut self, pointer: ExprId, to: &Type, exprs: &Exprs, options: &Options) {
         if let Type::Pointer(pointee) = to
             && let ty @ Type::Function(_) = &**pointee

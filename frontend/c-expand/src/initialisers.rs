@@ -3,8 +3,8 @@
 
 use cfa::{ExprId, Exprs, Object, Op, Scope, Var};
 
-/// The operations of such an initialiser, with an unsupported one in place of each that a compiler does not evaluate. GCC and
-/// clang accept more than C does, such as `"abc"[1]`.
+/// The operations of a static initialiser, with an unsupported operation in place of each one that
+/// a compiler does not evaluate. GCC and clang accept more than C does, such as `"abc"[1]`.
 pub fn static_initialiser(
     ops: impl Iterator<Item = Op>,
     exprs: &Exprs,

@@ -21,12 +21,12 @@ pub struct Bits {
     pub bytes: Option<u32>,
     /// The lowest bit.
     pub shift: u32,
-    /// The bits of its first byte that precede it.
+    /// The number of bits that precede the field in its first byte.
     pub preceding: u32,
     /// The width in bits.
     pub width: u32,
-    /// The memory location that it shares with the bit-fields next to it: its offset from the unit, and its
-    /// size, in bytes.
+    /// The memory location that the field shares with adjacent bit-fields, as (offset from the
+    /// storage unit, size), in bytes.
     pub location: (i64, u64),
 }
 

@@ -10,7 +10,8 @@
 //! assert_eq!(declarations.bypassed(Alive::NONE, inside), ["buffer"]);
 //! ```
 
-/// The set of the local objects in scope, as the last of their declarations.
+/// The set of the local objects in scope, represented by the index of the last of their
+/// declarations.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Alive(Option<usize>);
 

@@ -11,11 +11,11 @@ use crate::Val;
 /// The code that has been emitted so far.
 #[derive(Clone, Copy)]
 pub struct Code<'c> {
-    /// Its edges, in the order of their creation.
+    /// The emitted edges, in the order of their creation.
     pub edges: &'c [Edge],
-    /// Its expressions.
+    /// The expressions of the emitted code.
     pub exprs: &'c Exprs,
-    /// Its variables.
+    /// The variables of the emitted code.
     pub vars: &'c [Var],
 }
 

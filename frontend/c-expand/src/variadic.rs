@@ -16,7 +16,7 @@ use crate::copies::copy;
 use crate::places::{load, store_at};
 use crate::{Emitter, Place, Val};
 
-/// A cell of the array.
+/// The type of a cell of the array in which variadic arguments are passed.
 const CELL: IntTy = IntTy { bits: 64, signed: false };
 /// The size in bytes of a tag and its value.
 const STEP: i128 = 16;
@@ -26,12 +26,12 @@ const INT: i128 = 1;
 const LONG: i128 = 2;
 const POINTER: i128 = 3;
 const DOUBLE: i128 = 4;
-/// An opaque argument. No range of the other tags includes it.
+/// The type tag of an opaque argument. No range of the other tags includes it.
 const OTHER: i128 = i64::MAX as i128;
-/// A structure, union or multiword value, passed as the address of a copy. The tag includes its
-/// class and size.
+/// The type tag of a structure, union or multiword value, which is passed as the address of a copy.
+/// The tag includes the value's class and size.
 const RECORD: i128 = 6;
-/// An integer that is wider than `int`, but not 64 bits wide.
+/// The type tag of an integer that is wider than `int`, but not 64 bits wide.
 const MEDIUM: i128 = 7;
 /// The factor of the class and size in the tag of a record.
 const RECORD_FACTOR: i128 = 16;
@@ -39,9 +39,9 @@ const RECORD_FACTOR: i128 = 16;
 /// Where execution continues if an argument does not have the expected type.
 #[derive(Clone, Copy)]
 pub struct Mismatch {
-    /// It has another type, or is missing.
+    /// The node for an argument that has another type, or is missing.
     pub wrong: NodeId,
-    /// Its type is not modelled.
+    /// The node for an argument whose type is not modelled.
     pub unknown: NodeId,
 }
 
@@ -214,8 +214,8 @@ pub fn expect_arguments(out: &mut impl Emitter, list: ExprId, types: &[Type], mi
     }
 }
 
-/// The argument that follows so many others in a list, after [`expect_arguments`]. It is opaque unless
-/// it is an integer or a pointer.
+/// The argument at the zero-based `position` in `list`, after [`expect_arguments`]. The value is
+/// opaque unless it is an integer or a pointer.
 pub fn argument_at(out: &mut impl Emitter, list: ExprId, position: usize, ty: &Type) -> Val {
     let (Some(storage), false) = (ty.storage(out.machine()), ty.is_float()) else {
         return Val::opaque(ty.clone());

@@ -28,7 +28,7 @@ struct Length {
     subject: String,
 }
 
-/// What the places of one list have in common.
+/// What the parameters of one function, or the members of one structure, have in common.
 #[derive(Default)]
 struct Siblings {
     lengths: BTreeMap<usize, Length>,
@@ -38,11 +38,12 @@ struct Siblings {
 /// An array that has been built.
 #[derive(Clone)]
 struct Built {
-    /// The expression for its end.
+    /// The C expression for the end of the array.
     end: String,
-    /// The expression for the number of its elements after the last pointer into it so far.
+    /// The C expression for the number of elements that follow the last pointer into the array so
+    /// far.
     room: String,
-    /// How assumptions refer to it.
+    /// How the text of assumptions refers to the array.
     subject: String,
 }
 
@@ -124,7 +125,7 @@ impl<'u, 'a> Builder<'u, 'a> {
         Ok(())
     }
 
-    /// Fills a place to which no other one belongs.
+    /// Fills a `place` that has no related parameter or member, such as a length.
     fn fill(&mut self, place: &Place<'a>) -> Result<(), Unsupported> {
         let slot = Slot { name: Name::new(""), ty: place.ty.clone(), usage: Usage::Unknown };
         self.fill_as(place, &slot.role(), 0, &mut Siblings::default())

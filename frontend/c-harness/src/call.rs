@@ -37,7 +37,7 @@ struct Parameter<'a> {
 pub(crate) struct Callee<'u, 'a> {
     unit: &'u Unit<'a>,
     name: &'a str,
-    /// The offset of its name.
+    /// The source offset of the function's name.
     pub(crate) offset: u32,
     params: Vec<Parameter<'a>>,
     /// The variable of the harness for each parameter.
@@ -166,7 +166,7 @@ impl<'u, 'a> Callee<'u, 'a> {
         Ok(self.finish(builder, unit, true))
     }
 
-    /// Calls any other function.
+    /// Generates the harness for a function that is not a fuzz target.
     pub(crate) fn harness(&self, unit: usize, bounds: Bounds) -> Result<Harness, Unsupported> {
         let has_pointers =
             self.params.iter().any(|it| self.unit.has_pointer(&it.declared.adjusted()));

@@ -56,7 +56,7 @@ pub const FUZZ_INITIALISER: &str = "LLVMFuzzerInitialize";
 pub struct Trees<'a> {
     /// The preprocessed sources.
     pub sources: &'a [Source],
-    /// Their syntax trees, with at least the bodies that the entry function reaches.
+    /// The syntax trees of the sources, with at least the bodies that the entry function reaches.
     pub asts: &'a [Ast<'a>],
     /// The target, and the name of the entry function.
     pub options: &'a Options,
@@ -85,15 +85,16 @@ pub struct Bounds {
 /// A generated harness.
 #[derive(Clone, Debug)]
 pub struct Harness {
-    /// The index of the source to which it is to be appended.
+    /// The index of the source to which the harness is to be appended.
     pub unit: usize,
     /// Declarations and definitions, without directives or macros.
     pub text: String,
-    /// The name of its function, which takes no arguments.
+    /// The name of the harness function, which takes no arguments.
     pub entry: String,
-    /// What it builds and which preconditions it assumes, as clauses for the user.
+    /// What the harness builds and which preconditions it assumes, as clauses for the user.
     pub assumptions: Vec<String>,
-    /// Whether it restricts anything. If not, the function is as good an entry as the harness.
+    /// Whether the harness restricts anything. If not, the called function is as good an entry
+    /// function as the harness.
     pub is_needed: bool,
 }
 

@@ -8,17 +8,17 @@ pub(crate) struct Place<'a> {
     /// The lvalue in C.
     pub(crate) text: String,
     pub(crate) ty: Type<'a>,
-    /// How assumptions refer to it.
+    /// How the text of assumptions refers to the place.
     pub(crate) subject: String,
     /// The stem of the names of auxiliary variables.
     pub(crate) stem: String,
-    /// Whether it is a variable that is still to be declared.
+    /// Whether the place is a variable that is still to be declared.
     pub(crate) is_new: bool,
-    /// Whether it is, or lies in, a `const` member.
+    /// Whether the place is, or lies in, a `const` member.
     pub(crate) is_constant: bool,
     /// The width of a bit-field.
     pub(crate) width: Option<String>,
-    /// Whether its declaration says that it may be a null pointer.
+    /// Whether the declaration of the place says that it may be a null pointer.
     pub(crate) may_be_null: bool,
 }
 

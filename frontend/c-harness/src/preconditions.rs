@@ -88,7 +88,8 @@ impl Scan<'_, '_> {
         }
     }
 
-    /// The same for an expression whose value is discarded.
+    /// Collects the assertions of an expression whose value is discarded. Returns whether the
+    /// expression has no other effect.
     fn expr(&mut self, at: ExprRef) -> bool {
         let ast = self.unit.ast;
         match *ast.expr(at) {

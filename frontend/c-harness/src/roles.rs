@@ -30,7 +30,8 @@ pub(crate) enum Role {
     Cursor(Array),
     /// The end of the array to which another pointer leads.
     End(usize),
-    /// A pointer into that array, or to its end, that lies before none of the earlier ones with this role.
+    /// A pointer into, or to the end of, the array to which the pointer at this position leads. The
+    /// pointer lies before none of the earlier pointers with this role.
     Within(usize),
     Callback,
     Stream,
@@ -50,11 +51,12 @@ pub(crate) struct Array {
 pub(crate) enum Extent {
     Any,
     Length(usize),
-    /// As many as fit into a length that counts bytes.
+    /// As many elements as fit into the length at this position, which counts bytes.
     Bytes(usize),
     /// The expression in the declarator.
     Declared(String),
-    /// Nothing tells it. It exceeds the length of another array, if there is one.
+    /// Nothing tells the number of elements. If the length of another array is given, by its
+    /// position, the number exceeds that length.
     Unknown(Option<usize>),
 }
 
@@ -62,15 +64,15 @@ pub(crate) enum Extent {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Usage {
     Unknown,
-    /// It is ordered or counted down, like the bound of a loop.
+    /// The identifier is compared by order or counted down, like the bound of a loop.
     Compared,
     Dereferenced,
-    /// It has a subscript or is advanced.
+    /// The identifier has a subscript or is advanced.
     Indexed,
 }
 
 impl Usage {
-    /// The use that the neighbours of the token at a position make of it.
+    /// How the identifier `tokens[at]` is used, judged by the neighbouring tokens.
     pub(crate) fn at(tokens: &[Token<'_>], at: usize) -> Self {
         let before = tokens[..at].last().map_or("", |token| token.text);
         match (before, tokens.get(at + 1).map_or("", |token| token.text)) {
@@ -104,7 +106,7 @@ pub(crate) struct Slot<'a> {
 }
 
 impl<'a> Slot<'a> {
-    /// The type of the elements, if it may point to an array.
+    /// The type of the elements, if the parameter or member may point to an array.
     fn element(&self) -> Option<&Type<'a>> {
         self.ty.target().filter(|target| match target.kind {
             Kind::Void => !self.name.is_handle(),
@@ -113,7 +115,7 @@ impl<'a> Slot<'a> {
         })
     }
 
-    /// Whether it is an array if a length is nearby.
+    /// Whether the parameter or member counts as an array if a length is nearby.
     fn is_buffer(&self) -> bool {
         self.element().is_some_and(|element| match element.is_character() {
             true => !(element.qualifiers.constant && self.name.is_text()),
@@ -126,7 +128,7 @@ impl<'a> Slot<'a> {
         self.ty.target().is_some_and(|target| target.is_character() && target.qualifiers.constant)
     }
 
-    /// Whether it is an integer that is a length if an array is nearby.
+    /// Whether the parameter or member is an integer that counts as a length if an array is nearby.
     fn is_length_value(&self) -> bool {
         self.ty.integer().is_some_and(|integer| {
             self.name.is_length() || (integer.is_size && !self.name.is_position())
@@ -160,7 +162,7 @@ impl<'a> Slot<'a> {
             && (self.usage == Usage::Compared || (is_input && !array.is_string()))
     }
 
-    /// Its role if no other slot belongs to it.
+    /// The role of the parameter or member if no other one is related to it.
     pub(crate) fn role(&self) -> Role {
         let Some(target) = self.ty.target() else { return Role::Value };
         let array = |extent, is_terminated| Role::Array(Array { extent, is_terminated });
@@ -237,7 +239,7 @@ pub(crate) fn of_members(slots: &[Slot<'_>], declared: &[Option<Role>]) -> Vec<R
 
 struct Pairing<'s, 'a> {
     slots: &'s [Slot<'a>],
-    /// `None` while a slot is open.
+    /// The role of each parameter or member; `None` while it is undecided.
     roles: Vec<Option<Role>>,
 }
 
@@ -247,13 +249,14 @@ impl<'a> Pairing<'_, 'a> {
         roles.map(|(role, slot)| role.unwrap_or_else(|| slot.role())).collect()
     }
 
-    /// The positions of the open slots with a property.
+    /// The positions of the parameters or members that have no role yet and satisfy `has_property`.
     fn open(&self, has_property: impl Fn(&Slot<'a>) -> bool) -> Vec<usize> {
         let all = 0..self.slots.len();
         all.filter(|at| self.roles[*at].is_none() && has_property(&self.slots[*at])).collect()
     }
 
-    /// Gives an array its length. If that is in doubt, what may be a string is one as well.
+    /// Makes the slot at the position `length` the length of the slot at `array`. Unless the
+    /// pairing `is_certain`, an array that may be a string also gets a terminator.
     fn pair(&mut self, array: usize, length: usize, is_certain: bool) {
         let is_certain = is_certain && self.slots[length].ty.integer().is_some();
         let is_terminated = self.slots[array].is_string() && !is_certain;

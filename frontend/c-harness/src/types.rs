@@ -14,7 +14,8 @@ use cfa::IntTy;
 pub(crate) struct Type<'a> {
     pub(crate) kind: Kind<'a>,
     pub(crate) qualifiers: Qualifiers,
-    /// The specifiers that denote it without qualifiers: `unsigned long`, `struct s`, `size_t`.
+    /// The specifiers that denote the type without qualifiers: `unsigned long`, `struct s`,
+    /// `size_t`.
     pub(crate) name: Option<String>,
 }
 
@@ -44,9 +45,9 @@ pub(crate) enum Kind<'a> {
 #[derive(Clone, Copy)]
 pub(crate) struct Integer {
     pub(crate) ty: IntTy,
-    /// Whether it is plain `char` or `wchar_t`, of which strings consist.
+    /// Whether the type is plain `char` or `wchar_t`, of which strings consist.
     pub(crate) is_character: bool,
-    /// Whether it is `size_t` or `ssize_t`.
+    /// Whether the type is `size_t` or `ssize_t`.
     pub(crate) is_size: bool,
 }
 
@@ -101,7 +102,7 @@ impl<'a> Type<'a> {
         self
     }
 
-    /// The same type without `const`.
+    /// This type without `const`.
     pub(crate) fn writable(&self) -> Self {
         let mut ty = self.clone();
         ty.qualifiers.constant = false;
@@ -138,12 +139,12 @@ impl<'a> Type<'a> {
         self.integer().is_some_and(|integer| integer.is_character)
     }
 
-    /// Whether it is `void` or an integer type of one byte.
+    /// Whether the type is `void` or an integer type of one byte.
     pub(crate) fn is_byte(&self) -> bool {
         matches!(self.kind, Kind::Void | Kind::Integer(Integer { ty: IntTy { bits: 8, .. }, .. }))
     }
 
-    /// Whether it is an arithmetic type.
+    /// Whether the type is arithmetic.
     pub(crate) fn is_number(&self) -> bool {
         matches!(
             self.kind,

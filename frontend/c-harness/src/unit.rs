@@ -24,12 +24,12 @@ pub(crate) type Renaming<'a> = BTreeMap<&'a str, String>;
 /// A member of a structure or union.
 #[derive(Clone)]
 pub(crate) struct Member<'a> {
-    /// `None` for an anonymous structure or union.
+    /// The name of the member; `None` for an anonymous structure or union.
     pub(crate) name: Option<&'a str>,
     pub(crate) ty: Type<'a>,
     /// The text of the width of a bit-field.
     pub(crate) width: Option<String>,
-    /// The member that an attribute names as its length.
+    /// The member that an attribute such as `counted_by` names as the length of this member.
     pub(crate) count: Option<&'a Count>,
     /// The offset of the name.
     pub(crate) declared_at: Option<u32>,

@@ -23,7 +23,8 @@ enum Update {
 
 /// An atomic operation.
 enum Access {
-    /// Read-modify-write; the flag selects whether the old or the new value is returned.
+    /// Read-modify-write, which returns the new value if the flag is set and otherwise the old
+    /// value.
     Update(Update, bool),
     /// `old = f(&object, new)`.
     Exchange,
@@ -36,7 +37,7 @@ enum Access {
     /// Stores 0.
     Clear,
     Set,
-    /// Compare-and-swap; the flag selects whether the old value or the success is returned.
+    /// Compare-and-swap, which returns its success if the flag is set and otherwise the old value.
     Swap(bool),
     /// Compare-exchange, which updates `*expected` on failure; the flag selects whether the desired
     /// value is passed by pointer.

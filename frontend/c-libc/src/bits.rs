@@ -105,7 +105,7 @@ fn known(name: &str, machine: MachineModel) -> Option<Signature> {
     Some(Signature { param: Some(int(bits, false)), ..standard(name, machine)? })
 }
 
-/// Expands a call of one of these functions; `None` for others.
+/// Expands a call of a bit builtin or of a function of `<stdbit.h>`; `None` for other functions.
 pub(crate) fn bits(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     let signature = known(call.name, out.machine())?;
     let values = out.values(signature.param.as_slice());

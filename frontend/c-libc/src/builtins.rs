@@ -18,7 +18,8 @@ const QUIET: u128 = 1 << 62;
 const OF_OPERAND_TYPE: &str = "pabs padd palignr pand pavg pblend pclmul pcmpeq pcmpgt phadd phsub \
     pmax pmin pmulh pmull por pshuf psign psll psra psrl psub punpck pxor aes shuf vec_set_";
 
-/// Expands a call of one of these builtins; `None` for other functions.
+/// Expands a call of a builtin that constructs or permutes multiword values; `None` for other
+/// functions.
 pub(crate) fn builtin(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     let Call { name, args, .. } = *call;
     let result = match (name.strip_prefix("__builtin_")?, args) {

@@ -15,9 +15,9 @@ use crate::{Literal, PossibleFormats, ProgramFacts, Usage};
 
 /// A call of a function of the library.
 pub struct Call<'c> {
-    /// The name by which it is called.
+    /// The name by which the function is called.
     pub name: &'c str,
-    /// Its type, unless it is declared implicitly.
+    /// The type of the function, unless it is declared implicitly.
     pub declared: Option<FunctionType>,
     /// The compiler.
     pub dialect: cfa::Dialect,
@@ -124,7 +124,7 @@ pub trait Caller: Emitter + Sized {
     fn call_function(&mut self, func: FuncId, values: Vec<Val>) -> Val;
     /// Whether the program has functions with the attribute `destructor`.
     fn has_destructors(&self) -> bool;
-    /// Calls those.
+    /// Calls the program's functions that have the attribute `destructor`.
     fn run_destructors(&mut self);
     /// Ends the process as the named function of the library does.
     fn end_process(&mut self, name: &str);

@@ -100,17 +100,19 @@ fn sleeps(function: &str) -> bool {
 
 /// The external names that a program uses.
 pub(crate) struct Uses<'a> {
-    /// These include the conditions that hold for its text, such as `W_OPTION`.
+    /// The external names, and the names of the conditions that hold for the program's text, such
+    /// as `W_OPTION`.
     names: FxHashSet<&'a str>,
-    /// Those that are functions.
+    /// The used external names that are functions.
     functions: Vec<&'a str>,
-    /// Whether one of them may return in a new process.
+    /// Whether one of the used functions may return in a new process.
     forks: bool,
 }
 
 impl<'a> Uses<'a> {
-    /// Collects them. `called` has the functions that the program needs and does not define; those of the
-    /// library may be missing there if their results are discarded.
+    /// Collects the external names that a program uses. `called` has the functions that the program
+    /// needs and does not define; library functions may be missing there if their results are
+    /// discarded.
     pub(crate) fn new(asts: &[Ast<'a>], symbols: &Symbols<'_>, called: &[&'a str]) -> Self {
         let mut names = FxHashSet::default();
         for (expr, _) in asts.iter().flat_map(|ast| &ast.exprs) {

@@ -70,7 +70,7 @@ const MAX_SCALARS: usize = 300;
 
 /// The C text for a structure of the program.
 pub(crate) struct Structure {
-    /// Its definition, in one line.
+    /// The definition of the structure, in one line.
     pub(crate) definition: String,
     /// The function `__fill_TAG`, which stores an input in each member.
     pub(crate) filler: String,

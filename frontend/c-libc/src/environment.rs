@@ -13,14 +13,15 @@ use c_syntax::ast::{Ast, Expr, ExprRef, Item};
 use crate::format::literal_format;
 use crate::{Call, Caller};
 
-/// The functions that read a variable, and those that change one.
+/// The functions that read an environment variable.
 const READING: [&str; 2] = ["getenv", "secure_getenv"];
 const CHANGING: [&str; 3] = ["setenv", "unsetenv", "putenv"];
 
-/// What precedes the name of a variable in that of its function.
+/// The prefix of the generated function that reads one environment variable. The variable's name
+/// follows.
 pub(crate) const PREFIX: &str = "__getenv_";
 
-/// Whether a function reads or changes a variable.
+/// Whether `function` reads or changes an environment variable.
 pub(crate) fn uses_environment(function: &str) -> bool {
     READING.contains(&function) || CHANGING.contains(&function)
 }
@@ -40,7 +41,7 @@ pub(crate) fn exposes_environment(ast: &Ast<'_>) -> bool {
     ast.exprs.iter().any(|(expr, _)| matches!(expr, Expr::Ident(name) if vectors.contains(name)))
 }
 
-/// The name of the function for the variable that a call reads.
+/// The name of the generated function for the environment variable that a call reads.
 fn reader(ast: &Ast<'_>, function: &str, args: &[ExprRef]) -> Option<String> {
     let &[name] = args else { return None };
     let name =

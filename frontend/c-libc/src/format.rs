@@ -29,7 +29,7 @@ pub(crate) fn wide_format(ast: &Ast<'_>, arg: ExprRef, machine: MachineModel) ->
 pub(crate) enum Count {
     Absent,
     Fixed(u32),
-    /// `*`: it is an argument.
+    /// `*`: an argument gives the width or precision.
     Argument,
 }
 

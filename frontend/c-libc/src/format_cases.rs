@@ -25,17 +25,17 @@ const MAX_COPIED: usize = 128;
 
 /// A format argument.
 pub(crate) struct Format {
-    /// Its value, unless it is a literal that needs no storage.
+    /// The value of the format argument, unless it is a literal that needs no storage.
     pub(crate) pointer: Option<ExprId>,
     pub(crate) possible: PossibleFormats,
 }
 
-/// What the translation of a literal has in common with it.
+/// How a translation of a format literal by `gettext` is treated in a case split on the format.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Translations {
-    /// All that matters, so it belongs to the case of the literal.
+    /// The translation shares all that matters with the literal, and belongs to the literal's case.
     SameCase,
-    /// Too little, so it is like any other string.
+    /// The translation shares too little with the literal, and is treated like any other string.
     OtherCase,
 }
 

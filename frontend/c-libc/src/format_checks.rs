@@ -26,7 +26,7 @@ const OPAQUE_TARGET: &str = "a format that may have '%n', with an argument that 
 /// How a format uses an argument.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Argument {
-    /// An integer of so many bits after promotion.
+    /// An integer with this width in bits after promotion.
     Integer(u32),
     /// The pointer of `%p`. The program may compute its address from the output.
     Pointer,
@@ -37,12 +37,12 @@ pub(crate) enum Argument {
         wide: bool,
         precision: Count,
     },
-    /// The target of `%n`, an integer of so many bits.
+    /// The target of `%n`, an integer with this width in bits.
     Count(u32),
 }
 
 impl Argument {
-    /// A type as which it can be read from a `va_list`.
+    /// A type as which the argument can be read from a `va_list`.
     pub(crate) fn ty(self, machine: MachineModel) -> Type {
         match self {
             Self::Integer(bits) => int(bits, true),
@@ -66,7 +66,7 @@ impl Argument {
 #[derive(PartialEq, Eq)]
 enum Demands {
     Known(Vec<Argument>),
-    /// It has positions or a conversion that is not understood.
+    /// The format has positional arguments or a conversion that is not understood.
     Unknown {
         has_percent_n: bool,
     },

@@ -9,10 +9,11 @@ use c_syntax::ast::{Ast, Expr};
 
 use crate::format::literal_format;
 
-/// The helper that assumes the invariant.
+/// The helper that assumes the invariant of `getopt`: an option that requires an argument has one.
 pub const OPTION_INVARIANT: &str = "__option_invariant";
 
-/// The definition of that helper; `None` unless all calls of `getopt` have one literal option string.
+/// The definition of the helper [`OPTION_INVARIANT`]; `None` unless all calls of `getopt` have the
+/// same literal option string.
 pub(crate) fn invariant(asts: &[Ast<'_>]) -> Option<String> {
     let mut strings = Vec::new();
     for ast in asts {

@@ -19,7 +19,8 @@ const ARGUMENTS: &str = "when and how the C library calls the program's own func
 const ASSUMPTION: &str = "the C library calls the program's system calls and stream functions only within its own calls, \
     and the memory that '_sbrk' gives it is otherwise unused";
 
-/// The hooks that a call may get to.
+/// The hooks that `call` may reach: the functions of the program through which the C library does
+/// its work, such as newlib's `_write`.
 fn hooks(out: &mut impl Caller, call: &Call<'_>) -> Vec<FuncId> {
     if out.machine().has_glibc() || call.model.is_some() {
         return Vec::new();
@@ -39,8 +40,8 @@ pub(crate) fn stream_functions(out: &impl Caller) -> Vec<FuncId> {
     out.taken_functions().into_iter().filter(serves).collect()
 }
 
-/// Whether the hooks of a call are modelled. Those of the others get the caller's own arguments, or run before it ends
-/// the process.
+/// Whether the hooks of `call`, such as newlib's `_write`, are modelled. The hooks that are not
+/// modelled get the caller's own arguments, or run before the call ends the process.
 fn are_modelled(call: &Call<'_>) -> bool {
     let plain = cfa::plain_name(call.name);
     let opens = matches!(plain, "fopen" | "freopen" | "tmpfile");

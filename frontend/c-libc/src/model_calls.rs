@@ -19,17 +19,17 @@ use crate::{Call, Caller, check_preconditions, names, printing, threads};
 /// What a program may do anywhere that matters for single calls of the library.
 #[derive(Clone)]
 pub struct ProgramFacts {
-    /// Whether it may change the environment without the functions for that.
+    /// Whether the program may change the environment other than by functions such as `setenv`.
     pub exposes_environment: bool,
-    /// Whether it may select a locale other than "C".
+    /// Whether the program may select a locale other than "C".
     pub changes_locale: bool,
-    /// Whether it may use a pointer to static storage that an entry describes.
+    /// Whether the program may use a pointer to static storage that an entry describes.
     pub keeps_static_results: bool,
-    /// Whether it calls `setjmp`.
+    /// Whether the program calls `setjmp`.
     pub has_jump_target: bool,
-    /// Whether it may change how a stream is buffered.
+    /// Whether the program may change how a stream is buffered.
     pub sets_buffers: bool,
-    /// The implicit effects that it can observe.
+    /// The implicit effects of library calls that the program can observe.
     pub(crate) observations: Rc<Observations>,
 }
 

@@ -99,7 +99,7 @@ pub(crate) const SYSTEM_CALLS: &str = "_close _close_r _execve _execve_r _exit _
     _rename _rename_r _sbrk _sbrk_r _stat _stat_r _times _times_r _unlink _unlink_r _wait _wait_r
     _write _write_r __malloc_lock __malloc_unlock _malloc_r _calloc_r _realloc_r _free_r _memalign_r";
 
-/// Those by which a program replaces newlib's allocator.
+/// The functions by which a program replaces newlib's allocator.
 pub(crate) const ALLOCATOR: [&str; 5] =
     ["_malloc_r", "_calloc_r", "_realloc_r", "_free_r", "_memalign_r"];
 
@@ -171,7 +171,7 @@ pub(crate) const RUN_KEY_DESTRUCTORS: &str = "__run_key_destructors";
 /// The model that stores the set of blocked signals in the buffer of `sigsetjmp`.
 pub const SAVE_SIGNAL_MASK: &str = "__save_signal_mask";
 
-/// The model that restores that set, before `longjmp` jumps.
+/// The model that restores the set of blocked signals, before `longjmp` jumps.
 pub const RESTORE_SIGNAL_MASK: &str = "__restore_signal_mask";
 
 /// The model that allocates a stream.

@@ -32,16 +32,17 @@ enum Requirement {
     Writes(usize, &'static [usize]),
     /// The first argument has room for as many bytes as the second says, even if fewer are written.
     Capacity,
-    /// The same in wide characters, unless the function is the variant of Windows without a size.
+    /// The first argument has room for as many wide characters as the second says, even if fewer
+    /// are written, unless the function is the Windows variant without a size.
     WideCapacity,
     /// The first two arguments do not overlap within as many bytes as the third says.
     Disjoint,
     String(usize),
     /// The string in the second argument can be copied to the first.
     Copies,
-    /// The same as by `strncpy`.
+    /// The string in the second argument can be copied to the first, as by `strncpy`.
     CopiesPadded,
-    /// The same as by `strncat`.
+    /// The string in the second argument can be appended to the first, as by `strncat`.
     Appends,
     /// The first argument is an index of glibc's tables for `<ctype.h>`.
     Character,

@@ -20,8 +20,8 @@ use crate::members::check_room;
 use crate::preconditions::word_argument;
 use crate::{Call, Caller, Literal, Usage, check_preconditions, expect_open_stream};
 
-/// The output of a format that may be more literals than this is any string. Abstract
-/// interpretation of a helper takes a time that is quadratic in its cases.
+/// The most literals that are distinguished for one format; with more, the output is an arbitrary
+/// string. Abstract interpretation of a helper takes a time that is quadratic in its cases.
 const MAX_CASES: usize = 16;
 
 /// A format with a greater width or precision is not interpreted: the call fails if its count exceeds
@@ -524,7 +524,7 @@ fn sign_magnitude(out: &mut impl Caller, number: ExprId) -> (ExprId, ExprId) {
 struct Buffer {
     to: Val,
     size: Val,
-    /// Whether its characters are wide ones.
+    /// Whether the buffer holds wide characters.
     is_wide: bool,
 }
 

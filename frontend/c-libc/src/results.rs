@@ -34,7 +34,8 @@ fn may_return_sign(name: &str) -> bool {
     name == "isdigit" || COMPARISONS.contains(&name)
 }
 
-/// 0 if `result` is, and otherwise an unmodelled number with as much of it as C specifies.
+/// 0 if `result` is 0, and otherwise an unmodelled number that agrees with `result` as far as C
+/// specifies the result of the function `name`.
 fn with_any_magnitude(out: &mut impl Caller, name: &str, result: ExprId) -> ExprId {
     let ty = out.exprs().ty(result);
     let (zero, non_zero) = (out.exprs().constant(ty, 0), out.exprs().truth(result));

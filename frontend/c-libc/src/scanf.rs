@@ -51,7 +51,8 @@ enum Stored {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Unconstrained {
     Always,
-    /// If the program reads nothing that restricts the next character.
+    /// The conversion can yield every value if the program reads nothing that restricts the next
+    /// character.
     Alone,
     /// The feasible values are unknown.
     Never,
@@ -69,9 +70,10 @@ struct Format {
     /// Whether a conversion may consume a literal character of the format, as in `%d5`, so that it
     /// is unknown which conversions can succeed.
     unclear: bool,
-    /// Whether it only skips white space, which fails only if the stream cannot be read.
+    /// Whether the format only skips white space, which fails only if the stream cannot be read.
     only_white_space: bool,
-    /// Whether the libraries for small systems may lack one of its conversions, even a suppressed one.
+    /// Whether the libraries for small systems may lack one of the format's conversions, even a
+    /// suppressed one.
     is_optional: bool,
 }
 
@@ -109,7 +111,7 @@ impl Preceding {
 struct Scan {
     /// The index of the first argument after the format.
     first: usize,
-    /// `None` if the format is not a literal or not fully modelled.
+    /// The parsed format; `None` if the format is not a literal or not fully modelled.
     format: Option<Format>,
 }
 

@@ -92,7 +92,7 @@ const GLIBC_TEXTS: [&str; 8] = [
     include_str!("models/users.c"),
 ];
 
-/// Whether one of those files defines a function.
+/// Whether one of the [`GLIBC_TEXTS`] defines the function `name`.
 pub(crate) fn is_model_for_glibc(name: &str) -> bool {
     static NAMES: LazyLock<FxHashSet<&str>> = LazyLock::new(|| {
         GLIBC_TEXTS.iter().flat_map(|text| text.split("\n\n")).filter_map(defined_name).collect()
@@ -173,7 +173,7 @@ const PRINTING: [&str; 11] = [
     "__print_hexadecimal_8_char",
 ];
 
-/// The same for `swprintf`.
+/// The helpers that implement `swprintf` conversions.
 const WIDE_PRINTING: [&str; 12] = [
     "__print_binary_wchar_t",
     "__print_byte_wchar_t",
@@ -401,7 +401,7 @@ pub fn fits_declaration(model: &FunctionType, declared: &FunctionType) -> bool {
     params && (declared.ret == Type::Void || alike((&declared.ret, &model.ret)))
 }
 
-/// The model that stands for one which calls a comparator, if that has side effects.
+/// The name of the variant of `model` that is used if its comparator has side effects.
 pub fn any_order_variant(model: &str) -> String {
     format!("__any_order_{}", model.trim_start_matches('_'))
 }

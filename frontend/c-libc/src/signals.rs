@@ -19,7 +19,8 @@ const WAITING: &str = "sleep usleep nanosleep clock_nanosleep thrd_sleep select 
     mtx_timedlock mq_timedreceive mq_timedsend timerfd_settime system popen wait waitpid waitid wait3
     wait4 time clock times gettimeofday clock_gettime timespec_get ftime getrusage getitimer";
 
-/// Changes the `definitions` of the models, and the names of those that are `needed`.
+/// Adapts the `definitions` of the models, and the list of `needed` models, to what the program
+/// does with signals.
 pub(crate) fn adapt<'t>(
     asts: &[Ast<'_>],
     machine: MachineModel,

@@ -30,13 +30,13 @@ enum Directive {
 struct Conversion {
     kind: Kind,
     width: Option<u32>,
-    /// Whether it has an argument: there is no `*`.
+    /// Whether the conversion stores to an argument, that is, has no `*`.
     is_stored: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Kind {
-    /// The base is 0 if a prefix determines it.
+    /// An integer conversion. The base is 0 if a prefix determines it.
     Integer {
         size: Size,
         base: u8,
@@ -53,7 +53,7 @@ enum Kind {
 }
 
 impl Kind {
-    /// The type that its argument points to.
+    /// The type that the argument of the conversion points to.
     fn target(self, machine: MachineModel) -> Type {
         match self {
             Kind::Integer { size, .. } | Kind::Position(size) => int(size.bits(machine), false),
@@ -63,7 +63,8 @@ impl Kind {
         }
     }
 
-    /// The helper that applies it, and the arguments that follow the common ones.
+    /// The helper that applies the conversion, and the arguments that follow those common to all
+    /// helpers.
     fn helper(self, machine: MachineModel) -> Option<(String, Vec<u64>)> {
         Some(match self {
             Kind::Integer { size, base, signed } => {
@@ -258,7 +259,7 @@ fn string_type() -> Type {
 struct Argument {
     arg: ExprRef,
     address: ExprId,
-    /// The type that it points to.
+    /// The type that the argument points to.
     target: Type,
 }
 
@@ -308,7 +309,7 @@ impl Parser {
         self.at = out.saved_as(next, &string_type());
     }
 
-    /// Continues where a helper stops.
+    /// Calls the parsing `helper`, and continues at the character where the helper stops.
     fn apply(&mut self, out: &mut impl Caller, helper: &str, mut values: Vec<Val>) {
         values.insert(0, Val::Int(self.at, string_type()));
         if let Some(end) = out.call_model(helper, values) {

@@ -28,7 +28,7 @@ pub struct EntryFunction<'p> {
 pub struct Step {
     /// The operation. An assumption has no other branch yet.
     pub op: Op,
-    /// Whether a pass must create the strings of `argv` after it.
+    /// Whether a pass must create the strings of `argv` after this step.
     pub precedes_strings: bool,
 }
 

@@ -13,9 +13,9 @@ use crate::selection::{FILE, callees, declaration, defined_name};
 /// The models that replace functions of the system.
 #[derive(Default)]
 pub struct Stubs {
-    /// Their definitions in C, with their helpers.
+    /// The C definitions of the models, with their helpers.
     pub text: String,
-    /// The names of all these functions.
+    /// The names of all functions that `text` defines.
     pub functions: Vec<String>,
 }
 

@@ -16,7 +16,7 @@ use crate::{Call, Caller, Usage, names};
 
 /// The functions that start a thread, each with its result if that fails: `EAGAIN` and `thrd_error`.
 const CREATING: [(&str, i128); 2] = [("pthread_create", 11), ("thrd_create", 2)];
-/// The one by which the model of a kernel starts a task.
+/// The function by which the model of a kernel starts a task.
 const START_TASK: &str = "__thread_start";
 
 /// Whether threads may wait for each other by a function, and no model says so.

@@ -17,14 +17,15 @@ use crate::{Call, Caller, may_be_written, names};
 /// The most functions that an assumption lists.
 const MAX_NAMES: usize = 8;
 
-/// What a call of such a function does, apart from its result.
+/// What a call of a function without a definition, model or entry does, apart from its result.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Treatment {
-    /// It is not supported.
+    /// The call is not supported.
     Refused,
-    /// Nothing that the program can observe; it belongs to the compiler or the verifier.
+    /// The function belongs to the compiler or the verifier, and does nothing that the program can
+    /// observe.
     Harmless,
-    /// It belongs to the C library, and is assumed to change only `errno`.
+    /// The function belongs to the C library, and is assumed to change only `errno`.
     SkippedInLibrary,
     /// What an option says about functions without a body.
     Assumed(UndefinedFunctions),

@@ -238,7 +238,8 @@ impl<'t, 'a> Analyser<'t, 'a> {
         (self.tables.file_scope, self.tables.file_tags) = (file_scope.names, file_scope.tags);
     }
 
-    /// The clauses of a function see its parameters, and all declarations at file scope.
+    /// Analyses the contract of a function. Its clauses see the parameters, and all declarations at
+    /// file scope.
     fn function_contract(&mut self, function: &Declarator<'a>, contract: &Contract<'a>) {
         let params = function.params().unwrap_or_default().iter();
         let names = params.filter_map(|param| {

@@ -16,7 +16,7 @@ use crate::types::{Type, int};
 /// The builtins that count bits, without the suffix for the type of their operand.
 const COUNTING: &str = "clz ctz clrsb ffs parity popcount";
 
-/// The other builtins that return `int`.
+/// The builtins that return `int`, other than those that count bits.
 const RETURNING_INT: &str = "abs classify_type constant_p fpclassify isfinite isgreater \
     isgreaterequal isinf isinf_sign isless islessequal islessgreater isnan isnormal isunordered \
     memcmp signbit signbitf signbitl strcmp strncmp types_compatible_p";

@@ -134,7 +134,7 @@ pub enum Agreement {
     Compatible,
     /// The behaviour is undefined (C17 6.5.2.2), but the values arrive by the System V ABI.
     Passable,
-    /// The same, but the prototype of the call has more parameters than that of the callee.
+    /// Like `Passable`, but the prototype of the call has more parameters than that of the callee.
     SurplusParameters,
     /// The callee or the caller would read something other than what is passed.
     Incompatible,

@@ -402,7 +402,7 @@ impl<'a> UnitModel<'a> {
         }
     }
 
-    /// A chain of left-nested operators, which may be too long for recursion.
+    /// Evaluates a chain of left-nested operators, which may be too long for recursion.
     fn binary_chain(self, at: ExprRef) -> Option<Constant> {
         let (mut chain, mut first) = (Vec::new(), at);
         while let Expr::Binary(op, left, right) = *self.ast.expr(first) {

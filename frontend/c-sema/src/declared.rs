@@ -26,7 +26,7 @@ struct Declaration {
 }
 
 impl<'a> Declared<'a> {
-    /// No declarations in this many units.
+    /// Creates an empty table for the given number of `units`.
     pub fn new(units: usize) -> Self {
         Self {
             functions: std::iter::repeat_with(IndexMap::default).take(units).collect(),

@@ -17,7 +17,7 @@ use crate::{SemanticModel, UnitModel};
 pub struct FunctionCasts<'a>(FxHashMap<&'a str, Vec<FunctionType>>);
 
 impl<'a> FunctionCasts<'a> {
-    /// Finds them in the first units of a program.
+    /// Finds the conversions of function addresses in `asts`, the first units of a program.
     pub fn new(asts: &'a [Ast<'a>], model: &'a SemanticModel<'a>) -> Self {
         let mut casts = Self::default();
         for (file, ast) in asts.iter().enumerate() {

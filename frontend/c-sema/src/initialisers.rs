@@ -15,9 +15,9 @@ const MAX_RANGE: u64 = 100_000;
 /// A part of the object that is initialised.
 #[derive(Clone)]
 pub struct Subobject {
-    /// Its type.
+    /// The type of the subobject.
     pub ty: Type,
-    /// Its byte offset in the complete object; for a bit-field, that of its structure.
+    /// The byte offset in the complete object; for a bit-field, the offset of its structure.
     pub offset: u64,
     /// For a bit-field, its bit offset in its structure and its width.
     pub bits: Option<(u64, u32)>,
@@ -29,11 +29,12 @@ pub struct Subobject {
 
 /// What an initialiser does to a subobject.
 pub enum Step {
-    /// A list or string for it begins, which discards its earlier initialisers.
+    /// A list or string for the subobject begins, which discards the subobject's earlier
+    /// initialisers.
     Clear,
     /// A scalar gets a value that is no expression: a character of a string, or the 0 of `{}`.
     Constant(i128),
-    /// It gets the value of the expression.
+    /// The subobject gets the value of the expression.
     Value,
     /// The steps of a range designator follow, which repeat a value that C evaluates once.
     Repeat,
@@ -60,7 +61,8 @@ pub fn walk(
     walk.length
 }
 
-/// An array without a length takes it from its initialiser.
+/// Completes `ty` if it is an array without a length, by taking the length from the initialiser
+/// `init`.
 pub(crate) fn completed_by(cx: UnitModel<'_>, ty: Type, init: Option<ExprRef>) -> Type {
     let (Type::Array(element, None), Some(init)) = (&ty, init) else { return ty };
     Type::Array(element.clone(), walk(cx, &ty, init, &mut |_, _, _| {}))

@@ -13,11 +13,11 @@ use crate::types::{Type, WIDE_LONG_DOUBLE};
 /// A structure or union.
 #[derive(Clone, Debug)]
 pub struct Record {
-    /// Whether it is a union.
+    /// Whether the record is a union.
     pub union: bool,
-    /// `None` while the type is incomplete.
+    /// The members; `None` while the type is incomplete.
     pub members: Option<Vec<Member>>,
-    /// `None` while the type is incomplete, and if the layout is unknown.
+    /// The size and alignment; `None` while the type is incomplete, and if the layout is unknown.
     pub layout: Option<Layout>,
 }
 
@@ -73,7 +73,7 @@ pub struct Layout {
 }
 
 impl Layout {
-    /// Raises the alignment to so many bytes, if the size is a multiple of that.
+    /// Raises the alignment to `bytes`, if the size is a multiple of `bytes`.
     pub(crate) fn align_without_padding(&mut self, bytes: u64) {
         if bytes > self.preferred && self.size.is_multiple_of(bytes) {
             (self.align, self.preferred, self.user_aligned) = (bytes, bytes, true);
@@ -188,16 +188,17 @@ fn has_scalar_mode(ty: &Type, records: &[Record]) -> bool {
 pub struct Leaf {
     /// The offset in bytes.
     pub offset: u64,
-    /// The type of its storage.
+    /// The integer type in which the leaf is stored.
     pub ty: IntTy,
-    /// Its format, if it is a floating-point value.
+    /// The format of the leaf, if it is a floating-point value.
     pub float: Option<FloatTy>,
     /// The access path relative to the object: `.next`, `[2]`.
     pub path: String,
 }
 
 impl Leaf {
-    /// Its path, unless it is the whole object, or only some words or bit-fields of a member.
+    /// The access path, unless the leaf is the whole object, or only some words or bit-fields of a
+    /// member.
     pub fn member(&self) -> Option<&str> {
         let is_member = !self.path.is_empty() && !self.path.contains('@');
         is_member.then_some(&self.path)
@@ -207,7 +208,7 @@ impl Leaf {
 /// What the definition of a record says about all its members.
 #[derive(Clone, Copy)]
 pub struct Attributes {
-    /// Whether it is a union.
+    /// Whether the record is a union.
     pub union: bool,
     /// The greatest alignment of a member in bytes, as by `#pragma pack`.
     pub limit: Option<u64>,
@@ -217,7 +218,7 @@ pub struct Attributes {
 
 /// Where a member may start, and what it demands of its record. All are in bits.
 struct Placement {
-    /// Its offset is a multiple of this.
+    /// The alignment of the member's offset, in bits.
     align: u64,
     /// A bit-field does not span more units of this size than its type does.
     unit: Option<u64>,

@@ -6,7 +6,8 @@ use cfa::firmware::{Contents, LinkerSymbol, Position, Section};
 
 use crate::types::Type;
 
-/// The names in the scripts of CMSIS, STM32Cube, libopencm3, Atmel's packs, picolibc and avr-libc.
+/// The symbols for the bounds of `.data` and `.bss` in the linker scripts of CMSIS, STM32Cube,
+/// libopencm3, Atmel's packs, picolibc and avr-libc, each group with the position that it denotes.
 const STATICS: [(&str, Position); 4] = [
     ("_sdata _data _data_start __data_start __data_start__ _srelocate", Position::Offset(0)),
     ("_edata _data_end __data_end __data_end__ _erelocate", Position::EndOfData),

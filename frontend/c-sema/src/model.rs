@@ -28,7 +28,7 @@ pub(crate) const FILE_SCOPE: Range = (0, u32::MAX);
 pub struct DeclarationId(pub(crate) u32);
 
 impl DeclarationId {
-    /// Its position in [`UnitModel::declarations`].
+    /// The position of the declaration in [`UnitModel::declarations`].
     pub fn index(self) -> usize {
         self.0 as usize
     }
@@ -56,7 +56,7 @@ pub struct Declaration<'a> {
     pub name: &'a str,
     /// The offset of the identifier; for an enumerator, that of its enumeration.
     pub at: u32,
-    /// What it declares.
+    /// What the identifier is declared as.
     pub kind: DeclarationKind,
     /// The storage-class specifier.
     pub storage: Storage,
@@ -72,7 +72,7 @@ pub struct Declaration<'a> {
     pub initialiser: Option<ExprRef>,
     /// The preceding declaration at file scope of the same object, function or typedef name.
     pub previous: Option<DeclarationId>,
-    /// The position of its item in the unit.
+    /// The position in the unit of the top-level item that contains the declaration.
     pub(crate) item: u32,
 }
 
@@ -82,7 +82,8 @@ impl Declaration<'_> {
         self.scope == FILE_SCOPE
     }
 
-    /// Whether it declares a function, or an object that other declarations may denote too.
+    /// Whether the declaration is of a function, or of an object that other declarations may denote
+    /// too.
     pub fn has_linkage(&self) -> bool {
         match self.kind {
             DeclarationKind::Function => true,
@@ -110,7 +111,7 @@ pub enum Tag {
 pub struct WrittenType {
     /// The type.
     pub ty: Type,
-    /// Its qualifiers.
+    /// The qualifiers of the type.
     pub qualification: Qualification,
 }
 

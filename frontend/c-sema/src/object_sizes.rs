@@ -11,7 +11,7 @@ use crate::layout::size_align;
 use crate::model::UnitModel;
 use crate::types::Type;
 
-/// A result in bytes.
+/// A result of `__builtin_object_size`, in bytes.
 pub enum ObjectSize {
     /// All compilers give this number.
     Exactly(u64),
@@ -19,7 +19,8 @@ pub enum ObjectSize {
     AtLeast(u64),
 }
 
-/// What is known about the result of a call of one of these builtins.
+/// What is known about the result of a `call` of `__builtin_object_size` or
+/// `__builtin_dynamic_object_size`.
 pub fn object_size(unit: UnitModel<'_>, call: ExprRef) -> Option<ObjectSize> {
     let Expr::Call(_, arguments) = unit.ast().expr(call) else { return None };
     let [mut pointer, mode] = arguments[..] else { return None };

@@ -21,13 +21,13 @@ const EXTENDED_BYTES: u64 = 10;
 
 /// Where a type that is no array may have padding.
 pub enum Part {
-    /// These bytes are padding.
+    /// A range of bytes that are padding.
     Gap(Range<u64>),
     /// A member may have padding of its own.
     Member {
-        /// Its offset in bytes.
+        /// The offset of the member in bytes.
         offset: u64,
-        /// Its type.
+        /// The type of the member.
         ty: Type,
     },
 }

@@ -22,9 +22,10 @@ use crate::types::{FunctionType, Type};
 
 /// What a pointer argument gives access to.
 pub struct Access {
-    /// What it points to.
+    /// What the argument points to.
     pub pointee: PointeeId,
-    /// The size in bytes of the member to which it is confined; `None` for its whole object.
+    /// The size in bytes of the member to which the access is confined; `None` for the whole
+    /// object.
     pub member_size: Option<u64>,
 }
 
@@ -177,7 +178,7 @@ impl<'a> PointeeBuilder<'a> {
         size_align(ty, self.records, self.machine).map(|(size, _)| size)
     }
 
-    /// Whether a type is one of data, and it is known where those hold pointers.
+    /// Whether `ty` is a data type in which the positions of pointers are known.
     fn has_layout(&self, ty: &Type) -> bool {
         let element = ty.innermost_element();
         !matches!(element, Type::Void | Type::Function(_)) && self.size(element).is_some()

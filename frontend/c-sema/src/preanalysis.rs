@@ -31,7 +31,8 @@ pub struct Preanalysis<'a> {
     named: FxHashSet<SymbolKey<'a>>,
     /// The names that occur other than as the callee of a direct call.
     valued: FxHashSet<&'a str>,
-    /// Those of them that also occur outside of the vector tables which only the hardware reads.
+    /// The names in `valued` that also occur outside of the vector tables which only the hardware
+    /// reads.
     callable: FxHashSet<&'a str>,
     handlers: Vec<SymbolKey<'a>>,
     functions: FxHashMap<SymbolKey<'a>, FunctionFacts>,
@@ -44,7 +45,7 @@ pub struct Preanalysis<'a> {
 #[derive(Clone, Copy, Default)]
 struct FunctionFacts {
     recursive: bool,
-    /// Whether its body may be entered more than once.
+    /// Whether the function's body may be entered more than once.
     repeats: bool,
 }
 
@@ -281,8 +282,10 @@ impl<'a> Preanalysis<'a> {
         self.callable.contains(name)
     }
 
-    /// Whether a handler or a thread may interrupt a program with some units of its `own`, and the models of a `library`, of which
-    /// `deliver_signal` would run its signal handlers. Its static variables must then be objects, so that each access is a load or a store.
+    /// Whether a handler or a thread may interrupt the program. `own` has the program's units,
+    /// `library` has the models, and `deliver_signal` names the model that would run signal
+    /// handlers. The static variables of such a program must be objects, so that each access is a
+    /// load or a store.
     pub fn is_preemptible(
         &self,
         own: &[Ast<'_>],

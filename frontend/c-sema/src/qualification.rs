@@ -52,7 +52,7 @@ impl<'a> Analyser<'_, 'a> {
 /// The memory that has a static object. Only an AVR has more than one.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum AddressSpace {
-    /// The one that ordinary loads and stores access.
+    /// The data memory, which ordinary loads and stores access.
     Data,
     /// The program memory, as for `PROGMEM` and `__flash`.
     Flash,

@@ -41,7 +41,8 @@ impl Rank {
 /// The qualifiers of a type and of the types from which it is derived.
 #[derive(Clone, PartialEq, Debug)]
 pub enum Qualification {
-    /// The rank is absent for enumerations and for types that no declaration spells.
+    /// A basic type, with its qualifiers and rank. The rank is absent for enumerations and for
+    /// types that no declaration spells.
     Basic(Qualifiers, Option<Rank>),
     /// A pointer, with its own qualifiers and its target.
     Pointer(Qualifiers, Rc<Qualification>),

@@ -6,7 +6,7 @@ use c_syntax::ast::{Ast, Binary, Decl, Expr, ExprRef, Stmt, Unary};
 
 use crate::model::{DeclarationId, UnitModel};
 
-/// What the body of a quantifier starts with.
+/// The bounds on the variable with which the body of a quantifier starts.
 pub struct Bounds {
     /// The lower bounds of the variable, in source order.
     pub starts: Vec<ExprRef>,

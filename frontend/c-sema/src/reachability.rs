@@ -16,7 +16,7 @@ struct Section<'a> {
     range: Range,
     symbol: SymbolKey<'a>,
     is_function: bool,
-    /// Whether no other definition overrides it.
+    /// Whether no other definition overrides this one.
     prevails: bool,
     is_entry: bool,
 }
@@ -24,9 +24,10 @@ struct Section<'a> {
 /// The code that [`prune`] has removed.
 #[derive(Debug)]
 pub struct UnreachableCode {
-    /// For each source, the bodies of those functions in ascending order.
+    /// For each source, the bodies of the removed functions in ascending order.
     pub bodies: Vec<Vec<Range>>,
-    /// A text for each fact about a symbol to which the expressions in them may contribute.
+    /// A text for each fact about a symbol to which the expressions in the removed bodies may
+    /// contribute.
     pub effects: BTreeSet<String>,
 }
 

@@ -14,7 +14,8 @@ use crate::types::Type;
 
 /// With no more non-zero scalars than this, an object is initialised by stores.
 const MAX_STORES: u64 = 4096;
-/// So is a sparse one, which has more bytes than this for each such scalar.
+/// An object with more bytes than this for each non-zero scalar is sparse, and is initialised by
+/// stores.
 const MAX_BYTES_PER_SCALAR: u64 = 64;
 
 /// The contents of a static object of `size` bytes, if it is large and its initialiser consists of

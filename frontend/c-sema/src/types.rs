@@ -26,7 +26,7 @@ pub enum Type {
     Float(u64, u64),
     /// `__int128`.
     Int128 {
-        /// Whether it is signed.
+        /// Whether the type is signed.
         signed: bool,
     },
     /// A complex type, with the real type of its parts.
@@ -88,7 +88,7 @@ impl Type {
         Type::Int(machine.int())
     }
 
-    /// The type of the variable that holds such a value.
+    /// The type of the variable that holds a value of this type.
     pub fn storage(&self, machine: MachineModel) -> Option<IntTy> {
         match self {
             Type::Bool => Some(IntTy { bits: 8, signed: false }),

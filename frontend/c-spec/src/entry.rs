@@ -6,7 +6,7 @@ use crate::{Implicit, Position};
 /// The specification of a function, or of several that behave alike.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Entry {
-    /// The functions that it describes.
+    /// The functions that the entry describes.
     pub names: Vec<String>,
     /// The names of the parameters, followed by those of the optional variable arguments.
     pub parameters: Vec<String>,
@@ -54,11 +54,11 @@ pub struct Parameter(pub usize);
 /// A value that a function is given, directly or in memory. It is taken before the call.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Operand {
-    /// `p`
+    /// `p`: the argument itself.
     Argument(Parameter),
     /// `*p` in an expression, and `(*p)` as a pointer.
     Pointee(Parameter),
-    /// `p->member`
+    /// `p->member`: a member of the structure that an argument points to.
     Member(Parameter, String),
 }
 
@@ -76,16 +76,16 @@ impl Operand {
 pub struct Pointer {
     /// The operand.
     pub operand: Operand,
-    /// Whether it may be null, in which case nothing is accessed.
+    /// Whether the pointer may be null, in which case nothing is accessed.
     pub may_be_null: bool,
 }
 
 /// Memory that an argument points to.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Place {
-    /// Where it starts.
+    /// The pointer to the start of the place.
     pub pointer: Pointer,
-    /// How far it reaches.
+    /// How far the place reaches.
     pub extent: Extent,
     /// `p[SIZE]?`: whether the pointer may be null if the size is 0.
     pub may_be_absent: bool,
@@ -94,9 +94,9 @@ pub struct Place {
 /// How far a [`Place`] reaches. Sizes count elements of the declared type, and bytes for `void`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Extent {
-    /// `*p`
+    /// `*p`: one object.
     Object,
-    /// `p[SIZE]`
+    /// `p[SIZE]`: `SIZE` elements.
     Elements(Expr),
     /// `p[SIZE bytes]`
     Bytes(Expr),
@@ -122,7 +122,7 @@ pub enum Expr {
     Integer(i128),
     /// `p`, `*p`, `p->member`
     Operand(Operand),
-    /// `result`
+    /// `result`: the value that the call returns.
     Result,
     /// `strlen(p)` or `strnlen(p, LIMIT)`, before the call.
     Length(Operand, Option<Box<Expr>>),
@@ -278,11 +278,12 @@ pub enum Clause {
     Reads(Place),
     /// `writes PLACE`, with the condition under which it is terminated or its members are in range.
     Writes(Place, Option<Expr>),
-    /// `updates PLACE`: both reads and writes it.
+    /// `updates PLACE`: the call both reads and writes the place.
     Updates(Place, Option<Expr>),
     /// `may read PLACE`: reads at most the place, so a smaller object need not be an error.
     MayRead(Place),
-    /// `may write PLACE`: the same for a write, which promises nothing about the contents.
+    /// `may write PLACE`: writes at most the place, so a smaller object need not be an error.
+    /// Nothing is promised about the contents.
     MayWrite(Place),
     /// `reads strings ...`: the variable arguments, up to a null pointer.
     ReadsVariableStrings,
@@ -296,7 +297,7 @@ pub enum Clause {
         target: Pointer,
         /// The member, if the text is `in p->member`.
         member: Option<String>,
-        /// When the stored value is one of `values`.
+        /// The condition under which the stored value is one of `values`.
         condition: Option<Expr>,
     },
     /// `uses stream p`, `uses handle NAME p`
@@ -311,7 +312,7 @@ pub enum Clause {
     Invalidates(String),
     /// `calls f(VALUE, ..)`
     Calls {
-        /// When it is called.
+        /// When the callback is called.
         timing: Timing,
         /// The callback.
         function: Pointer,
@@ -360,7 +361,7 @@ pub enum Clause {
 pub struct Case {
     /// A condition on the arguments.
     pub condition: Expr,
-    /// What applies in addition to the clauses around it.
+    /// The clauses that apply in this case, in addition to the clauses around the `when`.
     pub clauses: Vec<Clause>,
 }
 
@@ -389,9 +390,9 @@ pub enum Member {
 /// `alias NAME = TARGET`: another name of a function.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Alias {
-    /// The other names.
+    /// The alternative names of the function.
     pub names: Vec<String>,
-    /// The function that they stand for.
+    /// The function that the alternative names stand for.
     pub target: String,
     /// How the arguments are passed on; `None` if they stay as they are.
     pub arguments: Option<Arguments>,

@@ -12,15 +12,17 @@ use crate::{Clause, Error};
 pub enum Implicit {
     /// `reads state NAME`: hidden state, without a lock.
     ReadsState(String),
-    /// `updates state NAME`: likewise, so the call races with any other access to the state.
+    /// `updates state NAME`: writes hidden state without a lock, so the call races with any other
+    /// access to the state.
     UpdatesState(String),
     /// `guards state NAME`: hidden state that has a lock, or of which each thread has a copy.
     GuardsState(String),
-    /// `translates messages`: outside the locale "C", it looks for `LANGUAGE` in the environment.
+    /// `translates messages`: outside the locale "C", the function looks for `LANGUAGE` in the
+    /// environment.
     TranslatesMessages,
     /// `uses stdout`
     UsesStream(StandardStream),
-    /// `may use stdout`: only some calls do.
+    /// `may use stdout`: only some calls use the stream.
     MayUseStream(StandardStream),
     /// `locks streams`: takes the lock of each stream that it uses, as by `flockfile`.
     LocksStreams,
@@ -30,11 +32,11 @@ pub enum Implicit {
     OpensChannel,
     /// `waits for descriptors`: may wait forever if a descriptor belongs to a channel.
     WaitsForDescriptors,
-    /// `waits for streams`: the same for the descriptor of a stream.
+    /// `waits for streams`: may wait forever if the descriptor of a stream belongs to a channel.
     WaitsForStreams,
-    /// `storage constant`: its static strings may lie in read-only memory.
+    /// `storage constant`: the function's static strings may lie in read-only memory.
     ConstantStorage,
-    /// `storage writable`: its static results may be written.
+    /// `storage writable`: the function's static results may be written.
     WritableStorage,
     /// `allocates`: memory that the program must release, and that no other clause describes.
     Allocates,
@@ -52,7 +54,7 @@ pub enum StandardStream {
 }
 
 impl StandardStream {
-    /// All three.
+    /// The three standard streams.
     pub const ALL: [Self; 3] = [Self::Input, Self::Output, Self::Error];
 
     /// The variable that points to the stream.

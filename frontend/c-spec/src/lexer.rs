@@ -24,7 +24,7 @@ impl fmt::Display for Position {
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("{position}: {message}")]
 pub struct Error {
-    /// Where it is.
+    /// The position of the mistake.
     pub position: Position,
     /// What is wrong, and what to write instead.
     pub message: String,
@@ -55,7 +55,7 @@ pub(crate) fn sources<'a>(file: &'a str, text: &'a str) -> Vec<Source<'a>> {
     ranges.map(|(&(line, start), end)| Source { file, line, text: &text[start..end] }).collect()
 }
 
-/// Longer symbols precede their prefixes.
+/// The operators of several characters. Longer symbols precede their prefixes.
 const SYMBOLS: [&str; 9] = ["...", "->", "..", "==", "!=", "<=", ">=", "&&", "||"];
 
 /// Bounds the depth of the parser's recursion, and that of the expressions that it returns.

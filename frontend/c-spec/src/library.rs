@@ -29,7 +29,7 @@ struct Index {
 struct FamilyMember {
     /// The position in [`Index::families`].
     family: usize,
-    /// Its entry, with the clauses of the family.
+    /// The function's entry, with the clauses of the family.
     entry: OnceLock<Box<Entry>>,
 }
 

@@ -30,7 +30,7 @@ pub enum Annotation {
     Promise(Promise),
     /// clang's qualifier `_Nonnull`, which becomes a [`Promise`] of the enclosing function.
     Nonnull,
-    /// Likewise for `_Nullable`.
+    /// clang's qualifier `_Nullable`, which becomes a [`Promise`] of the enclosing function.
     Nullable,
     /// The function specifier `inline`.
     Inline,
@@ -59,13 +59,14 @@ pub enum Annotation {
 /// The attribute `constructor` or `destructor`.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Hook {
-    /// Whether it is a destructor.
+    /// Whether the function is a destructor.
     pub at_exit: bool,
-    /// Constructors run in ascending order of it, destructors in descending order.
+    /// Constructors run in ascending order of priority, destructors in descending order.
     pub priority: u64,
-    /// Whether it is no function that is called, but code in one of the sections of the start-up code.
+    /// Whether the hook is code in one of the sections of the start-up code, and not a function
+    /// that is called.
     pub is_in_section: bool,
-    /// Whether it has no attribute, but start-up code in assembly names it.
+    /// Whether the function has no attribute, but start-up code in assembly names it.
     pub is_named_by_startup: bool,
 }
 
@@ -81,7 +82,7 @@ impl Hook {
         Some(Self { at_exit: false, priority, is_in_section: true, is_named_by_startup: false })
     }
 
-    /// Whether it runs before the static objects have their values.
+    /// Whether the hook runs before the static objects have their values.
     pub fn is_early(self) -> bool {
         self.is_in_section && self.priority <= 4
     }

@@ -126,7 +126,7 @@ pub struct Assembly<'a> {
     pub outputs: Vec<(&'a str, ExprRef)>,
     pub inputs: Vec<(&'a str, ExprRef)>,
     pub clobbers_memory: bool,
-    /// Whether it is an `asm goto`.
+    /// Whether the statement is an `asm goto`.
     pub has_labels: bool,
 }
 
@@ -183,7 +183,7 @@ pub enum TypeSpec<'a> {
         fields: Option<Vec<Field<'a>>>,
         /// The limit of `#pragma pack` in bytes, if any.
         pack: Option<u64>,
-        /// Whether it has the attribute `packed`.
+        /// Whether the record has the attribute `packed`.
         packed: bool,
         /// The minimum alignment of the record, as set by an attribute.
         align: Option<Alignment>,
@@ -230,7 +230,7 @@ pub struct Field<'a> {
     pub attributes: Vec<LayoutAttribute>,
     /// The operands of `_Alignas`; a type `T` appears as `_Alignof(T)`.
     pub alignas: Vec<ExprRef>,
-    /// Whether no attribute changes its layout.
+    /// Whether no attribute changes the layout of the field.
     pub plain: bool,
 }
 
@@ -339,7 +339,7 @@ pub enum Jump {
 #[derive(Clone, Debug)]
 pub struct Unparsed {
     pub error: ParseError,
-    /// Each of its words as an identifier, so that whatever it may refer to is linked.
+    /// Each word of the body as an identifier, so that whatever the body may refer to is linked.
     pub words: Vec<ExprRef>,
 }
 
@@ -369,7 +369,8 @@ pub enum Stmt<'a> {
     /// `break` or `continue`.
     Jump {
         jump: Jump,
-        /// The number of possible targets that lie within the actual one.
+        /// The number of enclosing statements that could be targets of the jump and lie within its
+        /// actual target.
         skipped: usize,
         /// Whether a label names the target.
         is_named: bool,
@@ -521,7 +522,7 @@ impl<'a> Ast<'a> {
         self.errors.retain(|error| !is_removed(error.at));
     }
 
-    /// Whether it defines or declares a function at file scope.
+    /// Whether the unit defines or declares the function `name` at file scope.
     pub fn declares_function(&self, name: &str) -> bool {
         let is_it =
             |declarator: &Declarator<'_>| declarator.name().is_some_and(|(own, _)| own == name);

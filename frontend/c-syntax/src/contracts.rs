@@ -30,7 +30,7 @@ impl ClauseKind {
         Self::Decreases,
     ];
 
-    /// Its spelling.
+    /// The spelling of the clause's keyword.
     pub(crate) fn keyword(self) -> &'static str {
         match self {
             Self::Requires => "__CPROVER_requires",
@@ -51,13 +51,14 @@ impl ClauseKind {
 /// A clause such as `__CPROVER_requires(n > 0)`.
 #[derive(Clone, Debug)]
 pub struct Clause {
-    /// Its keyword.
+    /// The keyword of the clause.
     pub kind: ClauseKind,
-    /// From its keyword to its closing parenthesis.
+    /// The range from the clause's keyword to its closing parenthesis.
     pub range: Range,
-    /// Whether it is in the body of a function.
+    /// Whether the clause is in the body of a function.
     pub is_in_function: bool,
-    /// Its condition, its terms or its targets; none unless it belongs to a [`Contract`].
+    /// The condition, terms or targets of the clause; empty unless the clause belongs to a
+    /// [`Contract`].
     pub operands: Vec<Operand>,
 }
 
@@ -75,9 +76,9 @@ pub struct Operand {
 pub enum Owner<'a> {
     /// A function.
     Function {
-        /// The offset of the specifiers of its declaration.
+        /// The offset of the specifiers of the function's declaration.
         start: u32,
-        /// Its name and its parameters.
+        /// The name and the parameters of the function.
         declarator: Declarator<'a>,
     },
     /// The loop with this body.
@@ -87,8 +88,8 @@ pub enum Owner<'a> {
 /// The clauses of one function declaration or loop.
 #[derive(Clone, Debug)]
 pub struct Contract<'a> {
-    /// What they describe.
+    /// The function or loop that the clauses describe.
     pub owner: Owner<'a>,
-    /// Their positions in [`Ast::clauses`](crate::ast::Ast::clauses).
+    /// The positions of the clauses in [`Ast::clauses`](crate::ast::Ast::clauses).
     pub clauses: std::ops::Range<usize>,
 }

@@ -20,9 +20,9 @@ pub struct Edit {
 pub struct Wrapper {
     /// The range in bytes.
     pub range: Range<usize>,
-    /// The text before it.
+    /// The text to insert before the range.
     pub open: String,
-    /// The text after it.
+    /// The text to insert after the range.
     pub close: String,
 }
 

@@ -6,8 +6,8 @@ use std::fmt::Write;
 
 const DIRECTIVE: &str = "#embed \".\" __gnu__::__base64__(";
 
-/// Replaces each such directive by the list of its bytes. Line numbers stay the same. A malformed
-/// directive is kept, and is reported by the parser.
+/// Replaces each `#embed` directive that gcc leaves in preprocessed text by the list of its bytes.
+/// Line numbers stay the same. A malformed directive is kept, and is reported by the parser.
 pub fn expand_embedded_data(text: String) -> String {
     if !text.contains(DIRECTIVE) {
         return text;

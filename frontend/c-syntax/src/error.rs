@@ -68,7 +68,7 @@ impl ParseError {
         Self { at, construct: construct.into(), advice: advice.into(), is_unsupported: false }
     }
 
-    /// The same for a construct that compilers accept.
+    /// Like [`Self::new`], for a construct that compilers accept.
     pub(crate) fn unsupported(at: u32, construct: impl Into<String>, advice: &str) -> Self {
         Self { is_unsupported: true, ..Self::new(at, construct, advice) }
     }

@@ -28,7 +28,8 @@ const CODE_SECTIONS: [&str; 10] = [
 const NUMBERS: [&str; 8] =
     [".byte", ".short", ".hword", ".word", ".long", ".quad", ".align", ".balign"];
 
-/// Whether the text of `asm(...)` is of one of those kinds.
+/// Whether an `asm(...)` at file scope changes no execution by itself: it only puts data into a
+/// section of its own, or is a routine without directives.
 pub(crate) fn is_inert(statement: &str) -> bool {
     let literals = statement.split_once('(').and_then(|(_, rest)| rest.rsplit_once(')'));
     let Some((units, _)) =

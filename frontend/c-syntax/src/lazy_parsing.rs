@@ -20,7 +20,8 @@ pub struct Skipped {
     pub declarations: Vec<Range>,
     /// The function bodies that are read as empty.
     pub(crate) bodies: Vec<Range>,
-    /// An earlier tree of the unit that has all other parts. With it, nothing is parsed.
+    /// An earlier tree of the unit that has all parts which are not skipped. If it is given,
+    /// nothing is parsed.
     pub(crate) tree: Option<Arc<ParseTree>>,
 }
 
@@ -89,7 +90,7 @@ fn addressed_words(text: &[u8]) -> impl Iterator<Item = &[u8]> {
 }
 
 /// Adds to what is `skipped` of each source the bodies of the functions that no chain of names
-/// connects to one of `roots`. It uses at most so many `cores`.
+/// connects to one of `roots`. Uses at most `cores` cores.
 pub fn skip_unused_bodies(sources: &[Source], roots: &[&str], cores: u32, skipped: &mut [Skipped]) {
     if skipped.iter().all(Skipped::reuses_tree) {
         return;

@@ -7,12 +7,13 @@
 use crate::ast::{Ast, Expr, ExprRef, InitItem, Unary};
 use crate::prepass::literal_end;
 
-/// A list of fewer bytes is left to the parser.
+/// The least length in bytes of an initialiser list of literals that is built without the parser.
 const MIN_LENGTH: usize = 1024;
-/// So is one with more levels of braces.
+/// A list with more levels of braces is left to the parser.
 const MAX_DEPTH: usize = 8;
 
-/// The offset of the closing brace, if such a list begins at `start`.
+/// The offset of the closing brace, if a long initialiser list that consists of literals begins at
+/// `start`.
 pub(crate) fn closing_brace(text: &[u8], start: usize) -> Option<usize> {
     let (mut previous, mut depth, mut end) = (b'=', 0, start);
     loop {

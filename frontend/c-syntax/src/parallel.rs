@@ -6,17 +6,18 @@ use std::thread;
 use rayon::prelude::*;
 use rayon::{ThreadBuilder, ThreadPool, ThreadPoolBuilder};
 
-/// Each thread holds the parse tree of a unit, so their number bounds the memory.
+/// The most threads that parse at once. Each holds the parse tree of a unit, so their number bounds
+/// the memory.
 const MAX_THREADS: usize = 8;
 
 /// The stack of each thread in bytes. It suffices for the deepest nesting that the parser accepts.
 const STACK_SIZE: usize = 16 << 20;
 
-/// The result of `work` for each index below `units`, in that order. It uses at most so many `cores`;
-/// 0 stands for all.
+/// The result of `work` for each index below `units`, in that order. Uses at most `cores` cores; 0
+/// stands for all.
 ///
-/// The threads have ended when it returns. If there is one unit or one core, or no thread can be
-/// started, the calling thread does the work.
+/// The threads have ended when the function returns. If there is one unit or one core, or no thread
+/// can be started, the calling thread does the work.
 pub fn map<T: Send>(cores: u32, units: usize, work: impl Fn(usize) -> T + Sync) -> Vec<T> {
     let cores = match cores {
         0 if units > 1 => thread::available_parallelism().map_or(1, usize::from),

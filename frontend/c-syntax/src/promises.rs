@@ -9,7 +9,7 @@ use cfa::FlexibleArrays;
 use crate::attributes::{constant, parts};
 use crate::text::identifier_at;
 
-/// The names of the attributes.
+/// The names of the attributes that are read as a [`Promise`].
 const NAMES: [&str; 25] = [
     "access",
     "align_value",
@@ -63,7 +63,7 @@ pub enum AccessMode {
 pub struct Count {
     /// The member that holds the count.
     pub member: String,
-    /// Whether it counts bytes instead of elements.
+    /// Whether the count is in bytes instead of elements.
     pub is_in_bytes: bool,
     /// Whether the pointer may be null with any count.
     pub may_be_null: bool,

@@ -157,7 +157,7 @@ struct Ancestor<'t> {
     role: Role,
     /// The nesting depth, not counting flattened chains.
     nesting: u32,
-    /// The length of [`Checker::undo`] before it.
+    /// The length of [`Checker::undo`] before the ancestor was entered.
     mark: usize,
 }
 

@@ -26,9 +26,10 @@ pub struct Site {
 pub enum SiteKind {
     /// A statement or declaration.
     Statement {
-        /// Where code is inserted to run just before it: after labels and an opening brace.
+        /// Where code is inserted to run just before the statement: after labels and an opening
+        /// brace.
         before: usize,
-        /// Whether only one statement may stand there, as in the body of `if`.
+        /// Whether only one statement may stand in this position, as in the body of `if`.
         is_alone: bool,
     },
     /// The condition of `if`, a loop or `?:`.

@@ -41,8 +41,8 @@ impl Edits {
     }
 }
 
-/// A run of at least so many blanks is shortened to one. The lexer is slow, and comments, attributes
-/// and skipped code, which are blanked, make up most of a text.
+/// A run of at least this many blanks is shortened to one. The lexer is slow, and comments,
+/// attributes and skipped code, which are blanked, make up most of a text.
 const LONG_BLANK: usize = 12;
 
 /// The bytes of edited text for each entry in the index of its pieces.

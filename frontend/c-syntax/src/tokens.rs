@@ -11,9 +11,9 @@ const PUNCTUATORS: [&str; 22] = [
 /// A token, or a whole preprocessing directive.
 #[derive(Clone, Copy, Debug)]
 pub struct Token<'t> {
-    /// Its spelling.
+    /// The spelling of the token.
     pub text: &'t str,
-    /// Its offset in bytes.
+    /// The offset of the token in bytes.
     pub start: usize,
 }
 
@@ -24,7 +24,8 @@ impl<'t> Token<'t> {
         self.text.strip_prefix('#').map(words_outside_comments)
     }
 
-    /// Whether it is a pragma that must precede a loop and affects only its optimisation.
+    /// Whether the token is a pragma that must precede a loop and affects only the loop's
+    /// optimisation.
     pub fn is_loop_hint(self) -> bool {
         matches!(
             self.directive().as_deref(),

@@ -53,7 +53,7 @@ fn words(token: &str) -> impl Iterator<Item = &str> {
 /// A declaration, a function definition or a directive at file scope.
 struct Item<'a, 't> {
     tokens: &'a [Token<'t>],
-    /// The tokens before its body or its semicolon, without attributes and assembler labels.
+    /// The tokens before the item's body or semicolon, without attributes and assembler labels.
     head: Vec<&'t str>,
     has_body: bool,
 }
@@ -92,10 +92,10 @@ impl<'a, 't> Item<'a, 't> {
         Some(Self { tokens: &tokens[..=at], head, has_body })
     }
 
-    /// Whether it may make the compiler emit a function that the unit does not use. An `extern inline`
-    /// definition with the attribute `gnu_inline`, as in gcc's `<immintrin.h>`, serves only for inlining,
-    /// unless another declaration says `inline` without `extern` (GCC manual, "An Inline Function is As
-    /// Fast As a Macro").
+    /// Whether the item may make the compiler emit a function that the unit does not use. An
+    /// `extern inline` definition with the attribute `gnu_inline`, as in gcc's `<immintrin.h>`,
+    /// serves only for inlining, unless another declaration says `inline` without `extern` (GCC
+    /// manual, "An Inline Function is As Fast As a Macro").
     fn may_emit_function(&self) -> bool {
         let says = |word| self.head.iter().any(|token| token.trim_matches('_') == word);
         let has_gnu_semantics = || {
@@ -115,7 +115,8 @@ impl<'a, 't> Item<'a, 't> {
         }
     }
 
-    /// The names that it declares, except for the tags that it only mentions. `None` if it must be kept.
+    /// The names that the item declares, except for the tags that it only mentions. `None` if the
+    /// item must be kept.
     fn names(&self) -> Option<Vec<&'t str>> {
         let head = &self.head[..];
         if self.may_emit_function() {
@@ -289,10 +290,10 @@ fn unused_in(text: &str, roots: &FxHashSet<&str>) -> Vec<Range> {
     ranges
 }
 
-/// The unused parts of each source in ascending order, found on at most so many `cores`.
+/// The unused parts of each source in ascending order, found on at most `cores` cores.
 ///
-/// What declares one of the `roots` is used. So is a function whose name ends a mangled name in
-/// the roots or in any source.
+/// A declaration of one of the `roots` counts as used. So does a function whose name ends a mangled
+/// name in the roots or in any source.
 pub fn find(sources: &[Source], roots: &[&str], cores: u32) -> Vec<Vec<Range>> {
     let mut kept = FxHashSet::from_iter(roots.iter().copied());
     let texts = sources.iter().map(|source| &*source.text).chain(roots.iter().copied());

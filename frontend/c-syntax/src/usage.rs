@@ -6,13 +6,13 @@ use crate::ast::{Ast, Binary, Expr, ExprRef, Stmt, Unary};
 /// What is observed of a result, in ascending order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Usage {
-    /// Nothing.
+    /// The result is not observed.
     Discarded,
-    /// Whether it is zero.
+    /// The program observes only whether the result is zero.
     Truth,
-    /// Whether it is negative, zero or positive.
+    /// The program observes only whether the result is negative, zero or positive.
     Sign,
-    /// All of it.
+    /// The program observes the whole value.
     Value,
 }
 

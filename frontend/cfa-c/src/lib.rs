@@ -50,8 +50,9 @@ pub fn load_module(sources: &[Source], options: &Options) -> Result<Loaded, Load
     lower(link(sources, options, parse(sources, options, &[])?, Kept::All)?)
 }
 
-/// Like [`load_module`], for units without an entry function. One more source supplies it: an unsupported
-/// construct that stands for their client, after which each function that it may call has a call.
+/// Like [`load_module`], for units without an entry function. An additional source supplies the
+/// entry function: an unsupported construct that stands for the client of the library, followed by
+/// a call of each function that the client may call.
 ///
 /// # Errors
 ///
@@ -167,7 +168,7 @@ fn lower_then<T>(
     lower_analysed(linked, model, passes)
 }
 
-/// The same after semantic analysis.
+/// Like [`lower_then`], given the `model` from semantic analysis.
 fn lower_analysed<'a, T>(
     linked: Linked<'a>,
     model: SemanticModel<'a>,

@@ -157,10 +157,10 @@ fn add_startup_calls<'a>(asts: &mut [ast::Ast<'a>], sources: &[Source], options:
 /// The definitions that are linked.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Kept {
-    /// All of them.
+    /// All definitions.
     All,
-    /// Those that the entry function, constructors, destructors and interrupt handlers can reach by
-    /// a call or an address.
+    /// The definitions that the entry function, constructors, destructors and interrupt handlers
+    /// can reach by a call or an address.
     Reachable,
 }
 
@@ -168,7 +168,7 @@ pub enum Kept {
 pub struct Linked<'a> {
     /// The preprocessed units, in link order.
     pub sources: &'a [Source],
-    /// The options with which they were read.
+    /// The options with which the units were read.
     pub options: &'a Options,
     /// The tree of each source, without the definitions that are not kept.
     pub asts: Vec<ast::Ast<'a>>,

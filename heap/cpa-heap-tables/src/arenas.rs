@@ -15,7 +15,7 @@ use cfa::{EdgeId, ExprId, ExprKind, FuncId, Module, Op, PointerExpr, Scope, VarI
 use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-/// The parts of all such functions.
+/// The edges and variables of all functions that look like the bump allocator of an arena.
 #[derive(Default)]
 pub struct BumpAllocators {
     /// The edges that add a size to a cursor from which the result is computed.
@@ -33,7 +33,7 @@ enum Input {
 }
 
 impl BumpAllocators {
-    /// Those among some edges of a module.
+    /// Finds the bump allocators among `edges` of `module`.
     pub(crate) fn new(module: &Module, edges: &[usize], is_pointer: &[bool]) -> Self {
         let mut found = Self::default();
         let by_function = edges.iter().map(|&at| (module.func_of(at), at)).into_group_map();

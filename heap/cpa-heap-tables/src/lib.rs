@@ -44,7 +44,7 @@ const MAX_RESTORED: usize = 2;
 pub struct Interrupt {
     /// The call.
     pub edge: EdgeId,
-    /// That function.
+    /// The called function, which runs the handlers.
     pub dispatcher: FuncId,
 }
 
@@ -61,25 +61,27 @@ impl Interrupt {
 pub struct Tables {
     /// Whether each variable occurs with pointer type.
     pub is_pointer: Vec<bool>,
-    /// The temporaries that are stored as they are. One that is uninitialised makes memory indeterminate.
+    /// The temporaries whose values are stored to memory unchanged. Storing an uninitialised
+    /// temporary makes the memory indeterminate.
     pub is_stored: FixedBitSet,
     /// Whether the user's code assigns to each variable after the start of the program.
     pub is_users: Vec<bool>,
     /// Each expression, or its original in [`Module::unplaced`].
     pub unplaced: Vec<ExprId>,
-    /// The number of nodes of each of those, with shared parts counted each time.
+    /// The number of nodes of each expression in `unplaced`, with shared parts counted each time.
     pub tree_sizes: Vec<u32>,
     /// The edges that execute before the entry function.
     pub startup: FixedBitSet,
     /// The objects that are initialised by constants alone.
     pub initial: FxHashMap<ObjectId, InitialContents>,
-    /// The edges that need no transfer: those initialisers, and the repetitions of a fill.
+    /// The edges that need no transfer: the constant initialisers that `initial` records, and the
+    /// repetitions of a fill.
     pub redundant: FixedBitSet,
     /// The call graph of the reachable edges.
     pub calls: CallGraph,
     /// The functions of the user, and the library models that may call one, directly or not.
     pub calls_user: FixedBitSet,
-    /// For each function that calls a dispatcher itself, one such call.
+    /// For each function that directly calls a dispatcher, one of these calls.
     pub interrupts: FxHashMap<FuncId, Interrupt>,
     /// For each dispatcher of several handlers, the global variables that it tests.
     pub masks: FxHashMap<FuncId, BTreeSet<VarId>>,
@@ -97,9 +99,11 @@ pub struct Tables {
     pub is_released: FxHashSet<VarId>,
     /// For each function, the global pointers that it or one of its callees saves and restores.
     pub restored: FxHashMap<FuncId, Vec<VarId>>,
-    /// The global temporaries that are tested right after calls, as that for a `longjmp` in progress is.
+    /// The global temporaries that are tested right after calls, such as the flag for a `longjmp`
+    /// in progress.
     pub statuses: Vec<VarId>,
-    /// For the last case of each call through a pointer, that pointer.
+    /// The called pointer of each indirect call, keyed by the edge for the last of its possible
+    /// callees.
     pub callees: FxHashMap<EdgeId, ExprId>,
     /// The edges at which a call through a pointer selects a function.
     pub selections: FxHashSet<EdgeId>,
@@ -312,7 +316,7 @@ fn tree_sizes(module: &Module, unplaced: &[ExprId]) -> Vec<u32> {
     sizes
 }
 
-/// Some functions, and all that may call one of them, directly or not.
+/// The `callees`, and all functions that may call one of them, directly or indirectly.
 fn callers(
     module: &Module,
     calls: &CallGraph,
@@ -334,7 +338,7 @@ fn changes_lifetime(op: &Op) -> bool {
     }
 }
 
-/// Those of some edges that check a buffer which a call of `fwrite` or the like reads.
+/// The edges among `edges` that check a buffer which an output function such as `fwrite` reads.
 fn outputs(checked: &CheckedModule, edges: &[usize]) -> FxHashSet<EdgeId> {
     let calls = Vec::from_iter(checked.calls.iter().filter(|(name, ..)| sends_bytes(name)));
     let all = &checked.module.graph.edges;
@@ -358,7 +362,7 @@ fn outputs(checked: &CheckedModule, edges: &[usize]) -> FxHashSet<EdgeId> {
     edges.iter().copied().filter(is_output).map(EdgeId::new).collect()
 }
 
-/// The variable that an operation compares with zero and nothing else, and whether it is not zero then.
+/// If `op` only compares a variable with zero: the variable, and whether it is nonzero after `op`.
 fn tested_variable(module: &Module, op: &Op) -> Option<(VarId, bool)> {
     let &Op::Assume { cond, truth } = op else { return None };
     let (tested, is_nonzero) = match module.exprs.get(cond).kind {
@@ -382,7 +386,8 @@ fn is_case(module: &Module, edge: usize, pointer: ExprId) -> bool {
     left == pointer && module.exprs.as_address(right).is_some_and(is_function)
 }
 
-/// The pointer of the guard that precedes the last case of a call through it.
+/// The function pointer that `op` tests for null, as the guard before the last case of an indirect
+/// call does.
 fn tested_for_null(module: &Module, op: &Op) -> Option<ExprId> {
     let &ObjectOp::Check(Check::Guard { fault: Fault::NullDereference, cond, .. }) =
         op.as_object()?

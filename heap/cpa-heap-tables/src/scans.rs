@@ -11,25 +11,27 @@ use rustc_hash::FxHashMap;
 
 use crate::{Interrupt, tested_variable};
 
-/// A longer sequence of skips may be a cycle.
+/// The maximum number of consecutive edges without an operation that are followed. A longer
+/// sequence may be a cycle.
 const MAX_SKIPS: usize = 8;
 
-/// Such a loop. Both of its variables are temporaries.
+/// A loop that only looks for the end of a string:
+/// `while ((character = text[index]) != 0) index++;`. Both `character` and `index` are temporaries.
 #[derive(Clone, Copy)]
 pub struct Scan {
     /// The edge that loads a character.
     pub load: EdgeId,
-    /// The address of that, `text + index`.
+    /// The address of the loaded character, `text + index`.
     pub address: ExprId,
     /// The variable that counts the characters.
     pub index: VarId,
-    /// The variable that holds the last one.
+    /// The variable that holds the character loaded last.
     pub character: VarId,
     /// The call that lets handlers run after each load, if there is one.
     pub interrupt: Option<Interrupt>,
 }
 
-/// The scans among some edges of a module, by the nodes between their increments and their loads.
+/// The string scans among `edges`, each keyed by the node between its increment and its load.
 pub(crate) fn scans(module: &Module, edges: &[usize]) -> FxHashMap<NodeId, Scan> {
     let (leaving, mut found) = (module.graph.leaving(), FxHashMap::default());
     let next = |node: NodeId| match *leaving.of(node.index()) {
@@ -96,7 +98,7 @@ fn incremented(module: &Module, edge: usize) -> Option<VarId> {
     (is_increment && module.vars[var.index()].temporary).then_some(var)
 }
 
-/// The scan with an edge that loads `text[index]`, if it does.
+/// The string scan around the edge `load`, if the edge loads `text[index]`.
 fn scan(module: &Module, load: usize, index: VarId) -> Option<Scan> {
     let Op::Load { var: character, addr, .. } = module.graph.edges[load].op else { return None };
     let ExprKind::Pointer(PointerExpr::Offset { base, index: offset, scale: 1 }) =

@@ -31,17 +31,17 @@ pub struct Renaming {
 }
 
 impl Renaming {
-    /// The receiver's number for a unit.
+    /// The number that `unit` of the absorbed heap has in the receiving heap.
     pub fn unit(&self, unit: Unit) -> Unit {
         self.units[unit.index()]
     }
 
-    /// The receiver's number for a class.
+    /// The number that `class` of the absorbed heap has in the receiving heap.
     pub fn class(&self, class: Class) -> Class {
         self.classes[class.index()]
     }
 
-    /// The receiver's number for a field.
+    /// The number that `field` of the absorbed heap has in the receiving heap.
     pub fn field(&self, field: FieldId) -> FieldId {
         self.fields[field.index()]
     }
@@ -73,7 +73,7 @@ impl Renaming {
         }
     }
 
-    /// The same flags for the receiver's fields.
+    /// Translates `flags` to the field numbers of the receiving heap.
     pub fn flags(&self, flags: &FlagVector) -> FlagVector {
         let mut renamed = flags.clone();
         let moved = (self.common_fields..self.fields.len()).map(|index| FieldId(index as u32));
@@ -86,12 +86,12 @@ impl Renaming {
         renamed
     }
 
-    /// The same changes for the receiver's fields.
+    /// Translates `changes` to the field numbers of the receiving heap.
     pub fn changes(&self, changes: &Changes) -> Changes {
         Changes { set: self.flags(&changes.set), cleared: self.flags(&changes.cleared) }
     }
 
-    /// The same for all that a unit has to do with flags.
+    /// Translates the flag information of a unit to the numbering of the receiving heap.
     pub fn unit_flags(&self, flags: &UnitFlags) -> UnitFlags {
         let call = |(&callee, changes)| (self.unit(callee), self.changes(changes));
         UnitFlags {
@@ -105,14 +105,15 @@ impl Renaming {
 }
 
 impl Heap {
-    /// Whether neither heap has changed its pools and arenas since their ancestor. Otherwise their parts
-    /// cannot be matched, and none of the following may be called.
+    /// Whether neither heap has changed its pools and arenas since their common ancestor. Otherwise
+    /// their parts cannot be matched, and [`Self::absorb`] and its helpers must not be called.
     pub fn has_divisions_of(&self, other: &Self) -> bool {
         !self.divisions.have_changed && !other.divisions.have_changed
     }
 
-    /// The class here for one of another heap, which is added if it is new. `units` has the number here for
-    /// each unit of that heap, at least up to the one that has allocated the class.
+    /// The class of this heap that corresponds to `class` of `other`, added if it is new. `units`
+    /// maps the units of `other` to units of this heap, at least up to the unit that has allocated
+    /// the class.
     pub fn class_for(&mut self, other: &Self, class: Class, units: &[Unit]) -> Class {
         let data = other.class(class);
         // Both have the declared objects, and the same pools.
@@ -120,7 +121,8 @@ impl Heap {
         self.class_of_site(Site { unit: units[site.unit.index()], ..site.clone() })
     }
 
-    /// The field here for one of another heap, which is added or extended if need be.
+    /// The field of this heap that corresponds to `field` of `other`, added or extended if
+    /// necessary.
     fn field_for(&mut self, other: &Self, field: FieldId, renaming: &Renaming) -> FieldId {
         let data = other.field(field);
         let (first_place, place) = (renaming.place(data.first_place), renaming.place(data.place));
@@ -142,7 +144,8 @@ impl Heap {
         own
     }
 
-    /// Makes all unknowns include those of another heap. `units` has the number here for each of its units.
+    /// Joins all unknowns of `other` into the unknowns of this heap. `units` maps each unit of
+    /// `other` to a unit of this heap.
     ///
     /// # Errors
     /// If they have different tags for a class. Some unknowns may then have grown, which is sound.
@@ -184,7 +187,8 @@ impl Heap {
         Ok(renaming)
     }
 
-    /// Makes a field include its counterpart in another heap, whose `hull` and `variants` are restated for this.
+    /// Makes the field `own` include its counterpart `other` from another heap. `hull` and
+    /// `variants` belong to `other`, translated to the numbering of this heap.
     pub(crate) fn absorb_field(
         &mut self,
         own: FieldId,
@@ -230,7 +234,8 @@ impl Heap {
         self.fixed_lengths.extend(&other.fixed_lengths);
     }
 
-    /// Makes the analyses that are taken over from an absorbed heap the readers of what they have read there.
+    /// Registers the `analyses` adopted from the absorbed heap `other` as readers of the unknowns
+    /// that they have read in `other`.
     pub fn adopt_readers(&mut self, other: &Self, renaming: &Renaming, analyses: &AdoptedAnalyses) {
         let adopt = |own: &mut Readers, theirs: &Readers| analyses.add_readers(own, theirs);
         for (theirs, own) in other.fields.iter().zip(&renaming.fields) {

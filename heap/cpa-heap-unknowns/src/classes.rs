@@ -25,7 +25,7 @@ pub enum Kind {
     Heap,
     /// By `fopen` and its relatives, or as a standard stream.
     Stream,
-    /// Storage of the environment or the C library, which that may take back.
+    /// Storage that the environment or the C library provides and may take back.
     Library,
     /// A block of an arena.
     Block,
@@ -34,53 +34,58 @@ pub enum Kind {
 /// What is known of a class as a whole.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct ClassData {
-    /// How its objects are created.
+    /// How the objects of the class are created.
     pub kind: Kind,
-    /// `None` for the global variables.
+    /// The declaration or allocation that the objects come from; `None` for the class of the global
+    /// variables.
     #[serde(skip)]
     pub origin: Option<Origin>,
-    /// The edge that allocates its objects.
+    /// The edge that allocates the objects of the class.
     #[serde(skip)]
     pub allocation: Option<EdgeId>,
     pub(crate) site: Option<Site>,
-    /// The classes of the pools or arenas of which its objects are parts.
+    /// The classes of the pools or arenas of which the objects of this class are parts.
     pub wholes: Vec<Class>,
-    /// The addresses of its objects are multiples of this.
+    /// The alignment of the objects of the class, in bytes.
     pub alignment: i128,
-    /// Whether a write to its objects is a fault.
+    /// Whether a write to an object of the class is a fault.
     pub is_read_only: bool,
-    /// Whether it is `argv`. The flags of its fields leave out the null pointer at its end.
+    /// Whether the class is the array `argv`. The flags of its fields leave out the terminating
+    /// null pointer.
     pub is_vector: bool,
-    /// Whether its contents are those of its initialiser for good. It then has no fields.
+    /// Whether the object keeps the contents of its initialiser for ever. Such a class has no
+    /// fields.
     pub is_fixed: bool,
-    /// The sizes of its objects in bytes; empty until one is allocated.
+    /// The sizes of the objects of the class in bytes; empty until an object is allocated.
     size: Interval,
     size_updates: u32,
-    /// Whether one of its objects may be accessed after the allocation of another.
+    /// Whether an object of the class may be accessed after a later one has been allocated.
     is_many: bool,
-    /// Whether one of its objects may be allocated while another is live.
+    /// Whether an object of the class may be allocated while another is live.
     pub is_renewed: bool,
     /// The least offset of a zero byte that is relied on to end a string.
     first_terminator: i64,
     #[serde(skip)]
     pub(crate) readers: Readers,
-    /// Its fields so far. [`Heap::fields_of`] is for a caller that depends on all of them.
+    /// The fields of the class found so far. A caller that depends on having all fields must use
+    /// [`Heap::fields_of`].
     #[serde(skip)]
     pub fields: Vec<FieldId>,
     #[serde(skip)]
     pub(crate) field_readers: Readers,
     #[serde(skip)]
     pub(crate) extent_readers: Readers,
-    /// The fields that may point to it.
+    /// The fields that may point to an object of the class.
     #[serde(skip)]
     pub holders: Vec<FieldId>,
     #[serde(skip)]
     pub(crate) holder_readers: Readers,
     pub(crate) status: Option<FieldId>,
     pub(crate) is_exposed: bool,
-    /// Whether one of its fields has a relation, or it has a tag.
+    /// Whether a field of the class has a relation, or the class has a tag.
     pub has_relations: bool,
-    /// The member that tells what the others hold, if it seems to be a tagged union.
+    /// The member that determines what the other members hold, if the class seems to be a tagged
+    /// union.
     pub tag: Option<Tag>,
 }
 
@@ -89,9 +94,9 @@ pub struct ClassData {
 pub struct Site {
     /// The edge that allocates.
     pub edge: EdgeId,
-    /// The unit that has got there.
+    /// The unit whose analysis has reached the allocation.
     pub unit: Unit,
-    /// The active calls in that unit, from the innermost on.
+    /// The calls that are active within the unit at the allocation, innermost first.
     pub calls: Vec<EdgeId>,
     /// What the edge allocates.
     pub how: AllocKind,
@@ -134,18 +139,18 @@ impl ClassData {
         }
     }
 
-    /// A copy of what is saved of it.
+    /// A copy of the class data for saving, without the record of which units have read it.
     pub(crate) fn without_readers(&self) -> Self {
         let (readers, field_readers, extent_readers, holder_readers) = Default::default();
         Self { readers, field_readers, extent_readers, holder_readers, ..self.clone() }
     }
 
-    /// The sizes of its objects so far, for a message.
+    /// The sizes found so far for the objects of the class, for use in a message.
     pub fn known_size(&self) -> Interval {
         self.size
     }
 
-    /// Its one object, if that is declared.
+    /// The declared object that the class stands for, if any.
     pub fn declared(&self) -> Option<ObjectId> {
         match self.origin {
             Some(Origin::Declared(object)) => Some(object),
@@ -175,7 +180,8 @@ pub(crate) fn declared_classes(module: &Module, tables: &Tables) -> Vec<ClassDat
 
 /// The most calls that tell the objects of one allocation edge apart.
 const MAX_WRAPPERS: usize = 6;
-/// A size that is not constant is likely to grow again, and counts as so many updates.
+/// The number of updates that a non-constant allocation size counts as for widening, since such a
+/// size is likely to grow again.
 const VARIABLE_SIZE_WEIGHT: u32 = 3;
 const NO_SIZE: Interval = Interval::new(1, 0);
 
@@ -204,8 +210,8 @@ impl Heap {
         *self.fixed_lengths.entry(class).or_insert_with(|| initialisers.length(object))
     }
 
-    /// Whether a class is a declared array of characters that may change. Its status says whether it
-    /// holds a string.
+    /// Whether `class` is a declared, writable array of characters. The status field of such a
+    /// class says whether the array holds a string.
     pub fn is_text(&self, class: Class) -> bool {
         let data = self.class(class);
         let object = data.declared().map(|object| &self.module().objects[object.index()]);
@@ -220,7 +226,7 @@ impl Heap {
         initialisers.number(object, size - 1, 1) == Some(0)
     }
 
-    /// The site of the current edge, within some active calls.
+    /// The allocation site for the current edge under the active `calls`.
     pub fn site(&self, calls: &[EdgeId], how: AllocKind) -> Site {
         let calls = calls.iter().copied().rev().take(MAX_WRAPPERS).collect();
         Site { unit: self.schedule.current, calls, ..Site::of(self.edge, how) }
@@ -309,7 +315,7 @@ impl Heap {
         data.size
     }
 
-    /// Makes the sizes of a class include some, with widening.
+    /// Makes the object sizes of `class` include `new`, with widening.
     pub fn add_size(&mut self, class: Class, new: Interval) {
         let largest = i128::from(self.module().machine.largest_object());
         let (most, data) = (self.word.max(), &mut self.classes[class.index()]);
@@ -334,8 +340,8 @@ impl Heap {
         self.schedule.wake(&mut data.readers);
     }
 
-    /// Whether only the latest object of a class is ever accessed (Balakrishnan and Reps, 2006). Its flags
-    /// then say nothing about the others.
+    /// Whether only the latest object of `class` is ever accessed (Balakrishnan and Reps, 2006).
+    /// The flags of the class then say nothing about older objects.
     pub fn is_single(&mut self, class: Class) -> bool {
         let data = &mut self.classes[class.index()];
         if !data.is_many && matches!(data.origin, Some(Origin::Allocated(_))) {
@@ -367,17 +373,19 @@ impl Heap {
         data.first_terminator < place.end()
     }
 
-    /// Whether a zero byte in an object of a class is relied on.
+    /// Whether the analysis relies on a zero byte in an object of `class` as the end of a string.
     pub fn has_strings(&mut self, class: Class) -> bool {
         self.may_hit_terminator(Place::scalar(class, END - 1, 1))
     }
 
-    /// Whether all writes to a class are noted in its status.
+    /// Whether the analysis relies on `class` holding a string, so that all writes to the class are
+    /// noted in its status field.
     pub fn is_relied_on_as_string(&self, class: Class) -> bool {
         self.class(class).first_terminator == 0
     }
 
-    /// Notes that a zero byte at this offset, or a later one, is relied on.
+    /// Notes that the analysis relies on a zero byte at or after `offset` in `class` as the end of
+    /// a string.
     pub fn note_terminator(&mut self, class: Class, offset: i128) {
         let data = &mut self.classes[class.index()];
         let offset = offset.clamp(0, (END - 1).into()) as i64;

@@ -22,7 +22,8 @@ impl Heap {
         }
     }
 
-    /// The name of a variable, or else the member as a load spells it.
+    /// The name of `field` for a report: the name of its variable, or else the member expression as
+    /// a load in the source spells it.
     fn name(&self, checked: &CheckedModule, field: FieldId) -> Option<String> {
         let data = self.field(field);
         let name = match data.read_at {
@@ -99,7 +100,8 @@ impl Heap {
         values.map(|value| self.located(checked, [field, tag], condition(value))).collect()
     }
 
-    /// A condition on two fields, with the objects that have them and a place where one is read.
+    /// Adds to `condition` a description of the objects that have the two `fields`, and finds a
+    /// source span at which one of the fields is read.
     fn located(
         &self,
         checked: &CheckedModule,

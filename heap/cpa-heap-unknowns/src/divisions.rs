@@ -17,23 +17,25 @@ use crate::heap::Heap;
 /// How the objects of a class are divided.
 #[derive(Clone, Copy)]
 pub enum Division {
-    /// Its part starts at the last multiple of the part's alignment up to this offset.
+    /// The pool has one part, which starts at the address `offset` bytes into the pool, rounded
+    /// down to the part's alignment.
     Aligned {
-        /// The class of its one part.
+        /// The class of the pool's only part.
         part: Class,
-        /// In bytes.
+        /// The offset in the pool, in bytes, of the address that is rounded down.
         offset: i128,
     },
-    /// An allocator carves blocks from it.
+    /// The objects are arenas from which an allocator carves blocks.
     Carved(Arena),
-    /// It has no parts, and will get none.
+    /// The class has no parts, and will get none.
     Abandoned,
 }
 
 /// A class from whose objects an allocator carves blocks.
 #[derive(Clone, Copy)]
 pub struct Arena {
-    /// All blocks of an object lie below the one instance of this field that belongs to it.
+    /// The field that holds the allocation cursor. Each arena object has one instance of the field,
+    /// and all its blocks lie below that cursor.
     pub cursor: FieldId,
     /// The offset from which the cursor counts; `None` if it is a pointer.
     pub base: Option<i128>,
@@ -46,13 +48,13 @@ pub struct Arena {
 /// The divisions, by the classes of the wholes. Most programs have none.
 #[derive(Clone, Default)]
 pub struct Divisions {
-    /// The division of each class that has had one.
+    /// How each class is divided into parts, including divisions that have been abandoned.
     pub of: IndexMap<Class, Division, FxBuildHasher>,
     /// The [`Arena::status`] of each class that has been considered for an arena.
     statuses: FxHashMap<Class, FieldId>,
     /// The units that depend on the extent of an arena.
     pub readers: Readers,
-    /// Whether anything about them has changed since the fixpoint was last split.
+    /// Whether any division has changed since the fixpoint was last split into forks.
     pub have_changed: bool,
 }
 
@@ -70,8 +72,8 @@ impl Heap {
         }
     }
 
-    /// Notes that the objects of a class may be accessed without a pointer to them. That could reach a
-    /// block which counts as private.
+    /// Notes that the objects of `class` may be accessed without a pointer to them. Such an access
+    /// could reach a block of an arena that counts as private.
     pub fn abandon_around(&mut self, class: Class) {
         for whole in self.class(class).wholes.clone().into_iter().chain([class]) {
             self.abandon(whole);
@@ -87,7 +89,7 @@ impl Heap {
         classes.filter(|&class| self.class(class).wholes.contains(&whole)).collect()
     }
 
-    /// Notes that the objects of a class may be parts of those of another.
+    /// Notes that the objects of the class `part` may be parts of objects of the class `whole`.
     pub fn add_whole(&mut self, part: Class, whole: Class) {
         if self.class(part).wholes.contains(&whole) {
             return;
@@ -101,7 +103,8 @@ impl Heap {
         }
     }
 
-    /// The arena that a class would be with a block of some extent, unless it cannot have that cursor.
+    /// The arena that `whole` would be after a block with the given `extent` is added. `None` if
+    /// the class cannot have `cursor` as its cursor.
     pub fn arena_with(
         &mut self,
         whole: Class,
@@ -149,7 +152,8 @@ impl Heap {
         data.kind == Kind::Declared && !data.is_read_only && !self.is_local(class)
     }
 
-    /// The part of a static pool to which an address in it is rounded down, unless that cannot have one.
+    /// The class of the part of a static pool that starts where the target address is rounded down
+    /// to `alignment`. `None` if the pool cannot have such a part.
     pub fn aligned_part(
         &mut self,
         Target { class, offsets }: Target,

@@ -12,18 +12,19 @@ use rustc_hash::FxBuildHasher;
 use crate::heap::Heap;
 use crate::relations::RelationId;
 
-/// What a unit has to do with flags.
+/// The field flags at the entry of a unit, and how the unit reads and changes flags.
 #[derive(Clone, Default)]
 pub struct UnitFlags {
-    /// The flags at its entry.
+    /// The flags of all fields at the entry of the unit.
     pub entry: FlagVector,
-    /// All flags of the fields whose flags it has read itself.
+    /// A mask with all flags set for each field whose flags the unit itself has read.
     pub read: FlagVector,
-    /// All flags of the fields that it or one of its callees accesses.
+    /// A mask with all flags set for each field that the unit or one of its callees accesses.
     pub used: FlagVector,
-    /// The changes between its entry and its calls of each unit, in its latest analysis.
+    /// For each called unit, how the flags have changed between this unit's entry and the calls, in
+    /// the latest analysis.
     pub calls: IndexMap<Unit, Changes, FxBuildHasher>,
-    /// The first relation that has been proposed since that analysis began.
+    /// The first relation that has been proposed since the latest analysis of the unit began.
     pub first_new_relation: RelationId,
 }
 
@@ -69,7 +70,7 @@ impl Heap {
         }
     }
 
-    /// Notes that the current unit calls another one after some changes.
+    /// Notes that the current unit calls `callee` after the flag changes `changes`.
     pub fn note_call(&mut self, callee: Unit, changes: &Changes) {
         let caller = &mut self.flags[self.schedule.current.index()];
         let known = caller.calls.entry(callee).or_insert_with(|| changes.clone());
@@ -78,7 +79,8 @@ impl Heap {
         self.extend_entry(callee, flags);
     }
 
-    /// Makes the entry of a unit include some flags, and those of its callees what follows from them.
+    /// Adds `flags` to the entry of `unit`, and propagates the consequences to the entries of its
+    /// callees.
     pub fn extend_entry(&mut self, unit: Unit, flags: FlagVector) {
         let mut waiting = vec![(unit, flags)];
         while let Some((unit, flags)) = waiting.pop() {

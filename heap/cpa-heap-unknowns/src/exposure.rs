@@ -22,14 +22,16 @@ pub(crate) struct Exposure {
 }
 
 impl Heap {
-    /// Lets numbers be the addresses of the objects of some classes.
+    /// Exposes the classes in `targets`: a number may from now on be the address of one of their
+    /// objects.
     pub fn expose(&mut self, targets: TargetSet) {
         for target in Arc::clone(self.sets.get(targets)).iter() {
             self.expose_class(target.class);
         }
     }
 
-    /// The same for one class. Arithmetic leads from one part of an object to all others.
+    /// Exposes `class`: a number may from now on be the address of one of its objects. Address
+    /// arithmetic can lead from one part of a pool or arena to all other parts.
     pub(crate) fn expose_class(&mut self, class: Class) {
         if std::mem::replace(&mut self.classes[class.index()].is_exposed, true) {
             return;
@@ -56,8 +58,8 @@ impl Heap {
         self.exposure.is_total || !self.exposure.classes.is_empty()
     }
 
-    /// Whether a pointer with some flags may have any object, also after a copy of its bytes. Its targets then
-    /// say nothing more.
+    /// Whether a pointer with `flags` may point to any object, even after its bytes are copied. The
+    /// targets of such a pointer add no information.
     pub fn may_point_anywhere(&self, flags: Flags) -> bool {
         flags.intersects(Flags::WILD) && self.exposure.is_total
     }
@@ -93,7 +95,8 @@ impl Heap {
         self.expose(hull.fragments);
     }
 
-    /// Notes a read through a pointer with some wild flags, which uses all fields that it may reach.
+    /// Notes a read through a pointer with the [`Flags::WILD`] flags `wild`. The read uses all
+    /// fields that the pointer may reach.
     pub fn note_wild_read(&mut self, wild: Flags) {
         if wild.is_empty() {
             return;
@@ -107,7 +110,8 @@ impl Heap {
         }
     }
 
-    /// The classes that a pointer with some wild flags may have besides its targets.
+    /// The classes that a pointer may refer to besides its listed targets, because of the
+    /// [`Flags::WILD`] flags in `flags`.
     pub fn reachable_by(&mut self, flags: Flags) -> Vec<Class> {
         self.schedule.read(&mut self.exposure.readers);
         if flags.contains(Flags::FOREIGN) || self.exposure.is_total {
@@ -117,7 +121,7 @@ impl Heap {
         }
     }
 
-    /// The classes of the objects that some damage may change.
+    /// The classes of the objects that unanalysed code with the effects `damage` may change.
     pub fn changed_by(&mut self, damage: Damage) -> Vec<Class> {
         self.schedule.read(&mut self.census_readers);
         let is_changed = |class: &Class| match self.class(*class).origin {

@@ -28,28 +28,30 @@ use crate::relations::RelationId;
 
 /// The distance between the fields of [`Class::GLOBALS`].
 const VARIABLE_STRIDE: i64 = 16;
-/// Copies add no further fields to a class that has so many.
+/// The number of fields in a class at which memory copies stop adding further fields.
 const MANY_FIELDS: usize = 48;
-/// After so many extensions of a bound, it goes to infinity and no longer to a landmark.
+/// The number of extensions after which a bound is widened to infinity instead of to a threshold (a
+/// landmark).
 pub(crate) const LAST_LANDMARKS: u32 = 8;
 /// The weight of the growths by one edge from which an invariant is widened; see [`Source::weight`].
 const WIDENING_WEIGHT: u32 = 16;
-/// The weight from which that widening ignores landmarks.
+/// The accumulated weight of growths from which the widening of a field invariant ignores its
+/// thresholds (landmarks).
 const FINAL_WEIGHT: u32 = 32;
 
 /// Where the values come from that are written to a field.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Source {
-    /// They are literals, or the addresses of declared objects.
+    /// The values are literals, or the addresses of declared objects.
     Constant,
-    /// They are read from a field, and not changed.
+    /// The values are read from a field and stored unchanged.
     Copy,
-    /// They are the results of operations.
+    /// The values are the results of operations.
     Computed,
 }
 
 impl Source {
-    /// How strongly a growth by such values suggests that more will follow.
+    /// How strongly the growth of an invariant by values from this source suggests further growth.
     fn weight(self) -> u32 {
         match self {
             Self::Constant => 1,
@@ -62,35 +64,37 @@ impl Source {
 /// What is known of some bytes in all objects of a class.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Field {
-    /// Its `bytes` are 0 for the status of a class.
+    /// The bytes that the field covers. `place.bytes` is 0 for the status field of a class.
     pub place: Place,
-    /// Its place before it was extended, which no other field has had.
+    /// The place with which the field was created, before any extension. No other field has had
+    /// this place.
     pub(crate) first_place: Place,
-    /// Its invariant. [`Heap::hull`] is for a caller that depends on it.
+    /// The invariant of the field. A caller that depends on the invariant must use [`Heap::hull`].
     pub hull: Hull,
-    /// The weight of its growths by each edge.
+    /// For each edge, the total [weight](Source::weight) of its writes that have enlarged the
+    /// invariant.
     #[serde(skip)]
     growths: FxHashMap<EdgeId, u32>,
     extensions: u32,
     #[serde(skip)]
     pub(crate) readers: Readers,
-    /// The fields that share bytes with it, itself included.
+    /// The fields that share bytes with this field, including the field itself.
     #[serde(skip)]
     overlapping: Vec<FieldId>,
     #[serde(skip)]
     pub(crate) overlap_readers: Readers,
-    /// Whether the program may write to it after its initialiser.
+    /// Whether the program may write to the field after its initialiser.
     pub(crate) is_written: bool,
-    /// Its relations, with those that have been given up.
+    /// The relations that involve the field, including relations that have been given up.
     #[serde(skip)]
     pub relations: Vec<RelationId>,
-    /// Whether it may point to an object that another field owns.
+    /// Whether the field may point to an object that another field owns.
     pub(crate) is_borrowing: bool,
     #[serde(skip)]
     pub(crate) ownership_readers: Readers,
-    /// Empty unless its class has a tag.
+    /// What the field holds for each value of the tag. Empty unless the field's class has a tag.
     pub variants: Vec<Variant>,
-    /// An expression of the user that reads it, if its class has relations.
+    /// An expression in the user's code that reads the field, if the field's class has relations.
     #[serde(skip)]
     pub(crate) read_at: Option<Span>,
     /// For each flag, the first edge that has set it.
@@ -98,7 +102,7 @@ pub struct Field {
 }
 
 impl Field {
-    /// A copy of what is saved of it.
+    /// A copy of the field for saving, without the record of which units have read it.
     pub(crate) fn without_readers(&self) -> Self {
         let (growths, readers, overlap_readers, ownership_readers, read_at) = Default::default();
         Self { growths, readers, overlap_readers, ownership_readers, read_at, ..self.clone() }
@@ -118,12 +122,12 @@ pub struct Heap {
     pub word: IntTy,
     /// The sets of targets that invariants and states refer to.
     pub sets: TargetSets,
-    /// By the indices of the classes.
+    /// The data of each class, indexed by [`Class::index`].
     pub classes: Vec<ClassData>,
     pub(crate) sites: FxHashMap<Site, Class>,
-    /// By the indices of the fields.
+    /// The data of each field, indexed by [`FieldId::index`].
     pub fields: Vec<Field>,
-    /// In the order in which they were proposed.
+    /// The relations between fields, in the order in which they were proposed.
     pub relations: Vec<Relation>,
     /// The field that has each place.
     pub known: FxHashMap<Place, FieldId>,
@@ -137,11 +141,11 @@ pub struct Heap {
     pub divisions: Divisions,
     /// The units that are stale, and the one that is being analysed.
     pub schedule: Schedule,
-    /// By the indices of the units.
+    /// The flag information of each unit, indexed by unit.
     pub flags: Vec<UnitFlags>,
     /// The edge that is being analysed.
     pub edge: EdgeId,
-    /// The same, or within a library model the user's call of it.
+    /// The edge that is being analysed or, within a library model, the user's call of the model.
     pub users_edge: EdgeId,
     /// Whether a construct has been reached whose effects the domain does not cover.
     pub has_given_up: bool,
@@ -218,7 +222,7 @@ impl Heap {
         self.known_field(Place::scalar(Class::GLOBALS, Self::offset_of_variable(var), bytes))
     }
 
-    /// A bit for each of the [`Tables::statuses`] that some flags give a value other than zero.
+    /// A bit for each variable in [`Tables::statuses`] that may be nonzero according to `flags`.
     pub fn statuses_among(&self, flags: &FlagVector) -> u64 {
         let is_set = |&var: &VarId| {
             self.field_of_variable(var).is_some_and(|field| flags.get(field).contains(Flags::VALUE))
@@ -237,7 +241,7 @@ impl Heap {
         data.fields.clone()
     }
 
-    /// The same for a caller that depends on how far the arrays among them extend.
+    /// All fields of `class`, for a caller that also depends on how far the array fields extend.
     pub fn fields_with_extents(&mut self, class: Class) -> Vec<FieldId> {
         self.schedule.read(&mut self.classes[class.index()].extent_readers);
         self.fields_of(class)
@@ -291,7 +295,8 @@ impl Heap {
         field
     }
 
-    /// The same, if the class has one.
+    /// The status field of `class`, which describes the class as a whole, if the field exists
+    /// already.
     #[inline]
     pub fn known_status(&self, class: Class) -> Option<FieldId> {
         self.class(class).status
@@ -338,7 +343,7 @@ impl Heap {
         field
     }
 
-    /// A new field, whatever fields its class has.
+    /// Adds a new field for `place`, regardless of the fields that its class already has.
     pub(crate) fn add_field(&mut self, place: Place) -> FieldId {
         let field = self.new_field(place);
         let data = &mut self.classes[place.class.index()];
@@ -360,7 +365,8 @@ impl Heap {
         }
     }
 
-    /// An array that reaches the end of the largest object of a class so far will do so in larger ones.
+    /// Extends an array `place` without bound if it reaches the end of the largest object of its
+    /// class so far, since it is expected to do so in larger objects too.
     fn open_ended(&self, place: Place) -> Place {
         let size = self.class(place.class).known_size();
         let is_last = i128::from(place.end()) + i128::from(place.stride) > size.high;
@@ -446,7 +452,8 @@ impl Heap {
         initialisers.values(object, place, &mut self.sets)
     }
 
-    /// The first values at a place in a static object. It keeps them if its contents are fixed.
+    /// The initial values at `place` in a static object. An object with fixed contents keeps these
+    /// values.
     pub fn fixed_values(&mut self, place: Place) -> Values {
         if let Some(&values) = self.fixed_values.get(&place) {
             return values;
@@ -457,7 +464,8 @@ impl Heap {
         values
     }
 
-    /// The hull of those offsets of a place at which a class with fixed contents may have a byte.
+    /// An interval around the offsets of `place` that may hold `byte`. The class of the place must
+    /// have fixed contents.
     pub fn offsets_of_byte(&mut self, place: Place, byte: u8) -> Option<Interval> {
         if let Some(&known) = self.fixed_offsets.get(&(place, byte)) {
             return known;
@@ -487,8 +495,9 @@ impl Heap {
         self.flags[self.schedule.current.index()].used.set(field, Flags::all());
     }
 
-    /// Whether a field is an array in a static table that the program never changes. Each range of that
-    /// then has the values of its own elements, which may leave out the null pointers in the last.
+    /// Whether `field` is an array in a static table that the program never changes. A subrange of
+    /// the array then has only the values of its own elements, which may exclude the null pointers
+    /// in the last element.
     pub fn is_unchanged_table(&self, field: FieldId) -> bool {
         let Field { place, is_written, .. } = *self.field(field);
         let data = self.class(place.class);

@@ -14,7 +14,7 @@ impl Heap {
         data.allocation.is_some() && data.kind != Kind::Stack
     }
 
-    /// Whether that is so for the class of any of some targets.
+    /// Whether ownership is tracked for the class of any of `targets`.
     pub fn has_ownable(&self, targets: TargetSet) -> bool {
         self.sets.get(targets).iter().any(|target| self.is_ownable(target.class))
     }

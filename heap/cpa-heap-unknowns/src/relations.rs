@@ -12,7 +12,7 @@ use itertools::Itertools;
 
 use crate::heap::Heap;
 
-/// The most relations of one field, with those that have been given up.
+/// The maximum number of relations of one field, counting relations that have been given up.
 const MAX_PER_FIELD: usize = 8;
 
 /// The number of a relation. Later ones are greater.
@@ -30,7 +30,8 @@ impl Heap {
         RelationId(self.relations.len() as u32)
     }
 
-    /// Whether a field has a relation. The current unit runs again if it gets one.
+    /// Whether `field` has a relation. The current unit is analysed again if the field gets a
+    /// relation later.
     pub fn has_relations(&mut self, field: FieldId) -> bool {
         self.hull(field);
         !self.field(field).relations.is_empty()
@@ -71,8 +72,9 @@ impl Heap {
         id
     }
 
-    /// Makes the relation between two fields include its counterpart in another heap. It is added however
-    /// many they have, since that heap may have relied on it.
+    /// Makes the relation between `fields` include its counterpart `other` from another heap. The
+    /// limit on relations per field does not apply, since the other heap may have relied on the
+    /// relation.
     pub(crate) fn absorb_relation(&mut self, fields: [FieldId; 2], other: &Relation) {
         let is_same = |&id: &RelationId| {
             (self.relation(id).fields, self.relation(id).template) == (fields, other.template)
@@ -84,8 +86,9 @@ impl Heap {
         }
     }
 
-    /// Proposes the relations within one object that any of some scalar places has for all of them. The
-    /// same code accesses them, and can keep a relation only if it may assume it.
+    /// If one of the scalar `places` has a relation within its object, proposes the relation for
+    /// all the places. The same code accesses all of them, and can preserve a relation only if it
+    /// may assume the relation.
     pub fn share_relations(&mut self, places: &[Place]) {
         for (&model, &place) in places.iter().cartesian_product(places).filter(|(a, b)| a != b) {
             for id in self.known_field(model).map(|it| self.relations_of(it)).unwrap_or_default() {
@@ -104,7 +107,7 @@ impl Heap {
         }
     }
 
-    /// Makes the bounds of a relation include those of an object.
+    /// Weakens the bounds of a relation to include `new`, the bounds that hold in one object.
     pub fn weaken(&mut self, id: RelationId, new: Bounds) {
         let relation = &mut self.relations[id.0 as usize];
         if !relation.weaken(new) {

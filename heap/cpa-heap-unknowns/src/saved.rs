@@ -29,7 +29,7 @@ pub struct SavedHeap {
     abandoned: Vec<Class>,
     is_exposure_total: bool,
     is_exposure_transitive: bool,
-    /// Only those that the fields and the saved states refer to.
+    /// The sets of targets that the saved fields and states refer to.
     sets: TargetSets,
 }
 
@@ -57,7 +57,7 @@ impl SavedHeap {
         saved
     }
 
-    /// The number under which a set of that heap is saved.
+    /// Saves the target set `set` of `heap`, and returns its number in the saved heap.
     pub fn add_set(&mut self, heap: &Heap, set: TargetSet) -> TargetSet {
         self.sets.copy(heap.sets.get(set), |class| class)
     }
@@ -67,22 +67,23 @@ impl SavedHeap {
 /// order, then [the unknowns](Self::restore_unknowns), and then states can be restated.
 pub struct Restoration<'a> {
     saved: &'a SavedHeap,
-    /// What has become of the program.
+    /// The correspondence between the earlier program and the edited one.
     pub edit: &'a Correspondence,
-    /// For each saved unit so far, its counterpart.
+    /// For each saved unit restored so far, its counterpart in the edited program, if any.
     pub units: Vec<Option<Unit>>,
     classes: Vec<Option<Class>>,
     fields: Vec<Option<FieldId>>,
 }
 
 impl<'a> Restoration<'a> {
-    /// One that has restored nothing.
+    /// Starts the restoration of `saved` for the program after `edit`.
     pub fn new(saved: &'a SavedHeap, edit: &'a Correspondence) -> Self {
         Self { saved, edit, units: Vec::new(), classes: Vec::new(), fields: Vec::new() }
     }
 
-    /// The counterpart of a class, which is added if need be. The unit that allocates it must be among the
-    /// [`units`](Self::units). The parts of pools and arenas have none.
+    /// The counterpart of the saved `class` in `heap`, added if necessary. The unit that allocates
+    /// the class must be among the [`units`](Self::units). The parts of pools and arenas have no
+    /// counterpart.
     pub fn add_class(&self, heap: &mut Heap, class: Class) -> Option<Class> {
         let data = &self.saved.classes[class.index()];
         if class == Class::GLOBALS {
@@ -105,17 +106,18 @@ impl<'a> Restoration<'a> {
         self.classes[class.index()]
     }
 
-    /// The same for a field.
+    /// The counterpart of a saved field in the edited program, once the unknowns are restored.
     pub fn field(&self, field: FieldId) -> Option<FieldId> {
         self.fields[field.index()]
     }
 
-    /// The same for an edge that is blamed for something.
+    /// The counterpart in the edited program of a saved edge that is recorded as a cause.
     pub fn cause(&self, edge: Option<EdgeId>) -> Option<EdgeId> {
         self.edit.edge(edge?)
     }
 
-    /// The offset in [`Class::GLOBALS`] of the variable that has had an offset there.
+    /// Translates the saved `offset` of a global variable in [`Class::GLOBALS`] to its offset for
+    /// the edited program.
     pub fn offset_of_variable(&self, offset: i64) -> Option<i64> {
         self.edit.variable(Heap::variable_at(offset)).map(Heap::offset_of_variable)
     }
@@ -133,14 +135,14 @@ impl<'a> Restoration<'a> {
         self.saved.sets.get(set).iter().all(|target| self.class(target.class).is_some())
     }
 
-    /// The set of those targets of a saved one that have a counterpart.
+    /// Translates a saved target set into `heap`, dropping the targets without a counterpart.
     pub fn set(&self, heap: &mut Heap, set: TargetSet) -> TargetSet {
         let restored =
             |target: &Target| Some(Target { class: self.class(target.class)?, ..*target });
         heap.sets.of(self.saved.sets.get(set).iter().filter_map(restored).collect())
     }
 
-    /// The same flags for the fields that have a counterpart.
+    /// Translates saved `flags` to the edited program, dropping the fields without a counterpart.
     pub fn flags(&self, flags: &FlagVector) -> FlagVector {
         flags.iter().filter_map(|(field, flags)| Some((self.field(field)?, flags))).collect()
     }

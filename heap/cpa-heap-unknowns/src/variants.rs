@@ -32,7 +32,8 @@ impl Heap {
         self.wake_users(class);
     }
 
-    /// Gives a class the tag that another heap has given it, with the values that it has got `unchecked`.
+    /// Adopts the tag at `place` that another heap has given a class. `unchecked` has the values
+    /// that the tag may have received without an update of the variants.
     pub(crate) fn absorb_tag(
         &mut self,
         place: Place,
@@ -62,8 +63,8 @@ impl Heap {
         self.extend_variants(field, tags.unwrap_or(Interval::TOP), &values);
     }
 
-    /// Notes a write of some values to a field. `tags` are the values of its tag; `None` says that the
-    /// writer has not looked at that, and may have overwritten it.
+    /// Notes a write of `values` to `field`. `tags` are the values of the field's tag. `None` means
+    /// that the writer has not considered the tag, and may have overwritten it.
     pub fn note_variant(&mut self, field: FieldId, values: &Values, tags: Option<Interval>) {
         let place = self.field(field).place;
         let Some(tag) = self.class(place.class).tag else { return };
@@ -79,7 +80,8 @@ impl Heap {
         self.note_unchecked(place.class, new);
     }
 
-    /// Notes that the tag of a class may get some values without its members.
+    /// Notes that the tag of `class` may receive the values `new` without an update of the variants
+    /// of its members.
     fn note_unchecked(&mut self, class: Class, new: Option<Interval>) {
         let tag = self.classes[class.index()].tag.as_mut().expect("the class has a tag");
         let unchecked = tag.unchecked.into_iter().chain(new).reduce(Interval::join);
@@ -88,7 +90,7 @@ impl Heap {
         }
     }
 
-    /// Makes the variant of a field for some values of its tag include some values.
+    /// Adds `values` to the variant of `field` for the tag values `tags`.
     pub fn extend_variants(&mut self, field: FieldId, mut tags: Interval, values: &Values) {
         let variants = &self.fields[field.index()].variants;
         if variants.len() >= MAX_VARIANTS && variants.iter().all(|variant| variant.tags != tags) {
@@ -107,7 +109,7 @@ impl Heap {
         self.add_variant(field, new);
     }
 
-    /// Makes the variant of a field for the same tags include another one.
+    /// Joins `new` into the variant of `field` that has the same tag values.
     pub(crate) fn add_variant(&mut self, field: FieldId, mut new: Variant) {
         let variants = &mut self.fields[field.index()].variants;
         match variants.iter_mut().find(|variant| variant.tags == new.tags) {
@@ -125,7 +127,7 @@ impl Heap {
         self.wake_readers(field);
     }
 
-    /// Those of the values of a field that it may hold if its tag has some values.
+    /// The variants that describe what `field` may hold while its tag lies in `tags`.
     pub fn variant(
         &self,
         field: FieldId,
@@ -138,7 +140,7 @@ impl Heap {
         (!tag.unchecked.is_some_and(may_hold)).then_some(variants)
     }
 
-    /// Restricts the values of a field to those that it may hold if its tag has some values.
+    /// Restricts `values` to what `field` may hold while its tag lies in `tags`.
     pub fn restrict_to_variant(&mut self, field: FieldId, tags: Interval, values: &mut Values) {
         let Some(variants) = self.variant(field, tags) else { return };
         let variants = Vec::from_iter(variants.copied());

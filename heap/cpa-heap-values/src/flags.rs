@@ -12,26 +12,27 @@ bitflags::bitflags! {
     pub struct Flags: u8 {
         /// Zero, or a null pointer.
         const ZERO = 1;
-        /// For a field, one of the other values that its invariant lists.
+        /// For a field, one of the nonzero values that its invariant lists.
         const VALUE = 1 << 1;
         /// An indeterminate value. As a pointer it has no object.
         const UNDEFINED = 1 << 2;
-        /// Any number. As a pointer it may have any exposed object.
+        /// Any number. Used as a pointer, the number may refer to any exposed object.
         const NUMBER = 1 << 3;
-        /// A pointer from outside of the program, which may have any object.
+        /// A pointer from outside the program, which may refer to any object.
         const FOREIGN = 1 << 4;
         /// A pointer to an object whose lifetime has ended.
         const DANGLING = 1 << 5;
-        /// For a field, a pointer that no zero byte follows in its object.
+        /// For a field, a pointer into an object that has no zero byte after the pointer.
         const UNTERMINATED = 1 << 6;
-        /// A pointer to an object that is not the latest of a class which counts as single.
+        /// A pointer to an older object of a class for which the analysis assumes that only the
+        /// latest object is accessed.
         const SUPERSEDED = 1 << 7;
 
         /// A pointer whose objects the invariant does not list.
         const WILD = Self::NUMBER.bits() | Self::FOREIGN.bits();
         /// A pointer that may have none of the listed objects.
         const NO_OBJECT = Self::ZERO.bits() | Self::UNDEFINED.bits() | Self::WILD.bits();
-        /// Each write sets one of these.
+        /// The flags of which every write sets at least one.
         const WRITTEN = Self::NO_OBJECT.bits() | Self::VALUE.bits();
     }
 }
@@ -40,23 +41,25 @@ use serde::{Deserialize, Serialize};
 
 /// The flags of the pseudo-field that describes a class as a whole.
 impl Flags {
-    /// One of its objects has been allocated.
+    /// An object of the class has been allocated.
     pub const ALLOCATED: Self = Self::VALUE;
-    /// It is single, and has a live object that is no longer pending.
+    /// The class is single (only its latest object is accessed), and has a live object whose
+    /// contents are reflected in the flags of its fields.
     pub const SETTLED: Self = Self::ZERO;
-    /// The lifetime of one of its objects has ended.
+    /// The lifetime of an object of the class has ended.
     pub const RELEASED: Self = Self::DANGLING;
     /// A new object has superseded one that may have been live.
     pub const RENEWED: Self = Self::SUPERSEDED;
-    /// A zero byte in one of its objects has been overwritten.
+    /// A zero byte in an object of the class has been overwritten.
     pub const OVERWRITTEN: Self = Self::UNTERMINATED;
-    /// A zero byte may have been written to one of its objects.
+    /// A zero byte may have been written to an object of the class.
     pub const SHORTENED: Self = Self::NUMBER;
-    /// A zero byte in one of its objects may have been overwritten, but then a later one is left.
+    /// A zero byte in an object of the class may have been overwritten, but only so that a later
+    /// zero byte remains.
     pub const EXTENDED: Self = Self::FOREIGN;
-    /// It is a declared array of characters that may have no zero byte.
+    /// The class is a declared array of characters that may have no zero byte.
     pub const NO_TERMINATOR: Self = Self::UNDEFINED;
-    /// What a write does that may hit any zero byte.
+    /// The effect of a write that may overwrite any zero byte.
     pub const CLOBBERED: Self = Self::OVERWRITTEN.union(Self::NO_TERMINATOR);
 }
 
@@ -65,13 +68,14 @@ impl Flags {
 pub struct FieldId(pub u32);
 
 impl FieldId {
-    /// Its position in tables of all fields.
+    /// The position of the field in tables of all fields.
     #[inline]
     pub fn index(self) -> usize {
         self.0 as usize
     }
 
-    /// Its word in a [`FlagVector`], and the position of its byte there.
+    /// The index of the field's word in a [`FlagVector`], and the position of the field's byte in
+    /// that word.
     #[inline]
     fn position(self) -> (usize, u32) {
         (self.index() / 8, self.0 % 8 * 8)
@@ -160,7 +164,7 @@ impl FlagVector {
         Self::from_words(self.0.len(), |index| self.word(index) & other.word(index))
     }
 
-    /// These flags without those of `other`.
+    /// The flags of `self` that `other` lacks.
     #[inline]
     pub fn difference(&self, other: &Self) -> Self {
         if other.is_empty() {
@@ -194,7 +198,7 @@ fn trim(words: &mut Vec<u64>) {
 /// How the flags have changed since the entry of a function.
 #[derive(Clone, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
 pub struct Changes {
-    /// The flags that may have been set since.
+    /// The flags that may have been set since the entry of the function.
     pub set: FlagVector,
     /// The flags whose values at the entry no longer count.
     pub cleared: FlagVector,
@@ -207,7 +211,7 @@ impl Changes {
         self.set.get(field) | (entry.get(field) - self.cleared.get(field))
     }
 
-    /// The same for all fields.
+    /// The flags of all fields after these changes, given the flags at the `entry` of the function.
     #[inline]
     pub fn applied_to(&self, entry: &FlagVector) -> FlagVector {
         entry.difference(&self.cleared).union(&self.set)
@@ -239,7 +243,7 @@ impl Changes {
         Self { set: self.set.union(&other.set), cleared: self.cleared.intersection(&other.cleared) }
     }
 
-    /// These changes, followed by `later` ones.
+    /// The combined effect of the changes in `self` followed by the changes in `later`.
     #[inline]
     pub fn then(&self, later: &Self) -> Self {
         Self { set: later.applied_to(&self.set), cleared: self.cleared.union(&later.cleared) }

@@ -12,13 +12,14 @@ use crate::targets::{Offsets, Target, TargetSet, TargetSets};
 /// The values of a field other than zero and those that [`Flags`] describe.
 #[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Hull {
-    /// The integers; `None` if it holds none.
+    /// The integers that the field may hold; `None` if there are none.
     pub numbers: Option<Range>,
-    /// Where its pointers point.
+    /// The targets of the pointers that the field may hold.
     pub targets: TargetSet,
-    /// A lower bound of the bytes from each of those pointers to the end of its object.
+    /// A lower bound of the bytes from each pointer in the field to the end of its object.
     pub room: i128,
-    /// The targets of the pointers of which it may hold some bytes, or all bytes out of place.
+    /// The targets of pointers of which the field may hold only some bytes, or all bytes out of
+    /// place.
     pub fragments: TargetSet,
 }
 
@@ -40,7 +41,8 @@ impl Hull {
         }
     }
 
-    /// A join whose repetition ends, once it no longer `uses_landmarks`.
+    /// Widening. Repeated widening terminates once `uses_landmarks`, which enables thresholds, is
+    /// false.
     pub fn widen(
         &self,
         new: &Self,
@@ -62,7 +64,7 @@ impl Hull {
         result
     }
 
-    /// What is left of these values where only some of their bytes lie.
+    /// The hull for a location that holds only some of the bytes of these values.
     pub fn fragmented(&self, sets: &mut TargetSets) -> Self {
         let all = sets.union(self.targets, self.fragments);
         let at_start = |target| Some(Target { offsets: Offsets::constant(0), ..target });
@@ -88,7 +90,8 @@ impl Values {
         Self { flags, hull: Hull::EMPTY }
     }
 
-    /// Numbers that are 0 modulo the size of their field only if they are 0.
+    /// The set of the numbers in `range`. No nonzero number in the range may wrap around to 0 at
+    /// the width of the field.
     pub fn numbers(mut range: Range) -> Self {
         if range.interval == Interval::constant(0) {
             return Self::only(Flags::ZERO);

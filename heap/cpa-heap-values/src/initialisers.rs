@@ -21,11 +21,11 @@ enum Scalar {
 /// The contents of a static object at the start of the program.
 #[derive(Default, Debug)]
 pub struct InitialContents {
-    /// By offset, each with its size in bytes. They do not overlap.
+    /// The initialised scalars by offset, each with its size in bytes. Scalars do not overlap.
     scalars: BTreeMap<i64, (i64, Scalar)>,
-    /// Whether all other bytes are zero.
+    /// Whether all bytes outside `scalars` are zero.
     is_zeroed: bool,
-    /// Whether later initialisers write to it as well.
+    /// Whether later initialisers also write to the object.
     is_continued: bool,
 }
 
@@ -45,7 +45,7 @@ impl Initialisers<'_> {
         declared.constant && (declared.table.is_some() || is_complete)
     }
 
-    /// Whether such an object has a last byte, and that is zero.
+    /// Whether `object` is constant, has known contents, and ends with a zero byte.
     pub fn is_fixed_string(&self, object: ObjectId) -> bool {
         let size = self.module.objects[object.index()].size as i64;
         size > 0 && self.is_fixed(object) && self.number(object, size - 1, 1) == Some(0)
@@ -61,7 +61,8 @@ impl Initialisers<'_> {
         None
     }
 
-    /// The unsigned number that some bytes make up, unless one is part of an address or unknown.
+    /// The unsigned value of the `bytes` bytes at `offset` in `object`; `None` if a byte is unknown
+    /// or part of an address.
     pub fn number(&self, object: ObjectId, offset: i64, bytes: i64) -> Option<i128> {
         if let Some(table) = &self.module.objects[object.index()].table {
             return table.read(offset as u64, IntTy { bits: 8 * bytes as u32, signed: false });

@@ -12,9 +12,10 @@ use crate::targets::{Place, TargetSet};
 /// The tag of the objects of a class, or of each element if they are arrays.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 pub struct Tag {
-    /// Where it is stored.
+    /// Where the tag is stored.
     pub place: Place,
-    /// The values that it may have got without its members, for which the variants say nothing.
+    /// The values that the tag may have received without an update of the members' variants. The
+    /// variants say nothing for these values.
     pub unchecked: Option<Interval>,
 }
 
@@ -25,22 +26,22 @@ pub struct Variant {
     pub tags: Interval,
     /// The flags that the field may have.
     pub flags: Flags,
-    /// The classes that it may point to, each with the offset 0.
+    /// The classes that the field may point to, each with the offset 0.
     pub classes: TargetSet,
-    /// Whether it may hold a number.
+    /// Whether the field may hold a number.
     pub has_numbers: bool,
-    /// Whether it may hold some bytes of a pointer.
+    /// Whether the field may hold some bytes of a pointer.
     pub has_fragments: bool,
 }
 
 impl Tag {
-    /// The type with which it is read.
+    /// The type with which the tag is read.
     pub fn ty(self) -> IntTy {
         IntTy { bits: 8 * self.place.bytes as u32, signed: true }
     }
 
-    /// The distance from each element of a place to its tag, if that is the same for all, and it is no
-    /// part of the tag.
+    /// The distance in bytes from each element of `member` to its tag. `None` if the distance
+    /// varies or `member` overlaps the tag.
     pub fn distance(self, member: Place) -> Option<i64> {
         let size = self.place.stride;
         if member.bytes == 0 || member.run > 1 || member.overlaps(self.place) {
@@ -60,7 +61,8 @@ impl Tag {
             && self.place.starts().includes(place.starts())
     }
 
-    /// The values that it has if it holds some of these.
+    /// The numeric range of the tag if it holds one of `values`; `None` if `values` allows no
+    /// number.
     pub fn range_of(self, values: &Values) -> Option<Interval> {
         if values.flags.intersects(Flags::WILD | Flags::UNDEFINED)
             || !values.hull.targets.is_empty()

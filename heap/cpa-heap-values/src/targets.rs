@@ -30,7 +30,7 @@ impl Class {
         Self(object.index() as u32 + 1)
     }
 
-    /// Its position in tables of all classes.
+    /// The position of the class in tables of all classes.
     #[inline]
     pub fn index(self) -> usize {
         self.0 as usize
@@ -40,11 +40,11 @@ impl Class {
 /// The numbers of an interval that are congruent to `phase` modulo `stride`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Offsets {
-    /// In bytes. Finite bounds are members.
+    /// The bounds of the offsets, in bytes. A finite bound is itself a member of the set.
     pub range: Interval,
-    /// 0 for a constant.
+    /// The distance between consecutive offsets; 0 for a single offset.
     pub stride: i128,
-    /// The constant, or else less than the stride.
+    /// The remainder of the offsets modulo the stride, or the offset itself if there is only one.
     pub phase: i128,
 }
 
@@ -61,7 +61,8 @@ impl Offsets {
         (self.stride == 0).then_some(self.phase)
     }
 
-    /// `None` if there is no such number. Bounds beyond all objects become infinite.
+    /// The numbers in `range` that are congruent to `phase` modulo `stride`; `None` if there are
+    /// none. Bounds beyond all objects become infinite.
     pub fn new(range: Interval, stride: i128, phase: i128) -> Option<Self> {
         if stride == 0 {
             return range.contains(phase).then(|| Self::constant(phase));
@@ -81,20 +82,20 @@ impl Offsets {
         }
     }
 
-    /// The sums of one of these and one of `other`.
+    /// All sums of an offset in `self` and an offset in `other`.
     #[inline]
     pub fn plus(self, other: Self) -> Self {
         let (range, stride) = (self.range + other.range, gcd(self.stride, other.stride));
         Self::new(range, stride, self.phase + other.phase).unwrap_or(self)
     }
 
-    /// These with the opposite sign.
+    /// The negated offsets.
     #[inline]
     pub fn negated(self) -> Self {
         Self::new(-self.range, self.stride, -self.phase).unwrap_or(self)
     }
 
-    /// Those that lie in `range`; `None` if there are none.
+    /// The offsets of this set that lie in `range`; `None` if there are none.
     #[inline]
     pub fn within(self, range: Interval) -> Option<Self> {
         if self.range.leq(range) {
@@ -110,7 +111,7 @@ impl Offsets {
         Self::new(self.range.join(other.range), stride, self.phase).unwrap_or(self)
     }
 
-    /// Whether each of `other` is among these.
+    /// Whether every offset in `other` is also in `self`.
     #[inline]
     pub fn includes(self, other: Self) -> bool {
         self == other || self.stride != 0 && self.join(other) == self
@@ -145,7 +146,8 @@ impl Place {
         Self { class, first: offset, last: offset, stride: 0, bytes, run: 1 }
     }
 
-    /// The elements at those of some offsets that are not negative, if there are any.
+    /// The place of elements of `bytes` bytes at the non-negative `offsets`; `None` if all offsets
+    /// are negative.
     #[inline]
     pub fn at(class: Class, offsets: Offsets, bytes: i64) -> Option<Self> {
         let Offsets { range, stride, .. } =
@@ -166,7 +168,7 @@ impl Place {
         Self::at(class, starts.plus(Offsets::new(Interval::new(0, span - size), size, 0)?), bytes)
     }
 
-    /// The same place of several elements, continued as far as any object goes.
+    /// This place, which has several elements, extended beyond the end of any object.
     #[must_use]
     pub fn without_end(self) -> Self {
         Self { last: self.last + (END - 1 - self.last) / self.stride * self.stride, ..self }
@@ -179,7 +181,7 @@ impl Place {
         Offsets::new(range, self.stride.into(), self.first.into()).expect("it has an element")
     }
 
-    /// The bytes of a run.
+    /// The size in bytes of one run of adjacent elements.
     #[inline]
     fn span(self) -> i64 {
         self.bytes * self.run
@@ -222,7 +224,7 @@ impl Place {
         phase < other.span() || period - phase < self.span()
     }
 
-    /// Whether any two elements of both that overlap are the same bytes.
+    /// Whether an element of this place and an element of `other` coincide whenever they overlap.
     pub fn is_aligned_with(self, other: Self) -> bool {
         let (period, distance) = (gcd(self.period(), other.period()), self.first - other.first);
         self.bytes == other.bytes
@@ -251,7 +253,7 @@ impl TargetSet {
     /// The set without targets.
     pub const EMPTY: Self = Self(0);
 
-    /// Whether it has no targets.
+    /// Whether the set has no targets.
     #[inline]
     pub fn is_empty(self) -> bool {
         self == Self::EMPTY
@@ -262,9 +264,9 @@ impl TargetSet {
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(from = "Vec<Vec<Target>>", into = "Vec<Vec<Target>>")]
 pub struct TargetSets {
-    /// Each is sorted.
+    /// The interned sets, each with its targets sorted.
     sets: IndexSet<Arc<[Target]>, FxBuildHasher>,
-    /// For each, a Bloom filter of its classes and the hull of its offsets.
+    /// For each set, a Bloom filter of its classes and the hull of its offsets.
     digests: Vec<(u64, Offsets)>,
     unions: FxHashMap<[TargetSet; 2], TargetSet>,
     moves: FxHashMap<(TargetSet, Offsets), TargetSet>,
@@ -319,13 +321,15 @@ impl TargetSets {
         self.number_of(merged)
     }
 
-    /// Whether a number means the same set in another table, since both have it from one that they copy.
+    /// Whether the number `set` denotes the same targets in `other`, because both tables have
+    /// copied the set from a common ancestor.
     #[inline]
     pub fn shares(&self, other: &Self, set: TargetSet) -> bool {
         self.sets.get_index(set.0 as usize).is_some_and(|own| Arc::ptr_eq(own, other.get(set)))
     }
 
-    /// The set with the targets of one from another table. `rename` must be injective.
+    /// Interns `targets` from another table, translating their classes by `rename`, which must be
+    /// injective.
     pub fn copy(&mut self, targets: &[Target], rename: impl Fn(Class) -> Class) -> TargetSet {
         let renamed = |target: &Target| Target { class: rename(target.class), ..*target };
         let mut targets = Vec::from_iter(targets.iter().map(renamed));
@@ -450,8 +454,8 @@ impl TargetSets {
     }
 }
 
-/// Few offsets that include those of the targets of one class. Members stay apart, and so do the
-/// members of the elements of an array.
+/// Merges the offsets of `group`, the targets of one class, into a few sets that include them all.
+/// Different structure members stay apart, also within the elements of an array.
 fn merge(group: &[Target]) -> Vec<Offsets> {
     let belong_together = |one: Offsets, other: Offsets| {
         let gap = (other.range - one.range).abs().low;

@@ -12,9 +12,10 @@ use serde::{Deserialize, Serialize};
 use crate::flags::{FieldId, Flags};
 use crate::hull::Values;
 
-/// A relation says nothing once its bound is greater.
+/// The greatest bound of a relation. A relation whose bound grows beyond this is given up.
 pub const MAX_EXCESS: i128 = 1 << 12;
-/// After so many growths a bound goes to 0, and then it is given up.
+/// The number of growths after which the bound of a relation is widened to 0. If it grows further,
+/// the bound is given up.
 const MAX_GROWTHS: u32 = 4;
 
 /// What a relation compares.
@@ -22,7 +23,7 @@ const MAX_GROWTHS: u32 = 4;
 pub struct Template {
     /// The types of the lesser field and of the greater one.
     pub types: [IntTy; 2],
-    /// What they hold.
+    /// What the two related fields hold.
     pub kind: Compared,
 }
 
@@ -46,12 +47,14 @@ impl Template {
         }
     }
 
-    /// By how much one quantity exceeds the other, or `None` if that is no short linear form.
+    /// By how much the quantity `lesser` exceeds `greater`; `None` if the difference is not a short
+    /// linear form.
     pub fn excess(self, lesser: &Form, greater: &Form) -> Option<Form> {
         lesser.times(self.element().unwrap_or(1))?.minus(greater)
     }
 
-    /// Whether the field on a side, of which 0 is the lesser one, is a pointer.
+    /// Whether the field on `side` of the relation (0 for the lesser, 1 for the greater) is a
+    /// pointer.
     pub fn is_pointer(self, side: usize) -> bool {
         match self.kind {
             Compared::Numbers => false,
@@ -64,14 +67,16 @@ impl Template {
 /// What one field of an object contributes to a relation.
 #[derive(Clone, Copy)]
 pub struct Quantity {
-    /// The number, or the room of the pointer. `None` if it has neither.
+    /// The value of a number or, for a pointer, the bytes up to the end of its object. `None` if
+    /// the field provides neither.
     pub form: Option<Form>,
-    /// Whether it is a pointer that may be null.
+    /// Whether the field holds a pointer that may be null.
     pub may_be_null: bool,
 }
 
 impl Quantity {
-    /// The extreme quantity of some values on one side, of which 0 is the lesser one.
+    /// The worst-case quantity of a field that holds `values` on `side` of a relation (0 for the
+    /// lesser, 1 for the greater).
     pub fn of(template: Template, side: usize, values: &Values) -> Self {
         let (has_value, has_zero) =
             (values.flags.contains(Flags::VALUE), values.flags.contains(Flags::ZERO));
@@ -93,18 +98,20 @@ impl Quantity {
 pub enum Bound {
     /// No object has the quantity so far.
     Vacuous,
-    /// It is never greater than this.
+    /// The quantity never exceeds this bound.
     AtMost(i128),
-    /// It may be of any size.
+    /// The quantity has no known bound.
     Unbounded,
 }
 
 /// What is known about two fields.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Bounds {
-    /// By how much the lesser field exceeds the greater one, or its elements the room of the pointer.
+    /// By how much the lesser field may exceed the greater one. For a capacity, by how much the
+    /// counted elements may exceed the bytes left at the pointer.
     pub excess: Bound,
-    /// The number, if the pointer is null. For two pointers it is vacuous if they are only null together.
+    /// A bound of the numeric field in objects whose pointer field is null. For two pointer fields,
+    /// the bound is vacuous if they are only ever null together.
     pub if_null: Bound,
 }
 
@@ -124,10 +131,11 @@ impl Bound {
 }
 
 impl Bounds {
-    /// Those of no object.
+    /// The bounds that hold while no object exists.
     pub const VACUOUS: Self = Self { excess: Bound::Vacuous, if_null: Bound::Vacuous };
 
-    /// Those of an object with two quantities, whose symbols are among `numbers`.
+    /// The bounds for one object whose fields have the quantities `lesser` and `greater`. `numbers`
+    /// constrains the symbols of the quantities.
     pub fn between(
         numbers: &Numbers,
         template: Template,
@@ -144,7 +152,7 @@ impl Bounds {
         }
     }
 
-    /// Those of an object whose fields have any of these values.
+    /// The bounds for an object whose two fields may hold any of the values `lesser` and `greater`.
     pub fn of_values(template: Template, lesser: &Values, greater: &Values) -> Self {
         if template.kind == Compared::Cursors {
             return Self::of_cursors([lesser, greater]);
@@ -153,7 +161,7 @@ impl Bounds {
         Self::between(&Numbers::default(), template, quantities)
     }
 
-    /// Those of two pointers that have any of some values.
+    /// The bounds for two pointer fields that may hold any of the given `values`.
     pub fn of_cursors(values: [&Values; 2]) -> Self {
         let may_be_null = values.map(|values| values.flags.contains(Flags::ZERO));
         let may_point = values.map(|values| values.flags.contains(Flags::VALUE));
@@ -165,7 +173,7 @@ impl Bounds {
         }
     }
 
-    /// Those of the objects of both.
+    /// The bounds that hold for the objects of `self` as well as the objects of `other`.
     pub fn join(self, other: Self) -> Self {
         Self { excess: self.excess.max(other.excess), if_null: self.if_null.max(other.if_null) }
     }
@@ -174,9 +182,9 @@ impl Bounds {
 /// A relation between two scalar fields, of one class or of two declared objects.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct Relation {
-    /// The lesser and the greater one.
+    /// The lesser field and the greater field.
     pub fields: [FieldId; 2],
-    /// What it compares.
+    /// What the relation compares.
     pub template: Template,
     /// What holds in all objects so far.
     pub bounds: Bounds,
@@ -189,7 +197,8 @@ impl Relation {
         Self { fields, template, bounds: Bounds::VACUOUS, growths: 0 }
     }
 
-    /// Makes the bounds include those of an object, with widening. Returns whether they have grown.
+    /// Widens the bounds to include `new`, the bounds of one object. Returns whether the bounds
+    /// have grown.
     pub fn weaken(&mut self, new: Bounds) -> bool {
         let (old, mut grown) = (self.bounds, self.bounds.join(new));
         if grown == old {
@@ -208,7 +217,8 @@ impl Relation {
         true
     }
 
-    /// Makes the bounds include those of another copy of it, without widening. Returns whether they have grown.
+    /// Joins in the bounds of `other`, another copy of this relation, without widening. Returns
+    /// whether the bounds have grown.
     pub fn absorb(&mut self, other: &Self) -> bool {
         let old = self.bounds;
         self.bounds = old.join(other.bounds);
@@ -216,12 +226,12 @@ impl Relation {
         self.bounds != old
     }
 
-    /// Whether it says nothing.
+    /// Whether the relation no longer constrains its fields.
     pub fn is_given_up(&self) -> bool {
         self.bounds.excess == Bound::Unbounded
     }
 
-    /// The position of one of its fields.
+    /// The side of `field` in the relation: 0 for the lesser field, 1 for the greater.
     pub fn side_of(&self, field: FieldId) -> usize {
         usize::from(self.fields[1] == field)
     }

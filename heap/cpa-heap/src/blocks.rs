@@ -18,7 +18,7 @@ use crate::state::{ObjectIndex, Pending, State};
 #[derive(Clone, Copy)]
 pub(crate) struct Block {
     pub(crate) object: ObjectIndex,
-    /// The distance of its start from the anchor.
+    /// The distance in bytes from the anchor of the object to the start of the block.
     pub(crate) offset: Form,
     pub(crate) length: Form,
 }
@@ -27,7 +27,7 @@ pub(crate) struct Block {
 #[derive(Clone, Copy)]
 struct Length {
     bounds: Interval,
-    /// It is a multiple of this.
+    /// The length is a multiple of this number of bytes.
     unit: i128,
     /// Whether the block ends with its object.
     reaches_end: bool,
@@ -36,16 +36,17 @@ struct Length {
 /// How a block covers the elements of a field.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Coverage {
-    /// It may have only a part of an element.
+    /// The block may cover only a part of an element.
     Fragments,
-    /// It has each element entirely or not at all.
+    /// The block covers each element entirely or not at all.
     Elements,
-    /// It has all elements.
+    /// The block covers all elements.
     All,
 }
 
 impl Length {
-    /// The bytes that a block may have, if it starts at some offsets and ends at `end` or before.
+    /// The bytes that a block of this length may cover if it starts at the given target and ends at
+    /// or before `end`.
     fn extent(self, Target { class, offsets }: Target, end: i128) -> Option<Place> {
         if let Some(bytes) = self.bounds.as_constant().filter(|&bytes| bytes < END.into()) {
             return Place::at(class, offsets, bytes as i64);
@@ -97,7 +98,7 @@ impl State {
         }
     }
 
-    /// Where a block may start, and the bytes that it may have.
+    /// The targets at which `block` may start, and the places that it may cover.
     fn extents(&self, heap: &mut Heap, block: &Block, length: Length) -> (Vec<Target>, Places) {
         let targets = self.targets_at(heap, block.object, &block.offset);
         let (mut starts, mut extents) = (Vec::new(), Places::new());
@@ -117,8 +118,8 @@ impl State {
         (starts, extents)
     }
 
-    /// Prepares a write of a block: removes its cells. `effect` says what it does to zero bytes, in the
-    /// flags of a status.
+    /// Prepares a write of `block` by removing its cells. `effect` says what the write does to zero
+    /// bytes, as flags of a status field.
     fn clear(&mut self, heap: &mut Heap, block: &Block, extents: &Places, effect: Flags) {
         let Block { object, offset, length } = *block;
         let numbers = &self.numbers;
@@ -148,8 +149,8 @@ impl State {
             && self.object(block.object).before.plus(1, &block.offset) == Some(Form::ZERO)
     }
 
-    /// Prepares a write to the fields of an object that may be pending. If it `is_whole`, nothing is left
-    /// of the pending contents.
+    /// Prepares a write to the fields of `object`, which may have pending contents. If the write
+    /// covers the whole object (`is_whole`), nothing is left of the pending contents.
     fn spill(&mut self, heap: &mut Heap, object: ObjectIndex, is_whole: bool) {
         if let Some(pending) = self.object_mut(object).pending.as_mut().filter(|_| is_whole) {
             pending.flags = Flags::empty();
@@ -231,8 +232,9 @@ impl State {
         }
     }
 
-    /// Copies a block, whose length is a multiple of `unit`. The two may overlap. If it is the `prefix` of a
-    /// new object, an element that it has only in part is indeterminate.
+    /// Copies the block `from` to `to`. The blocks may overlap, and their length is a multiple of
+    /// `unit`. If `to` is the prefix of a new object (`is_prefix`), an element that is only partly
+    /// copied is indeterminate.
     pub(crate) fn copy(
         &mut self,
         heap: &mut Heap,
@@ -327,7 +329,8 @@ impl State {
         }
     }
 
-    /// The distance of a zero byte from the start of a block, if it lies within that.
+    /// The distance from the start of the block `from` to a zero byte, if one is known to lie
+    /// within the block.
     fn copied_terminator(&mut self, heap: &mut Heap, from: &Block) -> Option<Form> {
         let end = self.terminator(heap, from.object)?.minus(&from.offset)?;
         let is_inside = self.numbers.entails(&end.negated())
@@ -335,8 +338,9 @@ impl State {
         (is_inside && !self.object(from.object).flags.intersects(Flags::WILD)).then_some(end)
     }
 
-    /// What the elements of a field get from a block that is copied from `origin` to `starts`, and lies
-    /// within the extent `read`, and the field that they get it from. Without `elements`, they get fragments.
+    /// The values that `elements` of a field receive when a block is copied from `origin` to the
+    /// offsets `starts`, and the field that the values come from. The source block lies within
+    /// `read`. If `elements` is `None`, the field receives fragments of values.
     fn copied_values(
         &mut self,
         heap: &mut Heap,
@@ -373,7 +377,7 @@ impl State {
         }
     }
 
-    /// What a field may hold that gets some of the bytes of an extent.
+    /// The values that a field may hold after it receives some of the bytes of `extent`.
     fn bytes_within(&mut self, heap: &mut Heap, extent: Place) -> Values {
         let class: Class = extent.class;
         let last = i128::from(extent.end()).min(heap.size(class).high) - 1;

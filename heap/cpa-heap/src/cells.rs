@@ -71,8 +71,8 @@ impl State {
         places
     }
 
-    /// Splits an offset such as `40 * i + 16 + j`, where `j` selects an element of so many bytes, into the
-    /// offsets for the least `j` and the number of its values.
+    /// Splits an offset such as `40 * i + 16 + j`, where `j` selects an element of `bytes` bytes.
+    /// Returns the offsets for the least `j`, and the number of values of `j`.
     fn runs(&self, offset: &Form, bytes: i64) -> Option<(Offsets, i64)> {
         let is_index = |term: &&(Symbol, i32)| i64::from(term.1.abs()) == bytes;
         let terms = offset.terms().iter().filter(is_index);
@@ -84,7 +84,7 @@ impl State {
         Some((self.offsets(&offset.minus(&index)?.shifted(low)), run))
     }
 
-    /// The fewest bytes of an object that lie at or after a distance from its anchor.
+    /// A lower bound of the bytes of `object` that remain at the distance `offset` from its anchor.
     pub(crate) fn least_room(&self, object: ObjectIndex, offset: &Form) -> i128 {
         let excess = offset.minus(&self.object(object).room);
         excess.map_or(-HUGE, |excess| -self.numbers.greatest(&excess))
@@ -94,7 +94,7 @@ impl State {
         self.places(heap, cell.object, &cell.offset, cell.value.bytes())
     }
 
-    /// Whether the anchor of an object certainly has the one live object of its class.
+    /// Whether the anchor of `object` certainly points into the only live object of its class.
     pub(crate) fn is_certain(&self, heap: &mut Heap, object: ObjectIndex) -> bool {
         let data = self.object(object);
         data.flags.is_empty()
@@ -103,7 +103,8 @@ impl State {
             && heap.sets.only_class(data.targets).is_some_and(|class| heap.is_single(class))
     }
 
-    /// Whether an access to some places has one and the same bytes in all executions.
+    /// Whether an access to `places` touches the same bytes in all executions, which permits a
+    /// strong update.
     pub(crate) fn is_strong(&self, heap: &mut Heap, object: ObjectIndex, places: &Places) -> bool {
         matches!(places[..], [place] if place.is_scalar()) && self.is_certain(heap, object)
     }
@@ -156,7 +157,8 @@ impl State {
                 .any(|own| places.iter().any(|it| it.overlaps(*own)))
     }
 
-    /// Whether a dirty cell may share bytes with a clean one, whose field then says nothing about it.
+    /// Whether a dirty cell may overlap the clean `cell`. The invariant of the field then says
+    /// nothing about `cell`.
     pub(crate) fn may_be_covered(&self, heap: &mut Heap, cell: &Cell) -> bool {
         let (places, extent) =
             (self.places_of(heap, cell), Form::constant(cell.value.bytes().into()));
@@ -228,7 +230,8 @@ impl State {
         });
     }
 
-    /// Prepares the removal of a cell: commits it, or else passes on what tests have found about it.
+    /// Prepares the removal of the cell at index `at`: commits a dirty cell, and passes on what
+    /// tests have revealed about a clean one.
     pub(crate) fn write_back(&mut self, heap: &mut Heap, at: usize) {
         let cell = self.cells[at];
         if cell.is_dirty {
@@ -410,7 +413,8 @@ impl State {
         }
     }
 
-    /// A clean cell for a valid location that has none, by the invariants of its fields.
+    /// Creates a clean cell for a valid `location` that has no cell, with a value from the
+    /// invariants of its fields.
     pub(crate) fn fetch(
         &mut self,
         heap: &mut Heap,

@@ -22,11 +22,13 @@ const NO_OBJECT: [Fault; 3] =
 /// The most bytes by which an access exceeds its object if a bound is off by one element.
 const SMALL_EXCESS: i128 = 64;
 
-/// The offsets at which the address of a pointer of 64 bits wraps around in no placement.
+/// The offsets at which the address of a 64-bit pointer cannot wrap around, wherever its object is
+/// placed.
 const NEAR: Interval = Interval::new(-1 << 16, 1 << 62);
 
 impl State {
-    /// The pointer that a value is, with an object of the state even if it is a number.
+    /// Reads `value` as a pointer, and returns it with its object in the state. Even a plain number
+    /// gets an object.
     pub(crate) fn as_pointer(&mut self, heap: &Heap, value: Value) -> (ObjectIndex, Value) {
         let pointer = match value.object {
             Some(_) => value,
@@ -42,7 +44,7 @@ impl State {
             .is_some_and(|sum| self.numbers.entails(&sum.negated()))
     }
 
-    /// Whether a distance from the anchor is at most that of the end of its object.
+    /// Whether the position `end` bytes from the anchor lies at or before the end of `object`.
     fn ends_within(&self, object: ObjectIndex, end: &Form) -> bool {
         let data = self.object(object);
         self.numbers.is_at_most(end, &data.room)
@@ -56,7 +58,8 @@ impl State {
         })
     }
 
-    /// Whether a pointer is so near to its object that its address wraps around in no placement.
+    /// Whether `pointer` is so near to its object that its address cannot wrap around, wherever the
+    /// object is placed.
     pub(crate) fn is_near(&self, heap: &Heap, pointer: &Value) -> bool {
         let Some(object) = pointer.object else { return false };
         let (below, above) =
@@ -68,7 +71,8 @@ impl State {
                 || self.ends_within(object, &pointer.form.shifted(-above)))
     }
 
-    /// Whether a range lies within the object of an anchor, if that has one.
+    /// Whether the `bytes` bytes at `offset` from the anchor lie within `object`, provided that the
+    /// anchor points into an object.
     pub(crate) fn is_inside(
         &self,
         heap: &mut Heap,
@@ -98,7 +102,7 @@ impl State {
         Some(object)
     }
 
-    /// Why a pointer has the worst of its flags.
+    /// Explains, for an alarm, why the pointer to `object` has the most harmful of its flags.
     fn loss(&self, object: ObjectIndex) -> Known {
         let data = self.object(object);
         let loss = match worst(data.flags) {
@@ -227,8 +231,9 @@ impl State {
         Ok((object, offset))
     }
 
-    /// Whether an access that may be out of bounds suggests a bound that is off by a little. That is not so
-    /// for an object of unknown size, or if the bound comes from an earlier alarm, as in most scans.
+    /// The cause to report for an access that may be out of bounds, which says whether a bound
+    /// seems to be slightly off. A bound does not seem so if the object's size is unknown, or if
+    /// the bound comes from an earlier alarm, as in most scans.
     fn cause_of_excess(&self, object: ObjectIndex, offset: &Form, bytes: &Form) -> Cause {
         let room = self.object(object).room;
         let Some(end) = offset.plus(1, bytes) else { return Cause::Range };
@@ -570,7 +575,8 @@ impl State {
         Ok(())
     }
 
-    /// Whether a range lies in device memory, if the pointer is a number or may be null, and that is known.
+    /// Whether the `bytes` bytes at `pointer` lie in device memory, for a pointer that is a number
+    /// or may be null. `None` if the answer is unknown.
     fn is_device(
         &mut self,
         heap: &mut Heap,
@@ -595,7 +601,7 @@ impl State {
         })
     }
 
-    /// Whether two anchors have an object, and the same, if that is known.
+    /// Whether both anchors point into the same object; `None` if unknown.
     fn is_same_object(&self, heap: &mut Heap, both: [ObjectIndex; 2]) -> Option<bool> {
         let [one, other] = both.map(|index| self.object(index));
         let is_shared = |target: &Target| {

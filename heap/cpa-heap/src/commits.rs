@@ -14,14 +14,14 @@ use crate::state::{Cell, ObjectIndex, Sharing, State, worst};
 /// How a field is updated.
 #[derive(Clone, Copy)]
 pub(crate) struct Write {
-    /// Whether it loses its earlier values.
+    /// Whether the update is strong, so that the field loses its earlier values.
     pub(crate) is_strong: bool,
     pub(crate) source: Source,
     /// The edge that has written the values, if not the current one.
     pub(crate) store: Option<cfa::EdgeId>,
-    /// The edge to blame for its flags, if not the current one.
+    /// The edge to blame for the written flags, if not the current edge.
     pub(crate) cause: Option<cfa::EdgeId>,
-    /// The values of its tag, if the writer has taken that into account.
+    /// The values of the field's tag; `None` if the writer has not taken the tag into account.
     pub(crate) tags: Option<Interval>,
 }
 
@@ -134,7 +134,8 @@ impl State {
         }
     }
 
-    /// Lets one field have some values. Unless they are arbitrary, the caller must check its relations.
+    /// Writes `values` to the flags and the invariant of `field`. Unless the values are arbitrary,
+    /// the caller must check the relations of the field.
     pub(crate) fn update(&mut self, heap: &mut Heap, field: FieldId, values: &Values, how: Write) {
         heap.note_use(field);
         heap.note_write(field);

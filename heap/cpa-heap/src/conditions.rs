@@ -13,14 +13,15 @@ use numeric::Interval;
 
 use crate::state::{Cell, Object, ObjectIndex, State, Value};
 
-/// The disjuncts of larger conditions are not analysed one by one.
+/// The size of a condition beyond which its disjuncts are not analysed one by one.
 const LARGE_DISJUNCTION: u32 = 64;
-/// The most targets of an object among which a test of one of its cells selects.
+/// The maximum number of targets of an object for which a test of one of its cells is used to rule
+/// out targets.
 const MAX_SELECTED: usize = 24;
 
 impl State {
-    /// Restricts the state to where a condition has a truth value. That may renumber its objects and
-    /// symbols.
+    /// Restricts the state to the executions in which `cond` has the value `truth`. May renumber
+    /// the objects and symbols of the state.
     pub(crate) fn assume(
         &mut self,
         heap: &mut Heap,
@@ -81,8 +82,9 @@ impl State {
         Ok(())
     }
 
-    /// The values of the operands of a comparison. If an address is compared with a number, that
-    /// reveals bits of it. Its type does not matter, since a union gives a variable several.
+    /// The values of the operands of a comparison. Comparing an address with a number reveals bits
+    /// of the address. The type of an operand does not matter, since a union gives a variable
+    /// several types.
     pub(crate) fn compared(
         &mut self,
         heap: &mut Heap,
@@ -151,7 +153,7 @@ impl State {
         (is_equality && self.are_distinct(heap, left, right)).then_some(op == CmpOp::Ne)
     }
 
-    /// Whether both anchors certainly have an object, and the same.
+    /// Whether both anchors certainly point into the same object.
     pub(crate) fn have_same_object(&self, heap: &mut Heap, [one, other]: [ObjectIndex; 2]) -> bool {
         let (a, b) = (self.object(one), self.object(other));
         if one == other {
@@ -260,7 +262,8 @@ impl State {
         Ok(())
     }
 
-    /// What it says about a pointer that it is or is not equal to another one.
+    /// Refines `pointer` by the assumption that it equals `other`, or differs from `other`, as
+    /// `is_equal` says.
     fn assume_about(
         &mut self,
         heap: &mut Heap,
@@ -297,8 +300,9 @@ impl State {
         if targets.is_empty() && object.flags.is_empty() { Err(Infeasible) } else { Ok(()) }
     }
 
-    /// Restricts a pointer that is called to a function with which a condition compares it. As for an
-    /// access, an indeterminate pointer has no object, and a number has only an exposed one.
+    /// Restricts a called pointer to the function with which `cond` compares it. As for a memory
+    /// access, an indeterminate pointer refers to no object, and a number can refer only to an
+    /// exposed object.
     pub(crate) fn assume_callee(
         &mut self,
         heap: &mut Heap,
@@ -439,8 +443,8 @@ impl State {
         self.locate_terminators(heap, difference)
     }
 
-    /// Lets the characters that have one of two equal symbols have the other, so that a later test of
-    /// one bears on both.
+    /// Given two equal symbols, replaces `other` by `kept` in the values of characters, so that a
+    /// later test of one character also constrains the other.
     fn identify(&mut self, [kept, other]: [Form; 2]) -> Result<(), Infeasible> {
         if self.numbers.excludes_zero(&kept) || self.numbers.excludes_zero(&other) {
             self.numbers.assume_nonzero(&kept)?;

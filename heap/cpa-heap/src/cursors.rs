@@ -16,7 +16,8 @@ use crate::state::{Cell, State, Value};
 use crate::unpacking::Location;
 
 impl State {
-    /// The bounds for an object whose two fields hold these values.
+    /// The bounds of a relation between two pointer fields, for an object in which the fields hold
+    /// `pointers`.
     pub(crate) fn bounds_of_cursors(&mut self, heap: &mut Heap, pointers: [Value; 2]) -> Bounds {
         let pointers @ [lesser, greater] = pointers.map(|pointer| self.resolved(pointer));
         let distance = match (lesser.object, greater.object) {
@@ -43,7 +44,8 @@ impl State {
         }
     }
 
-    /// Whether a cell that is being committed seems to be a cursor below another one, or its start.
+    /// Whether, at a commit, the pointer in `lesser` seems to be a cursor that stays below
+    /// `greater`, or the start of the cursor `greater`.
     pub(crate) fn is_likely_cursor(&self, [lesser, greater]: [Cell; 2]) -> bool {
         let is_other_position = |cell: &Cell| {
             cell.object == lesser.object
@@ -115,8 +117,9 @@ impl State {
         self.numbers.assume_at_most(&lesser.value.form, &greater.value.form.shifted(most))
     }
 
-    /// Replaces the new value of a cell by one in the object of its `partner`, which may be null. Their
-    /// distance is at most `limit` on the side 0 of the relation, and at least that on the side 1.
+    /// Replaces the newly loaded value of the cell at index `at` by a pointer into the object of
+    /// `partner`, which may be null. The distance of the pointers is at most `limit` if `side` is
+    /// 0, and at least `limit` if `side` is 1.
     fn derive_cursor(&mut self, at: usize, partner: Value, limit: i128, side: usize) {
         let (Some(own), Some(object)) = (self.cells[at].value.object, partner.object) else {
             return;
@@ -138,7 +141,8 @@ impl State {
         }
     }
 
-    /// Restricts the value of a clean cell, which has an object, to the offsets and the room of its fields.
+    /// Restricts the pointer in the clean `cell` to the offsets and the room that the invariants of
+    /// its fields allow. The pointer must have an object.
     fn confine_cursor(&mut self, heap: &mut Heap, cell: &Cell) {
         let Some(object) = cell.value.object.map(|object| *self.object(object)) else { return };
         let hull = self.values_of(heap, cell).hull;

@@ -20,7 +20,7 @@ use crate::state::{Cell, Frame, State, Value};
 use crate::transfer::Transfer;
 use crate::units::UnitData;
 
-/// The domain relies on an execution ending at each of these.
+/// The faults that must be checked, since the domain relies on executions ending at each of them.
 const REQUIRED_CHECKS: [Fault; 9] = [
     Fault::NullDereference,
     Fault::InvalidPointer,
@@ -32,11 +32,12 @@ const REQUIRED_CHECKS: [Fault; 9] = [
     Fault::InvalidFree,
     Fault::DoubleFree,
 ];
-/// A state with more symbols or objects is cleared of its garbage.
+/// The number of symbols or objects beyond which a state is garbage-collected.
 const MAX_GARBAGE: usize = 250;
-/// Few loops need so many widenings.
+/// The number of widenings at a loop head from which a widening counts as late. Few loops need this
+/// many.
 const LATE_WIDENING: u32 = 6;
-/// After so many, an invariant has only variables.
+/// The number of widenings after which a loop invariant drops all cells and keeps only variables.
 const LAST_CELLS: u32 = 24;
 
 /// The domain for one module. Its states are meaningful only with it, and within one pass.
@@ -79,8 +80,9 @@ impl HeapDomain {
         domain
     }
 
-    /// How a function ends in a state: by a jump or not, and with what kind of result. One that `is_void`
-    /// may store its error code in an `int` of its caller.
+    /// A key for how a function ends in `state`: by a non-local jump or not, and with what kind of
+    /// result. A function without a result (`is_void`) may store its error code in an `int` of its
+    /// caller instead.
     pub(crate) fn outcome(&self, state: &State, is_void: bool) -> u64 {
         let heap = &self.heap;
         let key = heap.statuses_among(&state.changes.set);
@@ -157,7 +159,8 @@ impl Domain for HeapDomain {
         &self.cfg
     }
 
-    /// No state says nothing about the heap, so a pass that asks for one proves nothing.
+    /// The domain has no state that leaves the heap unconstrained, so a pass that asks for top
+    /// proves nothing.
     fn top(&mut self) -> State {
         self.heap.has_given_up = true;
         State::empty(2)

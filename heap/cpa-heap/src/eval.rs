@@ -14,14 +14,16 @@ use crate::state::{ObjectIndex, Operation, State, Value};
 
 /// The most operations that a state remembers.
 const MAX_OPERATIONS: usize = 12;
-/// A larger expression may have shared parts. Only its variables are visited.
+/// The size beyond which only the variables of an expression are visited, since such an expression
+/// may have shared parts.
 const LARGE_EXPRESSION: u32 = 3000;
 /// A quotient is related to its dividend up to this divisor.
 const MAX_DIVISOR: i128 = 4096;
 /// The most symbols in a value.
 const MAX_TERMS: usize = 2;
 
-/// The form shifted into a type, if all of its `range` is the same multiple of `2^bits` away from that.
+/// Shifts `form` into the values of `ty`, if the same multiple of `2^bits` does so for its whole
+/// `range`.
 fn shifted_into(form: &Form, range: Interval, ty: IntTy) -> Option<Form> {
     let quadrant = |value: i128| (value - ty.min()) >> ty.bits;
     let first = quadrant(range.low);
@@ -35,8 +37,9 @@ fn alignment_of(op: BinOp, mask: i128, ty: IntTy) -> Option<i128> {
     (op == BinOp::BitAnd && is_mask).then_some(alignment)
 }
 
-/// The alignment by which an expression is the excess of an address, as `address & 7` is. The passes write
-/// `(address ^ placement & 7) & 7` for it, since they do not know the real address.
+/// The alignment for which `excess` is the misalignment of `address`, such as 8 for `address & 7`.
+/// The passes over the module write this as `(address ^ placement & 7) & 7`, since they do not know
+/// the real address.
 fn alignment_of_excess(heap: &Heap, address: ExprId, excess: ExprId) -> Option<i128> {
     let exprs = &heap.module().exprs;
     let operands = |id, wanted| match exprs.get(id).kind {
@@ -97,7 +100,8 @@ impl State {
         Ok(())
     }
 
-    /// A form that is congruent to a value. For a pointer that is any address, which exposes its object.
+    /// A form that is congruent to `value`. A pointer yields an arbitrary address, and its object
+    /// becomes exposed.
     pub(crate) fn as_number(&mut self, heap: &mut Heap, value: Value) -> Form {
         let value = self.resolved(value);
         let Some(object) = value.object else { return value.form };
@@ -201,7 +205,7 @@ impl State {
         Ok(Value::number(self.simplified(form, ty), ty))
     }
 
-    /// One of two values.
+    /// A value that may be either of the two `values`.
     fn either(
         &mut self,
         heap: &mut Heap,
@@ -406,7 +410,7 @@ impl State {
         if form.terms().len() > MAX_TERMS { self.named(&form) } else { form }
     }
 
-    /// The form that equals a number in a type.
+    /// A form that equals the value of `form` after wrap-around into `ty`.
     pub(crate) fn exact(&mut self, form: Form, ty: IntTy) -> Form {
         let reduced = self.reduced(form, ty);
         if !reduced.has_same_terms(&form) {
@@ -420,7 +424,8 @@ impl State {
         reduced
     }
 
-    /// The same, but all variables and cells keep their forms.
+    /// A form that equals the value of `form` after wrap-around into `ty`. Unlike [`Self::exact`],
+    /// leaves the forms of all variables and cells unchanged.
     pub(crate) fn reduced(&mut self, form: Form, ty: IntTy) -> Form {
         if let Some(value) = form.as_constant() {
             return Form::constant(ty.wrap(value));
@@ -442,7 +447,8 @@ impl State {
         })
     }
 
-    /// The result of an operation, which is computed unless the state has it.
+    /// The result of an operation. Calls `compute` unless the state remembers a result for the same
+    /// operands.
     fn remembered(
         &mut self,
         op: Option<BinOp>,

@@ -33,7 +33,8 @@ impl State {
     }
 }
 
-/// A merge that is under way, after the receiver has absorbed the unknowns of the heap.
+/// The merge of a fork into the receiving domain, after the receiver has absorbed the fork's
+/// unknowns.
 struct Merge<'a> {
     receiver: &'a mut HeapDomain,
     fork: HeapDomain,
@@ -46,8 +47,8 @@ impl Merge<'_> {
         state
     }
 
-    /// Makes the entry state of a unit include that in the fork. Returns whether the analysis in the fork holds
-    /// for all of it.
+    /// Makes the entry state of the unit `own` include the entry state of `theirs`, its counterpart
+    /// in the fork. Returns whether the fork's analysis holds for the whole merged entry state.
     fn merge_entry(&mut self, theirs: Unit, own: Unit) -> bool {
         let has_grown_here = self.receiver.units[own.index()].updates.has_entry_grown;
         let data = &mut self.fork.units[theirs.index()];
@@ -78,7 +79,8 @@ impl Merge<'_> {
         is_covered
     }
 
-    /// Whether the callers of a unit have read the same in the fork as they would here.
+    /// Whether the callers of a unit have read the same results in the fork (`theirs`) as they
+    /// would in the receiving domain (`own`).
     fn has_same_exits(&mut self, theirs: Unit, own: Unit) -> bool {
         let (exits, uses) = self.renamed_exits(theirs);
         let data = &self.receiver.units[own.index()];
@@ -110,7 +112,8 @@ impl Merge<'_> {
 }
 
 impl HeapDomain {
-    /// The unit here for each of another copy of the fixpoint. New ones are added, without an entry state.
+    /// Maps each unit of `other`, another copy of the fixpoint, to a unit of this domain. Missing
+    /// units are added without an entry state.
     fn units_for(&mut self, other: &Self) -> Vec<Unit> {
         let mut units = Vec::with_capacity(other.units.len());
         for data in &other.units {

@@ -21,22 +21,24 @@ use crate::state::{Cell, Frame, Object, ObjectIndex, Pending, Sharing, State, Va
 /// The most distances between pointers for which a join looks for bounds.
 const MAX_DISTANCES: usize = 6;
 
-/// The result of a join has memory for so many further cells.
+/// The spare capacity for cells that is reserved in the result of a join.
 const SPARE_CELLS: usize = 6;
 
-/// A cell may be committed at once, after its object is settled, and after it has lost an object that it owns.
+/// The most changes that one cell or object can need during a join. A cell may be committed at
+/// once, again after its object is settled, and again after it has lost an object that it owns.
 const CHANGES_PER_ITEM: usize = 3;
-/// The cost of a join includes so many rounds of commits.
+/// The number of rounds of commits that the base cost of a join covers.
 const PREPAID_ROUNDS: usize = 2;
 
-/// What an object of the result is on one side.
+/// What an object of a joined state corresponds to in one operand of the join.
 #[derive(Clone, Copy, PartialEq, Debug)]
 enum Side {
     /// An object, whose anchor is moved by some bytes.
     Object(ObjectIndex, Form),
     /// A number or an uninitialised variable, with its flags as a pointer.
     Number(Flags),
-    /// Nothing, since it is found only in a cell of an object that does not exist there.
+    /// No counterpart: the object is reached only through a cell of an object that does not exist
+    /// in this operand.
     Absent,
 }
 
@@ -49,7 +51,7 @@ impl Side {
     }
 }
 
-/// A cell of the result, and its position on each side where its object exists.
+/// A cell of a joined state, with its index in each operand in which its object exists.
 struct Match {
     cell: Cell,
     positions: [Option<usize>; 2],
@@ -66,7 +68,8 @@ struct Join<'a> {
 }
 
 impl State {
-    /// An upper bound of two states. The dirty cells that it lacks are committed in them.
+    /// An upper bound of the two `sides`. Dirty cells that the result cannot keep are committed in
+    /// the operands.
     pub(crate) fn join(heap: &mut Heap, mut sides: [&mut Self; 2], purpose: Purpose) -> Self {
         steps::charge(Cost::HEAP_JOIN, 1 + sides[0].objects.len() + sides[0].cells.len());
         for side in &mut sides {
@@ -137,8 +140,8 @@ impl State {
         Self::join(heap, [&mut self.clone(), other], Purpose::Inclusion(is_interface)) == *self
     }
 
-    /// Whether a variable has values in another state that it lacks in this one. That saves most of the
-    /// tests of inclusion that would fail.
+    /// Whether a variable has values in `other` that it lacks in this state. This quick test saves
+    /// most of the inclusion tests that would fail.
     pub(crate) fn evidently_lacks(&self, other: &Self) -> bool {
         self.frame().iter().any(|&(var, ours)| {
             let Some(theirs) = other.local(var).filter(|it| it.object.is_none()) else {
@@ -179,8 +182,9 @@ impl State {
     }
 }
 
-/// Acquires the objects that are unowned on the other side, as the first node of a list is to be if a
-/// loop frees one after the other.
+/// In each operand of a join, takes an object from its owner if the paired object in the other
+/// operand is unowned. The first node of a list needs this if a loop frees one node after the
+/// other.
 fn acquire_alike(heap: &mut Heap, sides: &mut [&mut State; 2], pairs: &[[Side; 2]]) {
     for pair in pairs {
         let [Some(one), Some(other)] = pair.map(Side::index) else { continue };
@@ -193,7 +197,8 @@ fn acquire_alike(heap: &mut Heap, sides: &mut [&mut State; 2], pairs: &[[Side; 2
     }
 }
 
-/// Makes the objects of a join unowned that are so on both sides, but only one for each object of a side.
+/// Marks the objects of `result` as unowned that are unowned in both operands of the join. Each
+/// object of an operand makes at most one object of the result unowned.
 fn keep_unowned(
     heap: &Heap,
     sides: &[&mut State; 2],
@@ -326,7 +331,8 @@ impl Join<'_> {
         frame
     }
 
-    /// A value of which the given ones are instances. Where one is missing, it is `otherwise`.
+    /// A value of the joined state that generalises the two `values`. `otherwise` stands in for a
+    /// value that is missing in one operand.
     fn value(&mut self, values: [Option<Value>; 2], otherwise: Side) -> Value {
         let ty = values[0].or(values[1]).expect("one side has a value").ty;
         let is_number = values.iter().flatten().all(|value| value.object.is_none());
@@ -355,7 +361,7 @@ impl Join<'_> {
         Value { is_displaced, ..Value::pointer(index, form, ty) }
     }
 
-    /// Whether the anchor of an object may have an object on one side.
+    /// Whether the anchor of `object` may point into an object in operand `side` of the join.
     fn exists(&self, side: usize, object: ObjectIndex) -> bool {
         !self.sides[side].object(object).targets.is_empty()
     }
@@ -569,8 +575,9 @@ impl Join<'_> {
         }
     }
 
-    /// The cell of an object on the second side whose offset is variable, and is that of `cell` on the
-    /// first side, as `table[i]` is `table[0]` where `i` is 0. Returns its position and its new offset.
+    /// Finds a cell of `object` in the second operand whose variable offset corresponds to the
+    /// offset of `cell` in the first operand, as `table[i]` corresponds to `table[0]` where `i`
+    /// is 0. Returns the index of the cell and its offset in the join.
     fn moved_cell(
         &self,
         cell: &Cell,

@@ -13,21 +13,23 @@ use crate::HeapDomain;
 use crate::state::{State, Value};
 use crate::units::UnitData;
 
-/// The most edges of all units of a function but one, which serves the other calls.
+/// The maximum total number of edges in the context-specific units of a function. One further unit
+/// serves all remaining calls.
 const MAX_CLONED_EDGES: usize = 600;
-/// The same for a call that passes a temporary object, as one with variable arguments does. A join of
-/// those would lose their types.
+/// The maximum total number of edges in the context-specific units of a function, for calls that
+/// pass a temporary object, as variadic calls do. Joining such calls would lose the types of the
+/// arguments.
 const MAX_VARIADIC_EDGES: usize = 40_000;
 /// The most edges of a function whose calls are told apart by null pointers.
 const MAX_NULL_CONTEXT_EDGES: usize = 100;
 /// The most combinations of masks for which a dispatcher has a unit.
 const MAX_MASK_CONTEXTS: usize = 16;
 
-/// What tells the calls of a function apart about one argument.
+/// The property of one argument by which calling contexts are distinguished.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) enum Passed {
-    /// A declared object that may change, or an allocated structure of one class; and for a member of
-    /// one, its offset.
+    /// A pointer to a writable declared object, or to an allocated structure of one class. A
+    /// pointer to a member also has the member's offset.
     Object(Class, Option<i128>),
     /// A pointer that may be null, for this parameter.
     Null(VarId),

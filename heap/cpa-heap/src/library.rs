@@ -50,7 +50,8 @@ impl HeapDomain {
         Some(exits.into_iter().flat_map(|exit| self.interrupted(interrupt, exit)).collect())
     }
 
-    /// The same for a loop that looks for the end of a string.
+    /// The states after `scan`, a loop that looks for the end of a string. `None` if the summary of
+    /// such loops does not apply to `entry`.
     pub(crate) fn exits_of_scan(&mut self, scan: Scan, entry: &State) -> Option<Vec<State>> {
         let mut state = entry.clone();
         self.heap.edge = scan.load;
@@ -61,8 +62,8 @@ impl HeapDomain {
             .then(|| self.interrupted(interrupt, exit))
     }
 
-    /// Lets handlers run in a state. Returns whether none that returns or jumps changes what some pointers
-    /// point to.
+    /// Lets handlers run in `state`. Returns whether every handler that returns or jumps leaves the
+    /// memory behind `pointers` unchanged.
     fn is_undisturbed(
         &mut self,
         interrupt: Interrupt,
@@ -84,7 +85,7 @@ impl HeapDomain {
         targets.into_iter().all(is_spared) && heap.statuses_among(&written) == 0
     }
 
-    /// The states after any handlers have run in one.
+    /// The states after any number of handlers have run in `state`.
     fn interrupted(&mut self, interrupt: Interrupt, mut state: State) -> Vec<State> {
         state.frames.push(Frame::new());
         let unit = self.call(interrupt.edge, interrupt.dispatcher, &mut state, false);
@@ -157,7 +158,8 @@ impl State {
         is_valid.then_some(Block { object, offset: pointer.form, length })
     }
 
-    /// Its call has checked both blocks. The loops of the model would hide that it copies pointers.
+    /// The summary of `memmove`, whose call has already checked both blocks. The loops of the model
+    /// would hide that the function copies pointers.
     fn memmove(mut self, heap: &mut Heap, arguments: &[Value]) -> Option<Vec<Exit>> {
         let &[to, from, count] = arguments else { return None };
         let length = self.unsigned(heap, count);
@@ -190,7 +192,8 @@ impl State {
         Some(vec![(self, to)])
     }
 
-    /// This entry state of `strcpy` with any characters in the target.
+    /// The state in the middle of `strcpy`: this entry state with arbitrary characters in the
+    /// destination.
     fn during_strcpy(mut self, heap: &mut Heap, func: FuncId) -> Option<Self> {
         let params = &heap.module().funcs[func.index()].params;
         let (to, from) = (self.local(*params.first()?)?, self.local(*params.get(1)?)?);
@@ -205,7 +208,8 @@ impl State {
         self.strncmp(heap, &[left, right, Value::constant(heap.word.max(), heap.word)])
     }
 
-    /// If the first characters of two strings are equal, each has as many of them as the other.
+    /// The summary of `strncmp`. If the result is 0, both strings have equally many characters
+    /// within the compared prefix.
     fn strncmp(mut self, heap: &mut Heap, arguments: &[Value]) -> Option<Vec<Exit>> {
         let &[left, right, count] = arguments else { return None };
         let lengths = [self.read_string(heap, left)?.length, self.read_string(heap, right)?.length];
@@ -235,7 +239,8 @@ impl State {
         Some(vec![(self, Value::number(span, heap.word))])
     }
 
-    /// Only the search for a character other than the terminator.
+    /// The summary of `strchr`, which covers only the search for a character other than the
+    /// terminator.
     fn strchr(mut self, heap: &mut Heap, arguments: &[Value]) -> Option<Vec<Exit>> {
         let &[text, wanted] = arguments else { return None };
         let wanted = self.converted(heap, wanted, IntTy { bits: 8, signed: true });

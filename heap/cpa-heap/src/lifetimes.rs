@@ -18,9 +18,10 @@ use numeric::Interval;
 use crate::commits::Write;
 use crate::state::{Object, ObjectIndex, Pending, Sharing, State, Value};
 
-/// A foreign pointer may have even a private object, since a module does not show which addresses code
-/// without a body has kept. These flags of the status of [`Class::GLOBALS`] tell the callers of a function
-/// that it has written through such a pointer, or released its object.
+/// The flag in the status field of [`Class::GLOBALS`] that tells callers that a function has
+/// written through a foreign pointer; `FOREIGN_RELEASE` reports a release. A foreign pointer may
+/// refer even to a private object, since a module does not show which addresses code without a body
+/// has kept.
 const FOREIGN_WRITE: Flags = Flags::VALUE;
 const FOREIGN_RELEASE: Flags = Flags::ZERO;
 
@@ -47,8 +48,8 @@ impl State {
         Value::pointer(object, Form::ZERO, heap.word)
     }
 
-    /// Makes the object at `index`, which has been pending, the latest of a single class. Marks what may
-    /// refer to the earlier ones.
+    /// Makes the previously pending object at `index` the latest object of the single class
+    /// `class`. Marks everything that may refer to older objects of the class as superseded.
     pub(crate) fn supersede(&mut self, heap: &mut Heap, class: Class, index: ObjectIndex) {
         let status = heap.status(class);
         let has_earlier = self.flags_of(heap, status).contains(Flags::SETTLED);
@@ -69,7 +70,8 @@ impl State {
         }
     }
 
-    /// Settles a pending object that is about to be written to its fields, if its class is single.
+    /// Before a write to the fields of the object at `index`, moves its pending contents into the
+    /// flags of the fields, if its class is single.
     pub(crate) fn settle_if_single(&mut self, heap: &mut Heap, index: ObjectIndex) {
         let Object { pending, targets, .. } = *self.object(index);
         if pending.is_some()
@@ -79,7 +81,8 @@ impl State {
         }
     }
 
-    /// Notes that the contents of an object are accessed. If it may be superseded, its class is not single.
+    /// Notes an access to the contents of an object. If the object may not be the latest of its
+    /// class, the class no longer counts as single.
     pub(crate) fn note_access(&mut self, heap: &mut Heap, index: ObjectIndex) {
         let object = self.object_mut(index);
         if object.flags.contains(Flags::SUPERSEDED) {
@@ -152,8 +155,8 @@ impl State {
         }
     }
 
-    /// Marks what may refer to an object of a class whose lifetime ends. If that is unowned, `others` are
-    /// objects of the state that it is not.
+    /// Marks as dangling everything that may refer to an object of `class` whose lifetime ends. If
+    /// the object is unowned, `others` lists objects of the state that are known to differ from it.
     fn mark_dangling(
         &mut self,
         heap: &mut Heap,
@@ -187,7 +190,8 @@ impl State {
         }
     }
 
-    /// Ends the lifetime of the object of an anchor, if it has one of a kind that `is_released`.
+    /// Ends the lifetime of the object that the anchor at `index` points into, if `is_released`
+    /// accepts its kind.
     pub(crate) fn release(
         &mut self,
         heap: &mut Heap,

@@ -39,11 +39,12 @@ struct Membership<'s> {
     heap: &'s Heap,
     state: &'s State,
     execution: &'s Execution<'s>,
-    /// Those of the state, with the equations that have one solution.
+    /// The numeric constraints of the abstract state, together with the equations that have a
+    /// unique solution.
     numbers: Numbers,
-    /// The other equations.
+    /// The equations that do not yet have a unique solution.
     open: Vec<Equation>,
-    /// The object of the execution that each anchor has.
+    /// For each anchor, the concrete object that it points into, if known.
     instances: Vec<Option<Instance>>,
 }
 
@@ -77,8 +78,8 @@ impl Concretisation for HeapDomain {
 }
 
 impl State {
-    /// Compares the flags and the single variables of two states, without a join. Returns `false` only
-    /// if this one lacks a value that the other one gives them.
+    /// A cheap inclusion test that compares flags and individual variables, without a join. Returns
+    /// `false` only if `other` allows a value that this state lacks.
     pub(crate) fn may_include(&self, heap: &Heap, other: &Self) -> bool {
         let includes = |(ours, theirs): (&Frame, &Frame)| {
             ours.iter().all(|&(var, value)| {

@@ -48,7 +48,7 @@ impl State {
         self.cells.iter().rposition(|cell| points_to_it(cell) && self.is_owner(heap, cell))
     }
 
-    /// Makes a cell dirty. An object that it has owned is then unowned.
+    /// Makes the cell at index `at` dirty. An object that the cell has owned becomes unowned.
     pub(crate) fn make_dirty(&mut self, heap: &mut Heap, at: usize) {
         let cell = self.cells[at];
         if let Some(owned) = cell.value.object.filter(|_| self.is_owner(heap, &cell)) {
@@ -57,7 +57,8 @@ impl State {
         self.cells[at].is_dirty = true;
     }
 
-    /// Takes an object from its owner, if the state has that as a cell. Returns whether it is unowned.
+    /// Takes `object` from its owning field, if the state has a cell for that field. Returns
+    /// whether the object is now unowned.
     pub(crate) fn acquire(&mut self, heap: &mut Heap, object: ObjectIndex) -> bool {
         if !self.object(object).is_unowned
             && let Some(at) = self.owner(heap, object)
@@ -68,15 +69,16 @@ impl State {
         data.is_unowned && !data.flags.intersects(Flags::WILD)
     }
 
-    /// Whether an object is certainly none of the other ones on the heap that are unowned.
+    /// Whether `object` certainly differs from all other unowned heap objects, because it is
+    /// unowned itself or a cell of the state owns it.
     pub(crate) fn is_accounted_for(&self, heap: &mut Heap, object: ObjectIndex) -> bool {
         let data = self.object(object);
         data.is_unowned && !data.flags.intersects(Flags::WILD) || self.owner(heap, object).is_some()
     }
 
-    /// The position of the cell from which a store to some `places` in `holder` takes a pointer, if it is
-    /// likely to move it. So it is for `previous->next = node->next`, whose fields may be the same, and for
-    /// `list = first->next`, where `first` is owned by what is overwritten.
+    /// The index of the cell from which a store of `value` to `places` probably moves the pointer.
+    /// Examples are `previous->next = node->next`, where both fields may be the same, and
+    /// `list = first->next`, where the `overwritten` cell owns `first`.
     pub(crate) fn moved_from(
         &self,
         heap: &mut Heap,
@@ -96,7 +98,7 @@ impl State {
         overwritten.filter(|old| old.value.object == Some(source.object)).map(|_| at)
     }
 
-    /// Notes that a value is being committed to some places.
+    /// Updates ownership when `value` is committed to `places`.
     pub(crate) fn hand_over(&mut self, heap: &mut Heap, value: &Value, places: &Places) {
         let Some(object) = value.object else { return };
         let data = *self.object(object);
@@ -124,8 +126,8 @@ impl State {
         }
     }
 
-    /// The objects that a callee cannot reach, whose arguments are in the last frame. They are private, or
-    /// else unowned and of classes that no field borrows.
+    /// The objects that a callee cannot reach, given its arguments in the last frame. Such objects
+    /// are private, or else unowned and of classes that no field borrows.
     pub(crate) fn out_of_reach(&self, heap: &mut Heap) -> Vec<ObjectIndex> {
         let arguments = Vec::from_iter(self.frame().iter().filter_map(|entry| entry.1.object));
         let is_out_of_reach = |&index: &ObjectIndex| {
@@ -147,7 +149,7 @@ impl State {
         self.indices().filter(is_out_of_reach).collect()
     }
 
-    /// Whether an object is certainly not a given unowned one.
+    /// Whether `object` certainly differs from the object `unowned`, which no field owns.
     pub(crate) fn is_apart_from(
         &self,
         heap: &mut Heap,

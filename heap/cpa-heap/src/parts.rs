@@ -24,7 +24,8 @@ use numeric::Interval;
 use crate::state::{ObjectIndex, State, Value};
 use crate::unpacking::Location;
 
-/// The bytes that a cursor has just passed, and of which no block has been made yet.
+/// The bytes that the cursor of an arena has just advanced over, and that have not yet become a
+/// block.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(crate) struct Claim {
     cursor: Location,
@@ -33,7 +34,8 @@ pub(crate) struct Claim {
 }
 
 impl State {
-    /// Whether an object may be a part, or have parts. Another one may then be at the same address.
+    /// Whether `object` may be a part of a pool or arena, or may have parts. A different object may
+    /// then have the same address.
     pub(crate) fn is_divided(&self, heap: &Heap, object: ObjectIndex) -> bool {
         let is_divided = |target: &Target| {
             !heap.class(target.class).wholes.is_empty()
@@ -43,7 +45,8 @@ impl State {
             && heap.sets.get(self.object(object).targets).iter().any(is_divided)
     }
 
-    /// Notes that the program may rely on the whole, if an object is a part of one.
+    /// If `object` is a part of a pool or arena, abandons the division, since the program may rely
+    /// on the whole.
     pub(crate) fn abandon_parts(&self, heap: &mut Heap, object: ObjectIndex) {
         if self.is_divided(heap, object) {
             for target in Arc::clone(heap.sets.get(self.object(object).targets)).iter() {
@@ -125,8 +128,9 @@ impl State {
         self.instance(heap, values, pointer.ty, true).ok()
     }
 
-    /// Notes a write to some places of an object, or of any, that may move the cursor of an arena back.
-    /// It does not if it replaces just the cursor, and the arena `is_spared`.
+    /// Notes a write to `places` of `holder`, or of any object if `holder` is `None`, that may move
+    /// the cursor of an arena back. A write of exactly the cursor is ignored if `is_spared` accepts
+    /// the arena.
     pub(crate) fn overwrite_cursors(
         &mut self,
         heap: &mut Heap,
@@ -151,7 +155,8 @@ impl State {
         }
     }
 
-    /// The same for all bytes of the objects of a class.
+    /// Notes a write to all bytes of the objects of `class`, which may move the cursor of an arena
+    /// back.
     pub(crate) fn reset_cursors(
         &mut self,
         heap: &mut Heap,
@@ -161,7 +166,8 @@ impl State {
         self.overwrite_cursors(heap, holder, &[Place::scalar(class, 0, END)], |_| false);
     }
 
-    /// Notes a store that replaces the value `old`, and returns its claim if it is that of an allocator.
+    /// Notes a store that replaces the value `old` by `new`. If an allocator thereby advances its
+    /// cursor, returns the claimed bytes.
     pub(crate) fn move_cursor(
         &mut self,
         heap: &mut Heap,
@@ -182,7 +188,8 @@ impl State {
         Some(Claim { cursor, values: advance.filter(|_| is_bump)? })
     }
 
-    /// Two values of a cursor, if the second is certainly not less.
+    /// The old and the new value of an arena's cursor, if the new value is certainly not less than
+    /// the old.
     fn advance(&mut self, values: [Value; 2]) -> Option<[Value; 2]> {
         let [old, new] = values.map(|value| match value.object {
             Some(_) => value,
@@ -196,7 +203,8 @@ impl State {
             .then_some([old, new])
     }
 
-    /// Makes a block of the claim, if a result of the allocator points into that. `calls` are active.
+    /// Turns the bytes that an arena's cursor has just claimed into a block, if a result of the
+    /// allocator points into these bytes. `calls` are the active calls.
     pub(crate) fn carve(&mut self, heap: &mut Heap, calls: &[EdgeId]) {
         let Some(claim) = self.claim else { return };
         for (var, pointer) in self.frame().clone() {
@@ -210,7 +218,8 @@ impl State {
         }
     }
 
-    /// A new block from a pointer to the end of a claim, if the pointer lies within that.
+    /// A new block that extends from `pointer` to the end of the claimed bytes; `None` unless the
+    /// pointer lies within these bytes.
     fn block_at(
         &mut self,
         heap: &mut Heap,

@@ -42,7 +42,8 @@ pub struct SavedFixpoint {
 /// Where the passes over one program find the fixpoints of an earlier version, or leave their own.
 pub struct FixpointStore {
     ir: Arc<CheckedModule>,
-    /// `None` if there is no earlier version.
+    /// The correspondence with the earlier version of the program; `None` if there is no earlier
+    /// version.
     edit: Option<Correspondence>,
     fixpoints: Mutex<Vec<Arc<SavedFixpoint>>>,
 }
@@ -62,7 +63,7 @@ impl FixpointStore {
         Self { edit: Some(edit), fixpoints: Mutex::new(fixpoints), ..Self::empty(checked) }
     }
 
-    /// The fixpoints that it has.
+    /// The fixpoints in the store.
     pub fn fixpoints(&self) -> Vec<Arc<SavedFixpoint>> {
         self.fixpoints.lock().expect("it is held only to copy or add one").clone()
     }
@@ -81,7 +82,8 @@ impl State {
         state
     }
 
-    /// A saved state of a unit in terms of the edited program; `None` if it mentions what that lacks.
+    /// This saved state of `unit` in terms of the edited program; `None` if the state mentions
+    /// something that the edited program lacks.
     fn restored(&self, heap: &mut Heap, restoration: &Restoration<'_>, unit: Unit) -> Option<Self> {
         let Changes { set, cleared } = &self.changes;
         let changes = Changes { set: restoration.flags(set), cleared: restoration.flags(cleared) };
@@ -147,13 +149,13 @@ impl Key {
 }
 
 impl HeapDomain {
-    /// Lets the passes use a store, if that is one for the same module.
+    /// Lets the passes use `store`, provided that the store was made for the same module.
     #[must_use]
     pub fn with_store(self, store: Option<Arc<FixpointStore>>) -> Self {
         Self { store: store.filter(|store| Arc::ptr_eq(&store.ir, &self.heap.ir)), ..self }
     }
 
-    /// Leaves the fixpoint in the store, if that wants one.
+    /// Saves the fixpoint in the store, if the store keeps new fixpoints and still lacks this one.
     pub(crate) fn save(&self) {
         let is_wanted = |store: &&Arc<FixpointStore>| {
             store.edit.is_none() && store.fixpoint_for(&self.heap).is_none()

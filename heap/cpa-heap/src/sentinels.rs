@@ -14,7 +14,7 @@ use crate::cells::Places;
 use crate::state::{Cell, ObjectIndex, State};
 
 impl State {
-    /// Notes that a cell whose value is not zero is no sentinel.
+    /// Notes that the nonzero `cell` is not the zero element (sentinel) that ends its array.
     pub(crate) fn exclude_sentinel(
         &mut self,
         heap: &mut Heap,
@@ -48,7 +48,8 @@ impl State {
         })
     }
 
-    /// The distance from the end of an object to the last element of a place, if that is certainly zero.
+    /// The distance from the end of an object to the last element of `place`, if that element is
+    /// certainly zero.
     fn sentinel_of(&self, heap: &mut Heap, place: Place) -> Option<i128> {
         let (class, word) = (place.class, i64::from(heap.word.bits / 8));
         if heap.class(class).is_vector {

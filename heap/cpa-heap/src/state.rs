@@ -31,7 +31,8 @@ pub(crate) struct Value {
     /// The number modulo `2^bits`, or the exact distance in bytes from the anchor of the object.
     pub(crate) form: Form,
     pub(crate) ty: IntTy,
-    /// Whether it was moved while it may have had no object, so that it is not null with its anchor.
+    /// Whether an offset was added while the pointer may have had no object. A null anchor then
+    /// does not imply that the value is null.
     pub(crate) is_displaced: bool,
 }
 
@@ -57,58 +58,65 @@ impl Value {
     }
 }
 
-/// Who else may refer to an object. Each case says more than those before it.
+/// Who else may refer to an object. Each variant is a stronger guarantee than the preceding ones.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub(crate) enum Sharing {
     Shared,
-    /// It was allocated in this activation of the unit, so the variables of its callers do not.
+    /// The object was allocated in this activation of the unit, so no variable of a caller refers
+    /// to it.
     Young,
-    /// Only this object of the state stands for it, and no field's invariant covers a pointer to it.
+    /// No other object of the state stands for the same concrete object, and no field's invariant
+    /// covers a pointer to it.
     Private,
 }
 
 /// The contents of a new object, which are not yet reflected in the flags of its fields.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct Pending {
-    /// What the bytes hold that no dirty cell covers.
+    /// The contents of the bytes that no dirty cell covers.
     pub(crate) flags: Flags,
-    /// Whether they may also hold what has been committed to their fields.
+    /// Whether the bytes without a dirty cell may also hold values that have been committed to
+    /// their fields.
     pub(crate) has_spilled: bool,
 }
 
-/// One pointer, the *anchor*, and its object. The forms say nothing if it has none.
+/// A reference pointer, the *anchor*, and the object that it points into. The forms are meaningless
+/// if the anchor points to no object.
 #[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct Object {
     /// Where the anchor may point.
     pub(crate) targets: TargetSet,
-    /// What else it may be.
+    /// What the anchor may be other than a pointer to one of `targets`, such as null or dangling.
     pub(crate) flags: Flags,
-    /// The bytes of the object before the anchor, and those from the anchor on.
+    /// The number of bytes of the object before the anchor.
     pub(crate) before: Form,
     pub(crate) room: Form,
     /// The distance from the anchor to a zero byte within the object.
     pub(crate) terminator: Option<Form>,
-    /// Whether that is the first zero byte from the anchor on.
+    /// Whether `terminator` is the first zero byte from the anchor on.
     pub(crate) is_first_zero: bool,
-    /// Its class, if the anchor is the start of a declared object. A state has one such for each.
+    /// The class of the object, if the anchor is the start of a declared object. A state has at
+    /// most one such anchor for each declared object.
     pub(crate) declared: Option<Class>,
     pub(crate) sharing: Sharing,
-    /// Whether no owning field points to it, if it is on the heap; see `ownership`.
+    /// For a heap object, whether no owning field points to it; see the module `ownership`.
     pub(crate) is_unowned: bool,
-    /// Whether it is known only from a cell of an object that may not exist. Then neither it nor its
-    /// own cells say anything about the other executions.
+    /// Whether the object is known only from a cell of another object that may not exist. The
+    /// object and its cells then say nothing about executions in which the other object is missing.
     pub(crate) is_conditional: bool,
-    /// Only a private object has any.
+    /// The contents of a new object that the flags of its fields do not yet reflect. Only a private
+    /// object has pending contents.
     pub(crate) pending: Option<Pending>,
     pub(crate) provenance: Provenance,
 }
 
-/// Where a pointer comes from. It has no meaning, and so any two are equal.
+/// Where a pointer comes from. This does not affect the meaning of a state, so any two values
+/// compare equal.
 #[derive(Clone, Copy, Default, Debug, Serialize, Deserialize)]
 pub(crate) struct Provenance {
-    /// The field from which it was loaded.
+    /// The field from which the pointer was loaded.
     pub(crate) field: Option<FieldId>,
-    /// The edge that has caused the worst of its flags.
+    /// The edge that has caused the most harmful flag of the pointer.
     pub(crate) cause: Option<EdgeId>,
 }
 
@@ -149,7 +157,7 @@ impl Object {
     }
 }
 
-/// The flag of a pointer that loses the most.
+/// The flag among `flags` that loses the most information about a pointer.
 pub(crate) fn worst(flags: Flags) -> Flags {
     let order = [Flags::FOREIGN, Flags::NUMBER, Flags::DANGLING, Flags::UNDEFINED, Flags::ZERO];
     order.into_iter().find(|&flag| flags.contains(flag)).unwrap_or_default()
@@ -159,12 +167,13 @@ pub(crate) fn worst(flags: Flags) -> Flags {
 #[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct Cell {
     pub(crate) object: ObjectIndex,
-    /// Their distance from its anchor.
+    /// The distance in bytes from the anchor of the object to the cell.
     pub(crate) offset: Form,
     pub(crate) value: Value,
-    /// Whether the invariant of its field need not include the value yet.
+    /// Whether the value has not been committed, so that the invariant of the cell's field need not
+    /// include it yet.
     pub(crate) is_dirty: bool,
-    /// The store that has written it.
+    /// The store that has written the cell.
     pub(crate) provenance: Provenance,
 }
 
@@ -184,12 +193,13 @@ pub(crate) type Frame = Vec<(VarId, Value)>;
 /// a value that its flags and its invariant allow, unless a dirty cell or pending contents cover it.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct State {
-    /// The unit in whose analysis it occurs. Its changes are relative to the entry of that.
+    /// The unit in whose analysis the state occurs. The flag changes of the state are relative to
+    /// the entry of this unit.
     pub(crate) unit: Unit,
     /// The arguments of the unit as they were at its entry, and then a frame for each active call.
     pub(crate) frames: Vec<Frame>,
     pub(crate) objects: Vec<Object>,
-    /// The latest one comes last.
+    /// The cached memory cells, the latest one last.
     pub(crate) cells: Vec<Cell>,
     pub(crate) numbers: Numbers,
     #[serde(skip)]
@@ -234,7 +244,8 @@ impl State {
         }
     }
 
-    /// Whether an object is that of an argument of the unit, and so has existed at its entry.
+    /// Whether an argument of the unit points into `object`, which therefore existed at the unit's
+    /// entry.
     pub(crate) fn is_argument(&self, object: ObjectIndex) -> bool {
         self.frames[0].iter().any(|entry| entry.1.object == Some(object))
             && self.object(object).sharing == Sharing::Shared
@@ -296,7 +307,7 @@ impl State {
         self.changes.get(field, &unit.entry)
     }
 
-    /// A pointer that has no object that is known.
+    /// A pointer with the given `flags` and no known target.
     pub(crate) fn stray_pointer(&mut self, heap: &Heap, flags: Flags, ty: IntTy) -> Value {
         let object = self.add_object(Object::without_targets(flags, Some(heap.users_edge)));
         Value::pointer(object, Form::ZERO, ty)
@@ -390,7 +401,8 @@ impl State {
         Values { flags, hull: Hull { targets, room: room.clamp(-HUGE, HUGE), ..Hull::EMPTY } }
     }
 
-    /// Any one of some values, for a variable that is or is not a pointer.
+    /// A symbolic value that may be any of the given values. `is_pointer` says whether the
+    /// receiving variable is a pointer.
     pub(crate) fn instance(
         &mut self,
         heap: &mut Heap,
@@ -494,7 +506,8 @@ impl State {
     }
 }
 
-/// What signed numbers are as pointers. No object lies near the address 0.
+/// The flags that the signed numbers in `range` have when used as pointers. No object lies near the
+/// address 0.
 pub(crate) fn flags_of_numbers(range: &Range) -> Flags {
     let zero = if range.excludes_zero { Flags::empty() } else { Flags::ZERO };
     match range.interval {

@@ -46,7 +46,8 @@ impl State {
         self.object(index).terminator
     }
 
-    /// Whether a distance from the anchor lies between that and the first zero byte, both included.
+    /// Whether the position at `distance` from the anchor lies between the anchor and the first
+    /// zero byte, inclusive.
     pub(crate) fn precedes_first_zero(&self, index: ObjectIndex, distance: &Form) -> bool {
         let object = self.object(index);
         object.is_first_zero
@@ -54,7 +55,9 @@ impl State {
             && object.terminator.is_some_and(|end| self.numbers.is_at_most(distance, &end))
     }
 
-    /// The same for a caller that draws conclusions from it. All writes before that zero must then be noted.
+    /// Whether the position at `distance` lies between the anchor and the first zero byte,
+    /// inclusive. If so, records that the analysis relies on this fact, so that all writes before
+    /// the zero byte are noted.
     pub(crate) fn rely_on_first_zero(
         &self,
         heap: &mut Heap,
@@ -121,7 +124,8 @@ impl State {
         }
     }
 
-    /// Updates the terminator of an object after writes that have set some flags of its status.
+    /// Updates the terminator of an object after writes that have set the flags `effect` in the
+    /// status field of its class.
     pub(crate) fn disturb_terminator(&mut self, index: ObjectIndex, effect: Flags) {
         let Some(end) = self.object(index).terminator else { return };
         if effect.intersects(Flags::OVERWRITTEN | Flags::EXTENDED | Flags::SHORTENED) {
@@ -186,7 +190,8 @@ impl State {
         self.note_string(heap, index);
     }
 
-    /// Notes in the status of a text that it has a zero byte, if an object with a terminator is that text.
+    /// If the object at `index` has a terminator and is a declared character array, notes in the
+    /// status field of its class that the array has a zero byte.
     fn note_string(&mut self, heap: &mut Heap, index: ObjectIndex) {
         let object = self.object(index);
         if object.terminator.is_some()
@@ -199,7 +204,9 @@ impl State {
         }
     }
 
-    /// Notes that a byte is zero. It replaces a known terminator, unless that is constant and no nearer.
+    /// Notes that the byte at `distance` from the anchor is zero. The byte replaces a known
+    /// terminator, unless `distance` is a constant that does not exceed the distance of the known
+    /// terminator.
     pub(crate) fn found_terminator(&mut self, heap: &mut Heap, index: ObjectIndex, distance: Form) {
         let is_better = |known: Form| {
             distance.as_constant().is_some() && self.numbers.is_at_most(&distance, &known)
@@ -288,7 +295,8 @@ impl State {
         if is_nonzero { self.exclude_sentinel(heap, cell) } else { Ok(()) }
     }
 
-    /// Restricts the offset of a cell with one value to where a constant string or table has that byte.
+    /// If `cell` holds a known byte of a constant string or table, restricts the cell's offset to
+    /// the positions of that byte.
     fn locate_in_table(&mut self, heap: &mut Heap, cell: &Cell) -> Result<(), Infeasible> {
         let Some(byte) = self.numbers.interval(&cell.value.form).as_constant() else {
             return Ok(());
@@ -305,8 +313,9 @@ impl State {
         offset.map_or(Ok(()), |offset| self.numbers.assume_within(&offset, offsets))
     }
 
-    /// Updates the terminators that a write of a range may overwrite. It lies within `places`, and its
-    /// `effect` is [`Flags::EXTENDED`] if its last byte is zero, or else [`Flags::CLOBBERED`].
+    /// Updates the terminators that a write of `bytes` bytes at `offset` may overwrite. The write
+    /// lies within `places`. `effect` is [`Flags::EXTENDED`] if the last written byte is zero, and
+    /// otherwise [`Flags::CLOBBERED`].
     pub(crate) fn overwrite_terminators(
         &mut self,
         heap: &mut Heap,

@@ -20,7 +20,7 @@ use steps::Cost;
 use crate::blocks::Block;
 use crate::state::{State, Value};
 
-/// The conditions within a value split the state only while it has fewer cases.
+/// The number of cases at which conditions within an expression stop splitting the state.
 const MAX_CASES: usize = 4;
 
 /// The transfer along the current edge of a heap.

@@ -19,43 +19,47 @@ use crate::HeapDomain;
 use crate::keys::Key;
 use crate::state::{Cell, Frame, Object, ObjectIndex, Sharing, State, Value};
 
-/// How often one call makes an entry state grow before that is widened. The same for an exit state.
+/// How often one call may enlarge the entry state of a unit before the state is widened. Exit
+/// states have the same delay.
 const WIDENING_DELAY: u32 = 2;
 /// The most cells that are passed to a function, and back.
 const MAX_PASSED_CELLS: usize = 16;
-/// The same in a coarse pass.
+/// The maximum number of cells that are passed to a function, and back, in a coarse pass.
 const FEW_PASSED_CELLS: usize = 2;
 
-/// What has happened to a unit since the fixpoint was last split.
+/// What has happened to a unit since the fixpoint was last split into forks.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Updates {
     pub(crate) is_analysed: bool,
     pub(crate) has_entry_grown: bool,
-    /// Whether its exit states have changed, or the fields that it uses.
+    /// Whether the unit's exit states or the set of fields that it uses have changed.
     pub(crate) have_exits_changed: bool,
 }
 
-/// What the fixpoint has found about a function. Its forks share the states.
+/// What the fixpoint computation has found about one unit. Forks of the domain share the states.
 #[derive(Clone, Default)]
 pub(crate) struct UnitData {
     pub(crate) key: Key,
-    /// Whether this pass has reached a call of it. Until then, any states that it has are saved ones.
+    /// Whether this pass has reached a call of the unit. Until then, any states of the unit come
+    /// from a saved fixpoint.
     pub(crate) is_called: bool,
-    /// It has one frame, for the parameters, and no changes.
+    /// The entry state of the unit, with one frame for the parameters and no flag changes.
     pub(crate) entry: Option<Arc<State>>,
-    /// How often each call has made it grow.
+    /// How often each call has enlarged the entry state.
     pub(crate) growths: FxHashMap<EdgeId, u32>,
-    /// By the way in which they end. Their frames hold the arguments and the result.
+    /// The exit states, keyed by how the function ends. Their frames hold the arguments and the
+    /// result.
     pub(crate) exits: Arc<BTreeMap<u64, State>>,
     pub(crate) exit_growths: u32,
-    /// The fields that it has used, as its callers know them. `None` before its first analysis.
+    /// The fields that the unit has used, as last reported to its callers. `None` before the unit's
+    /// first analysis.
     pub(crate) uses: Option<FlagVector>,
     pub(crate) callers: Readers,
     pub(crate) updates: Updates,
 }
 
 impl State {
-    /// Whether it says nothing about any variable or object.
+    /// Whether the state says nothing about any variable or object.
     fn is_vacuous(&self) -> bool {
         self.frames.iter().all(Vec::is_empty) && self.objects.is_empty() && self.cells.is_empty()
     }
@@ -104,8 +108,8 @@ impl State {
         }
     }
 
-    /// Makes all that a function may see of this entry state visible to it. Returns the cells that it
-    /// can be told about.
+    /// Makes everything in this entry state that the callee may access visible to the callee.
+    /// Returns the cells that can be passed to the callee.
     fn export(&mut self, heap: &mut Heap, uses: Option<&FlagVector>) -> Vec<Cell> {
         for object in Vec::from_iter(self.frame().iter().filter_map(|entry| entry.1.object)) {
             self.publish(heap, object);
@@ -193,8 +197,8 @@ impl State {
         self.keep_latest_cells(heap);
     }
 
-    /// Applies the changes that a callee has made to the flags, and to the objects and cells here that are
-    /// not hidden from it.
+    /// Applies the `changes` of a callee to the flags of this state, and to all objects and cells
+    /// except for the objects `hidden` from the callee.
     fn suffer(&mut self, heap: &mut Heap, changes: &Changes, hidden: &[ObjectIndex]) {
         self.changes = self.changes.then(changes);
         if changes.set.is_empty() {
@@ -239,7 +243,8 @@ struct Import<'a> {
     caller: &'a mut State,
     exit: &'a State,
     symbols: Vec<Option<Form>>,
-    /// For each object, that of the caller, and the distance from the anchor of that to its own.
+    /// For each object of the exit state, the corresponding object of the caller and the distance
+    /// from the caller's anchor to the anchor in the exit state.
     objects: Vec<Option<(ObjectIndex, Form)>>,
 }
 
@@ -394,8 +399,8 @@ impl Import<'_> {
         }
     }
 
-    /// Adds the facts of the exit state to the caller, whose last frame holds the arguments. That then
-    /// holds the result.
+    /// Adds the facts of the exit state to the caller's state. The last frame of the caller's state
+    /// holds the arguments before, and the result afterwards.
     fn run(mut self) -> Result<(), Infeasible> {
         let exit = self.exit;
         for &(var, own) in &exit.frames[0] {
@@ -446,7 +451,8 @@ impl Import<'_> {
 }
 
 impl HeapDomain {
-    /// The flags that a unit may have set when it returns. The current one runs again if they grow.
+    /// The flags that `unit` may have set when it returns. The current unit is analysed again if
+    /// these flags grow.
     pub(crate) fn flags_set_by(&mut self, unit: Unit) -> FlagVector {
         let data = &mut self.units[unit.index()];
         self.heap.schedule.read(&mut data.callers);

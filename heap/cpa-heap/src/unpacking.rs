@@ -17,11 +17,11 @@ use smallvec::SmallVec;
 use crate::cells::Places;
 use crate::state::{Cell, ObjectIndex, Pending, State, Value};
 
-/// The most fields that one access unpacks.
+/// The maximum number of related fields that one access loads into cells.
 const MAX_UNPACKED: usize = 6;
-/// No relation is guessed or used for a cell that may be in more places.
+/// The maximum number of places that a cell may lie in for relations to be guessed or used for it.
 const MAX_GUESSED_PLACES: usize = 8;
-/// The flags with which a number may be one that no relation has been checked for.
+/// The flags which indicate that a field may hold a number for which no relation has been checked.
 const ARBITRARY: Flags = Flags::UNDEFINED.union(Flags::WILD);
 
 /// Some bytes at a distance from the anchor of an object.
@@ -66,8 +66,9 @@ impl State {
         }
     }
 
-    /// The same for a check. A pointer in the place of a number counts as 0 if it may be null, since a
-    /// later test may find it to be that.
+    /// The quantity that a stored `value` contributes on `side` when a relation is checked. A
+    /// pointer in place of a number counts as 0 if it may be null, since a later test may find it
+    /// to be null.
     fn stored_quantity(&mut self, template: Template, side: usize, value: Value) -> Quantity {
         let is_number = side == 0 || template.element().is_none();
         let may_be_null =
@@ -80,7 +81,8 @@ impl State {
         self.find_cell(location.object, &location.offset, location.bytes)
     }
 
-    /// Where another field is, if a location is in the field `own`.
+    /// The location of the related field at `other`, given that `location` lies in the field at
+    /// `own`.
     fn partner(
         &mut self,
         heap: &mut Heap,
@@ -96,7 +98,8 @@ impl State {
         Location { object, offset: Form::constant(other.first.into()), bytes: other.bytes }
     }
 
-    /// A quick test that is `false` for most objects.
+    /// Whether the fields of `object` may have relations. A quick test that is `false` for most
+    /// objects.
     pub(crate) fn may_have_relations(&self, heap: &Heap, object: ObjectIndex) -> bool {
         let targets = heap.sets.get(self.object(object).targets);
         targets.len() <= MAX_GUESSED_PLACES
@@ -313,8 +316,8 @@ impl State {
         }
     }
 
-    /// The relations of a field that a write must be checked for. One that is newer than the analysis of
-    /// this unit has not been assumed in it, and is left to the next analysis.
+    /// The relations of `field` that a write must be checked against. A relation proposed after the
+    /// current analysis of the unit began has not been assumed, and is left to the next analysis.
     fn checked_relations(heap: &mut Heap, field: FieldId) -> SmallVec<[RelationId; 4]> {
         let mut relations = heap.relations_of(field);
         let unit = heap.schedule.current.index();
@@ -333,8 +336,9 @@ impl State {
         values
     }
 
-    /// Checks the relations of a field that gets some values, in an object with these `pending` contents.
-    /// The fields for which `is_alike` holds get the same at once.
+    /// Checks the relations of `field` when it receives `values`, in an object with the given
+    /// `pending` contents. The fields for which `is_alike` holds receive the same values at the
+    /// same time.
     pub(crate) fn check_write(
         &mut self,
         heap: &mut Heap,
@@ -433,8 +437,9 @@ impl State {
         }
     }
 
-    /// The relation that a state suggests between two cells: a number has been written with a pointer
-    /// and depends on its room, or it is bounded by such a number, which is at `place`.
+    /// The relation that the state suggests between two cells. Either a number was written together
+    /// with a pointer and depends on the pointer's room, or a number is bounded by such a capacity,
+    /// which lies at `place`.
     fn likely_template(
         &self,
         heap: &Heap,

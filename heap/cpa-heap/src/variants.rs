@@ -22,10 +22,10 @@ use crate::cells::Places;
 use crate::state::{Cell, ObjectIndex, Pending, State};
 use crate::unpacking::Location;
 
-/// A number that may be greater is not taken for a tag.
+/// The greatest value that a number may have in order to be guessed to be a tag.
 const MAX_TAG: i128 = 1 << 10;
 impl State {
-    /// The position of the cell that is the tag of a location, which is at a place.
+    /// The index of the cell that holds the tag for `location`, which lies at `place`.
     fn tag_cell(&self, heap: &Heap, location: Location, place: Place) -> Option<usize> {
         let tag = heap.class(place.class).tag?;
         let offset = location.offset.shifted(tag.distance(place)?.into());
@@ -60,8 +60,8 @@ impl State {
         }
     }
 
-    /// Prepares the variants for the commit of a cell to a place. Returns the values of its tag, unless
-    /// it has none, or is a part of one.
+    /// Prepares the variants for the commit of `cell` to `place`. Returns the values of the
+    /// associated tag; `None` if the cell has no known tag or is only a part of a tag.
     pub(crate) fn commit_to_variants(
         &mut self,
         heap: &mut Heap,
@@ -76,7 +76,8 @@ impl State {
         Some(self.range_of_tag(&self.cells[at]))
     }
 
-    /// Commits the tag of a member that has just been committed to the variants for its new value.
+    /// Commits the tag of `member`, after the member has been committed to the variants for the
+    /// tag's new value.
     pub(crate) fn commit_tag(&mut self, heap: &mut Heap, member: &Cell, place: Place) {
         let tag = self.tag_cell(heap, member.location(), place);
         if let Some(at) = tag.filter(|&at| self.cells[at].is_dirty) {
@@ -84,7 +85,8 @@ impl State {
         }
     }
 
-    /// Adds what the members hold to the variants for the new value of their tag, and returns that.
+    /// Adds the contents of the members to the variants for the new value of their tag, which
+    /// `cell` holds. Returns the range of the new value.
     fn retag(&mut self, heap: &mut Heap, tag: Tag, cell: &Cell, place: Place) -> Interval {
         let tags = self.range_of_tag(cell);
         for field in heap.fields_with_extents(place.class) {
@@ -100,8 +102,9 @@ impl State {
         tags
     }
 
-    /// The values of a cell in the form in which the field at a place has them, since a variant can only
-    /// restrict those. A clean cell may have another form, as a number has that was loaded as a pointer.
+    /// The values of `cell` in the representation that the field at `place` uses, since a variant
+    /// can restrict only such values. A clean cell may use another representation, for example if a
+    /// number was loaded as a pointer.
     fn values_for_variant(&mut self, heap: &mut Heap, cell: Cell, place: Place) -> Values {
         let own = self.abstracted(heap, &cell.value);
         if cell.is_dirty {

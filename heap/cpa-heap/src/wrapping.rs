@@ -22,7 +22,8 @@ use crate::state::{ObjectIndex, State, Value};
 /// The greatest alignment that an offset keeps when it wraps around is 2 to this power.
 const MAX_ALIGNMENT_BITS: u32 = 12;
 
-/// The distances of short moves in bytes. With 64 bits, most subscripts of type `int` are short.
+/// The byte distances of pointer additions that count as short, and so are assumed not to add up to
+/// a wrap-around. With 64-bit pointers, most subscripts of type `int` are short.
 fn short_moves(heap: &Heap) -> Interval {
     let bits = if heap.word.bits == 64 { 40 } else { heap.word.bits / 2 };
     Interval::new(-(1 << bits), 1 << bits)
@@ -46,7 +47,8 @@ impl State {
         Value { form, ..sum }
     }
 
-    /// The difference of two pointers, if they have the same object and compare as it does with 0.
+    /// The difference of two pointers, if both point into the same object and comparing them by
+    /// `op` is equivalent to comparing the difference with 0.
     pub(crate) fn comparable_distance(
         &self,
         heap: &mut Heap,
@@ -68,7 +70,8 @@ impl State {
         if is_ordered { self.distance(heap, pointers, objects) } else { None }
     }
 
-    /// Whether a pointer is so close to its object that one long move cannot lead around the address space.
+    /// Whether `pointer` is so close to its object that adding one large offset cannot wrap around
+    /// the address space.
     fn is_close(&self, heap: &Heap, pointer: &Value) -> bool {
         self.has_offset_in(pointer, short_moves(heap)) || self.is_near(heap, pointer)
     }

@@ -12,7 +12,7 @@ use cfa::{BlockId, EdgeId, FuncId, LoopId, NodeId, Op, Program, RegionId, Scope,
 
 use crate::{Effects, ModRef};
 
-/// Which parts become blocks.
+/// Which parts of a program become BAM blocks.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Partitioning {
     /// Whether functions are blocks.
@@ -38,14 +38,14 @@ pub enum BlockKind {
     Loop(LoopId),
 }
 
-/// A block.
+/// A BAM block: a function or loop whose analysis is reused.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Block {
-    /// What it is made of.
+    /// Whether the block is a function or a loop.
     pub kind: BlockKind,
-    /// The function that it is, or that the loop is in.
+    /// The function that forms the block, or that contains the block's loop.
     pub func: FuncId,
-    /// The block's locations in that function.
+    /// The block's locations in `func`, without those of callees.
     pub own: BTreeSet<NodeId>,
     /// In(B): where the block begins.
     pub entry: NodeId,

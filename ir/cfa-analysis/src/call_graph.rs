@@ -8,7 +8,7 @@ use cfa::{CheckedModule, FuncId, Module, Op, Program};
 /// Which functions each function calls, whether or not the call site is reachable.
 #[derive(Clone, Debug)]
 pub struct CallGraph {
-    /// Sorted, without duplicates.
+    /// The direct callees of each function, sorted and without duplicates.
     callees: Vec<Vec<FuncId>>,
     components: Vec<u32>,
 }

@@ -16,21 +16,22 @@ use rustc_hash::FxHashSet;
 
 use crate::CallGraph;
 
-/// How much may be changed. Each level includes those before it.
+/// How much of the program's state unanalysed code may change. Each level includes those before it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug)]
 pub enum Damage {
-    /// Nothing.
+    /// Nothing may be changed.
     #[default]
     None,
     /// What any pointer can reach: allocated objects, and those whose addresses are exposed.
     Pointer,
-    /// What a call of code outside the program can: also the state of the library, and what the
-    /// [callable](Interference::is_callable) functions write.
+    /// What a call of code outside the program can change: also the state of the library, and what
+    /// the [callable](Interference::is_callable) functions write.
     Call,
-    /// What [foreign](Construct::is_foreign) code can: also the variables with external linkage,
-    /// and what the functions with external linkage write.
+    /// What [foreign](Construct::is_foreign) code can change: also the variables with external
+    /// linkage, and what the functions with external linkage write.
     Foreign,
-    /// What another thread can, which may be the main one: also every global that is ever written.
+    /// What another thread (possibly the main thread) can change: also every global that is ever
+    /// written.
     Thread,
     /// All global variables and all objects.
     All,
@@ -49,9 +50,9 @@ impl Damage {
 
 /// What code outside the graph of a module can do.
 pub struct Interference {
-    /// The least damage that changes each global variable.
+    /// The lowest [`Damage`] level that may change each global variable.
     variables: Vec<Damage>,
-    /// The same for each declared object.
+    /// The lowest [`Damage`] level that may change each declared object.
     objects: Vec<Damage>,
     callable: BTreeSet<FuncId>,
     /// The functions that may be entered after a construct that lets callable functions run.
@@ -66,7 +67,7 @@ pub struct Interference {
 struct Writes {
     variables: FxHashSet<VarId>,
     objects: FxHashSet<ObjectId>,
-    /// Whether they have a construct that may write anything.
+    /// Whether the functions have a construct that may write anything.
     has_unknown: bool,
     frees: bool,
 }
@@ -225,12 +226,12 @@ impl Interference {
             || matches!(construct, Construct::Asynchronous(_))
     }
 
-    /// Whether some damage may change a global variable.
+    /// Whether unanalysed code with the effects `damage` may change the global variable `var`.
     pub fn changes_variable(&self, damage: Damage, var: VarId) -> bool {
         damage >= self.variables[var.index()]
     }
 
-    /// Whether some damage may change a declared object.
+    /// Whether unanalysed code with the effects `damage` may change the declared `object`.
     pub fn changes_object(&self, damage: Damage, object: ObjectId) -> bool {
         damage >= self.objects[object.index()]
     }
@@ -247,12 +248,12 @@ impl Interference {
         self.has_start.then_some(&self.callable).into_iter().flatten().copied()
     }
 
-    /// What may happen at any time in some function.
+    /// The most that unanalysed code may change at any time, in any function.
     pub fn at_worst(&self) -> Damage {
         if self.has_start { Damage::Thread } else { Damage::None }
     }
 
-    /// What may happen at any time from the entry of a function on.
+    /// What unanalysed code may change at any time from the entry of `func` on.
     pub fn at_entry(&self, func: FuncId) -> Damage {
         if self.has_start && self.is_callable(func) {
             Damage::Thread
@@ -263,12 +264,14 @@ impl Interference {
         }
     }
 
-    /// Whether the callable functions may end the lifetime of an allocated object.
+    /// Whether the functions that outside code can call may end the lifetime of an allocated
+    /// object.
     pub fn may_free(&self) -> bool {
         self.may_free
     }
 
-    /// Whether they may call `longjmp`. As handlers, they then change the flow of control too.
+    /// Whether the functions that outside code can call may call `longjmp`. As handlers, they then
+    /// change the flow of control too.
     pub fn may_jump(&self) -> bool {
         self.may_jump
     }
@@ -309,7 +312,7 @@ fn users_functions(module: &Module) -> impl Iterator<Item = FuncId> {
     })
 }
 
-/// Those of them with external linkage.
+/// The functions with external linkage that the user defines, except for the entry function.
 fn external_functions(module: &Module) -> impl Iterator<Item = FuncId> {
     users_functions(module).filter(|func| module.funcs[func.index()].linkage == Linkage::External)
 }

@@ -65,7 +65,7 @@ pub struct Outline {
     bodies: Vec<Name>,
     variables: Vec<Name>,
     objects: Vec<Name>,
-    /// Only the reachable ones.
+    /// The names of the reachable edges.
     edges: Vec<(EdgeId, Name)>,
 }
 
@@ -151,7 +151,7 @@ impl Correspondence {
         self.is_unchanged.get(new.index()) == Some(&true)
     }
 
-    /// The other functions of the new version, which were edited or added.
+    /// The functions of the new version of the program that were edited or added.
     pub fn edited_functions(&self) -> impl Iterator<Item = FuncId> {
         (0..self.is_unchanged.len()).map(FuncId::new).filter(|&func| !self.is_unchanged(func))
     }

@@ -11,7 +11,8 @@ use cfa::builder::Adjacency;
 use cfa::{AllocKind, EdgeId, ExprId, ExprKind, Module, ObjectOp, Op, VarId};
 use rustc_hash::FxHashSet;
 
-/// The slots of a module, each with the edges that allocate into it.
+/// The stack slots of a module, each with the edges that allocate into it. A slot is the temporary
+/// variable that holds the address of an allocation on the stack.
 pub struct StackSlots(BTreeMap<VarId, Vec<EdgeId>>);
 
 impl StackSlots {

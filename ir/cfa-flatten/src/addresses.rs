@@ -10,7 +10,8 @@ use fixedbitset::FixedBitSet;
 pub(crate) struct Flat {
     /// The new id of each old expression.
     pub(crate) images: Vec<ExprId>,
-    /// What each new expression was; see [`cfa::Program::as_pointer`].
+    /// The pointer expression from which each new expression was made, if any; see
+    /// [`cfa::Program::as_pointer`].
     pub(crate) pointers: Vec<Option<PointerExpr>>,
 }
 

@@ -109,8 +109,9 @@ impl Models {
         Self { calls, parameters: FxHashMap::default() }
     }
 
-    /// The calls for each of which a guard in a function counts, the last edge first. A guard in the user's
-    /// code counts once, for no call.
+    /// The calling contexts for which a guard in `func` is listed. For a library model these are
+    /// the call edges in the user's code, the last edge first. For a function of the user, the only
+    /// context is `None`.
     pub(crate) fn contexts(&self, module: &Module, func: FuncId) -> ShortList<Option<usize>> {
         if module.is_model(func) {
             self.calls_by_user(module, func).into_iter().rev().map(Some).collect()
@@ -119,7 +120,8 @@ impl Models {
         }
     }
 
-    /// Connects `failed` to the targets of a guard, and those to `next` unless it is fatal.
+    /// Connects `failed` to the targets of a guard, and those targets to `next` unless the guard is
+    /// fatal.
     fn dispatch(
         &mut self,
         module: &mut Module,

@@ -29,9 +29,10 @@ pub struct Listing {
 /// The points of the unsupported constructs, by what identifies each when the program is built.
 #[derive(Default)]
 pub(crate) struct UnsupportedPoints {
-    /// Of the constructs that are edges of the module.
+    /// The points of the unsupported constructs that are edges of the module.
     pub(crate) edges: Vec<(usize, PointId)>,
-    /// Of the constructs with a condition, in the order of their expansion; `None` if no path leads there.
+    /// The points of the unsupported constructs with a condition, in the order of their expansion;
+    /// `None` if no path leads there.
     pub(crate) conditional: Vec<Option<PointId>>,
 }
 
@@ -125,7 +126,8 @@ impl Lister<'_> {
         self.points.conditional.push(point);
     }
 
-    /// Each gets a point of its own, since updates of shadow state may come between its node and its edge.
+    /// Lists the reachable unsupported edges. Each gets a separate point, since updates of shadow
+    /// state may come between its source node and the edge.
     fn add_unsupported_edges(&mut self) {
         for (at, edge) in self.module.graph.edges.iter().enumerate() {
             if let Op::Unsupported { construct } = &edge.op

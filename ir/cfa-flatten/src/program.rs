@@ -25,11 +25,11 @@ pub type LoopSitesBuilder = Box<dyn FnOnce(&Finished, Vec<(usize, Op)>) -> LoopS
 pub struct Input {
     /// The module. Its accesses have regions, and its copies and fills are expanded.
     pub module: Module,
-    /// Its regions.
+    /// The module's regions.
     pub partition: Partition,
     /// Points-to sets to be [updated](Provenance::update). They may be empty.
     pub provenance: Provenance,
-    /// What its checks of memory depend on.
+    /// What the module's checks of memory depend on.
     pub annotations: Annotations,
     /// What only the program needs.
     pub details: Details,

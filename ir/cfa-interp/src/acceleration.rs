@@ -52,13 +52,15 @@ impl Affine {
         Affine { base: self.base - other.base, slope: self.slope - other.slope }
     }
 
-    /// The first iteration in which this is at least `limit`, which it is not in iteration 0.
+    /// The first iteration in which the affine function is at least `limit`, which it is not in
+    /// iteration 0.
     fn reaches(self, limit: i128) -> Option<i128> {
         debug_assert!(self.base < limit);
         (self.slope > 0).then(|| (limit - self.base + self.slope - 1) / self.slope)
     }
 
-    /// The first iteration in which this is less than `limit`, which it is not in iteration 0.
+    /// The first iteration in which the affine function is less than `limit`, which it is not in
+    /// iteration 0.
     fn falls_below(self, limit: i128) -> Option<i128> {
         Affine { base: -self.base, slope: -self.slope }.reaches(1 - limit)
     }

@@ -131,7 +131,7 @@ pub(crate) enum Instr {
     FloatEq(FloatTy, Reg, Reg, Reg),
     FloatLt(FloatTy, Reg, Reg, Reg),
     FloatLe(FloatTy, Reg, Reg, Reg),
-    /// From an integer of the given type.
+    /// Converts an integer of the given type to a floating-point number.
     FloatFromInt(FloatTy, RegTy, Reg, Reg),
     FloatToInt(FloatTy, RegTy, Reg, Reg),
     FloatToFloat(FloatTy, Reg, Reg),
@@ -153,22 +153,24 @@ pub(crate) enum Instr {
     Load(RegTy, Reg, Reg),
     /// As `Load`, but bytes without a defined value make the flag in the third register 0.
     LoadLazy(RegTy, Reg, Reg, Reg),
-    /// Address, value.
+    /// Stores a value in memory. The registers hold the address and the value.
     Store(RegTy, Reg, Reg),
     /// Marks the bytes at the address as uninitialised.
     StorePoison(RegTy, Reg),
-    /// As `Load`, `Store` and `Zero`, in a shadow region.
+    /// Like `Load`, but in a shadow region. `ShadowStore` and `ShadowZero` likewise correspond to
+    /// `Store` and `Zero`.
     ShadowLoad(RegTy, Reg, Reg, RegionId),
     ShadowStore(RegTy, Reg, Reg, RegionId),
     ShadowZero(Reg, Reg, RegionId),
-    /// Target, size, and whether the object is on the heap.
+    /// Allocates an object. The fields are the target register, the register with the size, and
+    /// whether the object is on the heap.
     Alloc(Reg, Reg, bool),
     /// Finds a leaked object, in the given function.
     FindLeak(Reg, Roots, FuncId),
     /// Initialises `argv`: pointer type, address, size.
     Arguments(RegTy, Reg, Reg),
     Free(Reg),
-    /// Address, size.
+    /// Sets a range of memory to 0. The registers hold the address and the size.
     Zero(Reg, Reg),
     /// An input for a variable of the given type.
     Input(RegTy, Reg),
@@ -176,13 +178,13 @@ pub(crate) enum Instr {
     NeedValue(Reg, VarId),
     /// Starts the lifetime of the function's local objects.
     StorageLive(FuncId),
-    /// Ends their lifetime.
+    /// Ends the lifetime of the function's local objects.
     StorageDead(FuncId),
     /// Write-protects constant objects.
     Seal,
     /// Saves the registers of a function.
     Save(FuncId),
-    /// Restores them.
+    /// Restores the saved registers of a function.
     Restore(FuncId),
     /// Calls the code at the operand.
     Call(u32),
@@ -210,15 +212,15 @@ pub(crate) struct Frame {
 /// The register allocation.
 #[derive(Clone, Debug)]
 pub(crate) struct Registers {
-    /// For each variable.
+    /// The register of each variable, if it has one.
     vars: Vec<Option<Reg>>,
     /// The initialisation flag of each variable that may be read uninitialised.
     flags: Vec<Option<Reg>>,
-    /// For each function.
+    /// The registers of each function.
     pub(crate) frames: Vec<Frame>,
     constants: FxHashMap<u64, Reg>,
     temporaries: Vec<Reg>,
-    /// The contents at the start.
+    /// The contents of the registers at the start of a run.
     pub(crate) initial: Vec<u64>,
 }
 

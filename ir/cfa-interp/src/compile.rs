@@ -28,9 +28,9 @@ pub struct Code {
     pub(crate) registers: Registers,
     /// Objects with fixed addresses that live from the start: address and size.
     pub(crate) global_objects: Vec<(u64, u64)>,
-    /// Those of them that are constant.
+    /// The addresses and sizes of the `global_objects` that are constant.
     pub(crate) constant_objects: Vec<(u64, u64)>,
-    /// The tables of those, by address.
+    /// The contents of the constant objects that have tables, each with its address.
     pub(crate) tables: Vec<(u64, std::sync::Arc<cfa::Table>)>,
     /// The objects with fixed addresses of each function.
     pub(crate) local_objects: Vec<Vec<(u64, u64)>>,

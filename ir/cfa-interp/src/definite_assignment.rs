@@ -42,7 +42,7 @@ pub(crate) struct DefiniteAssignment<'s> {
     pub(crate) carriers: FxHashSet<VarId>,
     /// Reads of possibly uninitialised variables.
     maybe_uninit: FxHashSet<(EdgeId, VarId)>,
-    /// Edges that use only the initialised bits of such variables.
+    /// Edges that use only the initialised bits of possibly uninitialised variables.
     complete: FxHashSet<EdgeId>,
     /// Functions that may return poison.
     pub(crate) no_result: FxHashSet<FuncId>,

@@ -19,10 +19,12 @@ use rustc_hash::FxHashMap;
 use crate::code::{Instr, Reg, RegTy};
 use crate::{End, InputRequest, Inputs, Interpreter};
 
-/// The most instructions for all repetitions of a run together, and the most repetitions.
+/// The most instructions that all repetitions of a run may execute together. `MAX_PATHS` limits the
+/// number of repetitions.
 const MAX_INSTRUCTIONS: u64 = 1 << 24;
 const MAX_PATHS: usize = 1 << 8;
-/// A repetition may be so many times as long as the run, and so much longer. Firmware that misses the target never ends.
+/// A repetition of a run may be this many times as long as the run, plus `EXTRA_LENGTH`. The limit
+/// is needed because firmware that misses the target never ends.
 const LENGTH_FACTOR: u64 = 4;
 const EXTRA_LENGTH: u64 = 1 << 16;
 
@@ -31,7 +33,8 @@ const EXTRA_LENGTH: u64 = 1 << 16;
 pub struct Need {
     /// The edge that chooses the value. Its origin is [`HavocOrigin::Unmodelled`].
     pub edge: EdgeId,
-    /// That edge or, if it lies in a model of the library, the user's call that leads there.
+    /// The `edge` that chooses the value or, if it lies in a model of the library, the user's call
+    /// that leads there.
     pub site: EdgeId,
     /// The value in this run.
     pub value: i128,
@@ -44,18 +47,21 @@ pub struct Need {
 pub struct PossibleViolation {
     /// The execution, whose inputs include the unmodelled values.
     pub run: Counterexample,
-    /// Those on which it depends, in the order of the execution. There is at least one.
+    /// The unmodelled values on which the execution depends, in the order of the execution. There
+    /// is at least one.
     pub needs: Vec<Need>,
 }
 
 /// How a run depends on unmodelled values.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Dependence {
-    /// It ends alike for all of them.
+    /// The run ends in the same way for all unmodelled values.
     Independent,
-    /// It may end differently unless these are as in the run. There is at least one.
+    /// The run may end differently unless the listed unmodelled values are as in this run. The list
+    /// is not empty.
     Needs(Vec<Need>),
-    /// It is too long to tell, misses its target, or depends on something else, such as padding.
+    /// The run is too long to tell, misses its target, or depends on something else, such as
+    /// padding.
     Unknown,
 }
 
@@ -95,7 +101,7 @@ struct Explorer<'a> {
     program: &'a Program,
     inputs: &'a RunInputs,
     target: Option<NodeId>,
-    /// Those of all repetitions so far.
+    /// The number of instructions that all repetitions of the run have executed so far.
     instructions: u64,
 }
 
@@ -174,7 +180,7 @@ enum Origin {
     Value(Need),
     /// Bits that the interpreter takes to be 0: padding, or those that depend on placement.
     Unspecified,
-    /// Both of two earlier ones.
+    /// The union of two earlier taints.
     Union(Taint, Taint),
 }
 
@@ -190,7 +196,8 @@ struct Tracker<'a> {
     registers: Vec<Option<Taint>>,
     saved: Vec<Option<Taint>>,
     bytes: BTreeMap<Location, Taint>,
-    /// Each with whether it has mattered.
+    /// What each taint stands for, and whether the taint has reached a branch or another operand
+    /// that affects the course of the run.
     origins: Vec<(Origin, bool)>,
     /// The current edge and the taint of the jumps that have chosen among the values of its conditional
     /// expressions. The results have that taint, as they would after a `Select`.
@@ -365,8 +372,9 @@ impl Tracker<'_> {
         }
     }
 
-    /// Requires the pointers that fail the guard of a target. The guard may test only the object that the
-    /// program attributes to a pointer, and that is a guess if its bytes are unmodelled.
+    /// Records that the run depends on the pointers that fail the guard of a target. The guard may
+    /// test only the object that the program attributes to a pointer, and that is a guess if its
+    /// bytes are unmodelled.
     fn require_pointers(&mut self, target: NodeId) {
         let program = self.program;
         let Some(guard) = program.guards.iter().find(|guard| guard.target == Some(target)) else {

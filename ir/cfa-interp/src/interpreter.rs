@@ -47,7 +47,7 @@ pub struct Interpreter {
     coverage: Coverage,
     /// The fuel that the run has consumed.
     jumps: u64,
-    /// The state to which a reset returns, from the first one on.
+    /// The state to which a reset returns; `None` before the first reset.
     start: Option<Start>,
     end: Option<End>,
     /// The snapshot for cycle detection.

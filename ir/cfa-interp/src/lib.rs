@@ -60,18 +60,19 @@ pub use trace::{Decision, Term, TermId, TermKind, Trace};
 /// The semantics of uninitialised variables and memory.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Storage {
-    /// They are inputs: a variable at its declaration, a byte at its first read.
+    /// Uninitialised variables and memory are inputs: a variable at its declaration, a byte at its
+    /// first read.
     Inputs,
-    /// They may be copied, but any other use ends the run with [`End::NeedsValue`].
+    /// Uninitialised values may be copied, but any other use ends the run with [`End::NeedsValue`].
     Poison,
 }
 
 /// The sign of a processor's default NaN.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum NanSign {
-    /// As on ARM and RISC-V.
+    /// The sign bit of the default NaN is clear, as on ARM and RISC-V.
     Positive,
-    /// As on x86.
+    /// The sign bit of the default NaN is set, as on x86.
     Negative,
 }
 

@@ -13,13 +13,13 @@ use crate::shadow::ShadowMemory;
 const PAGE: usize = 1 << 10;
 /// The byte belongs to a live object.
 const LIVE: u8 = 1;
-/// It is initialised.
+/// The byte is initialised.
 const DEFINED: u8 = 2;
-/// It may be written.
+/// The byte may be written.
 const WRITABLE: u8 = 4;
-/// It is the first byte of its object.
+/// The byte is the first byte of its object.
 const FIRST: u8 = 8;
-/// Unless it is initialised, it holds poison, which no input may replace.
+/// Unless the byte is initialised, it holds poison, which no input may replace.
 const POISONED: u8 = 16;
 /// The minimum gap between allocations, in bytes.
 const GAP: u64 = 16;
@@ -86,7 +86,7 @@ pub(crate) struct Memory {
     max_pages: usize,
     /// Runs of pages that are mapped on demand, by first page: the end, and the state of their bytes.
     on_demand: BTreeMap<u64, (u64, u8)>,
-    /// Whether such a page could not be mapped. All accesses to it fail.
+    /// Whether a page could not be mapped on demand. All accesses to it fail.
     pub(crate) exhausted: bool,
     pub(crate) shadow: ShadowMemory,
     /// The live allocations by address.
@@ -99,7 +99,7 @@ pub(crate) struct Memory {
     own_end: u64,
     /// Where the address space ends.
     top: u64,
-    /// Counts changes.
+    /// Counts the changes of the memory.
     pub(crate) version: u64,
 }
 
@@ -471,7 +471,7 @@ impl Memory {
         Some(())
     }
 
-    /// Bytes become 0.
+    /// Sets `size` bytes at `addr` to 0.
     pub(crate) fn zero(&mut self, addr: u64, size: u64) -> Result<(), AccessError> {
         self.version += 1;
         if size == 0 {

@@ -92,7 +92,7 @@ pub enum ReplayError {
         what: String,
         /// The source location.
         place: String,
-        /// The values with which it reaches its target; none if it is not known to.
+        /// The values with which the run reaches its target; none if it is not known to.
         needs: Vec<Need>,
     },
     /// There is no value for an input.
@@ -130,27 +130,28 @@ pub enum ReplayError {
     /// A resource limit of the interpreter is exceeded.
     #[error("the run cannot be repeated: {what}")]
     Exhausted {
-        /// What is missing.
+        /// The resource that is exhausted.
         what: String,
     },
     /// The run misses the target although no input is lacking.
     #[error("the run {how} before it reaches the target")]
     Ends {
-        /// What it does.
+        /// What the run does instead of reaching the target.
         how: &'static str,
     },
-    /// The run is none of the program as it was before the passes.
+    /// The run is not an execution of the module as it was before the passes, where pointers keep
+    /// their objects.
     #[error("{place}: the run is undefined or different if pointers keep their objects")]
     Objects {
-        /// The source location of the last step there.
+        /// The source location of the last step of the run on the module.
         place: String,
     },
     /// The path ends somewhere else.
     #[error("the path ends at {end} instead of {target}")]
     WrongEnd {
-        /// Where it ends.
+        /// The location at which the path ends.
         end: NodeId,
-        /// Where it shall end.
+        /// The location at which the path should end.
         target: NodeId,
     },
 }
@@ -220,12 +221,13 @@ pub fn replay(program: &Program, cex: &Counterexample, target: NodeId) -> Result
 
 /// A run that has taken the steps of a counterexample.
 struct Replayed {
-    /// It has stopped at the target.
+    /// The run has stopped at the target.
     interpreter: Interpreter,
     inputs: RunInputs,
 }
 
-/// The error for a run that has `needs`. The `first` use of poison is named if it is one of them.
+/// The error for a run that depends on the unmodelled values `needs`. The error names `first`, the
+/// first use of poison, if that use concerns one of these values.
 fn with_needs(program: &Program, first: ReplayError, needs: Vec<Need>) -> ReplayError {
     let describe = |need: &Need| match &program.edge(need.edge).op {
         Op::Havoc { origin: HavocOrigin::Unmodelled { what }, .. } => what.to_string(),
@@ -337,7 +339,8 @@ fn replay_with(
     }
 }
 
-/// A value that the replay takes to be 0, and to which the steps before `end` give another one.
+/// Describes the first placement or padding value that the replay takes to be 0, but to which `cex`
+/// gives a non-zero value before the step `end`.
 fn deviation<'p>(program: &'p Program, cex: &Counterexample, end: usize) -> Option<&'p str> {
     let mut chosen = cex.inputs.iter().filter(|&&(index, value)| index < end && value != 0);
     chosen.find_map(|&(index, _)| match &program.edge(cex.steps[index].edge()).op {
@@ -444,7 +447,7 @@ struct ReplayInputs<'a> {
     used_of_rest: usize,
     /// The array of the program's arguments: where it begins, and how many bytes it has.
     arguments: Option<(u64, u64)>,
-    /// The bytes that were read of it.
+    /// The bytes of the array `argv` that were read, by address.
     argument_bytes: BTreeMap<u64, u8>,
     /// The inputs that were used, and the addresses of all allocations.
     taken: Vec<(EdgeId, i128)>,

@@ -16,7 +16,7 @@ type Chunks = FxHashMap<(RegionId, u64), [u8; CHUNK]>;
 pub(crate) struct ShadowMemory {
     /// The chunks that are shared with a snapshot.
     frozen: Rc<Chunks>,
-    /// The chunks that have been written since.
+    /// The chunks that have been written since the snapshot.
     chunks: Chunks,
 }
 

@@ -14,7 +14,7 @@ use crate::{Inputs, Interpreter};
 /// A trace ends after this many instructions or terms.
 const MAX_INSTRUCTIONS: u64 = 1 << 18;
 const MAX_TERMS: usize = 1 << 16;
-/// The most entries of a table.
+/// The most entries that a lookup table in a symbolic trace may have.
 const MAX_ENTRIES: u64 = 256;
 
 /// An index into [`Trace::terms`].
@@ -40,7 +40,7 @@ pub enum TermKind {
 }
 
 impl TermKind {
-    /// The terms that it reads.
+    /// The terms that the operation reads.
     pub fn operands(self) -> impl Iterator<Item = TermId> {
         let (operands, count) = match self {
             Self::Constant | Self::Input(..) => ([0; 3], 0),
@@ -55,11 +55,11 @@ impl TermKind {
 /// A value that a run has computed.
 #[derive(Clone, Copy, Debug)]
 pub struct Term {
-    /// How it is computed.
+    /// How the term is computed.
     pub kind: TermKind,
-    /// Its value in the run.
+    /// The term's value in the run.
     pub value: u64,
-    /// The inputs that it depends on, hashed to one bit each.
+    /// The inputs that the term depends on, hashed to one bit each.
     pub inputs: u128,
 }
 
@@ -70,7 +70,7 @@ pub struct Decision {
     pub condition: TermId,
     /// Identifies the jump.
     pub site: u32,
-    /// Identifies the call of its function.
+    /// Identifies the call of the function that contains the jump.
     pub caller: u32,
 }
 

@@ -7,9 +7,9 @@ use std::ops::Range;
 use cfa::{ExprId, ExprKind, Op, Program, VarId};
 
 pub(crate) struct Variables {
-    /// Sorted sets, one after the other.
+    /// The sorted variable sets of the expressions, stored one after the other.
     pool: Vec<VarId>,
-    /// The set of each expression.
+    /// For each expression, the range of `pool` that holds its variables.
     sets: Vec<Range<u32>>,
 }
 

@@ -27,9 +27,9 @@ pub struct Annotations {
     pub linker: Linker,
     /// The functions that stand for code which is not analysed.
     pub stubs: Vec<Stub>,
-    /// What types say about the memory that such code is given.
+    /// What types say about the memory that code outside the program is given.
     pub pointees: Arc<cfa::pointees::Pointees>,
-    /// How functions may get to such code.
+    /// How functions may get to code outside the program.
     pub callbacks: Callbacks,
     /// The frame conditions of contracts, if there are any.
     pub frames: Option<Frames>,
@@ -86,7 +86,7 @@ impl Annotations {
         }
     }
 
-    /// Replaces the addresses by their images.
+    /// Replaces each address expression by its entry in `images`, which is indexed by expression.
     pub(crate) fn substitute(&mut self, images: &[ExprId]) {
         let locals = std::mem::take(&mut self.scopes.locals).into_iter();
         self.scopes.locals = locals.map(|(at, local)| (images[at.index()], local)).collect();

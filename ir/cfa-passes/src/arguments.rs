@@ -15,11 +15,11 @@ use rustc_hash::FxHashSet;
 
 /// Linux's `MAX_ARG_STRLEN`, which includes the terminator.
 const MAX_SIZE: i128 = 1 << 17;
-/// The most strings that are created without a loop.
+/// The most `argv` strings that are created without a loop.
 const MAX_UNROLLED: i128 = 16;
 
-/// Creates the strings after `edge`, which has allocated and terminated the vector. Returns what that
-/// assumes.
+/// Creates the `argv` strings after `edge`, which has allocated and terminated the vector. Returns
+/// what that assumes.
 pub(crate) fn create_strings(module: &mut Module, edge: EdgeId) -> String {
     let params = &module.funcs[module.main.index()].params;
     let (argc, argv, word) = (params[0], params[1], module.machine.size_type());
@@ -60,8 +60,9 @@ pub(crate) fn create_strings(module: &mut Module, edge: EdgeId) -> String {
     format!("argc is at least 1, and an argument has at most {most} bytes, as on Linux")
 }
 
-/// The number of leading elements that the program may load, if it only copies `argv` between local
-/// variables and loads at constant offsets from them. The edge `terminates` is no use.
+/// The number of leading elements of `argv` that the program may load, if it only copies `argv`
+/// between local variables and loads at constant offsets from them. The edge `terminates` does not
+/// count as a use.
 fn used_elements(module: &Module, argv: VarId, terminates: usize) -> Option<i128> {
     let exprs = &module.exprs;
     let width = i128::from(module.machine.size_type().bits / 8);

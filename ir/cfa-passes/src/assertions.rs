@@ -12,7 +12,7 @@ use crate::Sites;
 /// The failure of an assertion, after which an execution ends.
 #[derive(Clone, Copy)]
 pub struct Failure {
-    /// The call site that marks it.
+    /// The call site that marks the failure.
     pub site: NodeId,
     /// Where an execution would go on.
     pub next: NodeId,

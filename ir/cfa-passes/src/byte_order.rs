@@ -36,7 +36,8 @@ pub(crate) fn reverse(
     }
 }
 
-/// Whether each region has mixed accesses, or exchanges bytes with such a one by copies.
+/// Whether each region has accesses of different widths or alignments, or exchanges bytes with such
+/// a region by copies.
 fn reversed_regions(partition: &Partition, copies: &Expansions) -> Vec<bool> {
     let mut is_reversed = Vec::from_iter(partition.regions.iter().map(|it| it.width.is_none()));
     let mut has_changed = true;

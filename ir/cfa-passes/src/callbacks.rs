@@ -38,7 +38,7 @@ const MAX_NAMES: usize = 8;
 pub struct Callbacks {
     /// The functions whose addresses are taken, by their objects.
     pub functions: FxHashMap<ObjectId, FuncId>,
-    /// The calls of such code.
+    /// The calls of code outside the program.
     pub calls: Vec<OpaqueCall>,
     /// The edges that stand for unknown code which may call the program: the client of a library, or a
     /// body that cannot be parsed.
@@ -48,22 +48,22 @@ pub struct Callbacks {
 /// A call of a function that is not analysed.
 #[derive(Clone)]
 pub struct OpaqueCall {
-    /// An edge that follows it.
+    /// An edge that follows the call.
     pub edge: EdgeId,
-    /// Its arguments that may be addresses.
+    /// The call's arguments that may be addresses.
     pub arguments: Vec<Escape>,
-    /// What is known about its effects.
+    /// What is known about the call's effects.
     pub effects: Effects,
 }
 
 /// How the effects of an [`OpaqueCall`] are treated.
 #[derive(Clone)]
 pub enum Effects {
-    /// They are left out.
+    /// The effects of the call are left out.
     Skipped,
-    /// They are unsupported, by this edge.
+    /// The effects of the call are unsupported, as the given edge records.
     Refused(EdgeId),
-    /// They are what the arguments permit.
+    /// The call is assumed to have the effects that its arguments permit.
     Assumed(AssumedCall),
 }
 
@@ -75,7 +75,7 @@ impl OpaqueCall {
         }
     }
 
-    /// Whether the analysis allows for calls of the functions that it finds.
+    /// Whether the analysis allows for calls of the functions that the unanalysed callee can find.
     fn may_call_back(&self) -> bool {
         !matches!(self.effects, Effects::Skipped)
     }
@@ -86,7 +86,7 @@ impl OpaqueCall {
 pub struct AssumedCall {
     /// The name of the function.
     pub function: Arc<str>,
-    /// The edge that calls its stub, or of an empty edge if it has none.
+    /// The edge that calls the function's stub, or an empty edge if there is no stub.
     pub edge: EdgeId,
 }
 
@@ -164,7 +164,8 @@ fn is_users(module: &Module, func: FuncId) -> bool {
     module.funcs[func.index()].body.is_some() && !module.is_model(func)
 }
 
-/// The routines of threads, tasks and handlers have at most one parameter.
+/// Whether `func` is a function of the user with several parameters, and so may be a hook. The
+/// routines of threads, tasks and handlers have at most one parameter.
 fn may_be_hook(module: &Module, func: FuncId) -> bool {
     is_users(module, func) && module.funcs[func.index()].params.len() > 1
 }
@@ -175,7 +176,8 @@ struct Hooks {
     dispatch: usize,
     /// Whether any hook has been given to a function without a body.
     has_any: VarId,
-    /// The same for each hook.
+    /// For each hook, the variable that says whether the hook has been given to a function without
+    /// a body.
     is_given: BTreeMap<FuncId, VarId>,
     /// The stubs, by the edges that used to call them.
     stubs: FxHashMap<usize, FuncId>,
@@ -197,7 +199,8 @@ impl Hooks {
         hooks
     }
 
-    /// Replaces a call by one of a function in which its writes and the hooks alternate.
+    /// Replaces `call` by a call of a new function, in which the writes of the original callee
+    /// alternate with calls of the hooks.
     fn wrap(&mut self, module: &mut Module, call: &AssumedCall, dispatcher: FuncId) {
         let cfa::Edge { op, span, .. } = module.graph[call.edge].clone();
         let (wrapper, body) = module.add_function(&format!("(call of {})", call.function), span);
@@ -324,8 +327,9 @@ fn call_library(module: &mut Module, callbacks: &Callbacks, at: usize) {
     });
 }
 
-/// The functions that the opaque calls on `reachable` edges can reach, each after the index of its
-/// call. It is empty if types exclude that such a call runs one, and all are `called` anyway.
+/// The functions that the opaque calls on `reachable` edges can reach, each paired with the index
+/// of its call. The result is empty if types exclude that an opaque call runs a function, and all
+/// the functions are in `called` anyway.
 fn reached(
     module: &Module,
     annotations: &Annotations,

@@ -11,7 +11,7 @@ use cfa::{
 
 use crate::orders::Expansions;
 
-/// The most iterations that are unrolled.
+/// The most iterations of an expanded copy or fill that are unrolled.
 const MAX_UNROLLED: i128 = 64;
 
 /// Expands fills and the copies of units, which the points-to analysis then sees as accesses.
@@ -20,7 +20,7 @@ pub(crate) fn expand_units(module: &mut Module) -> Expansions {
     edges.filter_map(|at| Some((at, expand_unit(module, at)?))).collect()
 }
 
-/// Expands an edge if it is such an operation, and returns the new edges.
+/// Expands an edge if it is a fill or a copy of fixed-size units, and returns the new edges.
 pub(crate) fn expand_unit(module: &mut Module, at: usize) -> Option<Range<usize>> {
     let (first, region) = (module.graph.edges.len(), RegionId::SHARED);
     match module.graph.edges[at].op.as_object() {
@@ -92,20 +92,20 @@ fn copy_cell(code: &mut Builder<'_>, pointers: [ExprId; 2], element: ExprId, cel
 /// A unit in which a region is accessed.
 #[derive(Clone, Copy)]
 pub(crate) struct Cell {
-    /// Its distance in bytes from the start of its element.
+    /// The cell's distance in bytes from the start of its element.
     pub(crate) offset: i64,
     pub(crate) ty: IntTy,
     pub(crate) region: RegionId,
 }
 
 impl Cell {
-    /// Its address in the element at a byte offset of an object.
+    /// The cell's address in the element at a byte offset of an object.
     pub(crate) fn address(self, module: &mut Module, object: ExprId, element: ExprId) -> ExprId {
         let element = module.exprs.offset(object, element, 1);
         module.exprs.displace(element, self.offset.into())
     }
 
-    /// The distance of its end from the start of its element.
+    /// The distance of the cell's end from the start of its element.
     pub(crate) fn end(self) -> i64 {
         self.offset + i64::from(self.ty.bits / 8)
     }

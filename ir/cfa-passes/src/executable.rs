@@ -21,7 +21,7 @@ use crate::{Annotations, lifetimes};
 pub struct Executable {
     /// The functions and the objects.
     pub module: Module,
-    /// The source text of its accesses.
+    /// The source text of the module's accesses.
     pub lvalues: Lvalues,
     /// The function that each object stands for, if the address of that function is taken.
     pub functions: BTreeMap<ObjectId, FuncId>,
@@ -40,16 +40,16 @@ pub struct LinkedSymbols {
     pub undefined: BTreeSet<Storage>,
     /// The constructors, in the order in which they run.
     pub constructors: Vec<FuncId>,
-    /// The same for the destructors.
+    /// The destructors, in the order in which they run.
     pub destructors: Vec<FuncId>,
 }
 
 /// Where a variable with static storage duration is.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Storage {
-    /// Its address is never taken.
+    /// In a CFA variable, since the C variable's address is never taken.
     Variable(VarId),
-    /// It is in memory.
+    /// In an object in memory.
     Object(ObjectId),
 }
 

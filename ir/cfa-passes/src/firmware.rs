@@ -131,7 +131,7 @@ fn copied_operand(renaming: &Renaming, operand: &Operand) -> Option<Operand> {
     })
 }
 
-/// Adds the images of those items of a collection that have one.
+/// Adds to `items` the result of `image` for each item, where that result is not `None`.
 fn extend<T, C: Extend<T>>(items: &mut C, image: impl FnMut(&T) -> Option<T>)
 where
     for<'c> &'c C: IntoIterator<Item = &'c T>,

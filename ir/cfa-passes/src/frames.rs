@@ -24,16 +24,16 @@ use crate::{Annotations, Sites};
 pub struct Frames {
     /// The variables that the front end reads too.
     pub state: FrameState,
-    /// The frames. One precedes those that are nested in it.
+    /// The frames. Each frame precedes the frames that are nested in it.
     pub frames: Vec<Frame>,
-    /// The writes.
+    /// The writes that are compared with the current frame.
     pub tests: Vec<FrameTest>,
     /// Whether the module has the code for its frames already.
     pub(crate) is_instrumented: bool,
 }
 
 impl Frames {
-    /// No frames and no tests yet.
+    /// Creates an empty set of frames and tests.
     pub fn new(state: FrameState) -> Self {
         Self { state, frames: Vec::new(), tests: Vec::new(), is_instrumented: false }
     }
@@ -42,11 +42,11 @@ impl Frames {
 /// The global ghost variables that describe the current frame. They are initially 0.
 #[derive(Clone, Copy)]
 pub struct FrameState {
-    /// The object that was allocated when it began; 0 if there is no frame.
+    /// The object that was allocated when the current frame began; 0 if there is no frame.
     pub begin: VarId,
-    /// Whether it, or one around it, is that of a loop.
+    /// Whether the current frame, or an enclosing frame, belongs to a loop.
     pub is_in_loop: VarId,
-    /// Whether it is a [`FrameKind::InferredLoop`].
+    /// Whether the current frame is a [`FrameKind::InferredLoop`].
     pub is_inferred: VarId,
 }
 
@@ -57,24 +57,25 @@ pub enum FrameKind {
     Call,
     /// A loop with a clause `assigns`.
     Loop,
-    /// A loop without one. Only such a frame contains global variables: all that the loop writes.
+    /// A loop without an `assigns` clause. Only such a frame contains global variables: all that
+    /// the loop writes.
     InferredLoop,
 }
 
 /// A frame condition.
 #[derive(Clone)]
 pub struct Frame {
-    /// What it belongs to.
+    /// What the frame belongs to.
     pub kind: FrameKind,
     /// For a loop, the node from which the targets get any values that satisfy the invariant.
     pub havoc: Option<NodeId>,
-    /// The edge after which it is the current one.
+    /// The edge after which the frame is the current one.
     pub begin: EdgeId,
-    /// The indices of the edges after which the one before is current again.
+    /// The indices of the edges after which the previous frame is current again.
     pub ends: Vec<EdgeId>,
-    /// What it permits, as evaluated when it begins.
+    /// What the frame permits, as evaluated when it begins.
     pub permits: Vec<Permit>,
-    /// If this holds when it would begin, the one before stays current.
+    /// If this condition holds when the frame would begin, the previous frame stays current.
     pub unless: Option<ExprId>,
 }
 
@@ -85,31 +86,33 @@ pub struct Permit {
     pub start: ExprId,
     /// The number of bytes; `None` for freeing.
     pub size: Option<ExprId>,
-    /// A bit-field that may be written besides those bytes. For a write, the one to which the bytes belong.
+    /// A bit-field that may be written besides the bytes at `start`. In the permit that a write
+    /// needs, the bit-field to which the written bytes belong.
     pub bit_field: Option<BitField>,
 }
 
 /// A bit-field in memory.
 #[derive(Clone, Copy)]
 pub struct BitField {
-    /// The address of its storage unit.
+    /// The address of the bit-field's storage unit.
     pub unit: ExprId,
-    /// The width of that.
+    /// The width of the storage unit in bits.
     pub unit_bits: u32,
-    /// Its lowest bit there.
+    /// The position of the bit-field's lowest bit in the storage unit.
     pub shift: u32,
-    /// Its own width.
+    /// The width of the bit-field in bits.
     pub width: u32,
 }
 
 impl BitField {
-    /// A number other than 0 that tells it from the other bit-fields at its address, and fits in 16 bits.
+    /// A number other than 0 that tells the bit-field from the other bit-fields at its address, and
+    /// fits in 16 bits.
     fn number(self) -> i128 {
         ((self.unit_bits.ilog2() * 64 + self.shift) * 128 + self.width).into()
     }
 }
 
-/// A comparison with the current frame.
+/// A test of whether the current frame permits a write or a deallocation.
 #[derive(Clone)]
 pub struct FrameTest {
     /// The index of an assignment, whose value becomes whether the permission is missing.
@@ -118,7 +121,7 @@ pub struct FrameTest {
     pub needed: Permit,
 }
 
-/// The variables of one permit. The range from 1 to 0 stands for freeing.
+/// The ghost variables that hold one [`Permit`]. The range from 1 to 0 stands for freeing.
 struct Slot {
     object: VarId,
     start: VarId,
@@ -183,7 +186,8 @@ struct StaticBytes {
 }
 
 impl StaticBytes {
-    /// `None` unless the address and the size are such constants.
+    /// The static bytes at `start`; `None` unless `start` is a constant address in an object with
+    /// static storage and `size` is constant.
     fn at(module: &Module, start: ExprId, size: ExprId) -> Option<Self> {
         let (object, offset) = module.exprs.as_address(start)?;
         let (first, size) = (i128::from(offset), module.exprs.as_const(size)?);

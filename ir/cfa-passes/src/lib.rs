@@ -70,7 +70,8 @@ pub use sections::Linker;
 pub use stubs::{Stub, StubArgument};
 pub use threads::BitFieldAccess;
 
-/// Replaces all expressions of an operation by their images.
+/// Replaces each expression of an operation by its entry in `images`, which is indexed by
+/// expression.
 fn substitute(op: &mut Op, images: &[ExprId]) {
     op.operands_mut().into_iter().for_each(|expr| *expr = images[expr.index()]);
     if let Op::Object(op) = op

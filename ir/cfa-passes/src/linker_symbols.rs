@@ -28,26 +28,29 @@ pub fn describe_undefined(name: &str) -> String {
 /// What is done with a pointer.
 #[derive(Clone, Copy)]
 enum Use {
-    /// So many bytes are accessed. That is unsupported outside of the object.
+    /// The given number of bytes is accessed through the pointer. An access outside the object is
+    /// unsupported.
     Access { bytes: ExprId },
-    /// It is ordered with, or subtracted from, a pointer. That is unsupported for two objects.
+    /// The pointer is ordered with, or subtracted from, `other`. The operation is unsupported if
+    /// the two point into different objects.
     Relation { other: ExprId },
-    /// It is tested for equality. That is unsupported if it has left its object, and the other
-    /// pointer has another.
+    /// The pointer is tested for equality with `other`. The test is unsupported if the pointer has
+    /// left its object and `other` points into a different object.
     Equality { other: ExprId },
-    /// It is converted to an integer.
+    /// The pointer is converted to an integer.
     Conversion,
 }
 
-/// A use that may be unsupported.
+/// A use of a pointer to an undefined object that may be unsupported.
 struct Suspect {
     pointer: ExprId,
     usage: Use,
-    /// The undefined objects for which it may be.
+    /// The undefined objects for which the use may be unsupported.
     objects: Vec<ObjectId>,
 }
 
-/// Inserts the unsupported edges. The accesses on `valid` edges need none.
+/// Inserts unsupported edges for the uses of `undefined` objects to which only a linker gives a
+/// meaning. The accesses on `valid` edges need none.
 pub(crate) fn confine(
     module: &mut Module,
     undefined: &BTreeSet<ObjectId>,
@@ -91,8 +94,9 @@ struct Finder<'p> {
     provenance: &'p Provenance,
     /// The abstract objects of the undefined objects.
     undefined: FixedBitSet,
-    /// Those that may mark a place in memory: scalars, and the objects that a pointer steps over as
-    /// over an element of an array. An index beyond any other is an error of the program.
+    /// The undefined objects that may mark a place in memory: scalars, and the objects that a
+    /// pointer steps over as over an element of an array. An index beyond any other object is an
+    /// error of the program.
     markers: BTreeSet<ObjectId>,
 }
 

@@ -14,7 +14,8 @@ use rustc_hash::FxHashMap;
 
 use crate::havoc::{Rewrite, rewrite_with_havocs};
 
-/// What a counterexample that compares such pointers depends on.
+/// The unmodelled value on which a counterexample depends if it compares pointers into literals
+/// that may overlap.
 pub const OVERLAP_OF_LITERALS: &str = "whether literals share their storage";
 
 /// With more literals than this, a pointer is tested against one range that includes them all.
@@ -23,12 +24,12 @@ const MAX_RANGES: usize = 8;
 /// An object that may share its storage with others.
 #[derive(Clone)]
 pub struct Literal {
-    /// Its contents, if they are known.
+    /// The literal's contents, if they are known.
     pub bytes: Option<Vec<u8>>,
 }
 
 impl Literal {
-    /// Whether `other` may start so many bytes after it, and have a byte in common with it.
+    /// Whether `other` may start `distance` bytes after this literal and share a byte with it.
     pub fn may_overlap(&self, other: &Self, distance: i128) -> bool {
         let (Some(own), Some(others)) = (&self.bytes, &other.bytes) else { return true };
         let (first, second) = if distance < 0 { (others, own) } else { (own, others) };
@@ -36,7 +37,7 @@ impl Literal {
         start < first.len() && first[start..].iter().zip(second).all(|(a, b)| a == b)
     }
 
-    /// Its contents, if they have a null character at the end and nowhere else.
+    /// The literal's contents, if they have a null character at the end and nowhere else.
     fn as_string(&self) -> Option<&[u8]> {
         let bytes = self.bytes.as_deref()?;
         let (last, others) = bytes.split_last()?;
@@ -53,8 +54,8 @@ struct Target<'l> {
 }
 
 impl Target<'_> {
-    /// A byte that it shares with an overlapping literal, if both have one: the first common byte at a known
-    /// `distance`, and otherwise the last character of a string.
+    /// A byte that the literal shares with an overlapping literal, if both have one: the first
+    /// common byte at a known `distance`, and otherwise the last character of a string.
     fn shared_byte(&self, distance: Option<i128>) -> Option<u8> {
         match distance {
             Some(distance) => {
@@ -64,7 +65,8 @@ impl Target<'_> {
         }
     }
 
-    /// Whether it may overlap `other` at any distance. Linkers merge a string into the end of another.
+    /// Whether the literal may overlap `other` at any distance. Linkers merge a string into the end
+    /// of another.
     fn may_overlap_anywhere(&self, other: &Self) -> bool {
         if let (Some(own), Some(others)) = (self.string, other.string) {
             // The null character of the one that ends first must be that of the other.
@@ -144,8 +146,8 @@ fn overlapping(
     [with_partner(&ones, &others, distance), with_partner(&others, &ones, distance.map(Neg::neg))]
 }
 
-/// Those of `ones` that another literal among `others` may overlap, if that starts `distance` bytes later.
-/// `None` stands for any distance.
+/// The literals in `ones` that a different literal in `others` may overlap by starting `distance`
+/// bytes later. `None` stands for any distance.
 fn with_partner(
     ones: &[Target<'_>],
     others: &[Target<'_>],

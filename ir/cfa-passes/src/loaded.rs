@@ -17,7 +17,7 @@ pub struct Loaded {
 }
 
 struct Deferred {
-    /// It is taken to build the program.
+    /// The input from which the program is built; `None` once it has been consumed.
     flattening: Mutex<Option<Flattening>>,
     program: OnceLock<Arc<Program>>,
 }
@@ -33,7 +33,7 @@ impl Loaded {
         Self { checked: checked.into(), lowered: lowered.map(Arc::new), deferred: deferred.into() }
     }
 
-    /// The same with further assumptions.
+    /// Adds further assumptions to the loaded module.
     ///
     /// # Panics
     ///

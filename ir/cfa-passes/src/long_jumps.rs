@@ -48,7 +48,7 @@ pub struct LongJumps {
 /// A call of `setjmp` or `longjmp`.
 #[derive(Clone)]
 pub struct JumpCall<T> {
-    /// Its edge.
+    /// The call's edge.
     pub edge: EdgeId,
     /// The address of the `jmp_buf`.
     pub buffer: ExprId,
@@ -423,7 +423,7 @@ fn set_jump(
 }
 
 impl Unwinding {
-    /// Starts the jump of the call of `longjmp` with this number.
+    /// Starts the jump of the call of `longjmp` with the given `number`.
     fn start(&self, code: &mut Builder<'_>, call: &JumpCall<ExprId>, number: i128) {
         let [activation, target] = fields(code.module, call.buffer);
         let activation = code.load(activation, ACTIVATION, RegionId::SHARED);

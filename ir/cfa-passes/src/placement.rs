@@ -59,7 +59,7 @@ pub(crate) fn refuse_if_outside(module: &mut Module, accesses: &[(usize, ExprId)
     }
 }
 
-/// Rewrites the expressions on `edges`.
+/// Rewrites the expressions on `edges` so that they cover every placement of objects in memory.
 pub(crate) fn over_approximate(
     module: &mut Module,
     dependences: &mut Dependences,

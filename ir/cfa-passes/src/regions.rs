@@ -11,12 +11,14 @@ use cfa::{
 use cfa_analysis::memory::{Partition, UnknownAccess};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-/// Bound the size of the guard of an access. Omitting objects only rejects more counterexamples.
+/// Together with `MAX_PUBLIC`, bounds the size of the guard of an access through a pointer from the
+/// environment. Omitting objects only rejects more counterexamples.
 const MAX_INTERVALS: usize = 32;
 const MAX_PUBLIC: usize = 4;
 /// Guards with more intervals test a copy of the address, so that they share their expressions.
 const MAX_OWN_INTERVALS: usize = 4;
-/// With more accesses than this, the bounds shrink in proportion, down to two intervals.
+/// With more accesses through pointers from the environment than this, the size limits of their
+/// guards shrink in proportion, down to two intervals.
 const FULL_GUARDS: usize = 2048;
 
 /// Keeps the dead stores that may put an address into the buffer of `fwrite` or the like. No load sees
@@ -173,8 +175,8 @@ fn guard_unknown_access(
     graph.chain(branch, vec![Op::Assume { cond, truth: false }], span);
 }
 
-/// Leads past the guards that have these variables. They only concern counterexamples, and may make up
-/// half of the edges of a module.
+/// Redirects control flow around the guards that use `variables`. These guards only concern
+/// counterexamples, and may make up half of the edges of a module.
 pub(crate) fn bypass_guards(module: &mut Module, variables: &FxHashSet<VarId>) {
     let (leaving, edges) = (module.graph.leaving(), &mut module.graph.edges);
     let mut shortcuts = Vec::new();

@@ -32,9 +32,10 @@ const ALIGNMENT: u64 = 4;
 pub struct Linker {
     /// The global variable that holds the address of each symbol, and its meaning.
     pub symbols: Vec<(VarId, Section, Position)>,
-    /// The objects that an attribute puts into a section, with the name of that.
+    /// The objects that an attribute puts into a section, each with the name of its section.
     pub members: Vec<(String, ObjectId)>,
-    /// The least number of members of each such section, with those in code that is not linked.
+    /// The least number of members of each section that an attribute names, including the members
+    /// in code that is not linked.
     pub sizes: BTreeMap<String, usize>,
     /// The functions that run before the static objects have their initial values.
     pub early: Vec<FuncId>,
@@ -43,12 +44,14 @@ pub struct Linker {
 /// The sections that [`allocate`] has created.
 #[derive(Default)]
 pub(crate) struct Sections {
-    /// For each, the edge that allocates it, the variable with its address, and what it holds.
+    /// For each section, the edge that allocates it, the variable with its address, and what it
+    /// holds.
     all: Vec<(usize, VarId, Contents)>,
     pub(crate) assumptions: BTreeSet<String>,
 }
 
-/// Creates the sections whose symbols the program uses, and defines those, ahead of all initialisers.
+/// Creates the sections whose symbols the program uses, and defines those symbols, ahead of all
+/// initialisers.
 pub(crate) fn allocate(module: &mut Module, linker: &Linker) -> Sections {
     let mut sections = Sections::default();
     if linker.symbols.is_empty() {
@@ -215,7 +218,7 @@ fn mentions(module: &Module, id: ExprId, objects: &[ObjectId]) -> bool {
     }
 }
 
-/// Inserts the unsupported edges.
+/// Inserts unsupported edges for the uses of linker sections that are not modelled.
 pub(crate) fn confine(
     module: &mut Module,
     annotations: &Annotations,
@@ -341,7 +344,7 @@ enum Static {
     Object(ObjectId),
 }
 
-/// Those that the start-up code initialises.
+/// The static variables and objects that the start-up code initialises.
 fn initialised(module: &Module, startup: &[usize]) -> BTreeSet<Static> {
     let target = |&at: &usize| match module.graph.edges[at].op {
         Op::Assign { var, .. } if !module.vars[var.index()].temporary => Some(Static::Var(var)),

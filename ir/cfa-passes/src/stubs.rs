@@ -21,27 +21,28 @@ use crate::frames::FrameState;
 pub struct Stub {
     /// The function; its entry has no edges yet.
     pub func: FuncId,
-    /// The values that the code is given.
+    /// The values that the unanalysed code is given.
     pub arguments: Vec<StubArgument>,
-    /// The origin of the values that it certainly may write.
+    /// The origin of the values that the unanalysed code certainly may write.
     pub input: HavocOrigin,
-    /// The origin of the values that it possibly may write.
+    /// The origin of the values that the unanalysed code possibly may write.
     pub unmodelled: HavocOrigin,
-    /// The name of the function that it stands for; `None` for assembly, which is assumed not to call
-    /// back, and whose writes are never certain.
+    /// The name of the function that the stub stands for; `None` for assembly, which is assumed not
+    /// to call back, and whose writes are never certain.
     pub callee: Option<std::sync::Arc<str>>,
-    /// The objects of the functions whose calls by that code are in the graph.
+    /// The objects of the functions whose calls by the unanalysed code are in the graph.
     pub modelled_callbacks: Vec<ObjectId>,
 }
 
 /// A value that may be an address.
 #[derive(Clone)]
 pub struct StubArgument {
-    /// What it gives access to. Within the stub, its pointer is a constant or a parameter.
+    /// What the argument gives access to. Within the stub, its pointer is a constant or a
+    /// parameter.
     pub escape: Escape,
-    /// Whether it is a whole argument of pointer type, so that it is certainly an address.
+    /// Whether the value is a whole argument of pointer type, so that it is certainly an address.
     pub is_pointer: bool,
-    /// The offsets of the Booleans that it points to.
+    /// The offsets of the Booleans that the argument points to.
     pub booleans: Vec<u64>,
 }
 
@@ -109,7 +110,7 @@ pub(crate) fn define(
     }
 }
 
-/// `reaches` has what each argument reaches.
+/// Emits the body of `stub`. `reaches` has what each argument reaches.
 fn build_body(
     code: &mut Builder<'_>,
     stub: &Stub,

@@ -23,9 +23,9 @@ pub(crate) const STUBS: &str =
 /// (C17 3.14), whichever bytes its loads and stores have.
 #[derive(Clone)]
 pub struct BitFieldAccess {
-    /// The indices of its edges.
+    /// The indices of the access's edges.
     pub edges: Range<usize>,
-    /// The bytes of those bit-fields.
+    /// The bytes of the accessed bit-field and of all adjacent bit-fields.
     pub location: SharedAccess,
 }
 
@@ -54,8 +54,8 @@ pub(crate) fn mark_sections(module: &mut Module, sites: &Sites) {
     Builder::at_nodes(module, insertions);
 }
 
-/// Puts a guard of [`Fault::DataRace`] before each access that another thread may see. The locals whose
-/// addresses may get to one must be allocated dynamically by now.
+/// Puts a guard of [`Fault::DataRace`] before each access that another thread may see. The locals
+/// whose addresses may get to another thread must be allocated dynamically by now.
 pub(crate) fn mark_accesses(
     module: &mut Module,
     annotations: &Annotations,

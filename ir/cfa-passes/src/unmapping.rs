@@ -12,7 +12,8 @@ use cfa_analysis::memory::Tag;
 use crate::survey::survey;
 use crate::{Annotations, NeedsExternalsInMemory};
 
-/// Inserts an unsupported construct before the calls, on the paths where they get such an object.
+/// Inserts an unsupported construct before the calls of `munmap`, on the paths where they get a
+/// variable or an object on the stack.
 pub(crate) fn refuse_variables(
     module: &mut Module,
     annotations: &Annotations,

@@ -24,7 +24,7 @@ pub trait Concretisation: Domain {
     /// Only if it certainly is not.
     fn admits(&self, state: &Self::State, execution: &Execution<'_>) -> Result<(), Mismatch>;
 
-    /// The number of facts in a state, as a measure of what that test costs.
+    /// The number of facts in a state, as a measure of what [`admits`](Self::admits) costs.
     fn size(&self, state: &Self::State) -> usize;
 }
 

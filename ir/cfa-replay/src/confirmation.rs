@@ -16,9 +16,9 @@ use crate::machine::{MAX_STEPS, Machine, Stop};
 /// Why the module does not confirm a counterexample.
 #[derive(Debug)]
 pub enum Rejection {
-    /// Its run ends at this place, which is not the target.
+    /// The module's run ends at this place, which is not the target.
     Differs(Span),
-    /// Its run depends on the described value, which is not modelled, at this place.
+    /// The module's run depends on the described value, which is not modelled, at this place.
     Unmodelled(String, Span),
 }
 

@@ -15,7 +15,8 @@ impl Machine<'_> {
         Some((input, self.open_inputs.as_ref()?))
     }
 
-    /// A value that is no open input.
+    /// Resolves `value` to an exact number. Stops with a question if the value is an open input
+    /// that still has several possible values.
     pub(crate) fn exact(&self, value: Value) -> Result<Value, Stop> {
         let Some((input, inputs)) = self.as_input(value) else { return Ok(value) };
         let provenance = match inputs.get(input).source {
@@ -42,7 +43,7 @@ impl Machine<'_> {
         self.compare(value, CmpOp::Ne, 0)
     }
 
-    /// The number that an expression is.
+    /// Evaluates an expression to an exact number.
     pub(crate) fn number(&mut self, id: ExprId) -> Result<i128, Stop> {
         let value = self.eval(id)?;
         Ok(self.exact(value)?.number)
@@ -59,8 +60,9 @@ impl Machine<'_> {
         }
     }
 
-    /// The value of an expression that the edge `at` assigns or stores. If that depends on what is not
-    /// modelled, it is a new unmodelled input, so that the execution depends on neither as long as it does not use it.
+    /// The value of an expression that the edge `at` assigns or stores. If the expression depends
+    /// on something unmodelled, the result is a new unmodelled input, so that the execution depends
+    /// on nothing unmodelled until it uses the result.
     pub(crate) fn value_to_keep(&mut self, at: usize, id: ExprId) -> Result<Value, Stop> {
         let result = self.eval(id);
         let Some(inputs) = self.open_inputs.as_mut().filter(|_| result.is_err()) else {
@@ -234,7 +236,8 @@ impl Machine<'_> {
         }
     }
 
-    /// Loads a value on the edge `at`. If inputs are open, bytes without a value become one.
+    /// Loads a value on the edge `at`. If inputs are open, bytes without a value become an open
+    /// input.
     pub(crate) fn load(&mut self, at: usize, range: Range, ty: IntTy) -> Result<Value, Stop> {
         let Some(inputs) = &mut self.open_inputs else { return Ok(self.objects.load(range, ty)) };
         let (count, objects) = (u64::from(ty.bits / 8), &mut self.objects);
@@ -278,8 +281,8 @@ impl Machine<'_> {
     }
 }
 
-/// The modulus by whose remainder alone the result of an operator depends on its first operand, apart from the
-/// sign of that, if there is a small one. `right` is the second operand.
+/// A small modulus such that the result of `expr` depends on its first operand only through that
+/// operand's remainder and sign; `None` if there is no such modulus. `right` is the second operand.
 fn period(expr: &cfa::Expr, right: i128) -> Option<i128> {
     const MAX_PERIOD: i128 = 256;
     let modulus = match expr.kind {

@@ -34,11 +34,11 @@ pub enum Creator {
 /// What a value points to.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Pointing {
-    /// Nothing: it is a number.
+    /// Nothing: the value is a number.
     Nowhere,
     /// An object, live or not, at an offset in bytes.
     Into(Instance, i128),
-    /// It is computed from an address by integer arithmetic.
+    /// The value is computed from an address by integer arithmetic.
     ByAddress,
 }
 
@@ -47,16 +47,16 @@ pub enum Pointing {
 pub struct Concrete {
     /// The number, or the address.
     pub number: i128,
-    /// Its provenance.
+    /// The value's provenance.
     pub pointing: Pointing,
 }
 
 /// What [`Execution::step`] has done. Edges are given by their indices in the module.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Advance {
-    /// It has completed an edge; that of a call by returning.
+    /// The step has completed the given edge. A call edge is completed by the return.
     Completed(usize),
-    /// It has entered a function.
+    /// The step has entered a function.
     Entered,
     /// The edge has a fault, or else is undefined in another way. That ends the execution.
     Failed(usize, Option<Fault>),
@@ -69,7 +69,7 @@ pub struct Execution<'p> {
     machine: Machine<'p>,
     leaving: &'p Adjacency,
     node: NodeId,
-    /// By instance.
+    /// The creator of each object instance, indexed by instance.
     creators: Vec<Creator>,
 }
 
@@ -187,7 +187,8 @@ impl<'p> Execution<'p> {
         self.machine.objects.all[instance.0].is_live
     }
 
-    /// The value of so many bytes at an offset, as an unsigned number; `None` outside of the object.
+    /// The value of `bytes` bytes at an offset, as an unsigned number; `None` outside of the
+    /// object.
     pub fn load(&self, instance: Instance, offset: i128, bytes: i64) -> Option<Concrete> {
         if offset < 0 || offset + i128::from(bytes) > self.size(instance) {
             return None;

@@ -33,7 +33,7 @@ pub(crate) enum Stop {
     TooLong,
     /// The step depends on an open input. It has had no effect, and may be tried again.
     Undecided(Question),
-    /// It depends on something that open inputs do not stand for, which the text names.
+    /// The step depends on something that open inputs do not stand for, which the text names.
     Unmodelled(&'static str),
 }
 
@@ -51,9 +51,10 @@ pub(crate) struct Machine<'p> {
     pub(crate) objects: Objects<'p>,
     /// The values that each edge takes in turn.
     inputs: FxHashMap<usize, VecDeque<i128>>,
-    /// How many of them are left.
+    /// The number of input values that have not been consumed yet.
     pub(crate) unused: usize,
-    /// If there are these, all inputs are among them, and none is in the other table.
+    /// The open inputs, whose values are chosen lazily. If this is `Some`, all inputs are open and
+    /// `inputs` is empty.
     pub(crate) open_inputs: Option<OpenInputs>,
     /// Whether an allocation gets an address if the inputs have none for it.
     pub(crate) chooses_addresses: bool,
@@ -371,7 +372,8 @@ impl<'p> Machine<'p> {
         Ok(Some(object))
     }
 
-    /// The indices of so many bytes, if there are not too many.
+    /// The indices `0..bytes` for a bytewise copy or fill. Fails with [`Stop::TooLong`] if there
+    /// are too many bytes.
     fn indices(&mut self, bytes: i128) -> Result<std::ops::Range<u64>, Stop> {
         if bytes > MAX_STEPS.min(self.bytes_left).into() {
             return Err(Stop::TooLong);

@@ -14,18 +14,20 @@ const CHUNK: u64 = 64;
 /// What a value may point to.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) enum Provenance {
-    /// Nothing: it is a number.
+    /// Nothing: the value is a number.
     #[default]
     None,
     /// The object with this index.
     Object(u32),
-    /// Whatever is at its address: it is an input, or results from integer arithmetic on a pointer.
+    /// The value points to whatever is at its address, because it is an input or results from
+    /// integer arithmetic on a pointer.
     ByAddress,
-    /// It is an [open input](crate::open_inputs), and its number means nothing.
+    /// The value is an [open input](crate::open_inputs), and its number means nothing.
     Input(InputId),
-    /// It is a byte that is not modelled. It becomes an open input when it is read.
+    /// The value is a byte that is not modelled. It becomes an open input when it is read.
     Unmodelled,
-    /// It identifies the thread that has its number, and may only be compared with another such value.
+    /// The value is a thread identifier, whose number is that of the thread. An identifier may only
+    /// be compared with another identifier.
     Thread,
 }
 
@@ -72,7 +74,7 @@ pub(crate) enum Kind {
     Stack,
     Heap,
     Stream,
-    /// It comes from the environment or the C library.
+    /// The object comes from the environment or the C library.
     Supplied,
 }
 
@@ -80,23 +82,23 @@ pub(crate) enum Kind {
 #[derive(Clone)]
 pub(crate) struct Object {
     pub(crate) address: u64,
-    /// The address under which the counterexample lists its initial contents.
+    /// The address under which the counterexample lists the object's initial contents.
     pub(crate) listed_at: u64,
     pub(crate) size: u64,
     pub(crate) kind: Kind,
     pub(crate) is_live: bool,
     pub(crate) is_constant: bool,
-    /// Its contents, if it is a constant table.
+    /// The object's contents, if it is a constant table.
     pub(crate) table: Option<std::sync::Arc<cfa::Table>>,
-    /// Whether its unwritten bytes are 0.
+    /// Whether the object's unwritten bytes are 0.
     pub(crate) is_zeroed: bool,
-    /// What they are otherwise, if inputs are open.
+    /// Where the unwritten bytes come from, if the object is not zeroed and inputs are open.
     pub(crate) unwritten: Source,
-    /// Whether only the C library declares it.
+    /// Whether only the C library declares the object.
     pub(crate) is_librarys: bool,
     chunks: BTreeMap<u64, Rc<[Option<Byte>; CHUNK as usize]>>,
-    /// A hash of all this, once it has been computed; `None` if it depends on an open input or on
-    /// whether a local is live.
+    /// A hash of the object's state, once it has been computed; `None` if it depends on an open
+    /// input or on whether a local is live.
     pub(crate) digest: OnceCell<Option<u128>>,
 }
 
@@ -112,7 +114,7 @@ impl Object {
 /// A byte of a [`Value`].
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Byte {
-    /// For an open input, the index of the byte in that.
+    /// The value of the byte or, for an open input, the index of the byte in the input.
     pub(crate) number: u8,
     padding: u8,
     pub(crate) provenance: Provenance,
@@ -125,7 +127,7 @@ pub(crate) struct Range {
     pub(crate) offset: u64,
 }
 
-/// All objects. A copy shares those that neither changes.
+/// All objects. A clone shares each object with the original until one of the two changes it.
 #[derive(Clone)]
 pub(crate) struct Objects<'c> {
     pub(crate) all: Vec<Rc<Object>>,
@@ -133,7 +135,7 @@ pub(crate) struct Objects<'c> {
     by_address: Rc<BTreeMap<u64, usize>>,
     /// The contents of uninitialised memory.
     initial: &'c BTreeMap<u64, u8>,
-    /// The provenance of those, and of all other inputs.
+    /// The provenance of the contents of uninitialised memory, and of all other inputs.
     pub(crate) input_provenance: Provenance,
 }
 

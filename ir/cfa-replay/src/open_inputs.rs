@@ -21,13 +21,15 @@ pub(crate) struct InputId(u32);
 /// Where an input comes from.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) enum Source {
-    /// The environment may give it any value.
+    /// The environment may give the input any value.
     Environment,
-    /// Likewise, but as a pointer it has no object.
+    /// The input is uninitialised storage. Any value is possible, but as a pointer the value has no
+    /// object.
     Uninitialised,
-    /// It is 0 in the executions that count as violations; proofs must cover the other values too.
+    /// The input is 0 in the executions that count as violations; proofs must cover the other
+    /// values too.
     Reference,
-    /// No violation may depend on it.
+    /// No violation may depend on the input.
     Unmodelled,
 }
 
@@ -49,7 +51,7 @@ impl Source {
 pub struct Values {
     low: i128,
     high: i128,
-    /// The distance between two of them.
+    /// The distance between two consecutive values.
     step: i128,
 }
 
@@ -62,34 +64,36 @@ impl Values {
         Interval::new(self.low, self.high)
     }
 
-    /// How many there are.
+    /// The number of values in the set.
     pub fn count(self) -> i128 {
         (self.high - self.low) / self.step + 1
     }
 
-    /// The position, from 0, of the least one that is not negative, or else of the greatest.
+    /// The position, from 0, of the least value that is not negative, or else of the greatest
+    /// value.
     pub fn simplest_position(self) -> i128 {
         (self.step - 1 - self.low).div_euclid(self.step).clamp(0, self.count() - 1)
     }
 
-    /// The value at that position.
+    /// The least value that is not negative, or else the greatest value.
     pub(crate) fn simplest(self) -> i128 {
         self.low + self.simplest_position() * self.step
     }
 
-    /// Only the one at a position, or at the nearest position that there is.
+    /// The set with only the value at `position`, or at the nearest valid position.
     pub fn only(self, position: i128) -> Self {
         let value = self.low + position.clamp(0, self.count() - 1) * self.step;
         Self::of(Interval::constant(value))
     }
 
-    /// Those up to a bound and those above it. Neither part may be empty.
+    /// Splits the set into the values up to `bound` and the values above it. Neither part may be
+    /// empty.
     fn split_at(self, bound: i128) -> [Self; 2] {
         let last = bound - (bound - self.low) % self.step;
         [Self { high: last, ..self }, Self { low: last + self.step, ..self }]
     }
 
-    /// The parts in which all have the same remainder by a modulus.
+    /// Splits the set into parts whose values have the same remainder modulo `modulus`.
     fn split_by(self, modulus: i128) -> Vec<Self> {
         let step = num_integer::lcm(self.step, modulus);
         let lows = (0..self.count().min(step / self.step)).map(|position| self.only(position).low);
@@ -112,7 +116,7 @@ pub struct Question {
     asked: Asked,
     /// The index of the edge of the module that has read the input.
     pub edge: usize,
-    /// The values that it may still have.
+    /// The values that the input may still have.
     pub values: Values,
     /// Whether a violation counts only if the answer includes 0.
     pub prefers_zero: bool,
@@ -138,9 +142,9 @@ impl Question {
 pub(crate) struct OpenInput {
     pub(crate) values: Values,
     pub(crate) source: Source,
-    /// The index of the edge that has read it.
+    /// The index of the edge that has read the input.
     pub(crate) edge: usize,
-    /// Whether a question about it has been answered.
+    /// Whether a question about the input has been answered.
     pub(crate) is_narrowed: bool,
 }
 
@@ -148,9 +152,10 @@ pub(crate) struct OpenInput {
 #[derive(Clone, Default)]
 pub(crate) struct OpenInputs {
     all: Rc<Vec<OpenInput>>,
-    /// The values of the first ones, in a replay.
+    /// The values of the first inputs, in a replay.
     given: Rc<[i128]>,
-    /// The edge of the first input that the execution depends on, although no violation may.
+    /// The edge of the first input on which the execution depends although no violation may depend
+    /// on it, such as an unmodelled value.
     pub(crate) doubt: Option<usize>,
 }
 

@@ -57,7 +57,8 @@ pub use crate::open_inputs::{Question, Values};
 
 /// The steps after which a thread that does not synchronise lets the others run.
 const QUANTUM: u32 = 10_000;
-/// The same for a task, which is more likely to spin for ever.
+/// The steps after which an RTOS task that does not synchronise lets the others run. A task is more
+/// likely than a thread to spin for ever.
 const QUANTUM_OF_TASK: u32 = 500;
 
 /// The contents of uninitialised memory are open inputs, so none are listed.
@@ -74,7 +75,7 @@ pub enum Pause {
     Reached(Vec<NodeId>),
     /// The execution has ended within an atomic section.
     Ended,
-    /// It cannot be followed, since its objects are too large.
+    /// The execution cannot be followed, since its objects are too large.
     TooLarge,
     /// The current thread cannot be followed, and has been stopped. The execution may be advanced further.
     Obstacle(Obstacle),
@@ -83,9 +84,9 @@ pub enum Pause {
 /// What an execution with threads cannot pass.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Obstacle {
-    /// What it is.
+    /// The construct that the execution cannot pass.
     pub construct: Construct,
-    /// Where it is in the user's code.
+    /// Where the construct is in the user's code.
     pub span: Span,
 }
 
@@ -93,7 +94,8 @@ pub struct Obstacle {
 pub struct Runner<'p> {
     program: &'p Program,
     module: &'p Module,
-    /// It has the objects, the inputs and the stack of a world only while that advances.
+    /// The interpreter. The objects, the inputs and the stack of a world are in the interpreter
+    /// only while that world advances.
     machine: Machine<'p>,
     leaving: Adjacency,
     targets: Targets,
@@ -174,8 +176,8 @@ impl<'p> Runner<'p> {
         self.targets.decides(target)
     }
 
-    /// The locations of the program that any execution has been at. They include the tests of the guards on the
-    /// edges that leave those.
+    /// The locations of the program that any execution has been at. They include the tests of the
+    /// guards on the edges that leave these locations.
     pub fn visited(&self) -> BTreeSet<NodeId> {
         let ir = &*self.program.derivation;
         let nodes =
@@ -424,7 +426,7 @@ impl<'p> Runner<'p> {
         Site { edge, call: self.user_call(world) }
     }
 
-    /// The operation in the user's code.
+    /// The span of the operation in the user's code that `site` stands for.
     fn span_of(&self, site: Site) -> Span {
         let edge = &self.module.graph.edges[site.call.unwrap_or(site.edge)];
         match edge.op.as_object() {
@@ -471,7 +473,8 @@ impl<'p> Runner<'p> {
         Ok(reached)
     }
 
-    /// The end of a lifetime conflicts with the accesses of other threads, although it is no race.
+    /// Records the objects whose lifetimes have ended. The end of a lifetime conflicts with the
+    /// accesses of other threads, although it is no race.
     fn note_expired_objects(&mut self, world: &mut World<'p>, node: NodeId) {
         while let Some(object) = self.machine.expired.pop() {
             let found = &self.machine.objects.all[object];
@@ -547,7 +550,8 @@ impl<'p> Runner<'p> {
         reached
     }
 
-    /// What the execution of a world depends on, although no violation may.
+    /// The value, if any, on which the execution of `world` depends although no violation may
+    /// depend on it, such as an unmodelled value.
     pub fn doubt(&self, world: &World<'p>) -> Option<Obstacle> {
         if world.has_ignored_priorities && world.inputs.doubt.is_none() {
             let construct =

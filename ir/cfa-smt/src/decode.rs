@@ -362,7 +362,8 @@ impl<'a> Decoder<'a> {
             .then(|| BoundedExpr { expr: self.exprs.binary(op, left.expr, right.expr), bounds })
     }
 
-    /// Euclidean division agrees with C's only on non-negative operands.
+    /// Translates a Euclidean quotient or remainder by `divisor`. Euclidean division agrees with
+    /// C's only on non-negative operands.
     fn euclidean(&mut self, op: BinOp, arg: TermId, divisor: i128) -> Option<BoundedExpr> {
         let arg = self.number(arg).filter(|arg| arg.bounds.low >= 0 && divisor > 0)?;
         let divisor = self.literal(divisor)?;

@@ -12,11 +12,11 @@ use rustc_hash::{FxBuildHasher, FxHashSet};
 
 use crate::Overview;
 
-/// A way in which an execution may fail to end.
+/// A loop or a recursion, by which an execution may fail to end.
 pub(crate) struct Cycle {
     /// The node at which each iteration starts.
     pub(crate) head: NodeId,
-    /// The edges of its function that an iteration may take.
+    /// The edges of the cycle's function that an iteration may take.
     pub(crate) edges: Vec<usize>,
     /// The loop statement, the jump or the first recursive call.
     pub(crate) span: Span,
@@ -26,22 +26,24 @@ pub(crate) struct Cycle {
 /// How an iteration ends. All numbers are those of edges.
 pub(crate) enum Shape {
     Loop {
-        /// Those that lead into it.
+        /// The edges that lead into the loop.
         entries: Vec<usize>,
-        /// Those from within it to the head.
+        /// The edges from within the loop to its head.
         back_edges: Vec<usize>,
-        /// Those after which nothing happens until the head. The paths that end with them are not yet joined.
+        /// The edges of the loop after which nothing happens until the head. The paths that end
+        /// with them are not yet joined.
         last_steps: Vec<usize>,
     },
     Recursion {
         /// The calls that may lead to another call of the function.
         calls: Vec<usize>,
-        /// Whether all of them call the function itself.
+        /// Whether all of the recursive calls call the function itself.
         is_direct: bool,
     },
 }
 
-/// The cycles in the user's functions and those that these may keep going, each before those within it.
+/// The cycles in the user's functions, and the library's cycles that the user's functions may keep
+/// going. Each cycle precedes the cycles nested in it.
 pub(crate) fn find(module: &Module, overview: &Overview) -> Vec<Cycle> {
     let edges = &module.graph.edges;
     let reachable = overview.edges.iter().flatten().map(|&at| (edges[at].dst.index(), at));

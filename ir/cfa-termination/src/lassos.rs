@@ -64,9 +64,9 @@ pub(crate) fn read_by(module: &Module, op: &Op) -> Vec<VarId> {
 
 /// How values flow between variables on some edges.
 pub(crate) struct Flows {
-    /// For each variable, those that it is computed from.
+    /// For each variable, the variables that it is computed from.
     operands: FxHashMap<VarId, Vec<VarId>>,
-    /// The variables of their branches, checks and accesses.
+    /// The variables that the branches, checks and accesses on the edges use.
     used: Vec<VarId>,
 }
 
@@ -99,7 +99,7 @@ impl Flows {
     }
 }
 
-/// Those of some variables that an iteration of a loop may read before it writes them.
+/// The variables among `vars` that an iteration of a loop may read before it writes them.
 fn live_at_head(module: &Module, cycle: &Cycle, vars: impl Iterator<Item = VarId>) -> Vec<VarId> {
     let edges = &module.graph.edges;
     let leaving = cycle.edges.iter().map(|&at| (edges[at].src, at)).into_group_map();
@@ -270,7 +270,7 @@ impl Lasso {
         Self { cycle: id, span: cycle.span, is_loop, counter, is_conclusive, saved }
     }
 
-    /// Emits the code for an entry of the loop.
+    /// Emits the code that resets the search for a repeated state when the loop is entered.
     pub(crate) fn reset(&self, code: &mut Builder<'_>) {
         for var in self.saved.iter().map(|&(_, copy)| copy).chain([self.counter]) {
             let value = code.module.exprs.constant(code.module.vars[var.index()].ty, 0);
@@ -278,7 +278,8 @@ impl Lasso {
         }
     }
 
-    /// Emits the code for the head.
+    /// Emits the code for the head of the cycle, which saves the state whenever the number of
+    /// iterations is a power of two.
     pub(crate) fn save(&self, code: &mut Builder<'_>) {
         let copy_all = |code: &mut Builder<'_>| {
             for &(var, copy) in &self.saved {
@@ -310,7 +311,7 @@ impl Lasso {
         all
     }
 
-    /// Emits the guard, which also fails after too many iterations.
+    /// Emits the guard that fails if the state `repeats`, or after too many iterations.
     fn guard(&self, code: &mut Builder<'_>, repeats: ExprId) {
         let (counter, exprs) = (code.module.read(self.counter), &mut code.module.exprs);
         let is_too_many = exprs.outside(counter, 0, TOO_MANY - 1);
@@ -338,7 +339,7 @@ impl Lasso {
         add_to(code, self.counter, BinOp::Add, one);
     }
 
-    /// Emits the code after that call.
+    /// Emits the code after a recursive call.
     pub(crate) fn return_from_call(&self, code: &mut Builder<'_>) {
         let one = code.module.exprs.truth_const(true);
         add_to(code, self.counter, BinOp::Sub, one);

@@ -64,9 +64,9 @@ pub struct Annotations<'a> {
 
 /// What [`instrument`] has added.
 pub struct Instrumentation {
-    /// The guesses.
+    /// The guessed ranking functions of the cycles.
     pub cycles: Cycles,
-    /// The edges of its loads. Each follows a test of its address, and needs no check.
+    /// The edges of the added loads. Each follows a test of its address, and needs no check.
     pub loads: Vec<usize>,
     /// What the proofs assume.
     pub assumptions: Vec<String>,
@@ -152,8 +152,9 @@ impl Overview {
         })
     }
 
-    /// Whether the user's code may keep a loop of the library going, as an exit handler does that registers
-    /// itself again. That is so if the loop calls it, and it calls a model that has some effect.
+    /// Whether the user's code may keep a loop of the library going, as an exit handler does that
+    /// registers itself again. That is so if the loop calls the user's code, and that code calls a
+    /// model that has some effect.
     fn is_kept_going(&self, module: &Module, edges: &[usize]) -> bool {
         let is_called = |func: &FuncId| module.funcs[func.index()].role != FunctionRole::Dispatcher;
         let callees = |func| self.calls.callees(func).iter().copied().filter(is_called);

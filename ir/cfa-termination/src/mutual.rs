@@ -21,13 +21,13 @@ use crate::cycles::{Cycle, Shape};
 use crate::rankings::{Candidate, DIRECTIONS, Progress, emit_probe};
 use cfa::cursor::Builder;
 
-/// The most quantities that are tried for one group of functions.
+/// The most quantities that are tried for one mutually recursive group of functions.
 const MAX_QUANTITIES: usize = 4;
 
 /// A caller and its callee.
 type Pair = (FuncId, FuncId);
 
-/// A function of a group.
+/// A function of a mutually recursive group.
 pub(crate) struct Member<'c> {
     pub(crate) id: CycleId,
     pub(crate) cycle: &'c Cycle,
@@ -37,7 +37,8 @@ pub(crate) struct Member<'c> {
 /// The probes of the functions in one component of the call graph.
 pub(crate) struct Group {
     cycles: BTreeMap<FuncId, (CycleId, Span)>,
-    /// The edges of the calls within it.
+    /// The edges of the calls within the group of mutually recursive functions, by caller and
+    /// callee.
     calls: BTreeMap<Pair, Vec<usize>>,
     /// For each quantity, what it is in each function, and the variable for its value at the entry.
     quantities: Vec<BTreeMap<FuncId, (Candidate, VarId)>>,
@@ -45,7 +46,8 @@ pub(crate) struct Group {
 }
 
 impl Group {
-    /// `count` is the number of all probes so far.
+    /// Creates the probes for the mutually recursive functions `members`. `count` is the number of
+    /// all probes so far.
     pub(crate) fn new(module: &mut Module, members: &[Member<'_>], count: &mut u32) -> Self {
         let (mut cycles, mut calls) = (BTreeMap::new(), BTreeMap::<Pair, Vec<usize>>::new());
         for Member { id, cycle, .. } in members {
@@ -90,7 +92,8 @@ impl Group {
         }
     }
 
-    /// What a quantity of one function is in each; `None` if it does not get to all of them.
+    /// What the quantity `seed` of `func` corresponds to in each function of the group; `None` if
+    /// the quantity is not passed on to all the functions.
     fn follow(
         &self,
         module: &mut Module,
@@ -113,7 +116,7 @@ impl Group {
         (found.len() == self.cycles.len()).then_some(found)
     }
 
-    /// Some sets of calls, of which each cycle through a function has one.
+    /// Some sets of calls, such that every cycle through `func` contains a call from each set.
     fn cuts(&self, func: FuncId) -> Vec<BTreeSet<Pair>> {
         let calls =
             |is_cut: &dyn Fn(&Pair) -> bool| self.calls.keys().copied().filter(is_cut).collect();
@@ -149,7 +152,7 @@ impl Group {
         rankings
     }
 
-    /// Emits the code for the entry of a function.
+    /// Emits the code that saves the values of the quantities at the entry of `func`.
     pub(crate) fn remember(&self, code: &mut Builder<'_>, func: FuncId) {
         for &(ref candidate, var) in self.quantities.iter().map(|quantity| &quantity[&func]) {
             let value = candidate.value(code, &Arguments::default());

@@ -27,7 +27,8 @@ use cfa::cursor::Builder;
 const MAX_VARIABLES: usize = 6;
 const MAX_CELLS: usize = 4;
 const MAX_DIFFERENCES: usize = 2;
-/// So many of the first candidates are also tried in pairs.
+/// The number of leading candidates for a ranking function that are also tried in lexicographic
+/// pairs.
 const MAX_PAIRED: usize = 3;
 /// The most nested calls in which a store is looked for.
 const MAX_CALL_DEPTH: u32 = 3;
@@ -130,7 +131,7 @@ impl Candidate {
         all
     }
 
-    /// What it reads, if it is a single scalar.
+    /// What the candidate reads, if it is a single scalar.
     pub(crate) fn counter(&self) -> Option<Counter> {
         match self.formula {
             Formula::Single(counter) => Some(counter),
@@ -169,7 +170,8 @@ impl Candidate {
         Some(Self { quantity, formula: Formula::Single(Counter { place, ..counter }) })
     }
 
-    /// The type of its values. That of two narrow operands holds all their sums.
+    /// The type of the candidate's values. For a pair of narrow operands, the type holds all their
+    /// sums.
     pub(crate) fn ty(&self) -> IntTy {
         match &self.formula {
             Formula::Single(counter) => counter.ty,
@@ -181,7 +183,7 @@ impl Candidate {
         }
     }
 
-    /// Emits the code that computes it for the next iteration.
+    /// Emits the code that computes the candidate for the next iteration.
     pub(crate) fn value(&self, code: &mut Builder<'_>, arguments: &Arguments) -> ExprId {
         match &self.formula {
             &Formula::Single(counter) => value_of(counter, code, arguments),
@@ -298,7 +300,8 @@ pub(crate) enum Progress {
 }
 
 impl Progress {
-    /// The condition that the step from an old value to a new one is no such progress.
+    /// The condition that the step from an old value to a new one does not make the required
+    /// progress in `direction`.
     pub(crate) fn fails(
         self,
         exprs: &mut Exprs,
@@ -341,7 +344,7 @@ fn claims_of(guess: &Guess) -> impl Iterator<Item = Claim> {
     })
 }
 
-/// Each of some candidates alone, and the first of them in pairs.
+/// The ranking functions to try: each of the `candidates` alone, and the first few in pairs.
 fn guesses(candidates: Range<usize>) -> Vec<Guess> {
     let paired = iproduct!(candidates.clone().take(MAX_PAIRED), DIRECTIONS);
     let pairs = iproduct!(paired.clone(), paired).filter(|(first, second)| first.0 != second.0);
@@ -352,9 +355,11 @@ fn guesses(candidates: Range<usize>) -> Vec<Guess> {
 /// The probes of one cycle.
 pub(crate) struct Probes {
     span: Span,
-    /// Each with the variable for its value at the start of the iteration.
+    /// The candidate quantities, each with the variable for its value at the start of the
+    /// iteration.
     candidates: Vec<(Candidate, VarId)>,
-    /// The user's own comes first, and then the simplest.
+    /// The guessed ranking functions. The one that the user has stated comes first, followed by the
+    /// simplest.
     guesses: Vec<Guess>,
     claims: Vec<Claim>,
     /// The number of the first probe. The others follow in the order of their claims.
@@ -362,7 +367,8 @@ pub(crate) struct Probes {
 }
 
 impl Probes {
-    /// `terms` are those of the clause `decreases`, if there is one. `count` is the number of all probes so far.
+    /// Creates the probes of `cycle`. `terms` are those of the clause `decreases`, if there is one.
+    /// `count` is the number of all probes so far.
     pub(crate) fn new(
         module: &mut Module,
         cycle: &Cycle,
@@ -416,7 +422,7 @@ impl Probes {
         }
     }
 
-    /// Emits the code for the head.
+    /// Emits the code that saves the values of the candidates at the head of the cycle.
     pub(crate) fn remember(&self, code: &mut Builder<'_>) {
         for &(ref candidate, var) in &self.candidates {
             let value = candidate.value(code, &Arguments::default());

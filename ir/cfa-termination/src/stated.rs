@@ -19,20 +19,20 @@ use crate::rankings::{Candidate, emit_load};
 pub struct Measure {
     /// The head of the loop.
     pub head: NodeId,
-    /// Its terms, which are compared lexicographically.
+    /// The clause's terms, which are compared lexicographically.
     pub terms: Vec<Term>,
 }
 
 /// One term of a [`Measure`].
 #[derive(Clone)]
 pub struct Term {
-    /// Its source text.
+    /// The term's source text.
     pub text: String,
-    /// The indices of the edges that compute it.
+    /// The indices of the edges that compute the term.
     pub edges: Range<usize>,
-    /// The first and the last node of that code.
+    /// The first and the last node of the code that computes the term.
     pub ends: [NodeId; 2],
-    /// Its value at the last one: an integer or a pointer.
+    /// The term's value at the last node of its code: an integer or a pointer.
     pub value: ExprId,
 }
 
@@ -74,7 +74,8 @@ pub(crate) fn extract(module: &mut Module, measures: &[Measure]) -> Stated {
 }
 
 impl Code {
-    /// `None` if the term calls a function, has an effect, may not end, or divides or shifts by a variable.
+    /// The code that computes `term`; `None` if the term calls a function, has an effect, may not
+    /// end, or divides or shifts by a variable.
     fn of(module: &Module, term: &Term) -> Option<Rc<Self>> {
         let mut operations = Vec::new();
         for &Edge { src, dst, ref op, .. } in &module.graph.edges[term.edges.clone()] {

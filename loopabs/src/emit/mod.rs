@@ -59,7 +59,9 @@ pub struct Emitter<'a> {
 }
 
 impl<'a> Emitter<'a> {
-    /// A loop is left alone unless its strategy applies under [`crate::Purpose::Emission`].
+    /// Creates an emitter for the source with the index `file`. `strategy` gives the strategy for
+    /// each loop index. A loop is left alone unless its strategy applies under
+    /// [`crate::Purpose::Emission`].
     pub fn new(
         program: &'a Program,
         loops: &'a Loops,
@@ -107,10 +109,11 @@ impl<'a> Emitter<'a> {
         Ok(self.printed(&layout))
     }
 
-    /// The same edit of `original`, the file before preprocessing: first plain, then with `#line`
-    /// directives that preserve `__FILE__` and `__LINE__`. The caller must validate a candidate.
-    /// If a loop comes from a macro or its stores are checked, the lines of the loops are written
-    /// with their macros expanded. There are none if a loop is in a header.
+    /// Candidates for the text `original`, the file before preprocessing, with the loops replaced:
+    /// first plain, then with `#line` directives that preserve `__FILE__` and `__LINE__`. The
+    /// caller must validate a candidate. If a loop comes from a macro or its stores are checked,
+    /// the lines of the loops are written with their macros expanded. There are no candidates if a
+    /// loop is in a header.
     pub fn candidates(&self, original: &str) -> Vec<String> {
         let file = File::new(original);
         let locate = |&(span, template)| Some((self.locate(&file, span)?, template));

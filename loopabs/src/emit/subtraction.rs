@@ -21,7 +21,8 @@ pub(super) fn c_expression(
     cfa::cexpr::expression(program, &exprs, id, names)
 }
 
-/// Copies an expression to another store, with the same value but without such constants.
+/// Copies an expression to the store `to`, with subtractions in place of unsigned arithmetic with
+/// negative constants. The value stays the same.
 fn with_subtractions(from: &Exprs, id: ExprId, to: &mut Exprs) -> ExprId {
     let operands: Vec<_> = from.operands(id).map(|id| with_subtractions(from, id, to)).collect();
     let expr = from.get(id).clone();

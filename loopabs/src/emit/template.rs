@@ -30,16 +30,17 @@ pub(crate) enum Piece {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Template {
     pub(super) pieces: Vec<Piece>,
-    /// Prototypes of the functions that it calls and that are not declared before the loop.
+    /// Prototypes of the functions that the code calls and that are not declared before the loop.
     pub(super) prototypes: BTreeSet<String>,
-    /// Whether it calls the loop's [`check_function`].
+    /// Whether the code calls the loop's [`check_function`].
     pub(super) has_obligations: bool,
     /// The checks of the stores in the loop, at their bytes in the preprocessed file.
     pub(super) wrappers: Vec<Wrapper>,
 }
 
 impl Template {
-    /// Fails if the program gives another meaning to a function that the code needs.
+    /// Prints `summary` as C. Fails if the program gives another meaning to a function that the
+    /// code needs.
     pub(crate) fn new(site: &Site<'_>, summary: &Summary) -> Result<Self, String> {
         let mut printer = Printer::open(site);
         summary.stmts.iter().try_for_each(|stmt| printer.stmt(summary, stmt))?;

@@ -14,7 +14,7 @@ use c_syntax::tokens::{Token, tokenize};
 pub(super) struct Clauses {
     /// The statement with the optimisation hints that precede it.
     pub(super) whole: Range<usize>,
-    /// The offset of its keyword.
+    /// The offset of the loop's keyword.
     pub(super) keyword: usize,
     pub(super) init: Range<usize>,
     pub(super) cond: Range<usize>,

@@ -49,8 +49,10 @@ pub(super) fn apply(site: &Site<'_>) -> Result<Summary, String> {
     Ok(builder.finish(Fidelity::Over, stmts))
 }
 
-/// `assert(I); if (C) { assert(A); havoc; assume(I); assume(C); assume(A); B; assert(I);
-/// if (C) { assert(A); stop; } }`, where A are the leading assertions.
+/// The summary
+/// `assert(I); if (C) { assert(A); havoc; assume(I); assume(C); assume(A); B; assert(I); if (C) { assert(A); stop; } }`,
+/// where I is the `invariant`, C the loop condition, B the body, and A are the `assertions` with
+/// which the body begins.
 fn by_induction(
     site: &Site<'_>,
     invariant: Option<Guard>,

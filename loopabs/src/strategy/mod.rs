@@ -51,7 +51,8 @@ impl Strategy {
         Strategy::Havoc,
     ];
 
-    /// The letter; that of the paper if it has one.
+    /// The letter that abbreviates the strategy, as in Beyer, Lingsch Rosenfeld and Spiessl (2022)
+    /// if the paper has one.
     pub fn letter(self) -> char {
         match self {
             Strategy::Base => 'b',
@@ -84,12 +85,12 @@ impl Strategy {
         Self::ALL.into_iter().chain([Strategy::Memory]).find(|strategy| strategy.is_named(text))
     }
 
-    /// Whether `text` is its letter or name.
+    /// Whether `text` is the strategy's letter or name.
     fn is_named(self, text: &str) -> bool {
         text == self.name() || text == self.letter().to_string()
     }
 
-    /// What it puts in place of a loop, or why it does not apply.
+    /// The summary that the strategy puts in place of a loop, or why the strategy does not apply.
     pub(crate) fn apply(self, site: &Site<'_>) -> Result<Summary, String> {
         match self {
             Strategy::Base => Ok(Summary::identity()),

@@ -15,7 +15,7 @@ use crate::paths::{Cond, Path, paths};
 use crate::summary::{Fidelity, Stmt, Summary};
 use crate::updates::{LinearForm, Updates, residue};
 
-/// Further paths are left to the loop.
+/// The most paths through the body that are accelerated. Further paths are left to the loop.
 const MAX_PATHS: usize = 4;
 
 pub(super) fn apply(site: &Site<'_>) -> Result<Summary, String> {

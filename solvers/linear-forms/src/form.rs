@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 pub struct Symbol(pub u32);
 
 impl Symbol {
-    /// Its position in that table.
+    /// The position of the symbol in the symbol table of its state.
     #[inline]
     pub fn index(self) -> usize {
         self.0 as usize
@@ -27,7 +27,8 @@ const MAX_CONSTANT: i128 = 1 << 118;
 /// A sum of up to four multiples of symbols, and a constant.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Form {
-    /// In ascending order of the symbols, padded with zero coefficients.
+    /// The symbols with their coefficients, in ascending order of the symbols, padded with zero
+    /// coefficients.
     terms: [(Symbol, i32); CAPACITY],
     /// The summand that has no symbol.
     pub constant: i128,
@@ -206,7 +207,8 @@ impl Form {
         }
     }
 
-    /// Replaces each symbol by a form; `None` if one has none, or if the result is too large.
+    /// Replaces each symbol by the form that `of` returns; `None` if `of` returns `None`, or if the
+    /// result is too large.
     #[inline]
     pub fn substituted(&self, mut of: impl FnMut(Symbol) -> Option<Self>) -> Option<Self> {
         let mut sum = Self::constant(self.constant);
@@ -218,7 +220,8 @@ impl Form {
 }
 
 impl Hash for Form {
-    /// Most forms have at most one term and a small constant.
+    /// A hash that is tuned to the common case: most forms have at most one term and a small
+    /// constant.
     #[inline]
     fn hash<H: Hasher>(&self, state: &mut H) {
         let (symbol, coefficient) = self.terms[0];

@@ -14,16 +14,19 @@ use smallvec::SmallVec;
 use crate::form::{Form, MAX_COEFFICIENT, Symbol};
 use crate::numbers::{FAR, HUGE, MAX_RELATIONS, Numbers, Range};
 
-/// The widenings after which landmarks are ignored, and after which inequalities are given up.
+/// The number of widenings after which landmarks (thresholds from comparisons) are ignored. After
+/// `LAST_RELATIONS` widenings, inequalities are given up.
 const LAST_LANDMARKS: u32 = 4;
 const LAST_RELATIONS: u32 = 12;
-/// The most symbols of which all pairs are compared, at a loop head and at an interface.
+/// The maximum number of symbols that are compared pairwise at a loop head. `MAX_COMPARED` applies
+/// at the entry or exit of a function.
 const MAX_CHANGED: usize = 8;
 const MAX_COMPARED: usize = 16;
 /// The most compared symbols and the most inequalities of a [coarse](Generalisation::coarse) join.
 const COARSE_COMPARED: usize = 5;
 const COARSE_RELATIONS: usize = 8;
-/// The most ways in which an inequality of one side is expressed.
+/// The maximum number of ways in which an inequality of one joined state is rewritten over the
+/// symbols of the result.
 const MAX_IMAGES: usize = 4;
 /// A guessed inequality is kept only if its constant is at most this.
 const MAX_SLACK: i128 = 1 << 12;
@@ -35,12 +38,14 @@ const MAX_STEP: i128 = 64;
 pub enum Purpose {
     /// Two paths meet.
     Merge,
-    /// The first state is a candidate for a loop head, and the result of so many earlier widenings.
+    /// A widening at a loop head. The first state is the candidate invariant, and results from the
+    /// given number of earlier widenings.
     Widen(u32),
-    /// The first state is that of earlier calls of a function, or earlier returns. It is widened after
-    /// so many earlier widenings, or else joined.
+    /// The first state covers the earlier calls of a function, or its earlier returns. `Some(n)`
+    /// widens after `n` earlier widenings, and `None` joins.
     Interface(Option<u32>),
-    /// The result is to be compared with the first state. That is of an interface if this is set.
+    /// An inclusion test: the result is to be compared with the first state. The flag is set if
+    /// that state belongs to the entry or exit of a function.
     Inclusion(bool),
 }
 
@@ -60,31 +65,33 @@ impl Purpose {
     }
 }
 
-/// The value that stands in for a form on a side where that means nothing.
+/// The placeholder for a value that exists in only one of the two joined states.
 #[derive(Clone, Copy)]
 pub enum Witness {
-    /// Its least value on the other side.
+    /// The least value that the form has in the other state.
     Least,
-    /// So much less than the greatest number. Lower bounds then hold for it, and no upper ones are kept.
+    /// The greatest value of a symbol minus the given amount. Lower bounds then hold for the
+    /// placeholder, and no upper bounds are kept.
     Huge(i128),
 }
 
-/// Forms over the new symbols that are worth a look, though neither side may have an inequality for them.
+/// Candidate forms over the symbols of a join's result, which are tested even if neither joined
+/// state has an inequality for them.
 #[derive(Default)]
 pub struct Guesses {
-    /// Each is kept if it is at most 0.
+    /// Forms for which `form <= 0` is kept if that holds in both states.
     pub inequalities: Vec<Form>,
-    /// The bounds of each are kept, if they are small.
+    /// Forms whose bounds are kept if the bounds are small.
     pub differences: Vec<Form>,
 }
 
 struct Generalised {
     instances: [Form; 2],
-    /// Its coefficient in the first form that has it.
+    /// The coefficient of the symbol in the first form that contains the symbol.
     scale: i128,
-    /// Bounds that both instances have, which a widening does not pass.
+    /// Bounds that hold for the symbol in both joined states, and that a widening does not exceed.
     limits: Interval,
-    /// The side on which it means nothing.
+    /// The index of the joined state in which the symbol has only a placeholder value, if any.
     witnessed: Option<usize>,
 }
 
@@ -100,7 +107,7 @@ pub struct Generalisation<'a> {
     known: FxHashMap<[Form; 2], Symbol>,
 }
 
-/// The instances of the symbol that counts the first iteration of a loop.
+/// The values, in the two joined states, of the symbol that counts the first iteration of a loop.
 const COUNTER: [Form; 2] = [Form::ZERO, Form::constant(1)];
 
 impl<'a> Generalisation<'a> {
@@ -116,13 +123,13 @@ impl<'a> Generalisation<'a> {
         }
     }
 
-    /// The same join with fewer inequalities, which is faster.
+    /// Makes this join keep fewer inequalities, which is faster.
     #[must_use]
     pub fn coarse(self) -> Self {
         Self { max_compared: COARSE_COMPARED, max_relations: COARSE_RELATIONS, ..self }
     }
 
-    /// A form for a distance in bytes, which at least one side has.
+    /// Joins two `forms` for an offset in bytes. At least one of the two must be present.
     pub fn offset(&mut self, forms: [Option<Form>; 2]) -> Form {
         let form = self.form(forms, Interval::new(-HUGE, HUGE), Witness::Least);
         if let Some((symbol, _)) = form.as_term() {
@@ -139,7 +146,8 @@ impl<'a> Generalisation<'a> {
         Form::symbol(Symbol(self.symbols.len() as u32 - 1))
     }
 
-    /// A form whose instances are the given ones, at least one of which is present. They lie within `limits`.
+    /// A form of the result that equals `forms[0]` in the first joined state and `forms[1]` in the
+    /// second. At least one must be present, and both lie within `limits`.
     pub fn form(&mut self, forms: [Option<Form>; 2], limits: Interval, witness: Witness) -> Form {
         let (instances, scale, constant, witnessed) = match forms {
             [Some(a), Some(b)] if a == b && a.as_constant().is_some() => return a,
@@ -204,14 +212,16 @@ impl<'a> Generalisation<'a> {
         Form::term(symbol, scale as i32).shifted(constant)
     }
 
-    /// A form of one side in terms of the new symbols so far, and its instance on the other side.
+    /// Rewrites a `form` of the joined state `side` over the new symbols so far. Returns the
+    /// rewritten form and its meaning in the other state.
     pub fn translated(&self, side: usize, form: &Form) -> Option<(Form, Form)> {
         let image = |symbol| (0..self.symbols.len()).find_map(|at| self.image(side, at, symbol));
         let general = form.substituted(image)?;
         Some((general, self.instance(1 - side, &general)?))
     }
 
-    /// A symbol of one side in terms of the new symbol at a position, if its instance is only shifted.
+    /// Expresses the symbol `wanted` of the joined state `side` by the new symbol with the index
+    /// `at`, if the two differ only by sign and a constant.
     fn image(&self, side: usize, at: usize, wanted: Symbol) -> Option<Form> {
         let instance = &self.symbols[at].instances[side];
         match instance.as_term()? {
@@ -222,7 +232,7 @@ impl<'a> Generalisation<'a> {
         }
     }
 
-    /// What a form of the result is on one side.
+    /// Rewrites a `form` of the result over the symbols of the joined state `side`.
     pub fn instance(&self, side: usize, form: &Form) -> Option<Form> {
         form.substituted(|symbol| Some(self.symbols[symbol.index()].instances[side]))
     }
@@ -367,8 +377,8 @@ impl<'a> Generalisation<'a> {
         numbers.relations.sort_unstable();
     }
 
-    /// Guesses the inequalities between two symbols, as the program's values have them. A widening
-    /// does not guess those again that it has `tried`, since their constants would only grow.
+    /// Guesses inequalities between two new symbols, scaled as in the program's values. A widening
+    /// skips the inequalities that were already `tried`, since their constants would only grow.
     fn compare(&self, numbers: &mut Numbers, [one, other]: [usize; 2], tried: &[Form]) {
         let term = |at: usize| Form::term(Symbol(at as u32), self.symbols[at].scale as i32);
         if let Some(difference) = term(one).minus(&term(other)).map(|form| form.normalised()) {
@@ -381,8 +391,9 @@ impl<'a> Generalisation<'a> {
         }
     }
 
-    /// Appends the inequalities of one side in terms of the new symbols. Unless it `only_keeps`, those
-    /// include the equations between the new symbols on that side.
+    /// Appends to `candidates` the inequalities of the joined state `side`, rewritten over the new
+    /// symbols. Unless `only_keeps` is set, also appends the equations between the new symbols in
+    /// that state.
     fn inherit(&self, side: usize, only_keeps: bool, candidates: &mut Vec<(usize, Form)>) {
         let mut images = vec![SmallVec::<[Form; 1]>::new(); self.sides[side].ranges.len()];
         let counter =
@@ -428,8 +439,9 @@ impl<'a> Generalisation<'a> {
         }
     }
 
-    /// Adds `form <= 0` if it holds on both sides, as it is known to do on `origin`. Otherwise it
-    /// `may_weaken` its constant. Without an origin, the constant is computed.
+    /// Adds `form <= 0` to `numbers` if the inequality holds in both joined states; it is known to
+    /// hold in the state `origin`. Otherwise, if `may_weaken` is set, tries a weaker constant.
+    /// Without an `origin`, the constant is computed.
     fn try_relation(
         &self,
         numbers: &mut Numbers,

@@ -16,7 +16,8 @@ use crate::form::{Form, Symbol};
 pub const MAX_RELATIONS: usize = 32;
 /// The most consequences that are added with an inequality.
 const MAX_CHAINS: usize = 2;
-/// No symbol is greater. It stands in for the size of the object of a null pointer.
+/// The upper bound of all symbols. This value also stands for the size of the object of a null
+/// pointer.
 pub const HUGE: i128 = 1 << 90;
 /// No execution without undefined behaviour moves a pointer by so many elements.
 pub const FAR: i128 = 1 << 66;
@@ -28,20 +29,22 @@ pub struct Infeasible;
 /// A set of integers.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct Range {
-    /// The least and the greatest of them.
+    /// The least and the greatest element.
     pub interval: Interval,
-    /// The nearest bounds that comparisons have suggested, to which a widening goes first (Simon and King,
-    /// *Widening Polyhedra with Landmarks*, 2006). They have no meaning.
+    /// The nearest bounds that comparisons have suggested, to which a widening goes first (Simon
+    /// and King, *Widening Polyhedra with Landmarks*, 2006). Landmarks do not constrain the set.
     pub landmarks: Interval,
-    /// Those of the lowest 64 bits that may be 1.
+    /// A mask of the low 64 bits that may be 1 in an element.
     pub mask: u64,
-    /// Whether 0 is not among them, although the interval may contain it.
+    /// Whether 0 is excluded from the set, even if the interval contains 0.
     pub excludes_zero: bool,
-    /// How often conditions have been about it. A loop that tests it may have it in its invariant.
+    /// How often conditions have tested the value. A value that a loop tests may belong in the
+    /// loop's invariant.
     pub tests: u32,
     /// For reports: the store that has given a field this range.
     pub store: Option<EdgeId>,
-    /// For reports: whether it is bounded only because an earlier access is taken to be valid.
+    /// For reports: whether the value is bounded only because an earlier access is assumed to be
+    /// valid.
     pub is_assumed: bool,
 }
 
@@ -125,7 +128,7 @@ impl Range {
         result
     }
 
-    /// The values that these have in a type.
+    /// The range of the elements after wrapping around into `ty`.
     pub fn wrapped(&self, ty: IntTy) -> Self {
         if self.interval.fits(ty) {
             return *self;
@@ -149,14 +152,14 @@ impl Range {
 /// The constraints on the symbols of a state.
 #[derive(Clone, PartialEq, Default, Debug, Serialize, Deserialize)]
 pub struct Numbers {
-    /// Indexed by the symbols.
+    /// The range of each symbol, indexed by the symbol.
     pub ranges: Vec<Range>,
-    /// Each is at most 0. The latest one comes last.
+    /// The inequalities, each meaning `form <= 0`. The latest comes last.
     pub relations: Vec<Form>,
 }
 
 impl Numbers {
-    /// Any number of a range.
+    /// A form for an arbitrary number in `range`.
     pub fn any(&mut self, mut range: Range) -> Form {
         if let Some(value) = range.interval.as_constant() {
             return Form::constant(value);
@@ -167,7 +170,7 @@ impl Numbers {
         Form::symbol(Symbol(self.ranges.len() as u32 - 1))
     }
 
-    /// Any number of an interval.
+    /// A form for an arbitrary number in `interval`.
     pub fn any_in(&mut self, interval: Interval) -> Form {
         self.any(Range::new(interval))
     }
@@ -195,7 +198,8 @@ impl Numbers {
         Interval::new(least, most)
     }
 
-    /// An upper bound by up to `steps` inequalities. The search ends once it is at most `enough`.
+    /// An upper bound of `form`, derived from up to `steps` inequalities. The search ends once the
+    /// bound is at most `enough`.
     pub fn upper(&self, form: &Form, steps: u32, enough: i128) -> i128 {
         steps::charge(Cost::LINEAR_BOUND, 1);
         let mut best = self.plain_upper(form);
@@ -244,7 +248,8 @@ impl Numbers {
         all
     }
 
-    /// Some consequences of the inequalities that have one symbol which is not kept, without that symbol.
+    /// Eliminates the symbols that fail `is_kept`: returns some consequences, over kept symbols
+    /// only, of the inequalities that contain exactly one eliminated symbol.
     pub fn projected(&self, is_kept: impl Fn(Symbol) -> bool) -> Vec<Form> {
         let dropped = |form: &Form| {
             form.terms().iter().copied().filter(|it| !is_kept(it.0)).exactly_one().ok()
@@ -268,7 +273,7 @@ impl Numbers {
         found
     }
 
-    /// Whether an inequality has a symbol.
+    /// Whether `symbol` occurs in any inequality.
     pub fn is_related(&self, symbol: Symbol) -> bool {
         self.relations.iter().flat_map(Form::terms).any(|term| term.0 == symbol)
     }
@@ -295,7 +300,8 @@ impl Numbers {
         Interval::new(low.min(high), high)
     }
 
-    /// The same, but with the least effort that shows whether the form stays within `limits`.
+    /// Bounds of `form` from the ranges and the inequalities, computed with the least effort that
+    /// shows whether the form stays within `limits`.
     pub fn bounds_within(&self, form: &Form, limits: Interval) -> Interval {
         let plain = self.interval(form);
         if plain.leq(limits) {
@@ -442,8 +448,10 @@ impl Numbers {
         Ok(())
     }
 
-    /// The same, and adds its consequences with the latest inequalities between two symbols. So `length <=
-    /// capacity` and `capacity <= size` leave both steps of a later proof for other inequalities.
+    /// Restricts the state to `form <= 0`, and adds the transitive consequences with the latest
+    /// inequalities between two symbols. For example, `length <= capacity` and `capacity <= size`
+    /// yield `length <= size`, which a later proof then need not derive within its limit of two
+    /// steps.
     pub fn assume_with_chains(&mut self, form: &Form) -> Result<(), Infeasible> {
         let opposite = form.negated();
         let chain = |known: &Form| {

@@ -9,9 +9,9 @@ use crate::{Circuit, Kind, Literal, Model, Op, Sat, Word};
 /// The result of a query.
 #[derive(Debug)]
 pub enum Answer {
-    /// The bits are all 1 in this model.
+    /// The queried one-bit words are all 1 in this model.
     Sat(Model),
-    /// They never are.
+    /// The queried one-bit words cannot all be 1.
     Unsat,
     /// The solver was stopped, or reached its conflict limit.
     Unknown,

@@ -69,7 +69,7 @@ pub(crate) struct Node {
 /// A store of words.
 pub struct Circuit {
     pub(crate) nodes: Vec<Node>,
-    /// The word for each request, after rewriting.
+    /// The hash-consing table: the simplified word for each requested operation and width.
     pub(crate) table: FxHashMap<(Kind, u32), Word>,
 }
 
@@ -97,17 +97,17 @@ impl Circuit {
         self.nodes[word.0 as usize].kind
     }
 
-    /// Its number of bits.
+    /// The number of bits of `word`.
     pub fn width(&self, word: Word) -> u32 {
         self.nodes[word.0 as usize].width
     }
 
-    /// What holds for all its values.
+    /// The bounds and residues that hold for all values of `word`.
     pub fn facts(&self, word: Word) -> Facts {
         self.nodes[word.0 as usize].facts
     }
 
-    /// Its value, if it has only one.
+    /// The value of `word`, if the word is constant.
     pub fn value(&self, word: Word) -> Option<u64> {
         let Facts { low, high, .. } = self.facts(word);
         (low == high).then_some(low)
@@ -128,7 +128,7 @@ impl Circuit {
         self.build(Kind::Address(base, offset), self.width(offset))
     }
 
-    /// The simplified word for a request.
+    /// The simplified word for the operation `kind` with `width` bits.
     pub(crate) fn build(&mut self, kind: Kind, width: u32) -> Word {
         steps::charge(Cost::WORD, 1);
         if let Some(&word) = self.table.get(&(kind, width)) {
@@ -202,7 +202,7 @@ impl Circuit {
 /// An assignment to all inputs, also to those created later.
 #[derive(Clone, Debug, Default)]
 pub struct Model {
-    /// Other inputs are 0.
+    /// The values of the inputs. An input without an entry is 0.
     pub(crate) inputs: FxHashMap<Word, u64>,
     values: Vec<u64>,
 }

@@ -175,7 +175,8 @@ impl Gates {
         }
     }
 
-    /// Adds the clauses that define a bit, and returns its literal; `None` if it is stopped.
+    /// Adds the clauses that define the bit `root`, and returns its literal; `None` if the solver
+    /// is stopped.
     pub(crate) fn encode(&mut self, root: Bit) -> Option<Literal> {
         let (mut stack, mut operands, mut literals) = (vec![root.gate()], Vec::new(), Vec::new());
         while let Some(gate) = stack.pop() {

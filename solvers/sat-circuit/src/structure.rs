@@ -38,7 +38,8 @@ impl Circuit {
         }
     }
 
-    /// The word, given the value of a condition that it may start with.
+    /// Simplifies `word` under the assumption that `cond` has the value `truth`, if the word is an
+    /// if-then-else on that condition.
     fn cofactor(&self, word: Word, cond: Word, truth: bool) -> Word {
         match self.kind(word) {
             Kind::Ite(own, yes, no) if own == cond => {
@@ -120,7 +121,8 @@ impl Circuit {
         parts[1..].iter().fold(parts[0], |low, &high| self.join(high, low))
     }
 
-    /// A simpler word for a request, if there is one.
+    /// A simpler word that is equivalent to the operation `kind` with `width` bits, if there is
+    /// one.
     pub(crate) fn rewrite(&mut self, kind: Kind, width: u32) -> Option<Word> {
         match kind {
             Kind::Const(_) | Kind::Input(_) | Kind::Address(..) => None,

@@ -20,7 +20,7 @@ struct Comparison {
 #[derive(Default)]
 pub(crate) struct Bounds {
     comparisons: Vec<Comparison>,
-    /// Keyed by term and signedness.
+    /// The implied intervals, keyed by term and signedness.
     ranges: FxHashMap<(TermId, bool), Interval>,
 }
 

@@ -137,7 +137,7 @@ struct CaseRewriter {
     known: FxHashMap<TermId, TermId>,
     /// The ideal of the equations, by width.
     ideals: BTreeMap<u32, Ideal>,
-    /// Their solved form, including division identities.
+    /// The solved form of the equations, including division identities, by width.
     definitions: BTreeMap<u32, Definitions>,
     bounds: Bounds,
     memo: FxHashMap<TermId, TermId>,

@@ -23,7 +23,7 @@ pub(crate) struct Definitions {
     rules: Vec<(TermId, Polynomial)>,
     /// The remaining equations, free of defined variables.
     left: Vec<Polynomial>,
-    /// The ideal that they generate.
+    /// The ideal that the remaining equations generate.
     ideal: Ideal,
 }
 

@@ -261,7 +261,7 @@ impl Maker<'_> {
         self.terms.eq(sum, other)
     }
 
-    /// The same count in two orders, with an offset.
+    /// A formula that compares one count, summed in two orders, up to an offset.
     fn counted(&mut self) -> TermId {
         let mut conditions: Vec<TermId> = (0..4).map(|_| self.atom(0)).collect();
         let steps = [1, 1, 2, 5].map(|step| self.terms.bv(NARROW, step));

@@ -16,20 +16,21 @@ use smt::{Sort, SymId, TermId, Terms, Value};
 
 use crate::translate::{Cell, Sums, Translator};
 
-/// The most instances, and the most SAT variables in all but the latest one.
+/// The maximum number of cached SAT instances. `MAX_VARIABLES` limits the SAT variables in all but
+/// the latest instance.
 const MAX_INSTANCES: usize = 64;
 const MAX_VARIABLES: usize = 300_000;
-/// An instance is rebuilt when it has this many variables more than twice those of its first query,
-/// since a model must assign the gates of all earlier queries, too.
+/// A SAT instance is rebuilt once its variables exceed twice the number after its first query by
+/// this amount, since a model must also assign the gates of all earlier queries.
 const SLACK: usize = 5_000;
 
 /// Values of variable instances.
 pub(crate) type Values = FxHashMap<(SymId, u32), Value>;
 
-/// The result of one layer.
+/// The result of one decision procedure of the layered solver.
 pub(crate) enum Decision {
     Sat(Values),
-    /// With the positions of the formulas in an unsatisfiable core.
+    /// Unsatisfiable, with the positions of the formulas in an unsatisfiable core.
     Unsat(Vec<usize>),
 }
 

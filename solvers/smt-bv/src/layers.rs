@@ -12,7 +12,7 @@ use crate::fragment::{Fragment, Fragments};
 use crate::instance::{Decision, Effort, Instances, Values};
 use crate::translate::Sums;
 
-/// The conflicts of an incomplete layer.
+/// The conflict limit for the incomplete decision procedures of the layered solver.
 const FEW_CONFLICTS: i32 = 1_000;
 /// The widths to which variables are narrowed in the search for a model of a nonlinear formula.
 const NARROW_WIDTHS: [u32; 2] = [3, 8];
@@ -26,7 +26,8 @@ pub struct LayeredSolver {
     scopes: Vec<usize>,
     fragments: Fragments,
     instances: Instances,
-    /// Holds the same assertions. It allocates nothing before its first check.
+    /// The fallback solver, which holds the same assertions. It allocates nothing before its first
+    /// check.
     z3: Z3Solver,
     integers: Z3Solver,
 }

@@ -60,7 +60,8 @@ pub(crate) struct Translator {
     /// Higher bits of inputs are zero.
     input_bits: u32,
     sums: Sums,
-    /// Arrays have no word of their own; their entry only marks their operands as translated.
+    /// The word of each translated term. Arrays have no word of their own; their entry only marks
+    /// their operands as translated.
     words: FxHashMap<TermId, Word>,
     reads: FxHashMap<(TermId, Word), Word>,
 }

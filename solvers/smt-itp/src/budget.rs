@@ -10,7 +10,7 @@ use steps::{Steps, Stopwatch};
 pub struct Budget {
     run: Stopwatch,
     allowance: Steps,
-    /// The activity may waste one part in this many of the run.
+    /// The activity may waste the fraction `1 / parts` of the steps of the run.
     parts: u32,
     wasted: Steps,
     /// The least work for which the next attempt is worth starting.

@@ -51,7 +51,7 @@ pub struct PortfolioConfig {
     pub family: usize,
     /// Steps that each engine may waste, besides its share of the run.
     pub engine_allowance: Steps,
-    /// The same for IC3's search for a fixpoint.
+    /// Steps that IC3's search for a fixpoint may waste, besides its share of the run.
     pub fixpoint_allowance: Steps,
     /// The logic of all formulas; `None` selects the general solver.
     pub logic: Option<Z3Logic>,

@@ -25,11 +25,11 @@ const MANY_LITERALS: usize = 3;
 pub(crate) struct CutProblem<'a> {
     /// The path to the cut; `None` if it is infeasible.
     pub(crate) prefix: Option<&'a PathFormula>,
-    /// The precondition of that path.
+    /// The precondition of `prefix`, the path to the cut.
     pub(crate) before: TermId,
     /// The path from the cut.
     pub(crate) suffix: Option<&'a PathFormula>,
-    /// The required postcondition of that path.
+    /// The required postcondition of `suffix`, the path from the cut.
     pub(crate) goal: TermId,
     /// The predicates already tracked at the cut.
     pub(crate) known: BTreeSet<TermId>,

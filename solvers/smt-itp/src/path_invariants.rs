@@ -28,7 +28,8 @@ pub(crate) struct PathInvariants {
 }
 
 impl PathInvariants {
-    /// Leaves the invariants in `task`, also if they do not suffice. The path may be feasible.
+    /// Proposes interpolants from invariants of the path program. The invariants are stored in
+    /// `task` even if they do not suffice. The path may be feasible.
     pub(crate) fn interpolate(&mut self, task: &mut Task<'_>) -> Result<Proposal, String> {
         if !task.has_loop() {
             return Err("the path has no loop".into());

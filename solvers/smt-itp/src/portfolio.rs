@@ -47,7 +47,7 @@ pub struct EngineStats {
     pub taken: u64,
     /// Sequences that appeared to diverge.
     pub diverging: u64,
-    /// Its work, including that of checking and simplifying its proposals.
+    /// The work of the engine, including checking and simplifying its proposals.
     pub steps: Steps,
 }
 
@@ -62,9 +62,9 @@ pub struct Portfolio {
 
 /// The steps that the engines may waste.
 struct Budgets {
-    /// Per engine, in configuration order.
+    /// The budget of each engine, in configuration order.
     engines: Vec<Budget>,
-    /// For all runs that only look for a better sequence.
+    /// The shared budget of all engine runs that only look for a better interpolant sequence.
     alternatives: Budget,
 }
 

@@ -77,7 +77,7 @@ pub struct Witness {
 pub struct Sequence {
     /// The interpolants I_1, ..., I_{n-1}: the i-th one holds at the end of block i.
     pub interpolants: Vec<TermId>,
-    /// The engine that proposed it.
+    /// The engine that proposed the sequence.
     pub engine: &'static str,
     /// Whether the interpolants are invariants of the path program: each holds at every visit of its
     /// location, however often the path's loops are unwound.
@@ -93,9 +93,9 @@ pub struct CutHint {
     /// Identifies the program location together with its call stack. A block that starts at a cut
     /// may follow any block that ends at a cut of the same location.
     pub location: u32,
-    /// Whether it is a loop head.
+    /// Whether the cut is at a loop head.
     pub is_loop_head: bool,
-    /// The predicates that are tracked there already.
+    /// The predicates that are already tracked at the cut.
     pub known: Vec<TermId>,
 }
 

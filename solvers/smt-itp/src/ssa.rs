@@ -31,11 +31,11 @@ pub(crate) struct Label {
     pub(crate) literal: TermId,
 }
 
-/// The encoding.
+/// An SSA encoding of a path in which the statements have activation literals (labels).
 pub(crate) struct LabelledSsa {
-    /// To be asserted.
+    /// The formulas to assert.
     pub(crate) asserts: Vec<TermId>,
-    /// In the order of execution.
+    /// The labels of the statements, in execution order.
     pub(crate) labels: Vec<Label>,
     /// The values at the end; `None` when the end cannot be reached.
     end: Option<PathFormula>,

@@ -23,7 +23,7 @@ const MAX_CHOICES: usize = 4;
 /// Computes preconditions of a slice.
 pub(crate) struct WeakestPre<'a, 'q> {
     pub(crate) path: &'a Path<'q>,
-    /// Grows as assignments are restored.
+    /// The statements that are kept. The slice grows as assignments are restored.
     pub(crate) slice: Slice,
     pub(crate) solver: &'a mut dyn Solver,
     pub(crate) limits: &'a Limits,

@@ -20,7 +20,8 @@ const NO_LIMIT: u32 = 0;
 
 /// Reads the count of resources of a context.
 pub(crate) struct ResourceCounter {
-    /// Z3 shows the count only among the statistics of a solver. This one is never used, so it has few.
+    /// A solver for reading the resource count, which Z3 shows only among a solver's statistics.
+    /// This solver is never used for checks, so it has few statistics.
     idle_solver: Owned<Z3_solver>,
     /// The count up to which steps have been charged.
     charged: Cell<u32>,
@@ -74,7 +75,8 @@ impl Context {
         }
     }
 
-    /// Sets the limit of each later check. A parameter of the solver would make it set itself up again.
+    /// Sets the resource limit of each later check in this context. Setting a parameter of the
+    /// solver instead would make the solver reinitialise itself.
     fn limit_resources(&self, limit: u32) {
         let value = CString::new(limit.to_string()).expect("a number has no NUL");
         // SAFETY: both strings outlive the call.

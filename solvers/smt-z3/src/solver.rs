@@ -16,7 +16,8 @@ use crate::stack::{Answer, AssertionStack, NOT_TRANSLATED};
 /// An incremental Z3 solver in a context of its own.
 pub struct Z3Solver {
     config: Z3Config,
-    /// `None` before the first check, and after context creation has failed.
+    /// The Z3 solver with its assertions; `None` before the first check, and after context creation
+    /// has failed.
     state: Option<AssertionStack>,
     /// Whether nothing was checked yet.
     is_new: bool,
@@ -111,8 +112,8 @@ impl Z3Solver {
         Ok(())
     }
 
-    /// Z3 cannot be suspended within a check. So a check that outlasts the caller's allowance is ended,
-    /// and starts again with the next one.
+    /// Runs a check in several attempts, because Z3 cannot be suspended. An attempt that exceeds
+    /// the caller's allowance of steps is aborted, and the check restarts with the next allowance.
     fn check_in_attempts(
         &mut self,
         terms: &Terms,

@@ -46,7 +46,7 @@ struct Trail {
     cells: IndexSet<usize, FxBuildHasher>,
     /// The keys of `is_defined`, each time they were set.
     assumed: Vec<TermId>,
-    /// The lengths of the four lists above at each open scope.
+    /// The lengths of `bounded`, `reduced`, `cells` and `assumed` at each open scope.
     scopes: Vec<[usize; 4]>,
     /// Compound assumptions seen so far, and whether their proxy's definition is asserted.
     is_defined: FxHashMap<TermId, bool>,

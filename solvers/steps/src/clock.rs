@@ -29,7 +29,7 @@ pub fn advance(steps: Steps) {
 #[derive(Clone, Copy, Debug)]
 pub struct Stopwatch {
     start: Steps,
-    /// A reading means nothing on another thread.
+    /// Keeps the stopwatch on its thread, since each thread has its own step clock.
     not_send: PhantomData<*const ()>,
 }
 

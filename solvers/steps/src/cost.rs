@@ -94,7 +94,8 @@ impl Cost {
     pub const SAT_VARIABLE: Self = Self(68);
     /// The decisions of the SAT solver between two polls of its stop condition.
     pub const SAT_DECISIONS: Self = Self(360);
-    /// Their propagations, for each unit of the square root of the number of variables.
+    /// The propagations of the SAT solver between two polls of its stop condition, for each unit of
+    /// the square root of the number of variables.
     pub const SAT_DECISIONS_SCALED: Self = Self(6);
     /// A conflict, for each unit of the square root of the number of variables.
     pub const SAT_CONFLICT: Self = Self(1_200);
@@ -106,8 +107,8 @@ impl Cost {
     pub const Z3_CHECK: Self = Self(400_000);
     /// A unit of Z3's own count of resources.
     pub const Z3_RESOURCE: Self = Self(230);
-    /// The same in a query about floating-point numbers. Z3 5.3 counts little of the work of bit-blasting
-    /// their circuits.
+    /// A unit of Z3's resource count in a query about floating-point numbers. Z3 5.3 counts little
+    /// of the work of bit-blasting floating-point circuits.
     pub const Z3_FLOAT_RESOURCE: Self = Self(1_500);
     /// Compiling an edge for the interpreter.
     pub const COMPILED_EDGE: Self = Self(500);

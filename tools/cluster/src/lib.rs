@@ -21,16 +21,16 @@ const START_UP: Duration = Duration::from_secs(300);
 /// Every `count`-th item of a list. It is written `K/N`, with K from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Shard {
-    /// From 0.
+    /// The index of the shard, counted from 0.
     index: usize,
     count: usize,
 }
 
 impl Shard {
-    /// The only shard of one.
+    /// The shard `1/1`, which contains all items.
     pub const ALL: Self = Self { index: 0, count: 1 };
 
-    /// The items that belong to it.
+    /// The `items` that belong to this shard.
     pub fn select<T>(self, items: impl IntoIterator<Item = T>) -> impl Iterator<Item = T> {
         items.into_iter().skip(self.index).step_by(self.count)
     }
@@ -54,7 +54,7 @@ impl FromStr for Shard {
 /// `--shard K/N`. The command must skip completed runs, so that submitting it again resumes.
 #[derive(Debug)]
 pub struct ArrayJob<'a> {
-    /// Its name in the queue.
+    /// The name of the job in the queue.
     pub name: &'a str,
     /// The directory for the script and the logs.
     pub folder: &'a Path,
@@ -72,7 +72,7 @@ pub struct ArrayJob<'a> {
     pub options: &'a [String],
     /// The arguments before `--shard`, in the syntax of the shell. `$part` is K.
     pub before: String,
-    /// The arguments after it, each taken literally.
+    /// The arguments after `--shard`, each taken literally.
     pub after: &'a [String],
 }
 
@@ -81,7 +81,8 @@ pub struct ArrayJob<'a> {
 pub struct Submission {
     /// What `sbatch` has printed.
     pub message: String,
-    /// With the option `--wait`, that of the elements.
+    /// The exit status of `sbatch`. With the option `--wait`, this reflects the status of the array
+    /// elements.
     pub status: ExitStatus,
 }
 

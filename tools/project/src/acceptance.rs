@@ -8,9 +8,10 @@ use baseline::{Baseline, Finding, Severity, Standing};
 use crate::file::Proof;
 use crate::outcome::{Outcome, Problem, Verdict};
 
-/// The problems that remain, and the findings of the baseline that do not.
+/// The comparison of a project's results with a baseline: the problems that are not accepted, and
+/// the findings of the baseline that are gone.
 pub(crate) struct Acceptance {
-    /// By the names of the proofs, each with its most urgent problem first.
+    /// The new or worse problems by proof name, the most urgent first.
     new: BTreeMap<String, Vec<Problem>>,
     pub(crate) obsolete: Vec<Finding>,
 }
@@ -21,7 +22,8 @@ fn is_superseded(finding: &Finding, outcomes: &[Outcome<'_>], all: &[Proof]) -> 
         || all.iter().all(|proof| proof.name != finding.proof)
 }
 
-/// The baseline that accepts all problems but errors. For the other proofs it stays as it was.
+/// The baseline that accepts all problems in `outcomes` except errors. Proofs without a result keep
+/// their findings from `old`.
 pub(crate) fn updated(old: &Baseline, outcomes: &[Outcome<'_>], all: &[Proof]) -> Baseline {
     let kept = old.findings().iter().filter(|it| !is_superseded(it, outcomes, all)).cloned();
     let problems = outcomes.iter().flat_map(Outcome::problems);
@@ -29,8 +31,9 @@ pub(crate) fn updated(old: &Baseline, outcomes: &[Outcome<'_>], all: &[Proof]) -
 }
 
 impl Acceptance {
-    /// Compares the outcomes of some of `all` proofs with a baseline. Without one, all problems are new
-    /// that no review accepts, and an assumption is no problem.
+    /// Compares `outcomes`, which cover some of `all` proofs, with `baseline`. Without a baseline,
+    /// every problem that no `cpa-reviewed` comment accepts is new, and an assumption is not a
+    /// problem.
     pub(crate) fn new(
         baseline: Option<&Baseline>,
         outcomes: &[Outcome<'_>],
@@ -70,7 +73,7 @@ impl Acceptance {
         &self.new[&outcome.proof.name]
     }
 
-    /// The verdict by those alone.
+    /// The verdict of a proof, counting only its new or worse problems.
     pub(crate) fn judge(&self, outcome: &Outcome<'_>) -> Verdict {
         self.new_problems(outcome).first().map_or(Verdict::Proved, |problem| problem.verdict)
     }

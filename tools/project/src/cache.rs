@@ -37,7 +37,8 @@ pub(crate) fn shared_temporary(directory: &Path) -> io::Result<tempfile::NamedTe
     tempfile::Builder::new().permissions(permissions).tempfile_in(directory)
 }
 
-/// A directory with the results of one build of the verifier, among those of others.
+/// A cache directory, as seen by one build of the verifier. Other builds may keep their results in
+/// the same directory.
 pub struct Cache {
     directory: PathBuf,
     /// Identifies the build of the verifier.
@@ -65,7 +66,8 @@ impl Cache {
         digest(inputs.into_iter().chain([self.verifier.as_str()]))
     }
 
-    /// The same for one input and the environment variables that a compiler may read.
+    /// The cache key for `input`, this build of the verifier, and the environment variables that a
+    /// compiler may read.
     pub fn key_in_environment(&self, input: &str) -> String {
         let variables = BTreeMap::from_iter(std::env::vars_os().filter(|(name, _)| {
             COMPILER_VARIABLES.iter().any(|part| name.to_string_lossy().contains(part))

@@ -23,7 +23,7 @@ const CHECKS: [(&str, &str); 13] = [
     // CBMC demands that each object is freed, even one that is still reachable.
     ("memory-leak", "cleanup"),
 ];
-/// The number of those that are on by default.
+/// The number of entries of `CHECKS` that CBMC enables by default.
 const STANDARD_CHECKS: usize = 6;
 
 /// Options that say what holds here anyway, or only select CBMC's algorithms and output.
@@ -35,7 +35,8 @@ const NEUTRAL_WITH_VALUE: &str = "--object-bits --external-sat-solver --external
 /// Options that have no counterpart. The proof runs without them, and its result says so.
 const NOT_HONOURED: &str = "--enum-range-check --no-unwinding-assertions";
 
-/// The arguments for options of `goto-cc`. Those that it shares with gcc stay as they are.
+/// Translates options of `goto-cc` to arguments of `cpa-verify`. Options that `goto-cc` shares with
+/// gcc are unchanged.
 pub(crate) fn translate_compiler_flags<'w>(
     mut words: impl Iterator<Item = &'w str>,
 ) -> Result<Vec<String>, String> {

@@ -45,7 +45,7 @@ pub(crate) fn by_file(outcomes: &[Outcome<'_>]) -> BTreeMap<PathBuf, Counts> {
     files
 }
 
-/// The tracefile for those.
+/// The lcov tracefile for the line counts of `files`.
 pub(crate) fn lcov(files: &BTreeMap<PathBuf, Counts>) -> String {
     let record = |(path, counts): (&PathBuf, &Counts)| {
         let lines =

@@ -11,7 +11,7 @@ pub struct Description {
     /// A digest of the options, the target and the code that the proof reaches. It depends neither on
     /// the names of files nor on the numbers of lines.
     pub digest: String,
-    /// Where that code is.
+    /// The files and lines of the code that the proof reaches.
     pub layout: Layout,
     /// A digest of the whole preprocessed text, with its places.
     pub text: String,
@@ -23,7 +23,8 @@ pub struct Description {
     pub dependencies: Option<Dependencies>,
 }
 
-/// The places of the code in a digest. Two layouts for one digest correspond item by item.
+/// The source positions of the code that a digest covers. Two layouts for the same digest
+/// correspond item by item.
 #[derive(Serialize, Deserialize, Default, PartialEq, Eq, Clone, Debug)]
 pub struct Layout {
     /// The names of the files.
@@ -35,23 +36,23 @@ pub struct Layout {
 /// The body of a function.
 #[derive(Serialize, Deserialize, Debug)]
 pub struct Body {
-    /// The name of its file.
+    /// The name of the file that contains the body.
     pub file: String,
-    /// The lines on which its statements end, in ascending order.
+    /// The lines on which the statements of the body end, in ascending order.
     pub lines: Vec<u32>,
 }
 
 /// The parts of the file system that decide the output of a command.
 #[derive(Serialize, Deserialize, Default, Debug)]
 pub struct Dependencies {
-    /// The files that it has read.
+    /// The files that the command has read.
     pub files: BTreeSet<String>,
-    /// Further files that it may have looked for.
+    /// Further files that the command may have looked for.
     pub candidates: BTreeSet<String>,
-    /// The directories in which it searches for headers.
+    /// The directories in which the command searches for headers.
     pub directories: BTreeSet<String>,
-    /// The headers that it may have searched there.
+    /// The headers that the command may have searched for in `directories`.
     pub headers: BTreeSet<String>,
-    /// The paths at which it has found, or would have found, a program.
+    /// The paths at which the command has found, or would have found, a program.
     pub programs: BTreeSet<String>,
 }

@@ -63,7 +63,8 @@ fn contracts(table: &Proof, verifier: &Path) -> Result<Vec<Proof>, String> {
     Ok(String::from_utf8_lossy(&output.stdout).split_whitespace().map(proof).collect())
 }
 
-/// Each target is linked with the sources that are none.
+/// One proof for each fuzz target among `sources`. Each target is linked with the sources that
+/// define no fuzz target.
 fn fuzz_targets(table: &Proof, sources: &[String]) -> Vec<Proof> {
     let is_target = |source: &&String| {
         let bytes = std::fs::read(table.directory.join(source)).unwrap_or_default();

@@ -48,23 +48,23 @@ struct Settings {
 #[derive(Clone, Default)]
 pub(crate) struct Proof {
     pub(crate) name: String,
-    /// Where it is declared: `file:line:column`, or its Makefile.
+    /// Where the proof is declared: `file:line:column`, or its Makefile.
     pub(crate) place: String,
-    /// Where it runs.
+    /// The working directory of the proof.
     pub(crate) directory: PathBuf,
     pub(crate) arguments: Vec<String>,
-    /// Whether its settings have yet to be imported from a Makefile.
+    /// Whether the settings of the proof have yet to be imported from a Makefile.
     pub(crate) has_makefile: bool,
-    /// The files that have been generated for that.
+    /// The files that were generated while the Makefile was imported.
     pub(crate) generated: Vec<PathBuf>,
-    /// The settings of that without which it runs.
+    /// The settings of the Makefile that have no counterpart, and without which the proof runs.
     pub(crate) not_honoured: BTreeSet<String>,
-    /// Why it cannot be run.
+    /// Why the proof cannot be run, if it cannot.
     pub(crate) problem: Option<String>,
 }
 
 impl Proof {
-    /// Its limits on time and memory as a text, and its other arguments.
+    /// The time and memory limits of the proof as one text, and its other arguments.
     pub(crate) fn limits_and_other_arguments(&self) -> (String, Vec<&str>) {
         const LIMITS: [&str; 2] = ["--timelimit", "--memlimit"];
         let (mut others, mut all) = (Vec::new(), self.arguments.iter().map(String::as_str));
@@ -78,7 +78,8 @@ impl Proof {
         (format!("{:?}", LIMITS.map(|option| self.option(option))), others)
     }
 
-    /// A path as seen from its directory. One stays absolute if the two share only the root.
+    /// The path of `file` relative to the directory of the proof. The path stays absolute if the
+    /// two share only the root.
     pub(crate) fn relative_path(&self, file: &str) -> String {
         let (Ok(directory), path) = (self.directory.canonicalize(), Path::new(file)) else {
             return file.into();
@@ -109,8 +110,9 @@ const UNPREPARED: [&str; 2] = ["Makefile.json", "Configurations.json"];
 /// The names that `make` looks for, in its order.
 pub(crate) const MAKEFILES: [&str; 3] = ["GNUmakefile", "makefile", "Makefile"];
 
-/// The directories of the proofs at or below one. A Makefile above other proofs counts only with a marker.
-/// Links are followed, except to what has been `visited` or lies above that.
+/// The directories of the proofs at or below `directory`. A Makefile above other proofs counts only
+/// if its directory has a marker file such as `cbmc-proof.txt`. Links are followed, except to
+/// `visited` directories and their ancestors.
 fn proof_directories(
     directory: &Path,
     visited: &mut BTreeSet<PathBuf>,
@@ -137,7 +139,7 @@ fn proof_directories(
     Ok(found)
 }
 
-/// The proofs whose Makefiles are in a directory or below it. That of `a/b` is named `a.b`.
+/// The proofs whose Makefiles are at or below `root`. The proof in `a/b` is named `a.b`.
 fn discover(root: &Path) -> Result<Vec<Proof>, String> {
     let mut proofs = Vec::new();
     for directory in proof_directories(root, &mut BTreeSet::new())? {

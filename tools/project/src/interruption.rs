@@ -59,7 +59,7 @@ impl Interruption {
     }
 }
 
-/// Whether a verifier has ended with a result after such a signal.
+/// Whether `status` says that the verifier has written a result after SIGINT or SIGTERM.
 pub(crate) fn was_interrupted(status: ExitStatus) -> bool {
     [SIGINT, SIGTERM].iter().any(|number| status.code() == Some(128 + number))
 }

@@ -7,10 +7,11 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// The first argument with which the verifier acts as the stand-in.
+/// The first argument that makes the verifier act as a stand-in for litani, the job runner of the
+/// CBMC starter kit.
 pub const LITANI_OPTION: &str = "--as-litani";
 
-/// The value of the variable `LITANI` that makes a Makefile call the stand-in.
+/// The value of the variable `LITANI` that makes a Makefile call `verifier` in place of litani.
 pub(crate) fn command(verifier: &Path) -> Result<String, String> {
     let path = verifier.to_string_lossy();
     let path = shlex::try_quote(&path).map_err(|error| format!("{path}: {error}"))?;

@@ -27,9 +27,9 @@ fn make(directory: &Path, arguments: &[&str]) -> Result<String, String> {
 
 /// What a run of `make` has done.
 pub(crate) struct Answer {
-    /// Its output, which may have further lines.
+    /// The output of `make`, which may have more lines than the requested ones.
     pub(crate) output: String,
-    /// The files whose recipes it has run, as the Makefile names them.
+    /// The files whose recipes `make` has run, as the Makefile names them.
     pub(crate) generated: Vec<String>,
 }
 

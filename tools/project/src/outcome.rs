@@ -18,7 +18,7 @@ use crate::sarif;
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Output {
     properties: Properties,
-    /// The run of its SARIF log.
+    /// The `run` object of the verifier's SARIF log.
     pub(crate) run: Value,
     pub(crate) report: Option<String>,
     /// Whether the report shows an earlier version of the files, which differs in unreached code.
@@ -63,7 +63,8 @@ impl Output {
         is_decided && sarif::items(&self.run["results"]).all(is_violation)
     }
 
-    /// Moves all places but those in the report. Returns `None` if the new place of one is not known.
+    /// Updates all source positions except those in the HTML report. Returns `None` if a new
+    /// position is unknown.
     pub(crate) fn relocate(&mut self, relocation: &Relocation<'_>) -> Option<()> {
         let mut coverage = serde_json::to_value(&self.coverage).ok()?;
         relocation.apply(&mut coverage)?;
@@ -86,7 +87,7 @@ pub(crate) struct Lines {
     pub(crate) reviewed: u64,
 }
 
-/// In ascending order of urgency.
+/// The result of a proof, in ascending order of urgency.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Verdict {
     Proved,
@@ -116,7 +117,7 @@ pub(crate) struct Problem {
 
 pub(crate) struct Outcome<'p> {
     pub(crate) proof: &'p Proof,
-    /// The error has its place.
+    /// What the verifier has written, or an error message that includes its location.
     pub(crate) output: Result<Output, String>,
     /// The wall time, unless the result is from the cache.
     pub(crate) time: Option<Duration>,
@@ -136,19 +137,19 @@ impl Outcome<'_> {
         self.output.as_ref().map(|output| output.properties.lines).unwrap_or_default()
     }
 
-    /// What its result assumes, without the places at which that is first needed.
+    /// The assumptions of the proof's result, without the places at which they are first needed.
     pub(crate) fn assumptions(&self) -> impl Iterator<Item = &str> {
         let all =
             self.output.iter().flat_map(|it| sarif::items(&it.run["properties"]["assumptions"]));
         all.filter_map(|assumption| assumption.as_str()?.split(" (first at ").next())
     }
 
-    /// The contracts that it enforces, or that replace calls in it.
+    /// The contracts that the proof enforces, or that replace calls in the proof.
     pub(crate) fn contracts(&self) -> impl Iterator<Item = &UsedContract> {
         self.output.iter().flat_map(|output| &output.properties.contracts)
     }
 
-    /// Its problems, also the reviewed ones, the most urgent first.
+    /// The problems of the proof, including the reviewed ones, the most urgent first.
     pub(crate) fn problems(&self) -> Vec<Problem> {
         let output = match &self.output {
             Ok(output) => output,

@@ -17,15 +17,17 @@ struct Move<'l> {
     lines: HashMap<u64, u64>,
 }
 
-/// By the former name of the file.
+/// Maps the source positions of a cached result to the current files and lines, keyed by the former
+/// file name.
 pub(crate) struct Relocation<'l> {
     files: BTreeMap<&'l str, Move<'l>>,
-    /// The former names by their URIs.
+    /// The former file names, keyed by their URIs.
     uris: HashMap<String, &'l str>,
 }
 
 impl<'l> Relocation<'l> {
-    /// Requires layouts for the same digest.
+    /// The mapping from the positions in `old` to those in `new`. Both layouts must belong to the
+    /// same digest.
     pub(crate) fn new(old: &'l Layout, new: &'l Layout) -> Self {
         let mut moves =
             Vec::from_iter(new.files.iter().map(|name| Move { name, lines: HashMap::new() }));
@@ -38,12 +40,14 @@ impl<'l> Relocation<'l> {
         }
     }
 
-    /// Updates all places in a value. Returns `None` if the new place of one is not known.
+    /// Updates all source positions in the JSON `value`. Returns `None` if a new position is
+    /// unknown.
     pub(crate) fn apply(&self, value: &mut Value) -> Option<()> {
         self.apply_within(value, None)
     }
 
-    /// Numbers of lines belong to `file`, unless the value names another.
+    /// Updates the source positions in `value`. Line numbers refer to `file`, unless the value
+    /// names another file.
     fn apply_within<'s>(&'s self, value: &mut Value, mut file: Option<&'s Move<'l>>) -> Option<()> {
         if let Some(name) = value["file"].as_str() {
             file = self.files.get(name);

@@ -13,7 +13,7 @@ use crate::{coverage, index, sarif};
 
 /// The most findings of one proof that are printed.
 const MAX_FINDINGS: usize = 3;
-/// The same in JUnit and in the index.
+/// The maximum number of findings of one proof in the JUnit file and in `index.html`.
 pub(crate) const MAX_WRITTEN_FINDINGS: usize = 50;
 /// The most assumptions that are printed.
 const MAX_ASSUMPTIONS: usize = 20;

@@ -32,11 +32,11 @@ pub(crate) struct Runner<'a> {
     pub(crate) cache: Option<&'a Cache>,
     pub(crate) writes_reports: bool,
     pub(crate) interruption: &'a Interruption,
-    /// Those of the files, which no longer change once the sources are generated.
+    /// The digests of the files. The files no longer change once the sources are generated.
     pub(crate) digests: Digests,
 }
 
-/// An entry of the second level.
+/// A cached result that is keyed by the digest of the code that its proof reaches.
 #[derive(Serialize, Deserialize)]
 struct Entry {
     layout: Layout,
@@ -151,12 +151,13 @@ impl Runner<'_> {
     }
 }
 
-/// The keys of a result that holds for any limits, and of one for these.
+/// Two cache keys: one for a result that holds under any limits, and one for a result under
+/// `limits`.
 fn keys(key: &str, limits: &str) -> [String; 2] {
     [key.into(), digest([key, limits])]
 }
 
-/// The one of those [`keys`] under which an output is kept.
+/// Chooses which of the two cache [`keys`] `output` is stored under.
 fn key_for<'k>([general, limited]: &'k [String; 2], output: &Output) -> &'k str {
     if output.is_finished() { general } else { limited }
 }
@@ -176,7 +177,8 @@ struct Process<'r> {
 }
 
 impl Process<'_> {
-    /// There is none if it was not requested, or if an error or a limit came first.
+    /// Reads the description that the verifier prints with `--describe`. `None` if no description
+    /// was requested, or if an error or a limit came first.
     fn description(&mut self) -> Option<Description> {
         let read = || self.stdout.read_line(&mut self.printed);
         self.interruption.passed_on(self.child.id(), read).ok()?;
@@ -206,7 +208,8 @@ impl Process<'_> {
 }
 
 impl Drop for Process<'_> {
-    /// Waiting closes the standard input, at which a verifier that has not gone on ends.
+    /// Waits for the verifier. Waiting closes its standard input, which ends a verifier that has
+    /// not been told to continue.
     fn drop(&mut self) {
         let _ = self.child.wait();
     }

@@ -34,7 +34,7 @@ fn has_pragma_once(text: &str) -> bool {
         && text.lines().any(|line| line.contains("ragma") && line.contains("once"))
 }
 
-/// The digests of files, each of which is read once. That of an absent file is empty.
+/// The digests of files, each of which is read once. An absent file has the empty digest.
 #[derive(Default)]
 pub struct Digests(Mutex<HashMap<PathBuf, String>>);
 

@@ -18,12 +18,12 @@ use crate::make::{Answer, query};
 /// The variables that hold options of `cbmc` or `goto-instrument`.
 const OPTIONS: &str = "CBMCFLAGS CHECKFLAGS INSTFLAGS NONDET_STATIC CBMC_FLAG_MALLOC_MAY_FAIL \
                        CBMC_FLAG_UNWINDING_ASSERTIONS CBMC_UNWINDSET UNWIND_0500_FLAGS";
-/// The other variables of the starter kit.
+/// The variables of the CBMC starter kit that do not hold options of `cbmc` or `goto-instrument`.
 const SETTINGS: &str = "HARNESS_ENTRY PROOF_SOURCES PROJECT_SOURCES DEFINES INCLUDES COMPILE_FLAGS \
     LINK_FLAGS REMOVE_FUNCTION_BODY REWRITTEN_SOURCES RESTRICT_FUNCTION_POINTER \
     CHECK_FUNCTION_CONTRACTS CHECK_FUNCTION_CONTRACTS_REC USE_FUNCTION_CONTRACTS APPLY_LOOP_CONTRACTS \
     CBMC_STARTER_KIT_VERSION";
-/// Those of the template of FreeRTOS.
+/// The variables of the Makefile template of FreeRTOS.
 const TEMPLATE_SETTINGS: &str = "ENTRY H_OBJS_EXCEPT_HARNESS INC CFLAGS H_GENERATE_HEADER";
 
 /// The goal that prints the variables, and that of the starter kit for the goto program of a proof.
@@ -37,8 +37,8 @@ const FIRST_KIT_FOR_CBMC_6: [u32; 2] = [2, 9];
 struct Variables(BTreeMap<&'static str, Vec<String>>);
 
 impl Variables {
-    /// Makes all that the goto programs need, as the starter kit does whether or not it exists, and reads
-    /// the variables. Also returns the files that were generated.
+    /// Runs `make` for all prerequisites of the goto programs, whether or not they exist, as the
+    /// starter kit does. Returns the variables and the files that were generated.
     fn read(
         directory: &Path,
         verifier: &Path,
@@ -118,7 +118,8 @@ impl Variables {
         Ok(arguments)
     }
 
-    /// The same in the template of FreeRTOS, which lists the files that `goto-cc` makes of the sources.
+    /// The verifier's arguments for a Makefile from the template of FreeRTOS, which lists the
+    /// object files that `goto-cc` makes of the sources.
     fn arguments_of_template(&self) -> Result<Vec<String>, String> {
         if self.has("H_GENERATE_HEADER") {
             return Err("H_GENERATE_HEADER is not supported, since it needs goto-cc".into());
@@ -157,8 +158,8 @@ pub(crate) fn import(
     Ok(())
 }
 
-/// Gives a problem to each proof that needs other contents in a generated file than a later proof has left
-/// there. The Makefiles that share such a file run again for that, one after the other.
+/// Sets the `problem` of each proof whose generated file a later proof has overwritten with other
+/// contents. To detect this, the Makefiles that share such a file run again, one after the other.
 pub(crate) fn refuse_conflicts(proofs: &mut [Proof], verifier: &Path) {
     let makers = proofs.iter().flat_map(|proof| &proof.generated).cloned().counts();
     let contents = |proof: &Proof| {

@@ -40,7 +40,8 @@ pub fn add_gates(texts: &mut [String], interleaving: &Interleaving) -> String {
     format!("#define __CPA_SCHEDULE {}\n", turns.map(|turn| turn.thread.0).format(", "))
 }
 
-/// What provides one of `all` gates; `None` for an access that is no read of an lvalue, assignment or update.
+/// The insertions into the source that implement `gate`, one of `all` gates. `None` for an access
+/// that is not a read of an lvalue, an assignment or an update.
 fn wrappers_of(
     ast: &Ast<'_>,
     text: &str,

@@ -13,35 +13,37 @@ const ASSERTION_CWE: u32 = 617;
 /// A class of open checks that call for the same next step. Causes are ordered by their rank.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Cause {
-    /// A line whose checks have several causes is listed under the one of least rank, among their
-    /// own causes if they have any.
+    /// A line whose checks have several causes is listed under the cause of least rank. Causes that
+    /// lie in the checks themselves take precedence over causes in other operations.
     pub rank: u8,
     /// A stable identifier, such as `range`.
     pub name: &'static str,
-    /// A clause that describes it.
+    /// A clause that describes the cause.
     pub title: &'static str,
     /// What the user can do.
     pub next_step: &'static str,
-    /// Whether it is evidence of a bug.
+    /// Whether the cause is evidence of a bug.
     pub is_evidence: bool,
 }
 
 /// Why a check is open.
 #[derive(Clone, Debug)]
 pub struct Doubt {
-    /// The group in which it is listed.
+    /// The cause under which the check is listed.
     pub cause: &'static Cause,
-    /// Why the search has not decided it.
+    /// Why the search has not decided the check.
     pub reason: String,
     /// What holds at the check, such as the range of an offset and the size of its object.
     pub known: Option<String>,
-    /// The store, call or release at which abstract interpretation has lost what it needs.
+    /// The store, call or release at which abstract interpretation lost the fact that the check
+    /// needs.
     pub origin: Option<Excerpt>,
     /// The place of the operation that blocks the check, if one does.
     pub blocker: Option<String>,
     /// If it lies in a small function and is proved for some of its calls, all those calls.
     pub calls: Vec<Call>,
-    /// An execution that violates it if unmodelled values are as it [needs](Violation::needs) them.
+    /// An execution that violates the check if unmodelled values satisfy its
+    /// [conditions](Violation::needs).
     pub possible: Option<Box<Violation>>,
     /// Whether the cause lies in the check itself. Otherwise another operation keeps it open.
     pub is_own: bool,
@@ -50,9 +52,9 @@ pub struct Doubt {
 /// A call of the function that has an open check.
 #[derive(Clone, Debug)]
 pub struct Call {
-    /// Where it is.
+    /// The location of the call.
     pub location: Location,
-    /// Whether no execution violates the check during it.
+    /// Whether no execution violates the check during this call.
     pub is_proved: bool,
 }
 
@@ -84,19 +86,19 @@ impl Call {
 /// What is known about a check.
 #[derive(Clone, Debug)]
 pub enum Status {
-    /// No execution violates it.
+    /// No execution violates the check.
     Proved,
-    /// It is proved, but only because no execution that passes the other checks gets to it.
+    /// The check is proved, but only because no execution that passes the other checks reaches it.
     Dead,
-    /// This execution violates it.
+    /// The given execution violates the check.
     Violated(Box<Violation>),
-    /// No execution gets to it.
+    /// No execution reaches the check.
     Unreachable,
-    /// No execution within the unwinding bounds violates it; the reason names a loop.
+    /// No execution within the unwinding bounds violates the check; the reason names a loop.
     Bounded(Doubt),
-    /// Another check or a thread keeps it from being decided; the reason names the place.
+    /// Another check or a thread keeps this check from being decided; the reason names the place.
     Blocked(Doubt),
-    /// It is undecided.
+    /// The check is undecided.
     Unknown(Doubt),
 }
 
@@ -132,24 +134,26 @@ impl Status {
 pub struct CheckResult {
     /// Identifies the check.
     pub id: CheckId,
-    /// What it forbids.
+    /// What the check forbids.
     pub kind: CheckKind,
     /// The checked operation.
     pub source: Excerpt,
     /// For an assertion that is not proved, its [subject](crate::assertion::subject).
     pub subject: Option<String>,
-    /// The function that contains it.
+    /// The function that contains the check.
     pub function: Option<cfa::FunctionKey>,
     /// What is known.
     pub status: Status,
-    /// What identifies it in a baseline; nothing if it is proved or unreachable.
+    /// The findings that identify the check in a baseline; empty if the check is proved or
+    /// unreachable.
     pub findings: Vec<baseline::Finding>,
-    /// If it is open, the reason that a [review](crate::reviewed) gives for accepting it.
+    /// For an open check, the reason that a [review comment](crate::reviewed) gives for accepting
+    /// it.
     pub accepted_because: Option<String>,
 }
 
 impl CheckResult {
-    /// Whether it is open, and no review accepts it.
+    /// Whether the check is open, and no `cpa-reviewed` comment accepts it.
     pub(crate) fn needs_review(&self) -> bool {
         self.doubt().is_some() && self.accepted_because.is_none()
     }
@@ -195,7 +199,7 @@ impl CheckResult {
         }
     }
 
-    /// A noun phrase for its kind.
+    /// A noun phrase for the kind of check.
     pub(crate) fn description(&self) -> &'static str {
         match self.kind {
             CheckKind::Call(_) | CheckKind::Label(_) => "assertion failure",

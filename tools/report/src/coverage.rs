@@ -12,16 +12,16 @@ use crate::source::{Excerpt, SourceMap};
 pub struct Goal {
     /// The call.
     pub source: Excerpt,
-    /// Whether its condition can hold.
+    /// Whether the condition of the goal can hold.
     pub status: GoalStatus,
 }
 
 /// The result of a coverage goal.
 #[derive(Clone, Debug)]
 pub enum GoalStatus {
-    /// It holds in a replayed execution with these inputs.
+    /// The condition holds in a replayed execution with these inputs.
     Satisfied(Vec<String>),
-    /// It holds in no execution.
+    /// The condition holds in no execution.
     Unsatisfiable,
     /// Undecided, for this reason.
     Open(String),
@@ -65,7 +65,8 @@ impl Goal {
         }
     }
 
-    /// The lines for a satisfied goal, with at most so many inputs. The others have warnings.
+    /// The output lines for a satisfied goal, with at most `limit` inputs. Other goals are reported
+    /// as warnings.
     pub(crate) fn lines(&self, limit: usize) -> Vec<String> {
         let GoalStatus::Satisfied(inputs) = &self.status else { return Vec::new() };
         let mut lines = vec![format!("Cover: {}", self.headline())];

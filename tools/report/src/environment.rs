@@ -12,7 +12,7 @@ use crate::final_state::{Allocation, allocations};
 /// The most arguments that a harness passes.
 pub(crate) const MAX_ARGUMENTS: usize = 1 << 20;
 
-/// How the calls of the intrinsics start for which a harness needs [`define`].
+/// The prefixes of the calls of the intrinsics for which a harness needs [`define`].
 pub(crate) const INTRINSICS: [&str; 4] =
     ["__new_object(", "__new_storage(", "__new_read_only_storage(", "__end_storage("];
 
@@ -20,15 +20,15 @@ pub(crate) const INTRINSICS: [&str; 4] =
 pub(crate) struct InputObject {
     pub(crate) address: u64,
     pub(crate) size: u64,
-    /// Its initial contents, without trailing zeros.
+    /// The initial contents of the object, without trailing zeros.
     pub(crate) bytes: Vec<u8>,
-    /// Whether it is a string of `argv`. Those are allocated in order.
+    /// Whether the object is a string of `argv`. These strings are allocated in order.
     pub(crate) is_argument: bool,
     is_read_only: bool,
 }
 
 impl InputObject {
-    /// The string that it holds, as a C literal.
+    /// The string that the object holds, as a C literal.
     pub(crate) fn literal(&self) -> String {
         let length = self.bytes.iter().position(|&byte| byte == 0).unwrap_or(self.bytes.len());
         literal(&self.bytes[..length])
@@ -75,7 +75,7 @@ pub(crate) fn objects(program: &Program, run: &Counterexample) -> Vec<InputObjec
     all.filter(|it| is_static(program, program.edge(it.edge))).map(object).collect()
 }
 
-/// The other non-zero bytes that a run reads before it writes them, with their addresses.
+/// The non-zero bytes outside `objects` that `run` reads before writing them, with their addresses.
 pub(crate) fn uninitialised(objects: &[InputObject], run: &Counterexample) -> Vec<(u64, u8)> {
     let is_input =
         |at: u64| objects.iter().any(|it| (it.address..it.address + it.size).contains(&at));

@@ -30,14 +30,16 @@ const ALLOCATORS: [(&str, &str, &str, &str); 9] = [
     ("strndup", "const char *s, size_t n", "s, n", "1"),
 ];
 
-/// Whether a file can be opened is an input, and so is its content: no real file is touched.
+/// The C wrapper of `fopen`. Whether a file can be opened is an input, and so is its content: no
+/// real file is touched.
 const FOPEN: &str = r#"void *__real_fopen(const char *, const char *);
 void *__wrap_fopen(const char *path, const char *mode) {
   return __cpa_open_fails() ? 0 : __real_fopen("/dev/null", "r+");
 }
 "#;
 
-/// AddressSanitizer gives an empty object one accessible byte.
+/// C code that poisons an empty allocation, to which AddressSanitizer would give one accessible
+/// byte.
 const POISON_IF_EMPTY: &str = r#"void __asan_poison_memory_region(const volatile void *, size_t);
 static void *__cpa_exact(void *object, size_t size) {
   if (object && !size) __asan_poison_memory_region(object, 1);

@@ -44,7 +44,7 @@ pub struct Graph {
 pub struct Drawing {
     /// The `<svg>` element.
     pub svg: String,
-    /// How many blocks it shows.
+    /// The number of blocks in the drawing.
     pub blocks: usize,
     /// Whether the layout is layered rather than an arc diagram.
     pub layered: bool,

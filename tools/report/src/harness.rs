@@ -36,7 +36,7 @@ pub struct Harness {
     pub text: String,
     /// How many command-line arguments the program needs.
     pub arguments: usize,
-    /// The options with which it must be compiled and linked.
+    /// The options with which the harness must be compiled and linked.
     pub flags: Vec<String>,
     /// The fault that a sanitizer is to report; without one, the run exits with [`REACHED`].
     pub fault: Option<Fault>,
@@ -49,7 +49,7 @@ pub struct Harness {
 /// What a run of a harness is to show.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Purpose {
-    /// That a counterexample is real.
+    /// Show that a counterexample is real.
     Reproduce,
     /// Whether a possible violation happens with the real library. The run may then take any path, so
     /// it prints where it fails, and ends where a model over-approximates.

@@ -33,7 +33,7 @@ pub struct Identities<'s, 'p> {
     locals: HashMap<FuncId, HashMap<&'p str, usize>>,
     /// All lines with a check.
     lines: BTreeMap<Place, Arc<str>>,
-    /// Those of the functions that have a finding.
+    /// How a baseline identifies each line with a check, for the functions that have a finding.
     identified: HashMap<Place, (Line, Repetition)>,
 }
 
@@ -54,9 +54,10 @@ impl<'s, 'p> Identities<'s, 'p> {
         }
     }
 
-    /// The findings for a check at one of those places: none if it is proved, and otherwise one, or one
-    /// for each of the `calls` of its function for which it is not proved. `alarm` has the values at the check,
-    /// unless abstract interpretation has proved it.
+    /// The findings for `check`, whose `span` was given to the constructor. A proved check has
+    /// none. Any other check has one, or one for each of the `calls` of its function for which it
+    /// is not proved. `alarm` has the values at the check, unless abstract interpretation has
+    /// proved the check.
     pub fn findings(
         &mut self,
         span: Span,
@@ -107,8 +108,8 @@ impl<'s, 'p> Identities<'s, 'p> {
         }
     }
 
-    /// Whether a check is that of a construct which may do anything, on the only line of its function
-    /// that has checks. That is all that is left of a body that cannot be parsed.
+    /// Whether `check` belongs to a construct that may do anything, and is on the only line of its
+    /// function that has checks. A function body that cannot be parsed is reduced to such a check.
     fn stands_for_function(&self, check: &CheckResult, (file, func, _): &Place) -> bool {
         matches!(&check.kind, CheckKind::Unsupported(construct) if construct.may_interfere())
             && self.lines_of(file, *func).nth(1).is_none()
@@ -138,7 +139,7 @@ impl<'s, 'p> Identities<'s, 'p> {
         file_hash(words.join(" ").as_bytes())[..DIGEST_LENGTH].to_owned()
     }
 
-    /// Identifies all lines of the function that has a place.
+    /// Computes the baseline identities of all lines in the function that contains the given place.
     fn identify_function(&mut self, (file, func, _): &Place) {
         let own = self.lines_of(file, *func);
         let lines =

@@ -27,11 +27,12 @@ pub enum Origin {
 /// One input of a run.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Input {
-    /// The edge that consumes it.
+    /// The edge that consumes the input.
     pub edge: EdgeId,
-    /// The index of that step; `None` beyond the recorded prefix of a long execution.
+    /// The index of the step that consumes the input; `None` beyond the recorded prefix of a long
+    /// execution.
     pub step: Option<usize>,
-    /// Where it comes from.
+    /// Where the input comes from.
     pub origin: Origin,
     /// The assigned variable.
     pub var: VarId,

@@ -63,11 +63,11 @@ pub enum WaypointKind {
 /// What an execution must do with a waypoint.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Action {
-    /// Pass it when it is next evaluated, which ends the segment.
+    /// Pass the waypoint when it is next evaluated, which ends the segment.
     Follow,
-    /// Never pass it during the segment.
+    /// Never pass the waypoint during the segment.
     Avoid,
-    /// Pass it infinitely often.
+    /// Pass the waypoint infinitely often.
     Cycle,
 }
 
@@ -85,9 +85,9 @@ pub struct Claim {
 /// A waypoint.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Waypoint {
-    /// Its type.
+    /// What the waypoint observes.
     pub kind: WaypointKind,
-    /// Its action.
+    /// What an execution must do with the waypoint.
     pub action: Action,
     /// The source location.
     pub at: WitnessLocation,

@@ -16,7 +16,7 @@ use crate::source::SourceMap;
 /// The most values of one call that are shown.
 const MAX_VALUES: usize = 4;
 
-/// What an execution needs at one place.
+/// A condition on the unmodelled values at one place, on which a possible violation depends.
 #[derive(Clone, Debug)]
 pub struct Condition {
     /// The call or other operation that has an unmodelled value.
@@ -30,7 +30,7 @@ fn is_result(what: &str) -> bool {
     what.starts_with("result of '")
 }
 
-/// The call of the library that has a needed value, if it comes from one.
+/// The library call that produces the unmodelled value of `need`, if the value comes from a call.
 fn library_call(program: &Program, need: &Need) -> Option<Span> {
     let Op::Havoc { origin, .. } = &program.edge(need.edge).op else { return None };
     let site = program.edge(need.site).span;
@@ -48,7 +48,7 @@ fn library_call(program: &Program, need: &Need) -> Option<Span> {
     (!is_users).then_some(*call)
 }
 
-/// The source text that has a needed value.
+/// The source text that produces the unmodelled value of `need`.
 fn site(program: &Program, need: &Need) -> Span {
     library_call(program, need).unwrap_or(program.edge(need.site).span)
 }

@@ -72,7 +72,7 @@ impl<'a> Objects<'a> {
 }
 
 impl Object<'_> {
-    /// Its declaration, if it has a name.
+    /// The declaration of the object, if the object has a name.
     pub(crate) fn declaration<'p>(&self, program: &'p Program) -> Option<&'p Declaration> {
         let starts_in = |outer: Span, declaration: &Declaration| {
             let inner = declaration.visible;

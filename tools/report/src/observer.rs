@@ -27,16 +27,18 @@ use crate::source::SourceMap;
 const STATE: &str = "__cpa_witness_state";
 const SEGMENT: &str = "__cpa_witness_segment";
 const ADVANCE: &str = "__cpa_witness_advance";
-/// The value of the observed condition or call, and the number of arguments still to be evaluated.
+/// The name of the variable that holds the value of the observed condition or call. `PENDING` names
+/// the count of arguments still to be evaluated.
 const VALUE: &str = "__cpa_witness_value";
 const PENDING: &str = "__cpa_witness_pending";
 
 /// The orders in which a product passes the waypoints in the operands of one expression.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Orders {
-    /// One that C allows, which suffices to confirm a witness.
+    /// One evaluation order that C allows, which suffices to confirm a witness.
     LeftToRight,
-    /// All that C allows, as is needed to reject one. Such a product may be unsupported.
+    /// All evaluation orders that C allows, as is needed to reject a witness. Such a product may be
+    /// unsupported.
     All,
 }
 
@@ -44,7 +46,7 @@ pub enum Orders {
 pub struct Product {
     /// The instrumented sources. Line numbers are preserved.
     pub sources: Vec<Source>,
-    /// The options with which they must be loaded.
+    /// The options with which the instrumented sources must be loaded.
     pub options: cfa::Options,
     /// By source, the offset of each insertion in the original text and its range in the new one.
     insertions: Vec<Vec<(usize, Range<usize>)>>,
@@ -166,7 +168,8 @@ impl Product {
     }
 }
 
-/// Whether the product admits such a target only in the last segment. That needs a call in the text.
+/// Whether the product admits a target of this `kind` only in the last segment of the witness. This
+/// requires the target to be a call in the source text.
 fn is_anticipated(program: &Program, kind: &CheckKind) -> bool {
     matches!(kind, CheckKind::Call(_)) && !program.options.has_contracts
 }

@@ -163,7 +163,7 @@ fn dynamic_slice(events: &mut [Event], mut needed: BTreeSet<Slot>) {
 /// An active call.
 struct Frame {
     call: Span,
-    /// Whether a dispatcher makes it.
+    /// Whether a dispatcher of handlers makes the call.
     is_handler: bool,
     /// The variables of an outer activation of the callee.
     saved: Vec<(VarId, i128)>,
@@ -253,7 +253,8 @@ impl<'a> Tracer<'a> {
         self.stack.iter().rev().map(|frame| frame.call).filter(|&call| self.program.is_users(call))
     }
 
-    /// Those of them since the latest interruption, if a handler is running.
+    /// The active calls in the user's code. If a handler is running, only the calls since the
+    /// latest interruption.
     pub(crate) fn own_callers(&self) -> impl Iterator<Item = Span> {
         let frames = self.stack.iter().rev().take_while(|frame| !frame.is_handler);
         frames.map(|frame| frame.call).filter(|&call| self.program.is_users(call))

@@ -18,13 +18,14 @@ use crate::source::Excerpt;
 pub(crate) struct LineCounts {
     /// The lines with a check.
     pub(crate) checked: usize,
-    /// Those whose checks are all proved or unreachable.
+    /// The lines whose checks are all proved or unreachable.
     pub(crate) proved: usize,
-    /// Those with a violated check.
+    /// The lines with a violated check.
     pub(crate) violated: usize,
-    /// Those with an unknown, bounded or blocked check that no review accepts.
+    /// The lines with an unknown, bounded or blocked check that no `cpa-reviewed` comment accepts.
     pub(crate) open: usize,
-    /// The other ones with such a check.
+    /// The lines with unknown, bounded or blocked checks that are all accepted by `cpa-reviewed`
+    /// comments.
     pub(crate) reviewed: usize,
 }
 
@@ -65,16 +66,16 @@ impl Sum for LineCounts {
 pub(crate) struct FileSummary<'a> {
     pub(crate) file: &'a str,
     pub(crate) lines: LineCounts,
-    /// The most urgent first.
+    /// The functions of the file, the most urgent first.
     pub(crate) functions: Vec<FunctionSummary<'a>>,
 }
 
 /// The counts of a function.
 #[derive(Debug, Serialize)]
 pub(crate) struct FunctionSummary<'a> {
-    /// `None` for the checks outside of functions.
+    /// The name of the function; `None` for the checks outside of functions.
     pub(crate) function: Option<&'a str>,
-    /// The line of its first check.
+    /// The line of the first check in the function.
     pub(crate) line: u32,
     pub(crate) lines: LineCounts,
 }
@@ -83,7 +84,8 @@ pub(crate) struct FunctionSummary<'a> {
 #[derive(Debug)]
 pub(crate) struct CauseGroup<'a> {
     pub(crate) cause: &'static Cause,
-    /// The open checks of each line, those with their own causes first. The first one has `cause`.
+    /// The open checks of each line. Checks whose cause lies in the check itself come first, and
+    /// the first check has `cause`.
     pub(crate) lines: Vec<Vec<&'a CheckResult>>,
 }
 
@@ -98,11 +100,13 @@ pub(crate) struct Origin<'a> {
 /// The checks of a run by source line.
 #[derive(Debug)]
 pub(crate) struct Review<'a> {
-    /// The most urgent first.
+    /// The counts of each file, the most urgent file first.
     pub(crate) files: Vec<FileSummary<'a>>,
-    /// By the rank of their causes. Each open line is in one group.
+    /// The open lines grouped by cause, ordered by the rank of the cause. Each open line is in one
+    /// group.
     pub(crate) groups: Vec<CauseGroup<'a>>,
-    /// Those with the most lines first. A line may have several.
+    /// The origins of the open lines, sorted by descending number of lines. A line may have several
+    /// origins.
     pub(crate) origins: Vec<Origin<'a>>,
 }
 

@@ -18,16 +18,16 @@ use crate::checks::CheckResult;
 use crate::source::{SourceMap, tokens};
 use crate::summary::{StatedAssumption, Summary};
 
-/// The word with which such a comment starts.
+/// The word that starts a review comment, by which the user accepts the open checks of a line.
 pub const KEYWORD: &str = "cpa-reviewed";
 
-/// One such comment.
+/// A `cpa-reviewed` comment, by which the user accepts the open checks of a line.
 #[derive(Clone, PartialEq, Eq, Debug)]
 struct Comment {
     location: Location,
-    /// The number of the line that it concerns.
+    /// The number of the line that the comment concerns.
     line: u32,
-    /// What it accepts; all checks if there is none.
+    /// The checks that the comment accepts; all checks of the line if the list is empty.
     items: Vec<Item>,
     reason: String,
 }
@@ -37,7 +37,8 @@ struct Comment {
 struct Item {
     /// A kind of check.
     rule: String,
-    /// If there are ranges, it accepts only one check, whose ranges are no worse.
+    /// The value ranges that the item states. With ranges, the item accepts only one check, whose
+    /// ranges must be no worse.
     known: Ranges,
 }
 
@@ -61,19 +62,20 @@ impl Item {
     }
 }
 
-/// The keyword with a list.
+/// The start of a review comment: the keyword `cpa-reviewed` with the list of `items`.
 fn head(items: &[Item]) -> String {
     let text = |item: &Item| format!("{} {}", item.rule, item.known).trim_end().to_owned();
     format!("{KEYWORD}({})", items.iter().map(text).join(", "))
 }
 
 impl Comment {
-    /// Whether it is about a kind of check.
+    /// Whether the comment applies to checks of the kind `rule`.
     fn concerns(&self, rule: &str) -> bool {
         self.items.is_empty() || self.items.iter().any(|item| item.rule == rule)
     }
 
-    /// How the open checks that it concerns are worse than its items say; `None` if they are not.
+    /// Describes how the `open` checks that the comment concerns are worse than the comment states;
+    /// `None` if they are not.
     fn regression(&self, open: &[Item]) -> Option<String> {
         if self.items.is_empty() {
             return None;
@@ -96,7 +98,8 @@ impl Comment {
         None
     }
 
-    /// Whether it is silent about the size of an object, although one of the open checks has a fixed one.
+    /// Whether the comment states no object size, although one of the `open` checks concerns an
+    /// object of fixed size.
     fn omits_size(&self, open: &[Item]) -> bool {
         let is_stated =
             |check: &Item| self.items.iter().any(|it| it.rule == check.rule && it.known.has_size());
@@ -115,7 +118,7 @@ impl Comment {
         }
     }
 
-    /// Accepts the assumptions of its line, and returns whether there are any.
+    /// Accepts the `assumptions` on the line of the comment, and returns whether there are any.
     fn accept_assumptions(&self, assumptions: &mut [StatedAssumption]) -> bool {
         let mut has_accepted = false;
         for StatedAssumption { location, finding, .. } in assumptions {
@@ -131,12 +134,12 @@ impl Comment {
     }
 }
 
-/// Those of a program.
+/// The `cpa-reviewed` comments of a program.
 #[derive(Clone, Default, Debug)]
 pub struct Comments(Vec<Comment>);
 
 impl Comments {
-    /// Finds them in some files.
+    /// Finds the `cpa-reviewed` comments in `files`.
     ///
     /// # Errors
     /// A message with its place if one has no reason, or names no kind of check.

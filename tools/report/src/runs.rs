@@ -10,34 +10,34 @@ use serde_json::{Value, json};
 use crate::checks::CheckResult;
 use crate::objects::count;
 
-/// Where a violation is listed among the others. The first comes first.
+/// The rank of a violation in the output. Earlier variants are listed first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Priority {
     /// A test case alone leads to a fault that ends the run, such as a memory error.
     FromInput,
-    /// Such a fault follows a call of the library that has failed.
+    /// A fault that ends the run follows a failed library call.
     AfterFailedCall,
-    /// It has a path, and no test case.
+    /// The violation has a counterexample path, but no test case.
     #[default]
     WithoutTestCase,
-    /// The machine survives the undefined behaviour, such as a signed overflow.
+    /// Execution continues after the undefined behaviour, as after a signed overflow.
     Survived,
 }
 
 /// A test case that shows a violation.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Reproducer {
-    /// The shell commands that create its files and run the program. One that starts with `#` stands for contents
-    /// that are too long to be shown.
+    /// The shell commands that create the files of the test case and run the program. A line that
+    /// starts with `#` stands for contents that are too long to be shown.
     pub commands: Vec<String>,
     /// The call that has to fail, as a phrase such as "call number 3 of `malloc`".
     pub failing_call: Option<String>,
     /// Whether the commands name a path outside the folder in which they are run.
     pub names_outside_path: bool,
-    /// Where it is listed.
+    /// The rank of the violation in the output.
     pub priority: Priority,
-    /// The folder to which it has been written.
+    /// The folder to which the test case has been written.
     pub folder: Option<String>,
 }
 
@@ -77,16 +77,17 @@ pub struct SampleResult {
     pub command: String,
     /// The status with which the program has ended, if it has exited.
     pub exit_code: Option<u8>,
-    /// How the run has ended otherwise, as a phrase such as "fails the check at a.c:3:5".
+    /// How the run ended if the program did not exit, as a phrase such as "fails the check at
+    /// a.c:3:5".
     pub ending: Option<String>,
-    /// Its standard output. A byte that is not UTF-8 is replaced.
+    /// The standard output of the run. Invalid UTF-8 is replaced.
     pub output: String,
 }
 
 /// What all runs together have done.
 #[derive(Clone, Debug, Default)]
 pub struct Runs {
-    /// Their number.
+    /// The number of runs.
     pub count: u64,
     /// The runs of the samples, in their order.
     pub samples: Vec<SampleResult>,

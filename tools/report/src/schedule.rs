@@ -27,13 +27,13 @@ const WIDTH: usize = 108;
 pub struct ScheduledStep {
     /// The thread.
     pub thread: ThreadId,
-    /// The title of its column: "thread 1", "task 'blink'".
+    /// The title of the thread's column: "thread 1", "task 'blink'".
     pub title: String,
-    /// Where it is.
+    /// The source location of the step.
     pub place: Location,
-    /// What the thread does there: "writes count".
+    /// What the thread does in this step: "writes count".
     pub text: String,
-    /// Whether the violation consists of it.
+    /// Whether the step is one of the operations that constitute the violation.
     pub is_cause: bool,
 }
 
@@ -87,8 +87,8 @@ fn verb(kind: AccessKind) -> &'static str {
     }
 }
 
-/// What goes wrong if that takes several threads, and other places with their roles. `own` is the span of the
-/// check.
+/// A description of the violation if it involves several threads, and related places with their
+/// roles. `own` is the span of the check.
 pub(crate) fn explain(
     sources: &SourceMap<'_>,
     interleaving: &Interleaving,
@@ -148,7 +148,7 @@ pub(crate) fn threads(steps: &[ScheduledStep]) -> Vec<ThreadId> {
     steps.iter().map(|step| step.thread).sorted().dedup().collect()
 }
 
-/// The title of the column of one of those.
+/// The title of the column of `thread` in the table of `steps`.
 pub(crate) fn title(steps: &[ScheduledStep], thread: ThreadId) -> String {
     steps
         .iter()

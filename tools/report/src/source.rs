@@ -21,18 +21,18 @@ const MAX_TOKENS: usize = 2000;
 /// A part of one source line.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Excerpt {
-    /// Where it starts.
+    /// Where the excerpt starts.
     pub location: Location,
     /// The whole line.
     pub line: Arc<str>,
     /// The following line, as context.
     pub next_line: Arc<str>,
-    /// Its bytes in the line.
+    /// The byte range of the excerpt in `line`.
     pub range: Range<usize>,
 }
 
 impl Excerpt {
-    /// Its text, shortened to 80 characters.
+    /// The text of the excerpt, shortened to 80 characters.
     pub fn text(&self) -> String {
         let text = self.line[self.range.clone()].trim_end_matches([';', ' ']);
         match text.char_indices().nth(80) {
@@ -48,7 +48,7 @@ type Lines = Rc<[Arc<str>]>;
 pub struct SourceMap<'a> {
     pub(crate) checked: &'a CheckedModule,
     files: RefCell<BTreeMap<String, Lines>>,
-    /// By source and first byte.
+    /// The cached alignments of original and preprocessed lines, keyed by source and first byte.
     alignments: RefCell<BTreeMap<(u32, usize), Rc<Alignment>>>,
     definitions: cfa::Definitions,
 }

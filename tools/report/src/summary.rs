@@ -43,13 +43,15 @@ pub struct Summary {
     pub found_by: Option<String>,
     /// Notes on how the configuration was applied.
     pub notes: Vec<String>,
-    /// The one of those that says what was used of a cached run. A review shows it too.
+    /// The note that says what was reused from a cached run. A comparison with a baseline shows
+    /// this note too.
     pub resumption: Option<String>,
     /// The assumptions under which the verdict holds.
     pub assumptions: Vec<String>,
-    /// The assumptions among them that the program itself states. A comparison with a baseline shows only these.
+    /// The assumptions that the program itself states, a subset of `assumptions`. A comparison with
+    /// a baseline shows only these.
     pub stated_assumptions: Vec<StatedAssumption>,
-    /// What a baseline keeps of the reviews that accept no check.
+    /// The baseline entries for the `cpa-reviewed` comments that accept no check.
     pub idle_reviews: Vec<baseline::Finding>,
     /// The contracts that are enforced, or that replace calls.
     pub contracts: Vec<UsedContract>,
@@ -67,7 +69,7 @@ pub struct Summary {
     pub wraps: bool,
     /// The checks in source order. Limitations are listed only if they are unknown.
     pub checks: Vec<CheckResult>,
-    /// How they differ from a baseline, if there is one.
+    /// How the checks differ from a baseline, if there is one.
     pub change: Option<crate::change::Change>,
     /// Guessed specifications of the functions without a body that most open lines follow.
     pub drafts: Vec<Draft>,
@@ -86,10 +88,10 @@ pub struct Summary {
 pub struct StatedAssumption {
     /// What the user is told.
     pub clause: String,
-    /// Where it is written.
+    /// Where the assumption is written.
     #[serde(skip)]
     pub location: Location,
-    /// What identifies it in a baseline.
+    /// The finding that identifies the assumption in a baseline.
     pub finding: baseline::Finding,
 }
 
@@ -98,9 +100,9 @@ pub struct StatedAssumption {
 pub struct Draft {
     /// The name of the function.
     pub function: String,
-    /// The number of open lines that may follow a call of it.
+    /// The number of open lines that may follow a call of the function.
     pub open_lines: usize,
-    /// Its entry, in the form of `--specifications`.
+    /// The specification entry of the function, in the format of `--specifications`.
     pub specification: String,
 }
 
@@ -108,11 +110,11 @@ pub struct Draft {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct CoveredLine {
-    /// The name of its file.
+    /// The name of the file that contains the line.
     pub file: String,
-    /// Its number.
+    /// The line number.
     pub line: u32,
-    /// False only if no execution reaches it.
+    /// False only if no execution reaches the line.
     pub may_be_reached: bool,
 }
 
@@ -122,9 +124,11 @@ pub struct CoveredLine {
 pub struct UsedContract {
     /// `FUNCTION[/CONTRACT]`.
     pub name: String,
-    /// A digest of its preprocessed text, which tells variants under other macros apart.
+    /// A digest of the contract's preprocessed text, which distinguishes its variants under
+    /// different macro definitions.
     pub digest: String,
-    /// Whether the function is checked against it. Otherwise it replaces the calls.
+    /// Whether the function is checked against the contract. Otherwise the contract replaces the
+    /// calls.
     pub is_enforced: bool,
 }
 
@@ -150,7 +154,8 @@ impl Summary {
         self.checks.iter().filter_map(CheckResult::violation).min_by_key(|it| it.priority())
     }
 
-    /// The open checks that have a possible violation, those with the fewest needs first.
+    /// The open checks that have a possible violation, sorted by ascending number of conditions on
+    /// unmodelled values.
     pub fn possible(&self) -> Vec<(&CheckResult, &Violation)> {
         let mut found = Vec::from_iter(
             self.checks

@@ -262,7 +262,7 @@ impl Summary {
 }
 
 impl CheckResult {
-    /// The lines that explain its violation or possible violation, if there is one.
+    /// The lines that explain the violation or possible violation of the check, if there is one.
     fn diagnostic(&self, style: Style) -> Vec<String> {
         let Some(violation) = self.execution() else { return Vec::new() };
         let confirmation = confirmation(violation).into_iter();

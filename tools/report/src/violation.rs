@@ -33,18 +33,20 @@ pub struct Violation {
     pub detail: String,
     /// Other places with their roles, such as where the object was freed.
     pub related: Vec<(Excerpt, String)>,
-    /// The test case that shows it, if it has one in place of a path. Its only step is then the error.
+    /// The test case that shows the violation, if there is one in place of a path. `steps` then
+    /// holds only the error.
     pub reproducer: Option<Reproducer>,
     /// For a test case: the calls that are active at the failure, outermost first, each with the
     /// name of the calling function. A very deep stack lacks its outermost calls.
     pub call_stack: Vec<(Excerpt, String)>,
     /// The inputs as lines.
     pub inputs: Vec<String>,
-    /// What it needs of unmodelled values; nothing unless it was found as a possible violation.
+    /// The conditions on unmodelled values under which the violation occurs; empty unless it was
+    /// found as a possible violation.
     pub needs: Vec<Condition>,
     /// The steps.
     pub steps: Vec<PathStep>,
-    /// What its threads do, if it has several. It then has no other steps than the error.
+    /// The steps of the threads, if the execution has several. `steps` then holds only the error.
     pub schedule: Vec<ScheduledStep>,
     /// The number of steps beyond the recorded prefix.
     pub further: u64,
@@ -119,13 +121,13 @@ impl Violation {
         Self { needs, ..Self::new(program, sources, check, &possible.run) }
     }
 
-    /// Where it is listed among other violations.
+    /// The rank of this violation in the output.
     pub(crate) fn priority(&self) -> Priority {
         self.reproducer.as_ref().map(|reproducer| reproducer.priority).unwrap_or_default()
     }
 
-    /// Its needs as one clause, such as "if `getpid()` at f.c:12:7 returns 0". The last is named, since
-    /// it tends to be the nearest to the fault.
+    /// The conditions on unmodelled values as one clause, such as "if `getpid()` at f.c:12:7
+    /// returns 0". The last condition is named, since it tends to be the nearest to the fault.
     pub fn condition(&self) -> String {
         match &self.needs[..] {
             [] => "if unmodelled values suit it".into(),
@@ -359,7 +361,8 @@ impl<'a> Explainer<'a> {
     }
 }
 
-/// The type with a width in which the target computes. On AVR, that with 16 bits is `int`.
+/// The name of the C type in which the target platform computes values of `ty`. On AVR, the type
+/// with 16 bits is `int`.
 fn type_name(program: &Program, ty: IntTy) -> &'static str {
     match (program.machine.int_bits, ty.bits, ty.signed) {
         (16, 16, true) => "int",

@@ -86,9 +86,9 @@ pub fn correctness(program: &Program, invariants: &Invariants, metadata: &Metada
 pub struct LoopInvariant {
     /// The head of the loop.
     pub node: NodeId,
-    /// Where it holds.
+    /// Where the invariant holds.
     pub place: Span,
-    /// Whether that is the keyword of the loop, not a statement.
+    /// Whether `place` is the keyword of the loop, rather than a statement.
     pub at_loop: bool,
     /// The expression.
     pub text: String,

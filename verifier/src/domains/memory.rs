@@ -17,7 +17,7 @@ pub(super) fn interpret(task: &Task) -> Option<Box<dyn Engine>> {
     Some(task.prover(interpreter(task.on_module())))
 }
 
-/// Whether the analysis of a configuration is this one.
+/// Whether `config` selects the analysis with the memory domain.
 pub(crate) fn is_selected(config: &Config) -> bool {
     config.algorithm == Technique::AbstractInterpretation
         && config.absint_domain.name == MemoryDomain::NAME

@@ -158,14 +158,15 @@ impl LoopAbstraction {
                 .is_ok_and(|summary| summary.fidelity == Fidelity::Exact)
     }
 
-    /// Whether the invariant strategy is enabled and applicable, as it is wherever naive is.
+    /// Whether the invariant strategy is enabled and applicable. It applies wherever naive
+    /// abstraction does.
     fn wants_invariants(&self) -> bool {
         let applies = |site| self.loops.summary(site, Strategy::Naive).is_ok();
         self.task.config.loop_strategies.contains(&Strategy::Invariant)
             && (0..self.allowed.len()).any(applies)
     }
 
-    /// Whether memory abstraction is enabled, and some loop is of its kind.
+    /// Whether memory abstraction is enabled, and some loop needs it.
     fn wants_memory(&self) -> bool {
         self.purpose == Purpose::Analysis
             && self.task.config.loop_strategies.contains(&Strategy::Memory)

@@ -13,7 +13,7 @@ pub(super) enum Phase {
     Abstractions,
     /// Memory abstraction, with fewer guesses in each attempt.
     Memory,
-    /// Those with invariants of k-induction.
+    /// The strategies that use invariants from k-induction.
     WithInvariants,
     /// The program itself.
     Plain,

@@ -23,7 +23,7 @@ use crate::{Error, StageReport};
 
 /// Why a stage pauses.
 pub(super) enum Event {
-    /// It has nothing to report but its steps and its facts.
+    /// The stage has nothing to report but its steps and its facts.
     Progress,
     /// A confirmed violation, after which the stage goes on.
     Violation {
@@ -33,7 +33,7 @@ pub(super) enum Event {
     },
     /// A counterexample of the slice could not be reproduced on the original program.
     Spurious,
-    /// It has published the result of a pass of abstract interpretation.
+    /// The stage has published the result of a pass of abstract interpretation.
     PassResult {
         /// Whether the pass was not cut off.
         is_complete: bool,
@@ -44,7 +44,7 @@ pub(super) enum Event {
 }
 
 impl Event {
-    /// The confirmed counterexample that it reports, if any.
+    /// The confirmed counterexample that the event reports, if any.
     pub(super) fn violation(&self) -> Option<&Counterexample> {
         let outcome = match self {
             Event::Violation { outcome, .. } => outcome,
@@ -66,7 +66,7 @@ pub(super) struct EngineStatus {
     pub(super) convergence: Convergence,
     /// See [`cpa_core::Engine::is_incremental`].
     pub(super) is_incremental: bool,
-    /// The pass of abstract interpretation that it works on.
+    /// The pass of abstract interpretation that the engine is working on.
     pub(super) pass: Option<&'static str>,
 }
 
@@ -77,7 +77,8 @@ pub(super) struct Quantum {
     pub(super) event: Event,
 }
 
-/// What both sides may access at any time. No result depends on when they do.
+/// The data that both the scheduler and the stage may access at any time. No result depends on the
+/// timing of these accesses.
 #[derive(Default)]
 pub(super) struct Shared {
     pub(super) cancel: CancelToken,
@@ -86,7 +87,7 @@ pub(super) struct Shared {
     clock: OnceLock<Option<ThreadClock>>,
     /// The CPU time of the thread at its latest pause. Its clock ends with it.
     own_nanos: AtomicU64,
-    /// The CPU time of the work that further threads have done for it.
+    /// The CPU time that helper threads have used for the stage, in nanoseconds.
     helper_nanos: AtomicU64,
 }
 
@@ -96,14 +97,14 @@ impl Shared {
     }
 }
 
-/// The scheduler's side.
+/// The scheduler's handle on the thread of a stage.
 pub(super) struct Coroutine {
     handle: JoinHandle<()>,
     shared: Arc<Shared>,
-    /// `None` once the stage is cancelled.
+    /// The channel that grants quanta to the stage; `None` once the stage is cancelled.
     grants: Option<Sender<Steps>>,
     quanta: Receiver<Quantum>,
-    /// Whether it has been granted a quantum that has not been received yet.
+    /// Whether the stage has been granted a quantum whose result has not been received yet.
     has_grant: bool,
     /// The CPU time that has been [taken](Self::take_cpu_time).
     taken: Duration,
@@ -195,12 +196,12 @@ impl Coroutine {
     }
 }
 
-/// The side of the stage.
+/// The handle through which a stage pauses and reports to the scheduler.
 pub(super) struct Yielder {
     pub(super) shared: Arc<Shared>,
     grants: Receiver<Steps>,
     quanta: Sender<Quantum>,
-    /// Started with the current quantum.
+    /// Measures the steps since the start of the current quantum.
     watch: Cell<Stopwatch>,
     granted: Cell<Steps>,
     pub(super) status: Cell<EngineStatus>,

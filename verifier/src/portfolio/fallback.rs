@@ -10,14 +10,15 @@ use super::{Portfolio, Problem, Runner};
 use crate::schedule::Stage;
 use crate::search::Run;
 
-/// The state of the fallback stage between searches.
+/// The state between searches of the fallback stage, which searches alone when the program is too
+/// large to set up all stages.
 #[derive(Default)]
 pub(crate) enum Fallback {
     #[default]
     NotStarted,
-    /// It has used up its steps, and may find something with more.
+    /// The stage has used up its steps, and may find something with more.
     Paused(Box<Runner>),
-    /// It has ended, or has ceased to make progress.
+    /// The stage has ended, or has ceased to make progress.
     Stuck,
 }
 

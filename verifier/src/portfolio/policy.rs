@@ -24,21 +24,21 @@ const MAX_PROLONGATION: Steps = Steps::giga(1);
 /// What a stage is entitled to, and what it has used.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Account {
-    /// Whether its first time slice precedes all rounds.
+    /// Whether the first time slice of the stage precedes all rounds.
     has_probe: bool,
     time_slice: Option<Steps>,
-    /// Whether it is not to run again.
+    /// Whether the stage is not to run again.
     pub(super) has_ended: bool,
     convergence: Convergence,
     /// The time slices started, including the probe.
     pub(super) slices: u32,
-    /// Its work so far.
+    /// The steps that the stage has used so far.
     pub(super) steps: Steps,
-    /// The rest of its current time slice; zero between two slices.
+    /// The rest of the stage's current time slice; zero between two slices.
     left_of_slice: Steps,
-    /// The rest of its probe, which counts towards no round.
+    /// The rest of the stage's probe, which counts towards no round.
     left_of_probe: Steps,
-    /// The rounds that it has been charged for.
+    /// The number of rounds that the stage has been charged for.
     rounds: f64,
 }
 
@@ -60,7 +60,7 @@ impl Account {
         stages.iter().enumerate().map(account).collect()
     }
 
-    /// The number of rounds in which it gets so many steps; 0 if it runs to completion.
+    /// The number of rounds in which the stage gets `steps`; 0 if the stage runs to completion.
     fn rounds_for(&self, steps: Steps) -> f64 {
         let factor = match self.convergence {
             Convergence::Converging => CONVERGING,
@@ -81,7 +81,7 @@ impl Account {
         self.left_of_slice = self.left_of_slice.saturating_sub(steps);
     }
 
-    /// Whether it has started a time slice, and not used it up.
+    /// Whether the stage has started a time slice and not used it up.
     pub(super) fn is_in_slice(&self) -> bool {
         !self.left_of_slice.is_zero()
     }
@@ -99,8 +99,8 @@ impl Account {
         }
     }
 
-    /// The length of its next quantum. It does not depend on the other stages, so the quantum can run
-    /// before its turn.
+    /// The length of the stage's next quantum. The length does not depend on the other stages, so
+    /// the quantum can run before its turn.
     pub(super) fn next_quantum(&self) -> Steps {
         let slice = if self.is_in_slice() { self.left_of_slice } else { self.next_slice() };
         slice.min(MAX_QUANTUM)

@@ -12,14 +12,15 @@ use super::{Portfolio, Problem};
 use crate::concretise::Concretisation;
 use crate::search::is_limitation;
 
-/// Reproducing those of a slice may take these steps, and a part of the steps of the stages.
+/// The fixed step budget for reproducing the possible violations of a slice on the whole program. A
+/// fraction of the steps of the stages is added.
 const FREE_STEPS: Steps = Steps::giga(1);
 const SHARE_DIVISOR: u32 = 8;
 
-/// How far a portfolio has come with them.
+/// The progress of a portfolio in collecting the possible violations that its stages publish.
 #[derive(Default)]
 pub(super) struct Collected {
-    /// The number of published ones that it has looked at.
+    /// The number of published possible violations that the portfolio has examined.
     count: usize,
     steps: Steps,
 }

@@ -27,7 +27,8 @@ pub(crate) struct Problem {
     proved: Arc<BTreeSet<NodeId>>,
     /// See [`Problem::original`]. `None` stands for the complete program, which need not be built yet.
     original: Option<Arc<Program>>,
-    /// The same for [`Problem::program`].
+    /// See [`Problem::program`]. `None` stands for the complete program, which need not be built
+    /// yet.
     program: Option<Arc<Program>>,
     pub(super) checks: Arc<[Check]>,
     pub(super) facts: Facts,
@@ -78,7 +79,7 @@ impl Problem {
         self.program.as_ref().unwrap_or_else(|| self.loaded.program())
     }
 
-    /// The same problem with facts of its own.
+    /// A copy of the problem with separate facts, for one stage.
     pub(super) fn for_stage(&self) -> Self {
         Self { facts: self.facts.copy(), ..self.clone() }
     }

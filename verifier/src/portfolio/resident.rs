@@ -58,8 +58,8 @@ impl Run<'_> {
         Portfolio { goal: Some(passes), ..Portfolio::new(self, problem, stages) }.run(cx).map(drop)
     }
 
-    /// Runs the resident stage until the last of the passes with these numbers has ended. If the run
-    /// has no such stage, one starts with the first of them.
+    /// Runs the resident stage until the last of `passes` has ended. If the run has no resident
+    /// stage, starts one at the first of `passes`.
     pub(crate) fn await_passes(
         &mut self,
         cx: &Cx,

@@ -28,8 +28,9 @@ use crate::{Error, StageReport, Task, Verifier};
 /// The most further threads of a stage. Each has an arena of the allocator.
 const MAX_WORKERS: usize = 16;
 
-/// A solver that cannot pause may keep other stages waiting for this multiple of the steps of its own
-/// stage, and for at least these steps. The work that it repeats after a pause is thus a bounded fraction.
+/// A solver that cannot pause may keep other stages waiting for this multiple of the steps of its
+/// own stage, and for at least `MIN_OVERRUN`. The work that the solver repeats after a pause is
+/// thus a bounded fraction.
 const OVERRUN_FACTOR: u32 = 2;
 const MIN_OVERRUN: Steps = Steps::mega(300);
 /// The least allowance of a stage. Only the scheduler ends a stage, at the end of a quantum.
@@ -38,9 +39,9 @@ const MIN_ALLOWANCE: Steps = Steps::mega(10);
 pub(super) struct Worker {
     pub(super) is_resident: bool,
     pub(super) wanted: Wanted,
-    /// How many threads it may run at the same time.
+    /// How many threads the stage may run at the same time.
     pub(super) cores: usize,
-    /// The most steps that it will be granted.
+    /// The maximum number of steps that the stage will be granted.
     pub(super) max_steps: Steps,
     pub(super) stage: Stage,
     pub(super) problem: Problem,
@@ -221,7 +222,8 @@ impl Worker {
         }
     }
 
-    /// A violation with the inputs of one from an earlier run, if this is a stage that executes the program.
+    /// Tries the inputs of a violation from an earlier run, if this stage executes the program.
+    /// Returns the violation that results, if any.
     fn repeat_violation(&self, cx: &Cx) -> Option<Outcome> {
         let incremental = self.verifier.incremental.as_ref();
         let incremental =

@@ -35,7 +35,8 @@ fn run(text: &str, preset: &str, min_size: &str) -> Ran {
 const VALUES: [&str; 2] = ["value-bam", "value-bam-inplace"];
 const PREDICATES: [&str; 2] = ["predicate-bam", "predicate-bam-inplace"];
 
-/// All presets give the expected answer or none; those of the given ones do.
+/// Asserts that every preset gives the `expected` verdict or UNKNOWN, and that the presets in
+/// `solved_by` give the expected verdict.
 fn check(text: &str, expected: &str, solved_by: &[&str]) {
     for preset in VALUES.iter().chain(&PREDICATES).chain(&["octagon-bam"]) {
         for min_size in ["0", "100"] {

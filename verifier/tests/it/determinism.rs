@@ -9,7 +9,7 @@ use verifier::{Observer, Verifier, Work};
 
 use crate::{HEADER, config, load_with};
 
-/// It has proofs, two violations, and an assertion that keeps all engines busy.
+/// A program with provable checks, two violations, and an assertion that keeps all engines busy.
 const PROGRAM: &str = "int table[8];
     int next(unsigned n) { return n % 2 ? 3 * n + 1 : n / 2; }
     int look_up(unsigned i) { return table[i % 9]; }

@@ -281,7 +281,8 @@ fn explicit_values_begin_with_exact_strategies() {
     assert!(matches!(outcome.verdict(), Verdict::False(_)), "{}", outcome.verdict());
 }
 
-/// The same for a set of tasks, if the variable `CPA_LOOP_TASKS` names one; this takes long.
+/// Compares the emitted programs with the augmented automata on the task set that `CPA_LOOP_TASKS`
+/// names, if that variable is set. This takes long.
 #[test]
 fn emitted_programs_agree_on_tasks() {
     let Some(set) = std::env::var_os("CPA_LOOP_TASKS").map(std::path::PathBuf::from) else {

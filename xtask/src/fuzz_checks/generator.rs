@@ -107,7 +107,8 @@ impl Generator {
         text
     }
 
-    /// Chooses the safe variant at every site, or at all but one.
+    /// Chooses the safe variant at every site of `text` that offers variants, or at all sites but
+    /// one if `has_defect` is set.
     pub(super) fn resolve_sites(&mut self, text: &str, has_defect: bool) -> String {
         let parts: Vec<&str> = text.split(['«', '»']).collect();
         let faulty = has_defect.then(|| 2 * self.rng.random_range(0..parts.len() / 2) + 1);

@@ -79,7 +79,7 @@ pub(crate) fn run(root: &Path, count: &str, options: &[&str]) -> Result<String, 
 struct Violations {
     total: usize,
     confirmed: usize,
-    /// The seeds of the others, by reason.
+    /// The seeds of the programs whose violations were not confirmed, by reason.
     unconfirmed: BTreeMap<String, Vec<u64>>,
 }
 
@@ -251,7 +251,8 @@ mod tests {
         assert!(is_missed(&at(1), &json!({ "verdict": "true" })));
     }
 
-    /// UNKNOWN is no failure, so a slow machine passes too.
+    /// Compares the verifier with the sanitizers on random programs. UNKNOWN is not a failure, so a
+    /// slow machine passes too.
     #[test]
     fn sanitizers_and_verifier_agree() {
         let root = crate::root();

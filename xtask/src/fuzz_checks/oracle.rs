@@ -71,7 +71,8 @@ fn first_line_number(text: &str) -> Option<u64> {
     text.split_once("program.c:")?.1.split(|c: char| !c.is_ascii_digit()).next()?.parse().ok()
 }
 
-/// Replaces the probe by an assertion that fails for the observed values; also returns its line.
+/// Replaces the `PROBE(...)` mark in `text` by an assertion that fails for the observed values;
+/// also returns its line.
 fn with_assertion(text: &str, values: &str) -> Option<(String, u64)> {
     let (before, rest) = text.split_once("  PROBE(")?;
     let (operands, after) = rest.split_once(");")?;

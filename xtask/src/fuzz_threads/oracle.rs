@@ -20,7 +20,7 @@ struct State {
     threads: [Option<(usize, u8)>; 3],
 }
 
-/// The variable that a statement accesses, and whether it writes that.
+/// The variable that a statement accesses, and whether it writes the variable.
 fn access(statement: &Statement) -> Option<(usize, bool)> {
     match *statement {
         Statement::Load(variable) | Statement::AssertAtMost(variable) => Some((variable, false)),

@@ -26,7 +26,7 @@ pub(super) enum Statement {
     SetFlag(u8),
     Lock(usize),
     Unlock(usize),
-    /// `if (r == constant) { ... }` around so many statements.
+    /// `if (r == constant) { ... }` around the given number of statements.
     If(u8, usize),
     /// `assert(r != constant);`
     Assert(u8),
@@ -62,7 +62,8 @@ struct Generator {
     sloppiness: f64,
     /// The probability that locks are taken in the wrong order.
     disorder: f64,
-    /// The probability that the body of a thread is an idiom.
+    /// The probability that the body of a thread is an idiom: a fixed pattern that shares a
+    /// variable without its lock, or relates two variables.
     idiomatic: f64,
 }
 

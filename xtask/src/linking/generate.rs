@@ -12,7 +12,7 @@ use rand_pcg::Pcg64;
 struct Shape {
     declaration: &'static str,
     body: &'static str,
-    /// Statements that observe and modify it.
+    /// Statements that observe and modify the symbol.
     uses: &'static [&'static str],
 }
 

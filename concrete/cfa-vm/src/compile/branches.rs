@@ -87,8 +87,8 @@ impl Compiler<'_> {
         }
     }
 
-    /// A fork as a test for equality: the value, the constant, and where it goes on if they are equal and
-    /// if they are not.
+    /// Matches a two-way branch that tests for equality with a constant. Returns the tested value,
+    /// the constant, the successor if they are equal, and the successor otherwise.
     fn as_case(&self, Fork { condition, yes, no }: Fork) -> Option<(ExprId, u64, NodeId, NodeId)> {
         let non_zero = (condition, Interval::ZERO.complement());
         let (value, interval) = self.as_interval(condition).unwrap_or(non_zero);

@@ -85,7 +85,8 @@ impl Compiler<'_> {
         slot
     }
 
-    /// The same after the object has been created. That happens at its first use.
+    /// The register with the address of the declared local `object`. The object is created at its
+    /// first use.
     fn local_address(&mut self, object: ObjectId) -> Register {
         let slot = self.slot(object);
         if !self.current.existing.contains(&object) {
@@ -302,7 +303,8 @@ impl Compiler<'_> {
         }
     }
 
-    /// For `x < 0 || 7 < x`, these are `x`, 0 and 7.
+    /// The expression that `condition` compares with constants, and its inclusive bounds if the
+    /// condition is false. For `x < 0 || 7 < x`, returns `x`, 0 and 7.
     fn bounds_if_false(&self, condition: ExprId) -> Option<(ExprId, i128, i128)> {
         let exprs = &self.module.exprs;
         match exprs.get(condition).kind {

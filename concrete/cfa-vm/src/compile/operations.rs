@@ -24,7 +24,7 @@ impl Compiler<'_> {
         }
     }
 
-    /// The error names a construct that cannot be executed.
+    /// Emits the operation of `edge`. The error names a construct that cannot be executed.
     fn try_operation(&mut self, edge: &Edge) -> Result<(), String> {
         match edge.op {
             Op::Skip | Op::Assume { .. } => {}
@@ -83,7 +83,8 @@ impl Compiler<'_> {
         self.forget_uses_of(var);
     }
 
-    /// Emits an instruction that accesses an address. Its source is the lvalue, as is that of its checks.
+    /// Emits an `instruction` that accesses `address`. The instruction gets the source span of the
+    /// lvalue, like the checks of the access.
     fn emit_access(&mut self, address: ExprId, instruction: Instruction) {
         let outer = self.span;
         self.span = lvalue_span(&self.executable.lvalues, outer, address);

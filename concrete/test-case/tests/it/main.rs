@@ -28,7 +28,7 @@ fn awkward_case() -> TestCase {
     case
 }
 
-/// A program that prints all parts of that test case.
+/// A shell script that prints all parts of the test case from `awkward_case`.
 const ECHO: &str = "#!/bin/sh\nprintf '<%s>' \"$NAME\" \"$@\"; cat - './-d/a b'\n";
 
 fn echoed(case: &TestCase) -> Vec<u8> {

@@ -8,7 +8,8 @@ use cfa_interp::{InputRequest, Inputs};
 
 use crate::verdicts::TestVector;
 
-/// The most allocations of one run, and the most runs. Beyond them the program is fuzzed.
+/// The maximum number of allocations in one run for which failures are enumerated. Beyond this
+/// limit the program is fuzzed.
 const MAX_ALLOCATIONS: usize = 1 << 12;
 const MAX_RUNS: usize = 1 << 10;
 

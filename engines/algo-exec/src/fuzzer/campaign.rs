@@ -32,22 +32,24 @@ use crate::verdicts::Problem;
 const MAX_BLOCKED: u64 = 100_000;
 /// One in so many of the runs with unmodelled values is tested for its dependence on them.
 const SAMPLED_RUNS: u64 = 64;
-/// If it has read nothing else, it counts so many times: no input leads around those values.
+/// How many times a blocked run counts if it has read only unmodelled values, since no input can
+/// then avoid these values.
 const WEIGHT_WITHOUT_INPUTS: u64 = 100;
 /// The work of a run besides its execution.
 const RUN_WORK: u64 = 50;
-/// A campaign converges until it has lasted the first multiple of the work that its latest branch
-/// took, and diverges from the second multiple of the work that its latest count of a branch took.
+/// A campaign counts as converging until its total work reaches this multiple of the work done when
+/// the latest new branch was found. It may count as diverging from `PLATEAU_FACTOR` times the work
+/// done when a branch last got a new hit count.
 const GROWTH_FACTOR: u64 = 4;
 const PLATEAU_FACTOR: u64 = 8;
-/// The work for which it converges in any case.
+/// The work below which a campaign always counts as converging.
 const MIN_WORK: u64 = 1 << 16;
 /// The runs get this multiple of the work of tracing and solving.
 const RUNS_PER_SOLVING: u64 = 3;
 /// The most test cases that wait to be traced.
 const MAX_UNTRACED: usize = 256;
-/// A stream of bytes is a buffer once a complete run has used this many. Small mutations of a longer
-/// one achieve little.
+/// The sizes at which a stream of bytes is mutated as a buffer, measured as the bytes that a
+/// complete run has used. Small mutations of a longer stream achieve little.
 const BUFFER_SIZES: RangeInclusive<usize> = 4..=1 << 12;
 /// A mutant may run this many times as long as its parent, whatever the restart schedule says.
 const MUTANT_FACTOR: u64 = 8;
@@ -57,7 +59,7 @@ const MUTANT_FACTOR: u64 = 8;
 struct Buffer {
     /// The most bytes that a run has used.
     longest: usize,
-    /// Its mutations, and those of them that have found a feature.
+    /// The number of mutations of this buffer that have been tried.
     trials: u64,
     successes: u64,
 }
@@ -65,7 +67,8 @@ struct Buffer {
 /// Where the inputs of a run come from.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Origin {
-    /// Random values, alone or in place of some of a test case. The restart schedule limits the run.
+    /// Random values, which make up all inputs or replace some values of a test case. The restart
+    /// schedule limits the run.
     Generated,
     /// A mutation of the buffer of this edge.
     Mutated(EdgeId),
@@ -79,7 +82,7 @@ struct Run {
     origin: Origin,
     /// The length limit.
     limit: u64,
-    /// Kept so that an interrupted confirmation can be repeated.
+    /// How the run has ended, if it has. Kept so that an interrupted confirmation can be repeated.
     end: Option<End>,
 }
 
@@ -101,7 +104,7 @@ pub(super) struct Campaign {
     /// estimate of those that depend on unmodelled values.
     blocked: u64,
     triage: Triage,
-    /// The work of all runs; what it was at the last new branch, and at the last new count of one.
+    /// The total work of all runs so far.
     work: u64,
     covered_at: u64,
     counted_at: u64,
@@ -173,8 +176,8 @@ impl Campaign {
         Ok(verdict)
     }
 
-    /// Does one run, however it ends. Returns its inputs, and whether it has taken a branch that no
-    /// run has taken before, or as often as none has.
+    /// Does one run, however it ends. Returns the inputs of the run, and whether the run has taken
+    /// a new branch or reached a new hit count for a branch.
     pub(super) fn sample(&mut self, cx: &Cx, problem: &Problem) -> Result<(RunInputs, bool), Stop> {
         self.start_run(cx)?;
         self.finish_run(cx, problem)?;
@@ -270,7 +273,8 @@ impl Campaign {
         Run { inputs: self.replaying(case), origin: Origin::Mutated(edge), limit, end: None }
     }
 
-    /// Traces a test case and solves for the branches next to it, if that is within its share.
+    /// Traces a test case and solves for the untaken branches along its path, if solving has not
+    /// used up its share of the work.
     fn expand_frontier(&mut self, cx: &Cx) -> Result<(), Stop> {
         let is_due = self.generated > InputGenerator::SEEDS
             && self.suggested.is_empty()
@@ -294,8 +298,8 @@ impl Campaign {
         Ok(())
     }
 
-    /// The test case with the inputs of a solution. A buffer grows if its last byte has been matched,
-    /// so that the next byte can be.
+    /// A copy of `case` with the inputs of `solution`. A buffer grows if its last byte has been
+    /// matched, so that the next byte can be matched too.
     fn apply(
         &self,
         solution: &Solution,

@@ -17,7 +17,7 @@ use rustc_hash::FxHashSet;
 use super::generation::InputGenerator;
 use super::test_case::{Source, TestCase};
 
-/// The lowest counts of the classes that make different features of a branch.
+/// The lower bounds of the hit-count buckets. Each bucket of a branch is a separate feature.
 const COUNTS: [u8; 8] = [1, 2, 3, 4, 8, 16, 32, 128];
 /// The most features that compete for a mutation.
 const TOURNAMENT: usize = 8;
@@ -30,11 +30,12 @@ const MAX_VALUES: usize = 1 << 21;
 /// A test case of the corpus.
 pub(super) struct Entry {
     pub(super) case: TestCase,
-    /// The back edges and calls of its run, if that has ended.
+    /// The number of back edges and calls in the run of this test case; `None` if the run has not
+    /// ended.
     pub(super) length: Option<u64>,
-    /// The operands of its comparisons, once it has been traced.
+    /// The operands of the comparisons in the run, set once the test case has been traced.
     pub(super) operands: OnceCell<Vec<[u64; 2]>>,
-    /// The counter that includes its values.
+    /// The shared count of the values in all corpus entries, including this entry.
     values: Rc<Cell<usize>>,
 }
 
@@ -58,7 +59,7 @@ struct Rank {
 struct Feature {
     best: Rc<Entry>,
     rank: Rank,
-    /// The work of the runs that have had it or were mutated for it.
+    /// The work of the runs that have covered this feature or were mutated from its test case.
     work: u64,
 }
 
@@ -111,7 +112,7 @@ pub(super) struct Run<'a> {
     pub(super) coverage: &'a Coverage,
     /// See [`Entry::length`].
     pub(super) length: Option<u64>,
-    /// Its cost, in back edges and calls.
+    /// The cost of the run, in back edges and calls.
     pub(super) work: u64,
 }
 

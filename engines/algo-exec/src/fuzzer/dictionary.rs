@@ -91,7 +91,7 @@ fn strings(program: &Program, machine: &Interpreter) -> Vec<Vec<u8>> {
     small.filter_map(text).take(MAX).collect()
 }
 
-/// From -4 to 15.
+/// A random number from -4 to 15.
 pub(crate) fn small(random: &mut Pcg64Mcg) -> i128 {
     random.random_range(0..20usize) as i128 - 4
 }

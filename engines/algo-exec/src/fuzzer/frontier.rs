@@ -13,17 +13,18 @@ use cpa_core::{Cx, Stop};
 use rustc_hash::{FxHashMap, FxHashSet};
 use sat_circuit::{Answer, Circuit, Op, Solver, Word};
 
-/// The limits on the queries for one trace, and on the inputs, words and gates of a query.
+/// The maximum number of solver queries for one trace.
 const MAX_QUERIES: usize = 64;
 const MAX_INPUTS: usize = 8;
 const MAX_WORDS: usize = 1 << 13;
 const MAX_GATES: usize = 1 << 19;
-/// A query gets a round of conflicts for each time that its goal has been missed, up to a limit.
+/// The SAT conflicts in one round of a query. A query gets one round for each time that its goal
+/// has been missed, up to `MAX_ROUNDS`.
 const CONFLICTS: i32 = 50;
 const MAX_ROUNDS: u32 = 32;
 /// The most comparisons whose operands are kept for one trace.
 const MAX_OPERANDS: usize = 256;
-/// The costs of a word, a solver and a gate in each round, in back edges of the interpreter.
+/// The cost of one word of a query's circuit, in back edges of the interpreter.
 const WORD_WORK: u64 = 4;
 const SOLVER_WORK: u64 = 2000;
 const GATE_WORK: u64 = 12;
@@ -42,16 +43,17 @@ struct Goal {
 
 /// Inputs that may lead to a goal.
 pub(super) struct Solution {
-    /// The new answer to each of some requests, by their number.
+    /// The changed inputs, each as the number of the input request in the run and the new value.
     pub(super) inputs: Vec<(usize, u64)>,
-    /// Whether they match a byte, which may be one of several that no branch rewards.
+    /// Whether the new inputs match a compared byte. The byte may be one of several that must match
+    /// before a new branch is covered.
     pub(super) matches_byte: bool,
 }
 
 #[derive(Default)]
 pub(super) struct Frontier {
     reached: FxHashSet<Goal>,
-    /// How often each other goal has been next to a run.
+    /// For each goal not yet reached, how often a run has taken the other outcome of its decision.
     missed: FxHashMap<Goal, u32>,
     pub(super) queries: u64,
     /// The cost of all queries, in back edges of the interpreter.
@@ -178,9 +180,9 @@ struct Query<'t> {
     /// The inputs that may change.
     free: Vec<TermId>,
     circuit: Circuit,
-    /// The words of the terms that depend on them.
+    /// The circuit words of the terms that depend on the free inputs.
     words: FxHashMap<TermId, Word>,
-    /// The request and the variable of each.
+    /// For each free input, the number of its request in the run and its circuit variable.
     inputs: Vec<(usize, Word)>,
 }
 

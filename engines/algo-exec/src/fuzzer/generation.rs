@@ -20,11 +20,12 @@ use super::text::Text;
 const MAX_INPUTS: usize = 1 << 21;
 /// The inputs for which room is reserved.
 const USUAL_INPUTS: usize = 1 << 7;
-/// The contents of later allocations are not part of the test case.
+/// The maximum number of allocations whose initial contents are part of the test case.
 const MAX_ALLOCATIONS: usize = 1 << 12;
 /// A test case holds at most this many initial bytes of an allocated object.
 const MAX_BUFFER: u64 = 1 << 12;
-/// The strings that one edge allocates, such as those of `argv`, each have so many of these bytes.
+/// The bytes that a test case reserves for each of the strings that one edge allocates, such as the
+/// strings of `argv`.
 const STRING_BYTES: u64 = 1 << 7;
 /// The usual bound of `argc`.
 const FEW_ARGUMENTS: i128 = 8;
@@ -33,8 +34,9 @@ const FEW_ARGUMENTS: i128 = 8;
 const SWEEP: u64 = 8;
 /// Inverse fault probabilities of successive runs. Most inject none, as a fault ends a run early.
 const FAULTS: [usize; 9] = [0, 2, 0, 0, 16, 0, 0, 256, 0];
-/// The probabilities of an interrupt, in 128ths, of which each run has one; with `None` it is an input like the others. Frequent
-/// interrupts keep every buffer full, and so hide most states. But only long bursts of them let a timeout expire.
+/// The probabilities of an interrupt, in 128ths; each run uses one entry. With `None`, interrupts
+/// are chosen like any other input. Frequent interrupts keep every buffer full, and so hide most
+/// states, but only long bursts of interrupts let a timeout expire.
 const INTERRUPTS: [Option<u32>; 7] = [None, Some(16), Some(4), Some(2), Some(1), None, Some(127)];
 const EXTREME_FLOATS: [f64; 8] =
     [0.0, -0.0, f64::MAX, f64::MIN_POSITIVE, f64::INFINITY, f64::NEG_INFINITY, f64::NAN, 5e-324];
@@ -101,7 +103,7 @@ enum Strategy {
 pub(super) struct Vocabulary {
     pub(super) program: Arc<Program>,
     pub(super) dictionary: Dictionary,
-    /// By edge.
+    /// The kind of input that each edge reads, indexed by edge.
     pub(super) sources: Vec<Source>,
     /// The result of [`reads_text`].
     pub(super) reads_text: bool,
@@ -121,7 +123,8 @@ struct Allocation {
     edge: EdgeId,
     address: u64,
     size: u64,
-    /// For a string of the environment, the number of earlier ones of its edge.
+    /// For a string from the environment, the number of strings that the same edge has allocated
+    /// before.
     string: Option<u64>,
 }
 
@@ -140,9 +143,10 @@ pub(super) struct InputGenerator {
     strings: FxHashMap<EdgeId, u64>,
     /// The number of inputs that may be taken from the test case.
     prefix: usize,
-    /// The inverse mutation probability of each of them; 0 for none.
+    /// Each input taken from the test case is mutated with probability `1 / change_one_in`; 0 for
+    /// never.
     change_one_in: usize,
-    /// In the order of their addresses.
+    /// The objects that the run has allocated, in the order of their addresses.
     allocations: Vec<Allocation>,
     /// The inputs that are planned, overwritten by those that the run has read.
     pub(super) case: TestCase,
@@ -293,7 +297,8 @@ impl InputGenerator {
         self.allocations[..below].last().filter(|object| address - object.address < object.size)
     }
 
-    /// The place in the test case of an uninitialised byte, and the end of those of its object.
+    /// The position in the test case of the uninitialised byte at `address`, and the end of the
+    /// bytes that the test case holds for the same object.
     fn locate(&self, address: u64) -> Option<(Position, u64)> {
         let object = self.object(address)?;
         let (start, room) =

@@ -16,7 +16,7 @@ const MAX_REPETITIONS: usize = 64;
 /// The mutation of one buffer.
 pub(super) struct Mutator<'a> {
     pub(super) bytes: Vec<u8>,
-    /// The same buffer in another test case.
+    /// The contents of the corresponding buffer in another test case.
     pub(super) donor: Vec<u8>,
     /// The operands of the comparisons that depend on inputs, in the run of the unmutated buffer.
     pub(super) operands: &'a [[u64; 2]],
@@ -74,7 +74,7 @@ impl Mutator<'_> {
         self.random.random_range(0..bound)
     }
 
-    /// A length from 1 to `most`, usually a small one; 0 if `most` is.
+    /// A random length from 1 to `most`, usually a small one; 0 if `most` is 0.
     fn short(&mut self, most: usize) -> usize {
         let bound = [1, 2, 4, 8, most][self.below(5)].min(most);
         if bound == 0 { 0 } else { 1 + self.below(bound) }

@@ -24,7 +24,7 @@ pub(crate) struct RestartSchedule {
     rising: u64,
     /// Consecutive cut-off runs at the current rising limit.
     cut: u32,
-    /// The number of seed runs, the next one to retry, and how many remain at the current limit.
+    /// The number of seed runs.
     seeds: u64,
     seed: u64,
     seeds_left: u64,
@@ -32,7 +32,8 @@ pub(crate) struct RestartSchedule {
     ended: bool,
     /// Whether the latest run of the rising schedule was cut off.
     is_short: bool,
-    /// Whether no run is expected to complete, as in firmware. A long one must then wait until short ones have had its time.
+    /// Whether no run is expected to complete, as in firmware. A long run must then wait until
+    /// short runs have used as much time as the long run will take.
     pub(crate) is_endless: bool,
     /// Back edges and calls spent by each schedule.
     spent: [u64; 2],

@@ -82,7 +82,7 @@ pub(super) struct Stream {
     pub(super) source: Source,
     /// The low 64 bits of each value.
     pub(super) values: Vec<u64>,
-    /// How many of them the current run has used.
+    /// How many values of the stream the current run has used.
     pub(super) used: usize,
 }
 
@@ -105,7 +105,7 @@ impl TestCase {
         self.streams.entry(edge).or_insert(Stream { source, values: Vec::new(), used: 0 })
     }
 
-    /// The number of its values.
+    /// The total number of values in the test case.
     pub(super) fn values(&self) -> usize {
         self.streams.values().map(|stream| stream.values.len()).sum()
     }

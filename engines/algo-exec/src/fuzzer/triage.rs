@@ -13,7 +13,8 @@ use rustc_hash::FxHashMap;
 use super::generation::InputGenerator;
 use crate::verdicts::Problem;
 
-/// Runs with unmodelled values are examined for this much work, and for a part of that of all runs.
+/// The base allowance of work for examining runs with unmodelled values. `1 / WORK_DIVISOR` of the
+/// work of all runs is added.
 const FREE_WORK: u64 = 1 << 21;
 const WORK_DIVISOR: u64 = 2;
 /// The instructions of a taint analysis that count as one unit of work.
@@ -22,11 +23,13 @@ const INSTRUCTIONS_PER_WORK: u64 = 4;
 const WORK_PER_EDGE: u64 = 16;
 
 pub(super) struct Triage {
-    /// For the taint analysis, which must not disturb the coverage of the fuzzer's own run.
+    /// A separate interpreter for the taint analysis, which must not disturb the coverage of the
+    /// fuzzer's own run.
     machine: Interpreter,
-    /// How often each target has been reached in vain, and whether by runs with needs.
+    /// How often runs have reached a target without a confirmed violation, keyed by the target and
+    /// by whether the runs depended on unmodelled values.
     failures: FxHashMap<(NodeId, bool), u64>,
-    /// The work of the taint analyses, and of confirming possible violations.
+    /// The work spent on taint analyses.
     analysing: u64,
     confirming: u64,
 }
@@ -37,7 +40,8 @@ impl Triage {
         Self { machine, failures, analysing: 0, confirming: 0 }
     }
 
-    /// FALSE if a run that has reached `target` is tried and confirmed. `work` is that of all runs.
+    /// Returns FALSE if the run that has reached `target` is selected for confirmation and is
+    /// confirmed. `work` is the total work of all runs.
     pub(super) fn confirm(
         &mut self,
         cx: &Cx,

@@ -41,11 +41,11 @@ pub(crate) struct LoopBody {
 /// The final states of an exploration.
 #[derive(Default)]
 pub(crate) struct Explored {
-    /// At back edges.
+    /// The states at the back edges of the loop.
     pub(crate) back: Vec<State>,
-    /// At the destinations of exit edges.
+    /// The states that leave the loop, each with the destination of its exit edge.
     pub(crate) exits: Vec<(NodeId, State)>,
-    /// At targets; not necessarily feasible.
+    /// The states at targets, which are not necessarily feasible.
     pub(crate) hits: Vec<State>,
 }
 

@@ -228,7 +228,7 @@ impl Executor<'_> {
         self.patched(facts, under, Patch { first, length, variable, value, guard })
     }
 
-    /// The same writes in reverse order.
+    /// Restates `writes`, which run for `upper` iterations, in reverse order.
     fn reversed(&mut self, upper: &Poly, writes: &Writes) -> Result<Writes> {
         let last = upper.offset(-1)?;
         let start = writes.position(&last)?;

@@ -138,6 +138,6 @@ pub(crate) struct Guess<'r> {
 pub(crate) struct Ends<'b> {
     pub(crate) states: &'b [State],
     pub(crate) conds: Vec<CondId>,
-    /// The facts that all share.
+    /// The facts that all states at the back edges share.
     pub(crate) facts: Vec<CondId>,
 }

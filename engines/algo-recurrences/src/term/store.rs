@@ -120,7 +120,7 @@ struct AtomInfo {
     range: Interval,
     /// The greatest number of a bound variable.
     depth: u32,
-    /// Whether it contains an address.
+    /// Whether the atom contains an address.
     address: bool,
 }
 

@@ -48,7 +48,7 @@ impl<'p> Traversal<'p> {
         found || terms.kind(atom).operands().any(|poly| self.poly(poly, wanted))
     }
 
-    /// Likewise for an array.
+    /// Whether an unvisited atom of `array` satisfies `wanted`.
     pub(crate) fn array(&mut self, array: ArrayId, wanted: &dyn Fn(Atom) -> bool) -> bool {
         if !self.seen_arrays.insert(array) {
             return false;
@@ -72,7 +72,7 @@ impl<'p> Traversal<'p> {
         }
     }
 
-    /// Likewise for a condition.
+    /// Whether an unvisited atom of `cond` satisfies `wanted`.
     pub(crate) fn cond(&mut self, cond: CondId, wanted: &dyn Fn(Atom) -> bool) -> bool {
         if !self.seen_conds.insert(cond) {
             return false;

@@ -11,7 +11,7 @@ use crate::term::polynomial::{Atom, Poly};
 use crate::term::store::{ArrayId, ArrayKind, AtomKind, CondId, CondKind, TermStore};
 
 impl TermStore {
-    /// A value: `2*n + a[3]`.
+    /// Formats a value, such as `2*n + a[3]`.
     pub(crate) fn show(&self, poly: &Poly) -> String {
         let (summands, divisor) = poly.parts();
         let mut parts = Vec::new();
@@ -61,7 +61,7 @@ impl TermStore {
         }
     }
 
-    /// An array: `A3{[n] = 0}`.
+    /// Formats an array, such as `A3{[n] = 0}`.
     pub(crate) fn show_array(&self, array: ArrayId) -> String {
         match self.array(array) {
             ArrayKind::Unknown(name, parameters, _) => {
@@ -89,7 +89,7 @@ impl TermStore {
         }
     }
 
-    /// A condition.
+    /// Formats a condition.
     pub(crate) fn show_cond(&self, cond: CondId) -> String {
         let all = |parts: &[CondId], between: &str| {
             parts

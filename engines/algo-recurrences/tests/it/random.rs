@@ -57,7 +57,7 @@ enum Statement {
     /// Writes a cell of a table with `n` rows and columns.
     Fill(Place, Place, Value),
     If(Value, &'static str, Value, Vec<Statement>, Vec<Statement>),
-    /// With a flag it ends when `t` is 5.
+    /// A counting loop. If `flag` is set, the loop also ends when the variable `t` is 5.
     Loop {
         counter: usize,
         range: Steps,

@@ -17,7 +17,8 @@ use crate::houdini::Candidates;
 use crate::observable::Observable;
 use crate::system::TransitionSystem;
 
-/// With more states at a cut point, only their join is proposed.
+/// The maximum number of states at a cut point that are proposed as separate cases. If there are
+/// more, only their join is proposed.
 const MAX_CASES: usize = 64;
 
 /// The result of a round of the data-flow analysis.

@@ -197,7 +197,8 @@ pub(super) struct Address {
 }
 
 impl Address {
-    /// `None` unless the expression is a declared object or a variable, with any offsets.
+    /// Splits an expression into a base and an offset. `None` unless the expression is a declared
+    /// object or a variable, plus any offsets.
     pub(super) fn of(program: &Program, id: ExprId) -> Option<Self> {
         if let Some(PointerExpr::Offset { base, index, scale }) = program.as_pointer(id) {
             let mut address = Self::of(program, base)?;

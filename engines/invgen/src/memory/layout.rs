@@ -57,13 +57,13 @@ pub(crate) struct Array {
     pub(crate) stride: i128,
     /// The type of elements.
     pub(crate) ty: IntTy,
-    /// The variables in its indices.
+    /// The variables that occur in the indices of the array.
     pub(crate) indices: BTreeSet<VarId>,
-    /// The indices at which it is accessed.
+    /// The indices at which the array is accessed.
     pub(crate) uses: Vec<Index>,
-    /// Its symbolic lengths, from allocations.
+    /// The symbolic lengths of the array, taken from allocations.
     pub(crate) sizes: Vec<Index>,
-    /// Its constant lengths.
+    /// The constant lengths of the array.
     pub(crate) lengths: Vec<i128>,
 }
 

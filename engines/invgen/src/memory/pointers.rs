@@ -23,7 +23,7 @@ pub(crate) struct Access {
 }
 
 impl Access {
-    /// `None` if the address has no index.
+    /// Reads an address as an array element; `None` if the address has no index.
     fn new(program: &Program, Address { base, offset }: Address) -> Option<Self> {
         let Bytes { constant, scaled: mut parts } = offset;
         let stride = parts.iter().fold(0, |all, part| gcd(all, part.factor));

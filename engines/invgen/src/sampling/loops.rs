@@ -31,14 +31,14 @@ const RETRIES: u32 = 8;
 const STALE: u32 = 100;
 /// The executions that are long enough to pass loops over large arrays.
 const LONG: std::ops::Range<u32> = 20..30;
-/// The total steps of all long executions, and a factor for programs with arrays.
+/// The total steps of all long executions. Multiplied by `WITH_ARRAYS` for programs with arrays.
 const LONG_STEPS: u32 = 6_000_000;
 const WITH_ARRAYS: u32 = 3;
 /// The number of index expressions around which elements are sampled.
 const USES: usize = 6;
 /// The maximum number of samples per cut point from one short execution.
 const KEPT_PER_RUN: usize = 12;
-/// The numbers of samples kept from, and taken in, one long execution.
+/// The number of samples kept from one long execution.
 const KEPT_PER_LONG: usize = 10;
 const SEEN_PER_LONG: usize = 400;
 /// The oversampling factor for programs with arrays; one in `RARE` kept samples is chosen for

@@ -15,7 +15,7 @@ use crate::terms::nontrivial;
 
 /// The maximum depth of the Shannon expansion.
 const DECISIONS: usize = 6;
-/// The maximum number of nodes in an expanded formula, and in a candidate.
+/// The maximum number of nodes in a formula after Shannon expansion.
 const SIZE: usize = 2000;
 const CLAUSE_SIZE: usize = 120;
 /// The maximum number of candidates per cut point.

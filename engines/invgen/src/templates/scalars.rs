@@ -20,7 +20,8 @@ const COPIES: usize = 12;
 const DEFINITIONS: usize = 30;
 /// The maximum number of variables presumed to be powers of two.
 const POWERS: usize = 4;
-/// The exponents of their upper bounds.
+/// The exponents `e` of the upper bounds `2^e` that are tried for variables presumed to be powers
+/// of two.
 const EXPONENTS: [u32; 5] = [16, 30, 31, 32, 62];
 /// Factors of scaled bounds have at most this many bits.
 const FACTOR_BITS: u32 = 6;

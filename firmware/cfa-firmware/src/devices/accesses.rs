@@ -50,7 +50,8 @@ struct Devices<'a> {
     /// The devices that the current access may get to.
     registers: &'a Registers,
     watch: &'a Watch,
-    /// Whether those leave out the registers of the processor. An access to one of them is then invalid.
+    /// Whether `registers` leaves out the processor's own registers. An access to a processor
+    /// register is then invalid.
     lacks_processor: bool,
     addresses: Addresses<'a>,
     constants: Constants,
@@ -59,11 +60,13 @@ struct Devices<'a> {
     divisors: Tainted,
     /// The vector tables.
     tables: Vec<ObjectId>,
-    /// Whether they make no use of an address, unless it is stored to the stack pointer.
+    /// Whether the devices make no use of an address that is stored to them, unless it is stored to
+    /// the stack pointer.
     lacks_dma: bool,
     /// Whether an SVD file gives the device memory. Such files leave registers out.
     is_described: bool,
-    /// The presumed memory whose accesses are reported, with the place of the first. All are one check there.
+    /// The ranges of presumed device memory whose accesses are reported, each with the location of
+    /// the first access. All accesses form one check at that location.
     presumed: Vec<(RangeInclusive<u64>, Option<Span>)>,
 }
 
@@ -368,6 +371,7 @@ fn pointer_of(op: &Op) -> Option<ExprId> {
     }
 }
 
+/// Redirects the load or store on the edge `at` for the case that it goes to device memory.
 /// `surveyed` is the same access in the survey.
 fn redirect_access(
     module: &mut Module,
@@ -452,7 +456,8 @@ fn has_low_devices(module: &Module) -> bool {
     module.device_memory.iter().any(|range| i128::from(*range.start()) < MARGIN)
 }
 
-/// Whether the sum `address` of the constant `root` and a variable part may be a pointer to an object.
+/// Whether `address`, the sum of the constant `root` and a variable part, may be a pointer to an
+/// object.
 fn may_be_offset(module: &Module, address: ExprId, root: ExprId) -> bool {
     let is_scaled = |id| matches!(module.exprs.get(id).kind, ExprKind::Binary(BinOp::Mul, ..));
     let is_small = module.exprs.as_const(root).is_some_and(|value| value < MARGIN);

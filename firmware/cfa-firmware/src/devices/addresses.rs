@@ -26,25 +26,28 @@ pub(crate) type Objects = FixedBitSet;
 /// The objects whose addresses a value may be made of.
 #[derive(Clone, Default)]
 pub(crate) struct Origins {
-    /// Those to which it may be a pointer.
+    /// The objects to which the value may be a pointer.
     pointers: Objects,
-    /// Those that it may have as an integer.
+    /// The objects whose addresses the value may hold as an integer.
     integers: Objects,
-    /// The functions that it may have only as far as the load of a pointer from an unknown place suggests.
+    /// The functions whose addresses the value may hold, where the only evidence is the load of a
+    /// pointer from an unknown place.
     guessed: Objects,
-    /// Those of whose addresses it may be computed in any other way.
+    /// The objects from whose addresses the value may be computed, other than as a pointer or a
+    /// whole address.
     pub(crate) parts: Objects,
-    /// Those of whose addresses it may have bytes only as far as a load from an unknown place suggests.
+    /// The objects of whose addresses the value may contain bytes, where the only evidence is a
+    /// load from an unknown place.
     pub(crate) suspects: Objects,
 }
 
 impl Origins {
-    /// The objects that the value may have.
+    /// The objects whose whole address the value may hold.
     pub(crate) fn whole(&self) -> Objects {
         &self.known() | &self.guessed
     }
 
-    /// Those of them that are not guessed.
+    /// The objects whose whole address the value may hold, without the `guessed` ones.
     fn known(&self) -> Objects {
         &self.pointers | &self.integers
     }
@@ -53,14 +56,14 @@ impl Origins {
         &self.whole() | &self.parts
     }
 
-    /// Those of a value that is computed from this one and has no object.
+    /// The origins of a value that is computed from this one and no longer refers to an object.
     pub(crate) fn as_parts(&self) -> Self {
         let (parts, suspects) = (&self.known() | &self.parts, &self.suspects | &self.guessed);
         Self { parts, suspects, ..Self::default() }
     }
 
-    /// Makes suspects of the `functions` if the value may also have other objects. It is then rather the address of a
-    /// buffer that is kept beside callbacks.
+    /// Moves the `functions` to `suspects` if the value may also refer to other objects. The value
+    /// is then more likely the address of a buffer that is stored beside callbacks.
     pub(crate) fn suspect_code_among_data(&mut self, functions: &Objects) {
         if !self.whole().is_subset(functions) {
             self.suspects.union_with(&(&self.whole() & functions));
@@ -80,7 +83,7 @@ impl Origins {
             .all(|it| it.is_clear())
     }
 
-    /// Returns whether it has grown.
+    /// Adds the origins in `other`. Returns whether `self` has grown.
     fn join(&mut self, other: &Self) -> bool {
         let mut has_grown = false;
         for (own, new) in [
@@ -102,7 +105,7 @@ impl Origins {
 /// The bytes of an object that a load or a store accesses.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Member {
-    /// Their offset, if that is constant.
+    /// The offset of the accessed bytes in the object, if it is constant.
     offset: Option<i128>,
     bytes: i128,
     /// Whether the access is a step of a copy, which converts nothing.
@@ -116,7 +119,7 @@ impl Member {
         offsets.is_none_or(|(own, its)| own < its + other.bytes && its < own + self.bytes)
     }
 
-    /// What a load of this member gets from a store to another one.
+    /// The origins that a load of this member gets from a store of `value` to the member `stored`.
     fn read(self, stored: Self, value: &Origins) -> Origins {
         if !self.may_overlap(stored) {
             return Origins::default();
@@ -128,19 +131,20 @@ impl Member {
     }
 }
 
-/// The objects that a device finds.
+/// The objects that a device can reach from an address that it is given.
 #[derive(Clone, Default)]
 pub(crate) struct Found {
     pub(crate) possible: Objects,
-    /// A subset of those.
+    /// The objects that the device certainly reaches: a subset of all that it may reach.
     pub(crate) certain: Objects,
 }
 
-/// The objects of whose addresses an abstract object holds something.
+/// The objects whose addresses are stored in an abstract object, wholly or in part.
 #[derive(Clone, Default)]
 struct Contents {
     found: Found,
-    /// Those that are only suspects, and perhaps others.
+    /// The objects whose addresses are only suspected to be stored (see [`Origins::suspects`]), and
+    /// perhaps others.
     suspected: Objects,
 }
 
@@ -152,7 +156,7 @@ pub(crate) struct Addresses<'m> {
     pub(crate) functions: Objects,
     /// The objects that a `volatile` lvalue may designate.
     pub(crate) volatile: Objects,
-    /// By the indices of the variables.
+    /// Whether each variable is a pointer, by variable index.
     is_pointer: Vec<bool>,
     variables: FxHashMap<VarId, Origins>,
     /// What each construct of the source has assigned or passed on. The result of assembly or of a function without a body is computed from that.
@@ -162,9 +166,10 @@ pub(crate) struct Addresses<'m> {
     members: FxHashMap<usize, BTreeMap<Member, Origins>>,
     /// The number of the current pass over the edges.
     round: u32,
-    /// For each abstract object, the last such pass in which one of its members has grown.
+    /// For each abstract object, the last pass over the edges in which the origins of one of its
+    /// members have grown.
     grown_in: Vec<u32>,
-    /// By the indices of the abstract objects.
+    /// The addresses that each abstract object holds, by object index.
     contents: Vec<Contents>,
 }
 
@@ -293,8 +298,11 @@ impl<'m> Addresses<'m> {
         }
     }
 
-    /// Makes suspects of some origins of data that is `read` at an unknown offset or from one of several objects, from where a value is `held`: of the functions that the program has
-    /// not converted, and of all parts if the load `has_several_objects`. For a whole address of data, a test at the device tells the truth.
+    /// Moves some origins in `read` to its suspects, for data that is loaded at an unknown offset
+    /// or from one of several objects. `held` has the origins of the stored value. The functions
+    /// that the program has not converted to integers are moved, and all `parts` if the load
+    /// `has_several_objects`. A whole address of data stays, since a test at the store to the
+    /// device decides it exactly.
     fn demote(&self, read: &mut Origins, held: &Origins, has_several_objects: bool) {
         let mut unconverted = &read.integers & &self.functions;
         unconverted.difference_with(&held.integers);
@@ -306,8 +314,9 @@ impl<'m> Addresses<'m> {
         read.suspects.union_with(&std::mem::take(&mut read.guessed));
     }
 
-    /// Keeps apart the functions of a pointer that is `read` in such a way. It is mostly a pointer to data, from which a
-    /// driver may compute the number of its device.
+    /// Marks the functions in `read` as guessed or suspected, for a pointer that is loaded at an
+    /// unknown offset or from one of several objects. Such a pointer mostly points to data, and a
+    /// driver may compute the number of its device from it.
     fn guess(&self, read: &mut Origins) {
         read.guessed.union_with(&(&read.integers & &self.functions));
         read.integers.difference_with(&self.functions);
@@ -323,7 +332,8 @@ impl<'m> Addresses<'m> {
         !value.is_empty() && self.variables.entry(var).or_default().join(value)
     }
 
-    /// The abstract objects that an access of so many bits may go to, each with the member.
+    /// The abstract objects that an access of `bits` bits at `address` may touch, as (object index,
+    /// accessed member).
     pub(crate) fn members_at(
         &self,
         address: ExprId,
@@ -390,7 +400,8 @@ impl<'m> Addresses<'m> {
         if is_pointer { self.as_pointer(id, origins) } else { origins }
     }
 
-    /// The origins of a pointer, given those that have flowed into it. The points-to analysis finds its data.
+    /// The origins of the pointer `id`, given the origins that have `flowed` into it. The data
+    /// objects come from the points-to analysis.
     fn as_pointer(&self, id: ExprId, flowed: Origins) -> Origins {
         let mut pointers = self.objects_of(id);
         if self.module.exprs.as_address(id).is_none() {
@@ -400,7 +411,7 @@ impl<'m> Addresses<'m> {
         Origins { pointers, integers: Objects::new(), ..flowed }
     }
 
-    /// The abstract objects that an address may have.
+    /// The abstract objects into which `address` may point.
     fn objects_of(&self, address: ExprId) -> Objects {
         self.provenance.value(self.module, address).objects().collect()
     }
@@ -443,7 +454,8 @@ impl<'m> Addresses<'m> {
         }
     }
 
-    /// The suspects in the objects that a device can find from some, also through other suspects.
+    /// The objects whose addresses are suspected to be stored in the objects that a device can
+    /// reach from `first`, also through other suspected addresses.
     pub(crate) fn suspects_within(&self, first: &Objects) -> Objects {
         let held = |holder: usize| {
             let Contents { found, suspected } = &self.contents[holder];
@@ -453,7 +465,7 @@ impl<'m> Addresses<'m> {
         holders.fold(Objects::new(), |all, it| &all | &self.contents[it].suspected)
     }
 
-    /// The objects that a device can find from some.
+    /// The objects that a device can reach from the objects `first` by following stored addresses.
     pub(crate) fn closure(&self, first: impl Iterator<Item = usize> + Clone) -> Found {
         let follow = |select: fn(&Found) -> &Objects| {
             cfa::reachable(first.clone(), |holder| select(&self.contents[holder].found).ones())
@@ -471,7 +483,7 @@ fn has_variable_mask(module: &Module, id: ExprId) -> bool {
         && exprs.operands(id).all(|it| exprs.as_const(it).is_none())
 }
 
-/// Whether an expression has the object of an operand.
+/// Whether the expression `id` refers to the same object as its `operand`.
 pub(crate) fn keeps_object(module: &Module, id: ExprId, operand: ExprId) -> bool {
     let exprs = &module.exprs;
     match exprs.get(id).kind {

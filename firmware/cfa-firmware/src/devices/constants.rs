@@ -19,12 +19,13 @@ const MAX_DEPTH: usize = 6;
 
 /// What gives each variable its values.
 pub(crate) struct Constants {
-    /// `None` stands for an operation other than an assignment or the passing of an argument.
+    /// The values that are assigned or passed to each variable. `None` stands for any other
+    /// operation that writes the variable.
     definitions: FxHashMap<VarId, Vec<Option<ExprId>>>,
 }
 
 impl Constants {
-    /// Those of the reachable code of a module.
+    /// Collects the definitions in the reachable code of `module`.
     pub(crate) fn new(module: &Module) -> Self {
         let mut definitions = FxHashMap::<_, Vec<_>>::default();
         let mut define = |var, value| definitions.entry(var).or_default().push(value);

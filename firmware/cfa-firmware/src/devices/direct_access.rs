@@ -28,7 +28,7 @@ const MAX_CANDIDATES: usize = 16;
 /// What is assumed about the devices.
 pub(crate) const ASSUMPTION: &str = "a device writes only to objects of whose addresses it is given something, and may do so at any time";
 
-/// What an abstract object is to a device.
+/// What a device may do to an abstract object whose address it is given.
 enum Target {
     Writable(ObjectId),
     Allocated,
@@ -47,31 +47,37 @@ fn target(module: &Module, addresses: &Addresses<'_>, object: usize) -> Target {
     }
 }
 
-/// The flags of the objects that devices may be given.
+/// The ghost flags that record which objects' addresses have been given to a device, as for DMA.
 #[derive(Default)]
 pub(crate) struct Given {
-    /// For each object, the variable that is 1 once it has certainly been given.
+    /// For each object, the variable that is 1 once its address has certainly been given to a
+    /// device.
     certain: BTreeMap<ObjectId, VarId>,
-    /// The variable that is 1 once one of the `doubtful` objects may have been given.
+    /// The variable that is 1 once the address of one of the `doubtful` objects may have been given
+    /// to a device.
     doubt: Option<VarId>,
     doubtful: BTreeSet<ObjectId>,
-    /// Whether allocated objects are among those.
+    /// Whether allocated objects are among the objects whose addresses may have been given to a
+    /// device.
     pub(crate) has_allocated: bool,
     /// The edges of each piece of code that sets several flags. A store does that at once.
     pub(crate) steps: Vec<std::ops::RangeInclusive<usize>>,
-    /// Whether [`Fault::UncheckedOutput`] is selected. Otherwise each suspect counts as given in part.
+    /// Whether [`Fault::UncheckedOutput`] is selected. Otherwise each address that stored data is
+    /// suspected to contain counts as given to the device in part.
     reports_suspects: bool,
-    /// The first store with such a guard. All are one check at its place, since the same fact proves them.
+    /// The first store with a guard for [`Fault::UncheckedOutput`]. All such stores form one check
+    /// at this location, since the same fact proves them.
     first_suspect: Option<cfa::Span>,
 }
 
 impl Given {
-    /// Those of a program that has given nothing yet, and is checked for some `faults`.
+    /// The state for a program that has given no address to a device yet, and is checked for
+    /// `faults`.
     pub(crate) fn new(faults: &cfa::Faults) -> Self {
         Self { reports_suspects: faults.contains(&Fault::UncheckedOutput), ..Self::default() }
     }
 
-    /// The declared objects that may be given.
+    /// The declared objects whose addresses may be given to a device.
     pub(crate) fn objects(&self) -> BTreeSet<ObjectId> {
         self.certain.keys().chain(&self.doubtful).copied().collect()
     }
@@ -81,8 +87,9 @@ impl Given {
         self.certain.values().copied().chain(self.doubt).collect()
     }
 
-    /// Emits the code for a value that is stored to a device. It is `known` in the module of `addresses`. A register
-    /// that `is_for_code` takes the address of a table of functions.
+    /// Emits the code for a `value` that is stored to a device. `known` is the same value in the
+    /// module of `addresses`. A register that `is_for_code` takes the address of a table of
+    /// functions.
     pub(crate) fn give(
         &mut self,
         code: &mut Builder<'_>,
@@ -142,7 +149,8 @@ impl Given {
         }
     }
 
-    /// Emits the code for a value that has one of some `objects`.
+    /// Emits the code for giving a device a `value` that is a whole address in one of the
+    /// `objects`.
     fn give_whole(
         &mut self,
         code: &mut Builder<'_>,
@@ -180,7 +188,8 @@ impl Given {
         self.set_flags(code, addresses, &found);
     }
 
-    /// Emits the code that notes some objects as given, each certainly or perhaps.
+    /// Emits the code that flags the `found` objects as given to a device, each either certainly or
+    /// possibly.
     fn set_flags(&mut self, code: &mut Builder<'_>, addresses: &Addresses<'_>, found: &Found) {
         let mut flags = BTreeSet::new();
         for object in found.possible.ones() {
@@ -253,7 +262,8 @@ fn can_name(code: &Builder<'_>, object: ObjectId) -> bool {
     [Scope::Global, own].contains(&code.module.objects[object.index()].scope)
 }
 
-/// A condition that holds if a pointer has a declared object. It is exact unless that is a local of another function.
+/// A condition that holds if `pointer` points into the declared `object`. The condition is exact
+/// unless the object is a local of another function.
 pub(crate) fn may_point_to(code: &mut Builder<'_>, pointer: ExprId, object: ObjectId) -> ExprId {
     if can_name(code, object) {
         code.points_to(pointer, object)

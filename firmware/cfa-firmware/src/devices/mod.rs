@@ -36,20 +36,21 @@ use rustc_hash::FxHashSet;
 /// The type of the variables that mask interrupts.
 pub(crate) const FLAG: cfa::IntTy = cfa::IntTy { bits: 8, signed: false };
 
-/// A smaller constant is rather a member of the structure at a null pointer. The RAM of an AVR begins here.
+/// The least constant that counts as an absolute address. A smaller one is more likely a member of
+/// the structure at a null pointer. The RAM of an AVR begins here.
 const LEAST_ABSOLUTE: i128 = 0x60;
 
 /// A store whose address is a constant number, to which an index may be added, as in `NVIC->IP[irq] = 0x40`.
 pub(crate) struct RegisterStore {
-    /// The number of its edge.
+    /// The index of the store's edge.
     pub(crate) edge: usize,
-    /// That constant.
+    /// The constant part of the address.
     pub(crate) address: i128,
     /// The value.
     pub(crate) value: ExprId,
 }
 
-/// Those in all functions.
+/// The stores to constant addresses in all functions of `module`.
 pub(crate) fn register_stores(module: &Module) -> Vec<RegisterStore> {
     let as_store = |edge: usize| {
         let Op::Store { addr, value, .. } = module.graph.edges[edge].op else { return None };
@@ -195,7 +196,7 @@ pub(crate) fn note_access(module: &mut Module, edge: usize) {
     module.funcs[func.index()].meets_devices = true;
 }
 
-/// Notes the same for the library models that call such a model.
+/// Notes that a library model meets devices if it calls a model that does.
 pub(crate) fn note_calling_models(module: &mut Module) {
     let graph = CallGraph::of_module(module);
     let models = (0..module.funcs.len()).map(FuncId::new).filter(|&it| module.is_model(it));

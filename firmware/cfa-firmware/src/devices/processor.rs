@@ -35,9 +35,10 @@ pub(crate) const AIRCR: u64 = 0xe000_ed0c;
 pub(crate) const VTOR: u64 = 0xe000_ed08;
 /// The bit that enables SysTick's interrupt.
 pub(crate) const TICKINT: Bit = Bit::of(SYST_CSR, 1);
-/// The bit that makes it pending.
+/// The bit that makes SysTick's interrupt pending.
 pub(crate) const PENDSTSET: Bit = Bit::of(0xe000_ed04, 26);
-/// The peripherals each of whose bits may also have a word of its own, and the first such word.
+/// The bit-band region: the peripheral addresses each of whose bits may also be accessed as a word
+/// of its own.
 const BIT_BAND: RangeInclusive<u64> = 0x4000_0000..=0x400f_ffff;
 const BIT_BAND_ALIAS: i128 = 0x4200_0000;
 /// All registers of the processor.
@@ -55,27 +56,31 @@ pub(crate) fn priority_address(Irq(number): Irq) -> u64 {
     first + index as u64
 }
 
-/// What the text of a program shows about its use of those registers.
+/// What the text of a program shows about its use of the registers of a Cortex-M.
 #[derive(Default)]
 pub(crate) struct Uses {
-    /// Whether it stores to a priority register.
+    /// Whether the program stores to a priority register.
     pub(crate) sets_priorities: bool,
-    /// Whether it stores to a set-enable register.
+    /// Whether the program stores to a set-enable register.
     pub(crate) enables_devices: bool,
-    /// Whether it stores to a device other than the processor, or passes a pointer to one on.
+    /// Whether the program stores to a device other than the processor, or passes on a pointer to
+    /// such a device.
     pub(crate) configures_devices: bool,
-    /// Whether it may enable SysTick's interrupt.
+    /// Whether the program may enable SysTick's interrupt.
     pub(crate) starts_systick: bool,
-    /// The registers that it writes at constant addresses.
+    /// The processor registers that the program writes at constant addresses.
     pub(crate) written: Vec<Register>,
-    /// The same for the other devices: the size in bytes for each address.
+    /// The peripheral registers that the program writes at constant addresses: the size in bytes
+    /// for each address.
     pub(crate) written_peripherals: BTreeMap<u64, u32>,
-    /// The names of the handlers without an enable bit that may read a register which it writes, as they do a mask of events.
+    /// The names of the handlers without an enable bit that may read a register which the program
+    /// writes, such as a mask of events.
     pub(crate) configured_handlers: BTreeSet<String>,
 }
 
 impl Uses {
-    /// Those of the entry function and the `handlers`. The addresses of the `volatile` lvalues are given.
+    /// Finds the uses in the code that the entry function and the `handlers` reach. `volatile` has
+    /// the addresses of the volatile lvalues.
     pub(crate) fn of(
         module: &Module,
         handlers: &[(FuncId, Handler)],
@@ -191,19 +196,21 @@ fn described(address: u64) -> Register {
 pub(crate) struct Served(Vec<Irq>);
 
 impl Served {
-    /// `None` if the user has declared the handlers, or the number of one is not known.
+    /// The interrupts that `handlers` serve; `None` if the user has declared the handlers, or the
+    /// interrupt number of one is not known.
     pub(crate) fn of(handlers: &[(FuncId, Handler)]) -> Option<Self> {
         let maskable = handlers.iter().filter(|(_, it)| !it.is_unmaskable);
         let numbers = maskable.map(|(_, it)| it.irq.filter(|_| it.origin != Origin::Declared));
         numbers.collect::<Option<_>>().map(Self)
     }
 
-    /// One interrupt.
+    /// The set that contains only the interrupt `irq`.
     pub(crate) fn only(irq: Irq) -> Option<Self> {
         Some(Self(vec![irq]))
     }
 
-    /// The bits of a value for a set-enable register that enable other interrupts.
+    /// The bits of `value`, stored to the set-enable register at `address`, that enable interrupts
+    /// without a handler.
     fn others(&self, code: &mut Builder<'_>, address: ExprId, mut value: ExprId) -> ExprId {
         let (exprs, machine) = (&mut code.module.exprs, code.module.machine);
         let ty = exprs.ty(value);
@@ -221,7 +228,7 @@ impl Served {
     }
 }
 
-/// What a store to a device does that the model of the hardware lacks.
+/// Detects the stores to devices whose effects the model of the hardware lacks.
 #[derive(Default)]
 pub(crate) struct Watch {
     /// Whether the model has priorities that are neither stated nor read from the registers.
@@ -235,7 +242,8 @@ pub(crate) struct Watch {
 }
 
 impl Watch {
-    /// Watches the aliases of the bits that the model relies on. Whether a processor has those is not known.
+    /// Watches the bit-band aliases of the bits that the model relies on. Whether a processor has
+    /// such aliases is not known.
     pub(crate) fn follow_aliases(&mut self, registers: &Registers) {
         let bits = registers.bits.iter().map(|it| (it.bit.address, it.bit.number, 1));
         let kept = registers.tracked.iter().map(|it| &it.register).filter(|it| it.kept != 0);
@@ -249,7 +257,7 @@ impl Watch {
         }
     }
 
-    /// The part of it that concerns other devices than the processor.
+    /// The part of this watch that concerns devices other than the processor.
     pub(crate) fn of_peripherals(&self) -> Self {
         Self { aliases: self.aliases.clone(), ..Self::default() }
     }
@@ -303,7 +311,8 @@ impl Watch {
     }
 }
 
-/// Builds `then` for the case that an address, whose values may be `known`, is that of one of some registers.
+/// Builds `then` for the case that `address` lies in the range `registers`. `known` has the
+/// possible values of the address, if they are known.
 fn where_within(
     code: &mut Builder<'_>,
     (address, known): (ExprId, &Option<BTreeSet<i128>>),

@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 
 use cfa::{ObjectId, VarId};
 
-/// What a program keeps in them, and how it reads that.
+/// What a program keeps in the flash and the EEPROM of an AVR, and which loads read the flash.
 #[derive(Clone, Default)]
 pub struct ProgramMemory {
     /// The objects in the flash or in the EEPROM.
     pub objects: BTreeSet<ObjectId>,
-    /// Those in the EEPROM, which no load reads.
+    /// The objects in the EEPROM, which no load reads.
     pub in_eeprom: BTreeSet<ObjectId>,
     /// The variables that are loaded from the flash.
     pub loads: BTreeSet<VarId>,

@@ -19,35 +19,36 @@ use crate::devices::two_wire::TwoWire;
 pub(crate) enum OnWrite {
     /// The bit takes the written value.
     Assign,
-    /// A 1 sets it.
+    /// Writing a 1 sets the bit.
     Set,
-    /// A 1 clears it.
+    /// Writing a 1 clears the bit.
     Clear,
 }
 
-/// A bit that is 1 exactly if a variable is 0.
+/// A bit of device memory that enables an interrupt: the bit is 1 exactly if a mask variable is 0.
 #[derive(Clone, Copy)]
 pub(crate) struct MaskBit {
-    /// Where it is.
+    /// The position of the bit in device memory.
     pub(crate) bit: Bit,
-    /// That variable.
+    /// The mask variable, which is 0 exactly if the bit is 1.
     pub(crate) mask: VarId,
     /// What a store does.
     pub(crate) on_write: OnWrite,
-    /// Whether a load yields it.
+    /// Whether a load yields the state of the bit.
     pub(crate) is_readable: bool,
 }
 
 /// A register, with the variable for what has been written to it.
 #[derive(Clone)]
 pub(crate) struct Tracked {
-    /// What is known about it.
+    /// The description of the register.
     pub(crate) register: Register,
-    /// It has the width of the register.
+    /// The variable for the value that has been written, with the width of the register.
     pub(crate) var: VarId,
     /// The bits that the hardware may lack. A read is not modelled while one of them is set.
     pub(crate) optional: u64,
-    /// Whether only the ones that were written are expected. Any other bit may be a flag that the device sets.
+    /// Whether only the bits that were written as 1 are expected to read back. Any other bit may be
+    /// a flag that the device sets.
     pub(crate) expects_only_ones: bool,
 }
 
@@ -109,12 +110,12 @@ pub(crate) struct Registers {
     pub(crate) unmodelled: Vec<Unmodelled>,
 }
 
-/// Some of that memory.
+/// A part of device memory on whose contents no counterexample may rely.
 #[derive(Clone)]
 pub(crate) struct Unmodelled {
-    /// Its addresses.
+    /// The addresses of the unmodelled memory.
     pub(crate) ranges: Vec<RangeInclusive<u64>>,
-    /// What is not known about it, and how to state that.
+    /// A message that says what is not known about the memory, and how the user can state it.
     pub(crate) what: &'static str,
 }
 
@@ -142,8 +143,9 @@ pub(crate) struct Access {
 }
 
 impl Access {
-    /// Builds `then` for each address from which the access covers one of so many bytes. It is given the number of
-    /// bits by which the first of those bytes lies above the lowest one of the value.
+    /// Builds `then` for each address from which the access covers one of the `bytes` bytes at
+    /// `first`. `then` is given the number of bits by which the byte at `first` lies above the
+    /// lowest byte of the accessed value.
     pub(crate) fn where_covering(
         self,
         code: &mut Builder<'_>,
@@ -179,7 +181,7 @@ pub(crate) fn shifted(exprs: &mut Exprs, value: ExprId, bits: i32, ty: IntTy) ->
     exprs.cast(value, ty)
 }
 
-/// A mask, moved in the same way.
+/// `mask`, shifted up or down by `bits` as in [`shifted`], in the type `ty`.
 fn shifted_mask(mask: u64, bits: i32, ty: IntTy) -> u64 {
     let moved = if bits < 0 { mask >> -bits } else { mask << bits };
     moved & all_ones(ty)
@@ -208,7 +210,7 @@ fn insert(code: &mut Builder<'_>, var: VarId, new: ExprId, mask: u64) {
 }
 
 impl Registers {
-    /// Those of them that do not lie in a range of addresses.
+    /// The registers and bits that do not lie in `range`.
     pub(crate) fn outside(&self, range: &RangeInclusive<i128>) -> Self {
         let is_outside = |address: u64| !range.contains(&address.into());
         Self {
@@ -225,14 +227,14 @@ impl Registers {
         }
     }
 
-    /// The registers with a state that matter for an access. What is only expected of one is left out for an
-    /// address that is not constant.
+    /// The registers with a state that matter for an access. Unless the address `is_constant`,
+    /// values that are merely expected are left out.
     fn tracked_at(&self, is_constant: bool) -> impl Iterator<Item = &Tracked> {
         self.tracked.iter().filter(move |it| is_constant || it.register.kept != 0)
     }
 
-    /// Emits a load from device memory. If it `is_divider`, a divisor is computed from it, and no counterexample relies on it
-    /// unless the register is described.
+    /// Emits a load from device memory into `var`. With `is_divider`, a divisor is computed from
+    /// the value, and no counterexample relies on the value unless the register is described.
     pub(crate) fn load(
         &self,
         code: &mut Builder<'_>,
@@ -330,7 +332,8 @@ impl Registers {
     }
 }
 
-/// Replaces an input that a register cannot have by the least one that it can, if the access has all of it.
+/// Replaces an input in `result` that `register` cannot hold by the register's least value, if the
+/// access covers the whole register.
 fn restrict(code: &mut Builder<'_>, result: VarId, register: &Register, shift: i32) {
     let (input, exprs) = (code.module.read(result), &mut code.module.exprs);
     let (ty, values) = (exprs.ty(input), register.values.as_ref().expect("it has a range"));

@@ -63,12 +63,13 @@ struct Writes {
     variables: BTreeSet<VarId>,
     /// The stores to constant addresses.
     cells: Vec<(ExprId, IntTy, RegionId)>,
-    /// An object that they may write in another way.
+    /// An object that the functions may write other than at a constant address.
     other: Option<ObjectId>,
 }
 
 impl Writes {
-    /// Those of a function and all that it may call other than through the entry function.
+    /// The writes of `func` and of all functions that it may call other than through the entry
+    /// function.
     fn of(module: &Module, graph: &CallGraph, func: FuncId) -> Self {
         let callees = |it| graph.callees(it).iter().copied().filter(|&it| it != module.main);
         let (functions, mut writes) = (cfa::reachable([func], callees), Self::default());
@@ -114,21 +115,22 @@ impl Writes {
 /// What the front end has found of the names in the start-up code.
 #[derive(Clone, Default)]
 pub struct Startup {
-    /// The functions that it names, each with that name.
+    /// The functions that the start-up code names, each with the name used.
     pub calls: Vec<(FuncId, String)>,
-    /// The static objects that it names.
+    /// The static objects that the start-up code names.
     pub objects: Vec<ObjectId>,
-    /// The constructors, which it may not call.
+    /// The constructors, which the start-up code might not call.
     pub constructors: BTreeSet<FuncId>,
-    /// The destructors, which it may not call either.
+    /// The destructors, which the start-up code might not call.
     pub destructors: BTreeSet<FuncId>,
-    /// Whether [`Startup::apply`] has let it change the masks of interrupts.
+    /// Whether [`Startup::apply`] has let the start-up code change the masks of interrupts.
     pub changes_masks: bool,
 }
 
 impl Startup {
-    /// Leaves unmodelled what is not known about that code. `state` has the variables for the state of the processor. What a reset
-    /// handler in C writes is analysed elsewhere. Returns what is assumed.
+    /// Leaves unmodelled what is not known about the start-up code. `state` has the variables for
+    /// the state of the processor. What a reset handler in C writes is analysed elsewhere. Returns
+    /// what is assumed.
     pub(crate) fn apply(
         &mut self,
         module: &mut Module,
@@ -313,7 +315,7 @@ fn writes_to(module: &mut Module, objects: &[ObjectId]) -> Vec<Op> {
     writes
 }
 
-/// Lets executions pass by a call.
+/// Lets executions skip the call on the edge `at`.
 fn make_optional(module: &mut Module, at: usize, name: &str) {
     let after = module.graph.edges[at].dst;
     Builder::before(module, at, |code| {
@@ -322,7 +324,8 @@ fn make_optional(module: &mut Module, at: usize, name: &str) {
     });
 }
 
-/// Surrounds a call with code that may restore each thing that it `writes`.
+/// Surrounds the call on the edge `at` with code that may restore the earlier value of each
+/// location in `writes`.
 fn undo(module: &mut Module, at: usize, writes: &Writes, name: &str) {
     let mut restoring = Vec::new();
     Builder::before(module, at, |code| {

@@ -18,13 +18,13 @@ const BYTE: IntTy = IntTy { bits: 8, signed: false };
 
 /// The bit of TWCR that lets the device take its next step.
 const TWINT: u8 = 0x80;
-/// That by which it acknowledges its address and each byte.
+/// The bit of TWCR by which the device acknowledges its address and each byte.
 const TWEA: u8 = 0x40;
-/// That which asks for a start condition.
+/// The bit of TWCR that asks for a start condition.
 const TWSTA: u8 = 0x20;
-/// That which asks for a stop condition.
+/// The bit of TWCR that asks for a stop condition.
 const TWSTO: u8 = 0x10;
-/// That which enables it.
+/// The bit of TWCR that enables the device.
 const TWEN: u8 = 0x04;
 /// The bits of TWSR that hold the prescaler.
 const PRESCALER: u8 = 0x03;
@@ -63,10 +63,11 @@ enum Request {
     Read,
 }
 
-/// The codes in which a step starts (none stands for all), what it needs, the usual next code, and the other one.
+/// A transition of the device: the status codes in which it starts (empty for all), what the
+/// program must have written, and the usual and the unusual next code.
 type Step = (&'static [Status], Request, [Status; 2]);
 
-/// The first step that applies is taken.
+/// The transitions of the two-wire interface. The first one that applies is taken.
 const STEPS: [Step; 13] = {
     use Request::*;
     use Status::*;
@@ -97,7 +98,8 @@ const STEPS: [Step; 13] = {
 pub(crate) struct TwoWire {
     ports: TwoWirePorts,
     status: VarId,
-    /// What has been written to TWSR, TWCR and TWDR.
+    /// The value that has been written to TWSR. `control` and `data` hold the values for TWCR and
+    /// TWDR.
     prescaler: VarId,
     control: VarId,
     data: VarId,
@@ -213,15 +215,15 @@ fn has_bits(exprs: &mut Exprs, byte: ExprId, bits: u8) -> ExprId {
     exprs.equals(selected, bits.into())
 }
 
-/// An input that says whether the other party does the less usual of two things. Few values say so, which lets a fuzzer
-/// complete long transfers.
+/// An input that says whether the other party on the bus does the less usual of two things. Few
+/// input values select that case, which lets a fuzzer complete long transfers.
 fn is_unusual(code: &mut Builder<'_>) -> ExprId {
     let origin = HavocOrigin::External(External::Device(Some(Arc::from("the two-wire bus"))));
     let answer = code.havoc(origin, BYTE);
     code.module.exprs.equals(answer, 2)
 }
 
-/// The usual one of two codes or the other one, as an input says.
+/// The usual status `codes[0]` or the unusual `codes[1]`, as an input decides.
 fn either(code: &mut Builder<'_>, codes: [Status; 2]) -> ExprId {
     let is_unusual = is_unusual(code);
     let [usual, unusual] = codes.map(|it| code.module.exprs.constant(BYTE, it as i128));

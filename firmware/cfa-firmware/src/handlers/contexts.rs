@@ -29,11 +29,11 @@ use crate::{Annotations, Host};
 #[derive(Default)]
 pub(crate) struct Context {
     pub(crate) functions: BTreeSet<FuncId>,
-    /// The dispatcher of the handlers that may interrupt it, if there are any.
+    /// The dispatcher of the handlers that may interrupt this context, if there are any.
     pub(crate) dispatcher: Option<Dispatcher>,
-    /// The indices of the contexts of those handlers.
+    /// The indices of the contexts whose handlers may interrupt this context.
     pub(crate) interrupters: Vec<usize>,
-    /// The global temporaries in which its copies of functions return structures.
+    /// The global temporaries in which this context's copies of functions return structures.
     pub(crate) returned_parts: Vec<VarId>,
 }
 
@@ -41,19 +41,22 @@ pub(crate) struct Context {
 #[derive(Clone)]
 pub(crate) struct Dispatcher {
     pub(crate) func: FuncId,
-    /// Whether one of its handlers is not masked.
+    /// Whether one of the dispatcher's handlers is not masked.
     pub(crate) is_active: ExprId,
-    /// Whether no mask for all of them is set.
+    /// Whether none of the masks that apply to all handlers is set.
     is_unmasked: ExprId,
-    /// Its handlers, each with the rest of the condition under which it may run.
+    /// The dispatcher's handlers, each with the condition beyond `is_unmasked` under which it may
+    /// run.
     pub(crate) handlers: Vec<(FuncId, ExprId)>,
 }
 
-/// With more handlers, a branch for the masks of each would make up most of a program.
+/// The most handlers whose own masks are tested before a dispatcher is called. With more, a branch
+/// for the masks of each would make up most of a program.
 const MAX_TESTED_HANDLERS: usize = 2;
 
 impl Dispatcher {
-    /// The same function, for a point at which it need only be called if one of some handlers may run.
+    /// This dispatcher, for a point at which it need only be called if a handler that satisfies
+    /// `matters` may run.
     pub(crate) fn for_handlers(
         &self,
         module: &mut Module,
@@ -64,8 +67,8 @@ impl Dispatcher {
         Self::new(module, self.func, self.is_unmasked, handlers)
     }
 
-    /// The same function, for a point at which, of the masks for all handlers, only `masks` are worth a
-    /// test. The function itself tests all of them.
+    /// This dispatcher, for a point at which only `masks`, among the masks for all handlers, are
+    /// worth a test. The dispatcher's function itself tests all masks.
     pub(crate) fn testing(self, module: &mut Module, masks: &[VarId]) -> Self {
         let is_unmasked = module.are_zero(masks);
         Self::new(module, self.func, is_unmasked, self.handlers)
@@ -86,8 +89,8 @@ impl Dispatcher {
         Op::Call { callee: self.func, args: Vec::new(), result: None }
     }
 
-    /// Calls it if it is active. With that test in the caller, no summary of the function has to
-    /// tell masked states from others.
+    /// Emits a call of the dispatcher under the condition `is_active`. With that test in the
+    /// caller, no summary of the function has to tell masked states from others.
     pub(crate) fn emit(&self, code: &mut Builder<'_>) {
         if code.module.exprs.as_truth(self.is_active) == Some(true) {
             return code.emit(self.call());
@@ -113,15 +116,15 @@ impl Dispatcher {
 #[derive(Clone)]
 struct Root {
     func: FuncId,
-    /// The input that decides whether it runs.
+    /// The input that decides whether the handler runs.
     cause: External,
-    /// Its own masks.
+    /// The masks that apply to this handler in particular.
     masks: Vec<VarId>,
-    /// Its index in [`super::Interrupts::handlers`], unless it is for signals.
+    /// The index of the handler in [`super::Interrupts::handlers`]; `None` for signals.
     handler: Option<usize>,
-    /// Whether only atomic operations hold it back.
+    /// Whether only atomic operations keep the handler from running.
     is_unmaskable: bool,
-    /// The source that stands for its call.
+    /// The source location that is given to the call of the handler.
     span: Span,
 }
 
@@ -284,8 +287,9 @@ fn dispatcher(
     Dispatcher::new(module, func, unmasked, handlers)
 }
 
-/// Goes on if an input says that a handler runs, and otherwise jumps to `next`. Where there is one of the `doubts`, that is
-/// another input, so that a search can leave those runs out and keep the others.
+/// Emits a branch that goes on if an input says that the handler `root` runs, and otherwise jumps
+/// to `next`. Where one of the `doubts` holds, so that the handler may be unable to run, a
+/// different input decides. A search can thus leave out the doubtful runs and keep the others.
 fn choose(code: &mut Builder<'_>, root: &Root, doubts: &[(ExprId, &str)], next: NodeId) {
     let (never, chosen) = (code.module.exprs.truth_const(false), code.fresh());
     let is_doubtful = doubts.iter().fold(never, |any, &(it, _)| code.module.exprs.or(any, it));

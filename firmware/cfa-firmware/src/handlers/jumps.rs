@@ -13,7 +13,7 @@ use cfa_analysis::{CallGraph, Effects};
 
 use crate::Jumps;
 
-/// Decides which steps change what is left after a jump.
+/// Decides which steps have effects that outlast a `longjmp` out of a signal handler.
 pub(crate) struct Survivors<'s> {
     survey: &'s Survey,
     jumps: &'s Jumps,
@@ -33,7 +33,8 @@ impl<'s> Survivors<'s> {
         Self { survey, jumps, kept }
     }
 
-    /// Whether they include the step on an edge, which has these effects on globals and memory.
+    /// Whether the step on the edge `at`, which has `effects` on globals and memory, outlasts a
+    /// `longjmp`.
     pub(crate) fn include(&self, at: usize, effects: &Effects) -> bool {
         let module = &self.survey.module;
         let is_in_target = self.jumps.targets.contains(&module.func_of(at));

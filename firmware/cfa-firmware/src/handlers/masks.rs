@@ -23,7 +23,7 @@ use cfa::threads::COMPETITION_SECTION;
 
 /// The functions that delimit an atomic operation in the library models.
 const LIBRARY_OPERATION: [&str; 2] = ["__begin_atomic", "__end_atomic"];
-/// The functions by which those set and clear the mask of signals.
+/// The functions by which the library models set and clear the mask of signals.
 const SIGNAL_MASK: [&str; 2] = ["__hold_signals", "__admit_signals"];
 
 /// The number of the global interrupt enable bit in AVR's status register.
@@ -32,13 +32,15 @@ const SREG_I: u32 = 7;
 /// What keeps one handler from running, besides the masks for all.
 #[derive(Default, Clone)]
 pub(crate) struct Source {
-    /// The masks that the hardware has for it. They are set after a reset.
+    /// The masks that the hardware has for the handler, which are set after a reset.
     pub(crate) bits: Vec<VarId>,
-    /// The masks of the functions that an option names.
+    /// The masks that are set by masking functions which an option names.
     named: Vec<VarId>,
-    /// While one of these is not 0, the handler may be unable to run, for the reason that it is paired with.
+    /// Pairs of a variable and a reason: while the variable is not 0, the handler may be unable to
+    /// run for that reason.
     pub(crate) doubts: Vec<(VarId, &'static str)>,
-    /// That one of those which is set if the program is not seen to enable a handler that the user has not declared.
+    /// The variable among `doubts` that is set if the user has not declared the handler and the
+    /// program is not seen to enable it.
     unexplained: Option<VarId>,
 }
 
@@ -50,30 +52,31 @@ impl Source {
 
 /// The masks. Each keeps its handlers from running while it is not 0.
 pub(crate) struct Masks {
-    /// That of the processor: PRIMASK, or the inverse of the bit I of SREG or MIE of `mstatus`.
+    /// The processor's mask: PRIMASK, or the inverse of the bit I of SREG or MIE of `mstatus`.
     pub(crate) processor: Option<VarId>,
-    /// Those that hold back even an NMI: the number of unfinished atomic operations, and whether a
-    /// `longjmp` is in progress.
+    /// The masks that hold back even an NMI: the number of unfinished atomic operations, and
+    /// whether a `longjmp` is in progress.
     pub(crate) operations: Vec<VarId>,
     /// The mask that is set while a `longjmp` is in progress.
     pub(crate) jump: Option<VarId>,
-    /// Those for all maskable handlers, among them the ones above.
+    /// The masks for all maskable handlers, including `processor`, `operations` and `jump`.
     pub(crate) global: Vec<VarId>,
     /// Whether some handler is not maskable.
     has_unmaskable: bool,
-    /// Those of single handlers, in the order of [`Interrupts::handlers`].
+    /// The masks of single handlers, in the order of [`Interrupts::handlers`].
     pub(crate) sources: Vec<Source>,
-    /// That of the signals which would interrupt a signal handler. The models keep the set of those
-    /// that the program has blocked.
+    /// The mask for the signals that would interrupt a signal handler. The library models keep the
+    /// set of the signals that the program has blocked.
     pub(crate) of_signals: Option<VarId>,
     pub(crate) priorities: Priorities,
     /// The variable that each interrupt clears, so that an exclusive store fails.
     pub(crate) monitor: Option<VarId>,
     /// FAULTMASK, which the return from a maskable handler clears.
     pub(crate) faults: Option<VarId>,
-    /// The doubts that are set at the start, and that the program clears.
+    /// The doubt variables (see [`Source::doubts`]) that are set at the start, and that the program
+    /// clears.
     initial_doubts: Vec<VarId>,
-    /// That one of them which any store that enables an interrupt clears.
+    /// The variable among `initial_doubts` that is cleared by any store that enables an interrupt.
     pub(crate) none_enabled: Option<VarId>,
 }
 
@@ -243,10 +246,11 @@ impl Masks {
         source
     }
 
-    /// Lets the variable for two functions that an option names mask the handlers that they are meant for.
+    /// Makes `var` a mask of the handlers for which a `pair` of masking functions from an option is
+    /// meant.
     ///
-    /// Unless the option names those, they are all. But where the body of the first function shows which handlers it
-    /// masks, only that counts.
+    /// Unless the option names handlers, all are masked. But if the body of the first function
+    /// shows which handlers it masks, only the body counts.
     fn add_named(
         &mut self,
         module: &mut Module,
@@ -317,7 +321,7 @@ impl Masks {
         self.global.iter().copied().chain(self.of_sources()).chain(self.of_signals)
     }
 
-    /// Those of them that concern only some interrupts.
+    /// The mask variables that concern only some interrupts.
     pub(crate) fn of_sources(&self) -> impl Iterator<Item = VarId> {
         let own = self
             .sources
@@ -345,7 +349,8 @@ impl Masks {
         for_all.contains(&var) && (is_increment || module.exprs.as_truth(value) == Some(true))
     }
 
-    /// The processor's mask, if it sets that when it takes an interrupt and clears it afterwards.
+    /// The processor's mask, if the processor sets the mask when it takes an interrupt and clears
+    /// the mask afterwards.
     pub(crate) fn set_in_handlers(&self, module: &Module) -> Option<VarId> {
         let architecture = module.machine.architecture;
         self.processor.filter(|_| matches!(architecture, Architecture::Avr | Architecture::RiscV))
@@ -501,7 +506,7 @@ struct Brackets {
 }
 
 impl Brackets {
-    /// The calls of two functions.
+    /// The sections that the calls of the functions `begin` and `end` delimit.
     fn of_calls(sites: &Sites, [begin, end]: [&str; 2]) -> Self {
         Self { begins: calls_of(sites, begin).collect(), ends: calls_of(sites, end).collect() }
     }

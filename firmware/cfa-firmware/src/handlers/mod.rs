@@ -43,7 +43,7 @@ use crate::devices::startup::Startup;
 pub struct Interrupts {
     /// The interrupt handlers.
     pub handlers: Vec<(FuncId, Handler)>,
-    /// Those that unmask interrupts before their bodies start.
+    /// The handlers that unmask interrupts before their bodies start.
     pub unmasks_at_entry: Vec<FuncId>,
     /// Whether the entry function runs right after a reset.
     pub(crate) is_reset: bool,
@@ -53,7 +53,7 @@ pub struct Interrupts {
     pub startup: Startup,
     /// The vector tables.
     pub tables: Vec<ObjectId>,
-    /// The functions in those, and in other objects that have a section.
+    /// The functions in the vector tables, and in other objects that are declared with a section.
     pub vectors: Vec<FuncId>,
     /// The functions whose address the program may give to the hardware in some other way.
     pub installable: Vec<FuncId>,

@@ -14,13 +14,15 @@ use cfa_analysis::CallGraph;
 use super::contexts::Context;
 use super::preemption::atomic_bits;
 
-/// The indices of the two contexts, in a program with such handlers.
+/// The index of the outer context, which interrupts the program, if handlers may interrupt
+/// themselves.
 pub(crate) const OUTER: usize = 1;
 pub(crate) const INNER: usize = 2;
 
-/// The inner context before it is known where it runs.
+/// The context of the handlers that interrupt other handlers, before it is known where they run.
 pub(crate) struct Nesting {
-    /// The edge of a provisional call of its dispatcher, by which the points-to analysis finds it.
+    /// The edge of a provisional call of the inner context's dispatcher, by which the points-to
+    /// analysis finds the dispatcher.
     anchor: usize,
 }
 
@@ -70,8 +72,8 @@ fn preserve(module: &mut Module, func: FuncId, globals: &[VarId]) {
     code.flow_to(body.exit);
 }
 
-/// Whether a handler that interrupts another could as well run before or after that. It could if
-/// the only steps with a conflict are atomic stores with which a handler ends, as in
+/// Whether a handler that interrupts another could as well run before or after the other. This
+/// holds if the only steps with a conflict are atomic stores with which a handler ends, as in
 /// `void stop(int number) { is_stopped = 1; }`.
 pub(crate) fn is_serialisable(
     module: &Module,

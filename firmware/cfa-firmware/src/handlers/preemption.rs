@@ -107,15 +107,17 @@ struct Conflicts<'s> {
     survey: &'s Survey,
     masks: &'s Masks,
     context_of: FxHashMap<FuncId, usize>,
-    /// For each context, what the ones that may interrupt it access.
+    /// For each context, what the contexts that may interrupt it access.
     handlers: Vec<Effects>,
     /// What each handler accesses, with the functions that it calls.
     of_handler: FxHashMap<FuncId, Effects>,
     /// The objects of each handler that accesses memory only by name. That says more than its regions.
     named_by_handler: FxHashMap<FuncId, BTreeSet<ObjectId>>,
-    /// For each context, whether those may access an object that is not static and not their own.
+    /// For each context, whether the handlers that may interrupt it may access an object that is
+    /// neither static nor their own.
     see_lifetimes: Vec<bool>,
-    /// For each context, whether those may end the process and all memory must be freed by then.
+    /// For each context, whether the handlers that may interrupt it may end the process, and all
+    /// memory must be freed by then.
     see_allocations: Vec<bool>,
     /// The effects of the stubs, each of which is one step.
     stubs: FxHashMap<FuncId, Effects>,
@@ -123,9 +125,9 @@ struct Conflicts<'s> {
     has_objects: FxHashSet<FuncId>,
     /// The loads and stores of local objects whose addresses no handler can get.
     private: FxHashSet<usize>,
-    /// The edges of each step of the hardware that has several, by the last one.
+    /// The edges of each hardware step that consists of several edges, keyed by its last edge.
     device_steps: FxHashMap<usize, RangeInclusive<usize>>,
-    /// Those edges, except for the last ones.
+    /// The edges in `device_steps`, except for the last edge of each step.
     within_steps: FxHashSet<usize>,
     /// See [`Redirected::given_flags`].
     given_flags: BTreeSet<VarId>,
@@ -267,7 +269,8 @@ impl<'s> Conflicts<'s> {
         effects
     }
 
-    /// Whether a signal handler may follow an edge, and its jump would not undo the effect of that.
+    /// Whether a signal handler may run after the edge `at`, and a `longjmp` out of the handler
+    /// would not undo the edge's effect.
     fn outlasts_jump(&self, survivors: &Survivors<'_>, at: usize) -> bool {
         let module = &self.survey.module;
         self.context_of.get(&module.func_of(at)).is_some_and(|&context| context <= INNER)
@@ -275,8 +278,9 @@ impl<'s> Conflicts<'s> {
             && survivors.include(at, &self.step(at))
     }
 
-    /// Whether no handler that may interrupt an edge writes what that writes. An unsupported construct
-    /// does not count: whatever it writes during the edge, it may also write right after that.
+    /// Whether no handler that may interrupt the edge `at` writes what the edge writes. An
+    /// unsupported construct does not count: whatever it writes during the edge, it may also write
+    /// right after the edge.
     fn is_sole_writer(&self, at: usize) -> bool {
         let handlers = &self.handlers[self.context_of[&self.survey.module.func_of(at)]];
         self.step(at).stores.is_disjoint(&handlers.stores)
@@ -298,7 +302,8 @@ impl<'s> Conflicts<'s> {
         overwrites(&own, handlers) || overwrites(handlers, &own) || self.concerns_all(at, &own)
     }
 
-    /// Whether an edge with the effects `own` may not commute with one handler, or with another that this unmasks.
+    /// Whether the edge `at`, with the effects `own`, may fail to commute with `handler` or with a
+    /// handler that `handler` unmasks.
     fn concerns(&self, handler: FuncId, at: usize, own: &Effects) -> bool {
         let effects = &self.of_handler[&handler];
         if self.masks.of_sources().any(|it| effects.writes.contains(&it)) {
@@ -447,8 +452,9 @@ fn words(code: &mut Builder<'_>, ty: IntTy, width: u32) -> Vec<ExprId> {
     pairs.map(|(&low, &high)| exprs.ite(descends, high, low)).collect()
 }
 
-/// `old` with the bits of `mask` taken from `new`. If that equals one of them, it is that one, so
-/// that a pointer keeps its object. That test would make an execution depend on addresses, so a value that `is_transient` does without it.
+/// `old` with the bits of `mask` taken from `new`. If the result equals `old` or `new`, that
+/// operand itself is chosen, so that a pointer keeps its object. The comparison would make an
+/// execution depend on addresses, so it is omitted for a value that `is_transient`.
 fn merge(
     code: &mut Builder<'_>,
     [old, new]: [ExprId; 2],

@@ -15,11 +15,13 @@ use crate::devices::processor::{self, Uses};
 use crate::devices::registers::{Registers, Tracked};
 use crate::tasks::Condition;
 
-/// The variables. Those of handlers are in the order of [`Interrupts::handlers`].
+/// The ghost variables for interrupt priorities. The lists for handlers are in the order of
+/// [`Interrupts::handlers`].
 pub(crate) struct Priorities {
     /// The priority of each handler, if that is known.
     pub(crate) of_handlers: Vec<Option<VarId>>,
-    /// Whether each has been entered and has not returned, if the priorities decide about nesting.
+    /// For each handler, a variable that says whether it has been entered and has not returned;
+    /// `None` unless the priorities decide about nesting.
     pub(crate) active: Option<Vec<VarId>>,
     pub(crate) base: Option<VarId>,
     /// The register AIRCR, if the program writes it.
@@ -104,7 +106,8 @@ impl Priorities {
         self.of_handlers.iter().flatten().chain(&self.base).chain(&self.grouping).copied()
     }
 
-    /// When the priorities let a maskable handler run. It would interrupt the handler `running`, if they decide about that.
+    /// The condition under which the priorities let the maskable `handler` run. `running` is the
+    /// handler that would be interrupted, if the priorities decide about nesting.
     pub(crate) fn permission(
         &self,
         module: &mut Module,

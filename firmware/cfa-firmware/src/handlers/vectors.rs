@@ -48,8 +48,9 @@ pub(crate) fn validate(
     }
 }
 
-/// A vector table begins with a symbol of the linker, as in `{&_estack, reset}`. If the address of that is not known, the
-/// first word gets an unmodelled value, and the initialiser is no longer an unsupported construct that may change everything.
+/// Handles a vector table that begins with a symbol of the linker, as in `{&_estack, reset}`. If
+/// the symbol's address is not known, the first word gets an unmodelled value, and the initialiser
+/// is no longer an unsupported construct that may change everything.
 pub(crate) fn leave_stack_pointer_open(
     module: &mut Module,
     interrupts: &Interrupts,
@@ -146,8 +147,9 @@ pub(crate) fn separate_reset(module: &Module, interrupts: &mut Interrupts) {
     interrupts.vectors.extend(interrupts.handlers.extract_if(.., starts).map(|(func, _)| func));
 }
 
-/// Takes the numbers from the handlers that the program may put into other vectors: all if it writes to a vector table,
-/// and otherwise those whose addresses it stores or passes on.
+/// Forgets the interrupt numbers of the handlers that the program may put into other vectors: all
+/// handlers if it writes to a vector table, and otherwise the handlers whose addresses it stores or
+/// passes on.
 pub(crate) fn forget_movable_numbers(
     module: &Module,
     interrupts: &mut Interrupts,
@@ -204,15 +206,16 @@ pub(crate) fn object_in(module: &Module, value: cfa::ExprId) -> Option<cfa::Obje
 
 /// Code that the hardware may run and that is not analysed.
 pub(crate) struct UnknownCode {
-    /// A noun phrase for the first such function, with what to do.
+    /// A noun phrase for the first function that is not analysed, with advice for the user.
     pub(crate) description: String,
-    /// The place of that function.
+    /// The location of the first function that is not analysed.
     pub(crate) span: Span,
     /// The functions that may be handlers.
     pub(crate) handlers: Vec<FuncId>,
 }
 
-/// Finds such code in vector tables, and among the functions whose address is taken.
+/// Finds code that the hardware may run and that is not analysed, in vector tables and among the
+/// functions whose address is taken.
 pub(crate) fn unknown_code(
     module: &Module,
     interrupts: &Interrupts,
@@ -284,7 +287,7 @@ fn written_global<'m>(module: &'m Module, functions: &BTreeSet<FuncId>) -> Optio
     })
 }
 
-/// Whether some function calls another.
+/// Whether some function calls `func`.
 pub(crate) fn is_called(module: &Module, func: FuncId) -> bool {
     module
         .graph

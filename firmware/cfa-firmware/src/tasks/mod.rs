@@ -34,27 +34,28 @@ pub(crate) const MAX_HANDLERS: usize = 64;
 /// A condition that depends on bits which the processor may lack.
 #[derive(Clone, Copy)]
 pub(crate) struct Condition {
-    /// Whether it holds on some processor. Proofs go by this.
+    /// Whether the condition holds on some processor. Proofs use this version.
     pub(crate) may: ExprId,
-    /// Whether it holds on all. Counterexamples go by this.
+    /// Whether the condition holds on all processors. Counterexamples use this version.
     pub(crate) certainly: ExprId,
 }
 
 /// An interrupt handler.
 pub(crate) struct Handler {
-    /// Its function.
+    /// The function that handles the interrupt.
     pub(crate) func: FuncId,
-    /// Its number in a Cortex-M.
+    /// The interrupt number on a Cortex-M.
     pub(crate) irq: Option<Irq>,
-    /// Whether the masks of the processor let it run.
+    /// Whether the masks of the processor let the handler run.
     pub(crate) is_admitted: Condition,
     /// For each handler, whether this one interrupts it.
     pub(crate) preempts: Vec<Condition>,
-    /// The variables that disable it while they are not 0, whichever thread has set them.
+    /// The variables that disable the handler while they are not 0, whichever thread has set them.
     pub(crate) switches: Vec<VarId>,
-    /// While one of these is not 0, it may be unable to run, for the reason that it is paired with.
+    /// Pairs of a variable and a reason: while the variable is not 0, the handler may be unable to
+    /// run for that reason.
     pub(crate) doubts: Vec<(VarId, &'static str)>,
-    /// What the start of the kernel does to it.
+    /// The operations that the start of the kernel performs for this handler.
     pub(crate) at_start: Vec<Op>,
 }
 
@@ -62,19 +63,19 @@ pub(crate) struct Handler {
 pub(crate) struct Processor {
     /// The variables that mask handlers while they are not 0.
     pub(crate) masks: Vec<VarId>,
-    /// Whether one of them is set in no bits but those that the processor may lack.
+    /// Whether one of the `masks` is set only in bits that the processor may lack.
     pub(crate) is_unclear: ExprId,
-    /// That one of them which the processor sets while a handler runs.
+    /// The mask that the processor sets while a handler runs.
     pub(crate) set_in_handlers: Option<VarId>,
-    /// That one which the return from a handler clears.
+    /// The mask that the return from a handler clears.
     pub(crate) cleared_by_return: Option<VarId>,
     /// The variable for IPSR.
     pub(crate) exception: Option<VarId>,
-    /// The other variables.
+    /// The remaining variables of the processor's state.
     pub(crate) others: Vec<VarId>,
 }
 
-/// What a thread does to a handler, as in the model.
+/// Whether a thread admits, masks or runs a handler, as in the C model of the kernel.
 #[derive(Clone, Copy)]
 enum Relation {
     Admits,
@@ -83,7 +84,8 @@ enum Relation {
     Runs,
 }
 
-/// The state between the two parts of the transformation.
+/// The state of the transformation of handlers into threads, between [`Tasks::new`] and
+/// [`Tasks::finish`].
 pub(crate) struct Tasks {
     processor: Processor,
     handlers: Vec<Handler>,
@@ -95,7 +97,7 @@ pub(crate) struct Tasks {
     update: FuncId,
     /// The first variable for the state of devices.
     first_shared: VarId,
-    /// The object that will hold that state.
+    /// The object that will hold the state of devices.
     shared: ObjectId,
 }
 
@@ -202,7 +204,8 @@ impl Tasks {
         module.exprs.equals(running, handler as i128 + 1)
     }
 
-    /// A handler has no thread until it is enabled, so that the program has fewer threads for longer.
+    /// Emits code that starts the thread of the handler `index` if the handler is enabled. A
+    /// handler has no thread before, so that the program has fewer threads for longer.
     fn start_if_enabled(&self, code: &mut Builder<'_>, index: usize) {
         let is_enabled = code.module.are_zero(&self.handlers[index].switches);
         let (is_enabled, number) = (code.hidden(is_enabled), int(code.module, index));
@@ -381,7 +384,8 @@ pub(crate) fn refuse_kernel_code<'c>(
     }
 }
 
-/// Some functions, and those that they lead to by the calls of functions that `is_followed`.
+/// The `roots` and the functions that they reach, following only the calls of functions that
+/// satisfy `is_followed`.
 fn called_by(
     module: &Module,
     roots: impl IntoIterator<Item = FuncId>,

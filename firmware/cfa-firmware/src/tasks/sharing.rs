@@ -11,14 +11,15 @@ use cfa::{Module, NodeId, Object, ObjectId, Op, RegionId, Role, Scope, VarId};
 
 use crate::tasks::{at_entry, call, is_access, primitive};
 
-/// The bytes for each variable.
+/// The number of bytes that each variable takes in the shared object.
 const SLOT: u64 = 8;
 
 fn is_global_ghost(var: &cfa::Var) -> bool {
     var.ghost && var.scope == Scope::Global
 }
 
-/// Adds the object for that state. It has room for the flags that say what a device is given: one for each other object.
+/// Adds the object for the shared state of devices. The object has room for the flags that say
+/// which addresses a device is given: one flag for each other object.
 pub(crate) fn reserve(module: &mut Module) -> ObjectId {
     let slots =
         module.vars.iter().filter(|it| is_global_ghost(it)).count() + module.objects.len() + 1;
@@ -38,8 +39,9 @@ pub(crate) fn reserve(module: &mut Module) -> ObjectId {
     ObjectId::new(module.objects.len() - 1)
 }
 
-/// Moves the global ghost variables from `first` on into an object. Other threads may run before each access by the
-/// program, except for a write to one of the `switches`, which sees to that itself. Returns the new loads and stores.
+/// Moves the global ghost variables from `first` on into `object`. Other threads may run before
+/// each access by the program. A write to one of the `switches` is excepted, since its own code
+/// lets them run. Returns the new loads and stores.
 pub(crate) fn share(
     module: &mut Module,
     object: ObjectId,

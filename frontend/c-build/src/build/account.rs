@@ -56,7 +56,7 @@ pub(super) fn give(
     Ok(())
 }
 
-/// The files that a linker might not have been given.
+/// Adds remarks on the linked files that a real linker might not have been given.
 fn about_linked(linker: &Linker<'_>, remarks: &mut Remarks) {
     for &(member, reason) in &linker.linked {
         let why = match reason {
@@ -82,7 +82,7 @@ fn about_linked(linker: &Linker<'_>, remarks: &mut Remarks) {
     }
 }
 
-/// The symbols whose definition depends on the order of the files.
+/// Adds remarks on the symbols whose definition depends on the order of the files.
 fn about_weak_definitions(linker: &Linker<'_>, database: &str, remarks: &mut Remarks) {
     let all = linker.linked.iter().flat_map(|(member, _)| &member.interface.definitions);
     let weak = all.filter(|(symbol, binding)| {
@@ -97,7 +97,7 @@ fn about_weak_definitions(linker: &Linker<'_>, database: &str, remarks: &mut Rem
     }
 }
 
-/// The linked files that have another command with a different result.
+/// Adds remarks on the linked files that have another command with a different result.
 fn about_commands(linker: &Linker<'_>, database: &str, remarks: &mut Remarks) {
     let has_alternative = |linked: &&Member| {
         linker.members.iter().any(|other| {
@@ -120,7 +120,7 @@ fn about_commands(linker: &Linker<'_>, database: &str, remarks: &mut Remarks) {
     }
 }
 
-/// The files that are left out and define a symbol that a linked file defines too.
+/// Adds remarks on the files that are left out and define a symbol that a linked file defines too.
 fn about_rivals(linker: &Linker<'_>, left_out: &[&Member], remarks: &mut Remarks) {
     for rival in left_out.iter().filter(|rival| linker.owner(rival) != Owner::Another) {
         let mut by_file = BTreeMap::<_, BTreeSet<&str>>::new();
@@ -150,7 +150,7 @@ fn about_rivals(linker: &Linker<'_>, left_out: &[&Member], remarks: &mut Remarks
     }
 }
 
-/// The symbols that stay undefined although they seem to be the project's own.
+/// Adds remarks on the symbols that stay undefined although they seem to be the project's own.
 fn about_undefined(
     linker: &Linker<'_>,
     left_out: &[&Member],
@@ -191,7 +191,7 @@ fn about_undefined(
     Ok(())
 }
 
-/// The files that are left out without being understood.
+/// Adds remarks on the files that are left out without being understood.
 fn about_obstacles(linker: &Linker<'_>, left_out: &[&Member], remarks: &mut Remarks) {
     let mut by_kind = BTreeMap::<_, Vec<&Member>>::new();
     for member in left_out.iter().filter(|member| linker.owner(member) != Owner::Another) {

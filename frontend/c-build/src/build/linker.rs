@@ -28,9 +28,10 @@ use crate::database::Product;
 /// Where the program starts.
 pub(super) struct Request<'a> {
     pub(super) entry: &'a str,
-    /// Whether a fuzz target will do in place of that function.
+    /// Whether a fuzz target may take the place of the entry function.
     pub(super) accepts_fuzz_target: bool,
-    /// Whether it is an error if there is neither. Otherwise the files are a library.
+    /// Whether it is an error if there is neither an entry function nor a fuzz target. Otherwise
+    /// such files are a library.
     pub(super) needs_entry: bool,
     /// The name of the database.
     pub(super) database: &'a str,
@@ -39,15 +40,17 @@ pub(super) struct Request<'a> {
 /// Why a file is part of the program.
 #[derive(Clone, Copy)]
 pub(super) enum Reason<'a> {
-    /// The command line or the database says so.
+    /// The command line or the database says that the file is a part of the program.
     Given,
-    /// It defines a symbol that the program refers to.
+    /// The file defines this symbol, which the program refers to.
     Needed(&'a str),
-    /// Likewise, but it is compiled for another program.
+    /// The file defines this symbol, which the program refers to, but is compiled for another
+    /// program.
     Borrowed(&'a str),
-    /// It defines a symbol that the program could do without, or has a weak definition of.
+    /// The file defines this symbol, which the program could do without or has a weak definition
+    /// of.
     Optional(&'a str),
-    /// It has a constructor or the like.
+    /// The file has a constructor or the like.
     ActsWithoutReference,
 }
 
@@ -68,7 +71,7 @@ struct Rank {
     redefines_a_symbol: bool,
     owner: Owner,
     binding: Reverse<Option<Binding>>,
-    /// Whether it is in another directory than the entry function.
+    /// Whether the file is in another directory than the entry function.
     lies_elsewhere: bool,
 }
 
@@ -77,9 +80,9 @@ struct Rank {
 pub(super) struct Demand {
     /// Whether some reference is not weak.
     pub(super) is_required: bool,
-    /// Whether an installed library defines it.
+    /// Whether an installed library defines the symbol.
     pub(super) is_from_system: bool,
-    /// Whether a static function of that name will do.
+    /// Whether a static function with the symbol's name satisfies the demand.
     accepts_local: bool,
 }
 

@@ -30,9 +30,10 @@ pub(super) struct Member {
     /// Whether the command line names the file.
     pub(super) is_named: bool,
     pub(super) text: Text,
-    /// `None` if the compiler could not be asked.
+    /// The target of the compilation; `None` if the compiler could not be asked.
     pub(super) machine: Option<MachineModel>,
-    /// If there is an obstacle, it has only the definitions that the text suggests.
+    /// The symbols of the file. If the file has an [`Obstacle`], only the definitions that its text
+    /// suggests are listed.
     pub(super) interface: Interface,
     pub(super) obstacle: Option<Obstacle>,
 }
@@ -54,12 +55,12 @@ impl Member {
         self.interface.definitions.get(symbol).copied()
     }
 
-    /// Whether it has `main` or a fuzz target.
+    /// Whether the file defines `main` or a fuzz target.
     pub(super) fn starts_a_program(&self) -> bool {
         ENTRY_FUNCTIONS.iter().any(|name| self.binding(name) == Some(Binding::Strong))
     }
 
-    /// Why it cannot be part of a verified program, if it cannot.
+    /// Why the file cannot be part of a verified program; `None` if it can.
     pub(super) fn error(&self) -> Option<String> {
         let file = self.path().display();
         match &self.obstacle {
@@ -109,7 +110,8 @@ impl<'a> Reader<'a> {
         Self { settings, roots, cores, measurements: Measurements::default() }
     }
 
-    /// A member for each command. What goes wrong is its obstacle, and matters only if it is needed.
+    /// Reads a member for each command. An error is recorded as the member's [`Obstacle`], and
+    /// matters only if the member is needed.
     pub(super) fn read(&mut self, commands: Vec<Command>) -> Vec<Member> {
         let prepared = Vec::from_iter(commands.iter().map(|command| self.prepare(command)));
         let texts = parallel::map(self.cores, prepared.len(), |index| {

@@ -62,7 +62,7 @@ pub(super) fn read(
     Ok(Member { is_named: true, ..member })
 }
 
-/// The file that the harness with these tokens is compiled like.
+/// The `listed` file whose compiler options are used for the harness that consists of `tokens`.
 fn model<'m>(tokens: &[Token<'_>], listed: &'m [Member]) -> Option<&'m Member> {
     let calls = tokens.windows(2).filter(|pair| pair[1].text == "(").map(|pair| pair[0].text);
     let called = BTreeSet::from_iter(

@@ -101,7 +101,7 @@ fn shift(out: &mut impl Emitter, op: Binary, value: Val, count: Val) -> Val {
     narrowed(out, result, exact)
 }
 
-/// The same value in a type of the same signedness that is at least as wide as `int`.
+/// The value `bits` in a type of the same signedness that is at least as wide as `int`.
 fn widened(out: &mut impl Emitter, bits: ExprId) -> ExprId {
     let storage = out.exprs().ty(bits);
     let wide = IntTy { signed: storage.signed, ..promote(storage, out.machine()) };

@@ -30,15 +30,16 @@ pub enum Digit {
 /// A function of the bits of an integer. All are total.
 #[derive(Clone, Copy)]
 pub enum BitFunction {
-    /// The number of such bits in a row at an end.
+    /// The number of consecutive bits with the given digit at the given end.
     Run(End, Digit),
-    /// The position of the first such bit, counted from 1; 0 if there is none.
+    /// The position of the first bit with the given digit, counted from 1 at the given end; 0 if
+    /// there is none.
     First(End, Digit),
-    /// The number of such bits.
+    /// The number of bits with the given digit.
     Count(Digit),
     /// The number of ones modulo 2.
     Parity,
-    /// Whether it is a power of two.
+    /// Whether the value is a power of two.
     HasSingleBit,
     /// The number of bits up to the highest one.
     Width,

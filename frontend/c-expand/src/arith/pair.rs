@@ -202,7 +202,7 @@ impl<'c> Exact<'c> {
         self.huge | Pair::select(self.negative, least, most).below(self.magnitude)
     }
 
-    /// The sum, difference or product of values that are not huge.
+    /// The sum, difference or product of two values whose magnitudes are below 2^128.
     pub(crate) fn apply(self, op: BinOp, other: Self) -> Self {
         let (a, b, opposite) = (self.magnitude, other.magnitude, self.negative ^ other.negative);
         if op == BinOp::Mul {

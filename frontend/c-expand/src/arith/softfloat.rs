@@ -95,7 +95,8 @@ impl<'c> Float<'c> {
         }
     }
 
-    /// The integral part of an unpacked number; it is huge unless the number is finite.
+    /// The integral part of an unpacked number. The result is marked as at least 2^128 in magnitude
+    /// unless the number is finite.
     pub(crate) fn truncated(self) -> Exact<'c> {
         let circuit = self.exponent.circuit;
         let shifted = self.significand.shift_right(circuit.word(BIAS + 127) - self.exponent);

@@ -22,9 +22,9 @@ const TOO_LARGE: &str = "(size_t)-1 / 2";
 
 /// The number of elements of an array, without its terminator.
 struct Count {
-    /// An operand in C.
+    /// The count as a C operand.
     code: String,
-    /// How assumptions refer to it.
+    /// How the text of assumptions refers to the count.
     words: String,
 }
 

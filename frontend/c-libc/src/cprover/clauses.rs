@@ -14,7 +14,7 @@ const MAX_STEPS: i128 = 10_000;
 struct ClauseState {
     /// The number of clauses that are being checked; a function of one may check another.
     depth: VarId,
-    /// The steps since the outermost one began.
+    /// The number of steps since the check of the outermost clause began.
     steps: VarId,
 }
 

@@ -15,7 +15,7 @@ const APPLICATIONS: usize = 24;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Author {
     User,
-    /// It is generated for a contract.
+    /// The call is generated for a contract.
     Contract,
 }
 

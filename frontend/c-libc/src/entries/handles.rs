@@ -11,7 +11,8 @@ use super::Expansion;
 use super::values::Subject;
 use crate::Caller;
 
-/// The size of the header in bytes, which keeps the alignment of the block.
+/// The size in bytes of the header that precedes a handle and holds the tag of its kind. The size
+/// keeps the alignment of the block.
 const HEADER: i128 = 16;
 
 const TAG: IntTy = IntTy { bits: 64, signed: false };

@@ -21,7 +21,7 @@ use crate::format::literal_format;
 use crate::intrinsics::choose;
 use crate::{Caller, Literal, names};
 
-/// The state that a function shares with no other.
+/// The name for hidden library state that a function shares with no other function.
 const OWN_STATE: &str = "own";
 
 /// The state that includes the strings of `putenv`.
@@ -59,16 +59,16 @@ const ENDLESS_DEVICES: [&str; 3] = ["/dev/random", "/dev/urandom", "/dev/zero"];
 /// Which implicit effects a program can observe.
 #[derive(Default)]
 pub(crate) struct Observations {
-    /// The hidden states that it may update. A read of another state cannot race.
+    /// The hidden states that the program may update. A read of another state cannot race.
     updated_states: FxHashSet<String>,
-    /// The standard streams that it assigns, or closes by name.
+    /// The standard streams that the program assigns, or closes by name.
     changed_streams: Vec<StandardStream>,
-    /// The other standard streams that it may close through a copy of the pointer. A check at each
-    /// implicit use would stay open in most such programs.
+    /// The standard streams outside `changed_streams` that the program may close through a copy of
+    /// the pointer. A check at each implicit use would stay open in most such programs.
     copied_streams: Vec<StandardStream>,
-    /// Whether it may hold both ends of a pipe or the like.
+    /// Whether the program may hold both ends of a channel, such as a pipe.
     has_channel: bool,
-    /// Whether it may have such a channel that no other process can use.
+    /// Whether the program may have a channel, such as a pipe, that no other process can use.
     has_private_channel: bool,
     /// Whether a stream may use a channel.
     has_stream_on_channel: bool,
@@ -242,7 +242,8 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         self.read_strings_of_putenv(state)
     }
 
-    /// The same for a state that only some calls read.
+    /// Emits the read of a hidden `state` that only some calls read. Proofs cover a race on the
+    /// state, but no counterexample relies on it.
     fn possibly_read_state(&mut self, state: &str) -> Option<()> {
         if self.may_race_on(state) {
             self.possibly(&format!("reads the {state}"), |this| this.read_state_byte(state))?;
@@ -268,7 +269,8 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         self.out.check(Check::Access { pointer, bytes, write: false });
     }
 
-    /// Does nothing unless the state is the environment.
+    /// Emits the read of the strings that the program has given to `putenv`, if `state` is the
+    /// environment.
     fn read_strings_of_putenv(&mut self, state: &str) -> Option<()> {
         if state == ENVIRONMENT
             && !self.call.program.exposes_environment
@@ -328,7 +330,8 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         Some(())
     }
 
-    /// A program cannot lock a standard stream that it never names.
+    /// Waits for the lock of a standard `stream`, if the program names the stream. Otherwise the
+    /// program cannot have locked it.
     fn wait_for_standard_stream(&mut self, stream: StandardStream) {
         if let Some(stream) = self.out.read_global(stream.variable()) {
             self.out.call_model(names::WAIT_FOR_STREAM, vec![stream]);

@@ -142,7 +142,8 @@ pub(crate) fn check_entry(out: &mut impl Caller, call: &Call<'_>, entry: &Entry,
     }
 }
 
-/// For a call of a model, emits the effects of its family.
+/// For a call of a model, emits the effects that no parameter shows, as the function's
+/// specification entry lists them.
 pub(crate) fn implicit_effects(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) {
     if let Some(entry) = c_spec::library::entry(target_of(call.name)) {
         let clauses = Vec::from_iter(&entry.clauses);
@@ -157,7 +158,7 @@ pub fn read_character_table(out: &mut impl Caller, call: &Call<'_>) {
     }
 }
 
-/// For a call of a model, invalidates the static results of the functions that have none.
+/// For a call of a model, invalidates the static results of the functions that have no model.
 pub(crate) fn invalidate_results(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) {
     if let Some(entry) = c_spec::library::entry(target_of(call.name)) {
         Expansion::new(out, call, entry, values, Extent::Checks).invalidate(&entry.all_clauses());
@@ -208,7 +209,8 @@ struct Expansion<'e, 'c, C> {
     is_guarded: bool,
     /// The result, once it is chosen and if it is a scalar.
     result: Option<Scalar>,
-    /// The storages to which the static values that are being chosen belong.
+    /// The names of the storages (from the clause `lends NAME`) to which the static results that
+    /// are being chosen belong.
     lends: Vec<&'e str>,
 }
 

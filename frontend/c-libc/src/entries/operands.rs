@@ -37,7 +37,7 @@ pub(super) struct Range {
     pub(super) address: Address,
     /// The number of elements.
     pub(super) count: ExprId,
-    /// Their type, which is `void` for bytes.
+    /// The type of the elements, which is `void` for bytes.
     pub(super) element: Type,
     pub(super) bytes: ExprId,
 }

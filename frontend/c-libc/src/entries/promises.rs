@@ -63,7 +63,8 @@ impl<'e, 'c, C: Caller> PromisedCall<'e, 'c, C> {
         }
     }
 
-    /// Checks what the same clause of an entry would not require here.
+    /// Checks the requirements that `clause` has if it comes from a declaration, but not if it is
+    /// in a specification entry.
     fn check_beyond_entry(&mut self, clause: &Clause) -> Option<()> {
         if let Clause::Frees(Resource::Block, pointer, _) = clause {
             // The function may access the block before it frees it.

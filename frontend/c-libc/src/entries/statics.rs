@@ -22,7 +22,8 @@ use super::Expansion;
 use super::values::Subject;
 use crate::{Caller, Usage};
 
-/// The name of the arena, and of the ghost variable that points to it once it is in use.
+/// The name of the arena, the object in which static strings without a bound lie, and of the ghost
+/// variable that points to the arena once it is in use.
 const ARENA: &str = "(static strings)";
 
 const ARENA_SUFFICES: &str = "a string in static storage of a library has less than 131072 bytes, \
@@ -110,7 +111,8 @@ impl<C: Caller> Expansion<'_, '_, C> {
         Some(())
     }
 
-    /// May free one of the objects that have been lent from a storage.
+    /// May free one of the static results that earlier calls have returned from the named
+    /// `storage`.
     pub(super) fn may_free(&mut self, storage: &str) -> Option<()> {
         let (_, lent) = self.ghost_pointer(&format!("(lent from {storage})"));
         self.when(lent, |this| {
@@ -124,7 +126,8 @@ impl<C: Caller> Expansion<'_, '_, C> {
         if self.lends.is_empty() { AllocKind::Static } else { AllocKind::Library }
     }
 
-    /// May select a new object as the one that its storages free.
+    /// For each storage that the call lends, nondeterministically selects the new `object` as the
+    /// one that `invalidates` may free.
     fn lend(&mut self, object: ExprId) {
         for storage in self.lends.clone() {
             let (var, earlier) = self.ghost_pointer(&format!("(lent from {storage})"));

@@ -21,15 +21,15 @@ const MAX_DEPTH: usize = 2;
 /// What a value is for.
 #[derive(Clone, Copy)]
 pub(super) struct Subject<'s> {
-    /// Its description: "result of 'getlogin'".
+    /// The description of the value, such as "result of 'getlogin'".
     pub(super) what: &'s str,
     /// Tells the static objects of one function apart: the name of a member, or of another role.
     pub(super) storage: &'s str,
     /// The clauses that apply.
     pub(super) clauses: &'s [&'s Clause],
-    /// How many pointers lead to it.
+    /// The number of pointers that are followed to reach the value.
     pub(super) depth: usize,
-    /// Whether the program may access memory through it.
+    /// Whether the program may access memory through the value.
     pub(super) is_followed: bool,
 }
 
@@ -91,7 +91,7 @@ impl<C: Caller> Expansion<'_, '_, C> {
         value
     }
 
-    /// The same value, but no counterexample may depend on it.
+    /// A copy of `value` on which no counterexample may depend.
     pub(super) fn concealed(&mut self, value: ExprId, ty: &Type, what: &str) -> ExprId {
         let (copy, choice) = (self.out.saved_as(value, ty), self.unmodelled(what, &int(8, false)));
         self.out.exprs().ite(choice, copy, value)

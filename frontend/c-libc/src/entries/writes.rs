@@ -20,7 +20,7 @@ static NEVER: Expr = Expr::Integer(0);
 /// A place that a call writes, as it is before the call.
 pub(super) struct Written<'e> {
     shape: Shape<'e>,
-    /// When it is terminated, and its members are in range.
+    /// The condition under which a written string is terminated, and written members are in range.
     pub(super) condition: Option<&'e Expr>,
 }
 
@@ -42,7 +42,7 @@ pub(super) struct Store {
 #[derive(Clone, Copy)]
 struct Objects<'o> {
     starts: &'o [ExprId],
-    /// When what entries say about structures holds, and all bytes are initialised.
+    /// The condition under which the entries for structures hold and all bytes are initialised.
     holds: ExprId,
     subject: Subject<'o>,
 }

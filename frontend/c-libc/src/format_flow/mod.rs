@@ -33,22 +33,22 @@ const MAX_LITERALS: usize = 1024;
 pub struct Literal {
     /// The translation unit. Equal literals of different units are different objects.
     pub file: usize,
-    /// Its characters, without the terminator.
+    /// The characters of the literal, without the terminator.
     pub units: Vec<i128>,
-    /// Their type.
+    /// The type of the characters.
     pub character: IntTy,
-    /// Whether the format is an array that holds a copy of it.
+    /// Whether the format is an array that holds a copy of the literal.
     pub is_copied: bool,
 }
 
 /// What a format argument may be.
 #[derive(Default)]
 pub struct PossibleFormats {
-    /// The literals that may flow to it.
+    /// The literals that may flow to the format argument.
     pub literals: Vec<Literal>,
-    /// Whether it is certainly one of the literals, or a translation of one.
+    /// Whether the format is certainly one of the `literals`, or a translation of one.
     pub is_complete: bool,
-    /// The arguments of `gettext` and its relatives through which literals get to it.
+    /// The arguments of `gettext` and its relatives through which literals flow to the format.
     pub messages: Vec<Site>,
 }
 
@@ -59,7 +59,7 @@ pub struct Site {
     expr: ExprRef,
 }
 
-/// Something that may hold a string, or an array or structure of them.
+/// A variable, member or the like that may hold a string, or an array or structure of strings.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 enum Holder<'a> {
     Global(SymbolKey<'a>),
@@ -83,7 +83,8 @@ enum Origin<'a> {
 
 type Origins<'a> = FxHashMap<Holder<'a>, Vec<Origin<'a>>>;
 
-/// The analysis of a program. It costs nothing until a format is not a literal.
+/// The analysis of which string literals may flow to the format arguments of a program. It costs
+/// nothing until a format is not a literal.
 pub struct FormatFlow<'a> {
     units: Vec<UnitModel<'a>>,
     symbols: &'a Symbols<'a>,
@@ -132,7 +133,8 @@ impl<'a> FormatFlow<'a> {
         search.found
     }
 
-    /// Whether the translation of `message` may get to a format that may also be something else.
+    /// Whether the translation of `message` by `gettext` may flow to a format argument that may
+    /// also be something else.
     pub fn is_indirect_format(&self, file: usize, message: ExprRef) -> bool {
         let all = self.indirect_formats.get_or_init(|| {
             let mut messages = FxHashSet::default();

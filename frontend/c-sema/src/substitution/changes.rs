@@ -13,7 +13,7 @@ use c_syntax::tokens::{Token, tokenize};
 /// A declaration or definition at file scope.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Site {
-    /// Its position among the items of the unit.
+    /// The position of the declaration among the items of the unit.
     pub(super) item: usize,
     pub(super) name: Range,
     pub(super) body: Option<Range>,
@@ -23,9 +23,9 @@ pub(super) struct Site {
 /// A place where an identifier is written.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) struct Occurrence {
-    /// A range that contains it, and no other identifier.
+    /// A range that contains the identifier and no other identifier.
     pub(super) range: Range,
-    /// Its expression, unless it is in a declarator or an attribute.
+    /// The expression for the identifier, unless the identifier is in a declarator or an attribute.
     pub(super) expr: Option<ExprRef>,
 }
 

@@ -25,7 +25,7 @@ use crate::{SemanticModel, UnitModel};
 /// A function, written `[PATH:]NAME`.
 #[derive(Clone, Debug)]
 pub struct Selector {
-    /// Selects the units whose paths end with it or lie in a directory that does.
+    /// Selects the units whose path, or the path of a directory above them, ends with this path.
     pub path: Option<PathBuf>,
     /// A plain or mangled name.
     pub name: String,
@@ -43,7 +43,7 @@ impl Selector {
         self.covers_file(Path::new(&source.name))
     }
 
-    /// Whether its path, if it has one, selects the unit in a file.
+    /// Whether the selector's path, if it has one, selects the unit in `file`.
     pub fn covers_file(&self, file: &Path) -> bool {
         self.path.as_ref().is_none_or(|path| lies_in(file, path))
     }
@@ -73,7 +73,7 @@ pub struct Substitutions {
 pub struct Decisions {
     /// The changes of each unit.
     pub units: Vec<Changes>,
-    /// The name that the entry function has afterwards.
+    /// The name of the entry function after the substitutions.
     pub entry: String,
 }
 
@@ -93,7 +93,7 @@ impl Decisions {
 }
 
 impl Substitutions {
-    /// The names of the functions that it removes or replaces by name.
+    /// The names of the functions that the substitutions remove or replace by name.
     pub fn changed_names(&self) -> impl Iterator<Item = &str> {
         let replaced = self.replaced.iter().map(|(old, _)| old);
         self.removed.iter().chain(replaced).map(|selector| selector.name.as_str())
@@ -151,9 +151,9 @@ fn refuse<T>(message: String) -> Result<T, LoadError> {
 #[derive(Clone, Copy)]
 struct Declaration {
     site: Site,
-    /// Whether it shares its specifiers with other declarators.
+    /// Whether the declaration shares its specifiers with other declarators.
     is_shared: bool,
-    /// The number of parameters, if it has a prototype.
+    /// The number of parameters, if the declaration is a prototype.
     arity: Option<usize>,
 }
 

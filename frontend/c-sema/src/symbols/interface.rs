@@ -36,19 +36,19 @@ pub enum Binding {
 pub struct Reference {
     /// Whether the program may be linked without a definition.
     pub is_weak: bool,
-    /// Whether a system header declares it, so that an installed library defines it.
+    /// Whether a system header declares the symbol, so that an installed library defines it.
     pub is_from_system: bool,
 }
 
 /// The symbols of a unit, by their names in the object file.
 #[derive(Default, Debug)]
 pub struct Interface {
-    /// What it defines.
+    /// The symbols that the unit defines.
     pub definitions: BTreeMap<String, Binding>,
-    /// What it uses without defining it.
+    /// The symbols that the unit uses without defining them.
     pub references: BTreeMap<String, Reference>,
-    /// Whether it may affect a program that does not refer to it: it has a constructor, a
-    /// destructor, an interrupt handler, or something in a section of its own.
+    /// Whether the unit may affect a program that does not refer to it: the unit has a constructor,
+    /// a destructor, an interrupt handler, or something in a section of its own.
     pub acts_without_reference: bool,
 }
 

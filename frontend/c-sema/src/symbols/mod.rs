@@ -37,15 +37,15 @@ pub struct SymbolKey<'a> {
 
 /// An object or function with linkage.
 pub struct Symbol<'a> {
-    /// Whether it is a function rather than an object.
+    /// Whether the symbol is a function rather than an object.
     pub is_function: bool,
     /// The prevailing definition; `None` if the program does not define the symbol.
     pub definition: Option<Definition<'a>>,
-    /// Whether some unit declares that it does not return.
+    /// Whether some unit declares that the function does not return.
     pub noreturn: bool,
-    /// Whether some unit declares it weak.
+    /// Whether some unit declares the symbol weak.
     pub weak: bool,
-    /// Whether a function with external linkage returns its address.
+    /// Whether a function with external linkage returns the address of the symbol.
     pub is_returned: bool,
 }
 

@@ -57,7 +57,7 @@ impl Type {
         matches!(self.kind, Kind::Pointer | Kind::PointerToConst)
     }
 
-    /// The tag of the structure that it points to.
+    /// The tag of the structure that this type points to.
     pub(crate) fn tag(&self) -> Option<&str> {
         self.text.strip_prefix("struct ")?.strip_suffix(" *").filter(|tag| !tag.contains('*'))
     }

@@ -10,7 +10,7 @@ use super::Builder;
 
 /// A loop or a `switch` around the current statement.
 pub(super) struct JumpTarget<'a> {
-    /// The labels that name it.
+    /// The labels that name the loop or `switch`.
     names: Vec<&'a str>,
     is_loop: bool,
 }
@@ -68,7 +68,8 @@ impl<'a> Builder<'a, '_> {
         node.kind() == "for_statement" && matches!(self.name(node), "if" | "switch")
     }
 
-    /// Turns such a node into a block of the declaration and the selection statement.
+    /// Turns the `for` node that holds the declaration of an `if` or a `switch` into a block of the
+    /// declaration and the selection statement.
     pub(super) fn selection_with_declaration(
         &mut self,
         node: Node<'_>,
@@ -100,8 +101,8 @@ impl<'a> Builder<'a, '_> {
         node.kind() == "while_statement" && self.name(node) == "_Defer"
     }
 
-    /// Builds such a node. Its statement is lowered once for each exit of the block, so it must
-    /// define nothing that exists only once.
+    /// Builds a `_Defer` statement. The deferred statement is lowered once for each exit of the
+    /// block, so it must define nothing that exists only once.
     pub(super) fn deferred(&mut self, node: Node<'_>) -> Result<StmtRef, ParseError> {
         let first = self.ast.stmts.len();
         let literals = self.ast.static_literals.len();

@@ -162,8 +162,8 @@ impl<'a> Builder<'a, '_> {
         }
     }
 
-    /// Those of `all` attributes that belong to a declaration itself, and not to a structure that
-    /// it defines, a parameter or an initialiser.
+    /// The attributes among `all` that belong to the declaration `node` itself, and not to a
+    /// structure that it defines, a parameter or an initialiser.
     pub(super) fn own<T: Clone>(&self, node: Node<'_>, all: &[(u32, T)]) -> Vec<(u32, T)> {
         // Attributes are blanked in the parsed text.
         let is_blank = |byte: &&u8| byte.is_ascii_whitespace();

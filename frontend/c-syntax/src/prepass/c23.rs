@@ -10,7 +10,7 @@ use super::{BracketContext, Scanner, Token, is_word};
 pub(crate) struct UnderlyingType {
     /// The offset of the keyword `enum`.
     pub(crate) keyword: u32,
-    /// Its specifiers and qualifiers.
+    /// The specifiers and qualifiers of the underlying type.
     pub(crate) words: Vec<Range>,
 }
 

@@ -5,7 +5,8 @@
 use super::literal_end;
 use crate::text::Edits;
 
-/// Rewrites text whose comments have been blanked.
+/// Rewrites CBMC's `==>` and quantifiers to syntax that the grammar has. The comments in `base`
+/// must have been blanked.
 pub(super) fn rewrite(source: &str, base: &mut [u8], edits: &mut Edits) {
     const QUANTIFIERS: [&str; 2] = ["__CPROVER_forall", "__CPROVER_exists"];
     if !QUANTIFIERS.iter().chain(&["==>"]).any(|word| source.contains(word)) {

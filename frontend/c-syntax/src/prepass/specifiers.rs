@@ -92,7 +92,7 @@ pub(crate) fn rewrite(base: &[u8], skipped: &[(u32, u32)], known: &[&str], edits
     rewriter.run();
 }
 
-/// Positions are indices of tokens.
+/// Rewrites lists of declaration specifiers for the grammar. Positions are indices of tokens.
 struct Rewriter<'t, 'e> {
     tokens: Vec<Token<'t>>,
     /// The names that have been declared as types so far, in any scope.

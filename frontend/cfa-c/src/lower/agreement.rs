@@ -32,11 +32,12 @@ impl<'a> Lower<'a> {
         )
     }
 
-    /// The same for a call through a pointer. It is [`Agreement::Incompatible`] if the call is not to be
-    /// followed into `func`.
+    /// Compares a call through a pointer of the type `ty` with the callee `func`. The result is
+    /// [`Agreement::Incompatible`] if the call is not to be followed into `func`.
     ///
-    /// The ABI would deliver the values of a call to many functions of other types. So only those are
-    /// followed whose addresses the program converts to `ty` and, in its own code, those that lack a prototype.
+    /// The ABI would deliver the values of a call to many functions of other types. So such a
+    /// function is followed only if the program converts its address to `ty` or, in the program's
+    /// own code, if it lacks a prototype.
     pub(super) fn agreement_through_pointer(
         &self,
         func: FuncId,

@@ -82,7 +82,8 @@ impl Lower<'_> {
         self.unsupported(format!("the undeclared identifier '{name}'"), range);
     }
 
-    /// Does the same for those in an operand that is not evaluated.
+    /// Applies [`Self::undeclared`] to the undeclared identifiers in an operand that is not
+    /// evaluated.
     pub(super) fn refuse_undeclared_within(&mut self, (start, end): Range) {
         for &at in self.unit().unresolved() {
             let range = self.expr_range(at);

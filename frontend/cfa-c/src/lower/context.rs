@@ -31,7 +31,7 @@ pub(super) struct Switch {
 /// A block, which bounds the lifetimes of its objects.
 pub(super) struct Block {
     pub(super) range: Range,
-    /// Whether it is that of a statement expression.
+    /// Whether the block belongs to a statement expression.
     pub(super) has_value: bool,
 }
 

@@ -202,7 +202,8 @@ impl<'a> Lower<'a> {
         Some(Val::Void)
     }
 
-    /// No contract describes the state in which a call runs the exit handlers.
+    /// Makes a call that is replaced by its contract unsupported if the program has exit handlers.
+    /// No contract describes the state in which the call runs them.
     fn refuse_replaced_exit(&mut self, range: Range) {
         if self.has_exit_handlers() || self.library_function("__run_quick_exit_handlers").is_some()
         {
@@ -210,14 +211,16 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// No contract describes the state in which a call jumps to a `setjmp`.
+    /// Makes a call that is replaced by its contract unsupported if the program calls `setjmp`. No
+    /// contract describes the state in which the call jumps there.
     fn refuse_replaced_jump(&mut self, range: Range) {
         if self.libc.program.has_jump_target {
             self.unsupported("replaced call that may leave by 'longjmp'", range);
         }
     }
 
-    /// No contract describes the state in which a call runs a signal handler.
+    /// Makes a call that is replaced by its contract unsupported if a signal handler may run. No
+    /// contract describes the state in which the call runs the handler.
     fn refuse_replaced_signal(&mut self, range: Range) {
         if self.library_function(DELIVER_SIGNAL).is_some() {
             self.unsupported("replaced call that may run a signal handler", range);
@@ -294,7 +297,8 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Copies the arbitrary contents of a new object, in units of so many bytes.
+    /// Havocs `size` bytes at `to` by copying the arbitrary contents of a new object, in units of
+    /// `unit` bytes.
     pub(super) fn havoc_bytes(&mut self, to: ExprId, size: ExprId, unit: u32, range: Range) {
         let var = self.typed_temporary(&Type::Pointer(Type::Void.into()));
         self.vars[var.index()].role = Role::HavocSource;
@@ -386,8 +390,8 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// A write outside the frame is an error, unless the frame is only a guess, or the write may be
-    /// that of a handler.
+    /// Handles a write for which `is_outside` says that it lies outside the frame. Such a write is
+    /// an error, unless the frame is only a guess, or the write may be that of a handler.
     pub(super) fn forbid(&mut self, is_outside: ExprId, range: Range) {
         if self.preemptible {
             let what = "write outside a frame in a program with interrupt or signal handlers";

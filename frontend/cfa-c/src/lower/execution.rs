@@ -40,7 +40,7 @@ const MISSING_VARIABLES: [&str; 2] = ["tzname", "in6addr_loopback"];
 pub(super) struct Execution {
     /// Whether the concrete library has a function of some name.
     is_provided: fn(&str) -> bool,
-    /// The function without a body that stands for each of those functions.
+    /// The function without a body that stands for each function of the concrete library, by name.
     imports: FxHashMap<String, FuncId>,
 }
 

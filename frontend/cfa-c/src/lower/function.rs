@@ -166,8 +166,9 @@ impl<'a> Lower<'a> {
         Ok(())
     }
 
-    /// A body that cannot be parsed may do anything. Like the client of a library, it may call each
-    /// function that has external linkage or whose address is taken, and it takes those that it names.
+    /// Lowers a body that cannot be parsed, and so may do anything. Like the client of a library,
+    /// the body may call each function that has external linkage or whose address is taken. It also
+    /// takes the addresses of the functions that it names.
     pub(super) fn unparsed_body(&mut self, body: &Unparsed, range: Range) {
         for &word in &body.words {
             if let Some(&Binding::Func(func)) = self.binding(word) {

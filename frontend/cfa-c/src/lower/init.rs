@@ -22,7 +22,7 @@ enum Background {
     Zeroed,
     /// The caller zeroes what remains.
     Pending,
-    /// Whatever it held before.
+    /// Whatever the object held before.
     Indeterminate,
 }
 

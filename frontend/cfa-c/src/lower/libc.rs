@@ -30,7 +30,7 @@ pub(super) struct Libc {
     pub(super) errno: Option<Place>,
     /// Whether the program uses a `scanf` format that constrains the next character of a stream.
     pub(super) characters_restricted: bool,
-    /// What else the whole program may do.
+    /// Further facts about the whole program that matter for calls of the library.
     pub(super) program: c_libc::ProgramFacts,
     /// The user's entries, and those of the library.
     pub(super) specifications: Rc<Specifications>,
@@ -83,7 +83,7 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Whether a pointer is one of those, with any offset.
+    /// Whether `pointer` is one of the recorded pointers into the library's state, with any offset.
     pub(super) fn points_to_state(&self, pointer: ExprId) -> bool {
         match self.exprs.get(pointer).kind {
             ExprKind::Var(var) => self.libc.state_pointers.contains(&var),
@@ -236,7 +236,9 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Leaves a call of `setjmp` or `longjmp` to a pass. Its loops are in no loop statement.
+    /// Lowers a call of `setjmp` or `longjmp` for a later pass to complete. `None` for other
+    /// functions, and if loop sites are recorded, since the loops that such jumps form are in no
+    /// loop statement.
     fn long_jump(&mut self, call: &Call<'_, 'a>) -> Option<Val> {
         let (name, int) = (cfa::plain_name(call.name), Type::int(self.machine));
         let is_jump = names::LONGJMP.contains(&name) && call.args.len() == 2;

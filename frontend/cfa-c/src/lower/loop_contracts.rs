@@ -25,11 +25,11 @@ use crate::types::Type;
 /// A loop with a contract whose text is being lowered.
 pub(super) struct OpenLoop {
     contract: LoopContract,
-    /// Where each of its targets is listed.
+    /// The source range at which each write target of the loop is listed.
     clauses: Vec<Range>,
-    /// The number of loops with contracts before it.
+    /// The number of loops with contracts before this loop.
     position: usize,
-    /// The number of loop statements before it.
+    /// The number of loop statements before this loop.
     statement: usize,
     /// The node at which the checks after an iteration have interrupted the code.
     interrupted: NodeId,
@@ -141,7 +141,8 @@ impl Lower<'_> {
         Some(())
     }
 
-    /// Notes that the current node is the head of the loop that the latest measure belongs to, if it waits for that.
+    /// Records the current node as the loop head for the latest clause `decreases`, if that clause
+    /// has no loop yet.
     pub(super) fn attach_measure(&mut self) {
         if let Some(terms) = self.open_contracts.terms.take() {
             self.annotations.measures.push(Measure { head: self.cur, terms });

@@ -38,7 +38,7 @@ pub(super) struct Lvalue {
     pub(super) is_input: bool,
     /// Whether no handler can interrupt an access or update, which they otherwise could.
     pub(super) is_atomic: bool,
-    /// Whether it has the qualifier `__flash`.
+    /// Whether the lvalue has the qualifier `__flash`.
     pub(super) is_in_flash: bool,
 }
 

@@ -111,7 +111,8 @@ enum Binding {
 }
 
 impl Binding {
-    /// The variables that hold it; none if it is in memory, or is no object.
+    /// The variables that hold the bound object; empty if the object is in memory, or the binding
+    /// is no object.
     fn vars(&self) -> Vec<VarId> {
         match self {
             Self::Var(var, _) => vec![*var],
@@ -266,11 +267,11 @@ struct Lower<'a> {
     fixed_code: c_expand::FixedCode,
     /// See [`cfa::CheckedModule::drafts`].
     drafts: std::collections::BTreeMap<Arc<str>, String>,
-    /// What such functions can reach; it is made for the first of them.
+    /// What functions without a body can reach; created for the first such function.
     pointees: Option<c_sema::pointees::PointeeBuilder<'a>>,
     declarations: Vec<Declaration>,
     loop_statements: Vec<LoopStatement>,
-    /// `None` in a module for proofs.
+    /// The state of a lowering for concrete execution; `None` in a module for proofs.
     execution: Option<execution::Execution>,
 }
 
@@ -281,7 +282,8 @@ pub(crate) struct Units<'a> {
     pub(crate) asts: &'a [Ast<'a>],
     pub(crate) symbols: &'a Symbols<'a>,
     pub(crate) model: &'a SemanticModel<'a>,
-    /// The first one that contains library models, over which the program's declarations take precedence.
+    /// The index of the first unit that contains library models, over which the program's
+    /// declarations take precedence.
     pub(crate) library: usize,
 }
 

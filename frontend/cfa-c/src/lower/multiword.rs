@@ -13,7 +13,7 @@ use rustc_hash::FxHashMap;
 use super::lvalue::Lvalue;
 use super::{Init, Lower, Rank, Val};
 
-/// The state of the lowering that concerns these types.
+/// The state of the lowering that concerns arithmetic and vector types of several words.
 #[derive(Default)]
 pub(super) struct Multiword {
     /// The constants that temporaries are bound to.

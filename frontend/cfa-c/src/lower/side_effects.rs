@@ -109,7 +109,8 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Lets a call change those variables, of which some may be declared only in later blocks.
+    /// Lets a call change the variables that no file defines, of which some may be declared only in
+    /// later blocks.
     fn write_undefined_variables(&mut self, callee: &str, range: Range) {
         let has_any = self.symbols.externals().any(|(name, symbol)| {
             let key = SymbolKey { name, unit: None };

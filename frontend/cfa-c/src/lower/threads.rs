@@ -26,7 +26,7 @@ impl Lower<'_> {
         Some(begin)
     }
 
-    /// Ends that operation.
+    /// Ends the operation on `lvalue` that [`Self::begin_atomic`] has started.
     pub(super) fn end_atomic(&mut self, lvalue: &Lvalue, begin: Option<cfa::NodeId>, range: Range) {
         if let (Some(_), Place::Memory(_)) = (begin, &lvalue.place) {
             self.call_if_linked(Primitive::EndAtomic.function(), Vec::new(), range);

@@ -16,9 +16,9 @@ use cfa_passes::{Annotations, Escape, Stub, StubArgument};
 /// The variables that no file defines, and the calls that may change them.
 #[derive(Default)]
 pub(super) struct UndefinedVariables {
-    /// Those that are not in memory, each with whether it is a Boolean.
+    /// The undefined variables that are not in memory, each with whether it is a Boolean.
     pub(super) variables: BTreeMap<VarId, bool>,
-    /// The addresses of the others, each with the offsets of its Booleans.
+    /// The addresses of the undefined variables in memory, each with the offsets of its Booleans.
     pub(super) objects: BTreeMap<ExprId, Vec<u64>>,
     /// The function of each call, as a stub without arguments.
     pub(super) writers: Vec<Stub>,

@@ -24,11 +24,11 @@ pub(super) struct OperandStart {
 
 /// The boundary between two operands.
 pub(super) struct OperandBoundary {
-    /// The node at which the first ends and the second starts.
+    /// The node at which the first operand ends and the second starts.
     pub(super) node: NodeId,
-    /// The edges of the second.
+    /// The edges of the second operand.
     pub(super) right: Edges<usize>,
-    /// The edges that save the value of the first.
+    /// The edges that save the value of the first operand.
     pub(super) saves: Edges<usize>,
 }
 
@@ -39,8 +39,8 @@ impl Lower<'_> {
         OperandStart { node: self.cur, edge: self.graph.edges.len(), group: self.groups }
     }
 
-    /// Reads the value of an operand into a temporary if a call in an earlier one, before the edge
-    /// `middle`, may change it.
+    /// Reads an operand's `value` into a temporary if a call in an earlier operand, before the edge
+    /// `middle`, may change the value.
     pub(super) fn read_early(
         &mut self,
         begin: OperandStart,

@@ -14,14 +14,15 @@ use cfa::{Category, MachineModel, Options, Program, Property, Source};
 use cpa_core::{Budget, Check, Cx, Unlimited, Workers};
 use cpa_heap::HeapDomain;
 
-/// It has one line.
+/// The declarations that precede each test program, all on one line.
 const PRELUDE: &str = "typedef unsigned long size_t, uintptr_t; int nondet_int(void); \
     void *malloc(size_t), *calloc(size_t, size_t), *realloc(void *, size_t), free(void *), exit(int), \
     *memset(void *, int, size_t), *memcpy(void *, const void *, size_t), \
     *memmove(void *, const void *, size_t); size_t strlen(const char *); \
     char *strcpy(char *, const char *);";
 
-/// Small functions are inlined with the first of these, and only allocators with the second.
+/// The precisions with which the tests run. The first inlines small functions, and the second only
+/// allocators.
 const PRECISIONS: [Precision; 3] = [UNITS, Precision { inlined: 0, ..UNITS }, COARSE_UNITS];
 
 /// Runs one pass over a text with the default checks.
@@ -47,7 +48,8 @@ fn open_lines(text: &str, precision: Precision) -> BTreeSet<u32> {
     lines_left_by(&program, &analyser)
 }
 
-/// The same with as few units in each fork as possible.
+/// The lines of `text` with a check that the domain does not prove, in a pass with as few units in
+/// each fork as possible.
 fn open_lines_with_forks(text: &str, workers: Option<Workers>) -> BTreeSet<u32> {
     let (program, analyser) = load(text);
     let mut analyser = analyser.with_unit_forks(1, workers);

@@ -6,7 +6,7 @@ use algo_absint::UNITS;
 use crate::saved::before_and_after;
 use crate::{open_lines, open_lines_with_forks};
 
-/// `@` in the text is replaced by `safe`, and then by `faulty`.
+/// Tests two variants of a program: `@` in `text` is replaced by `safe`, and then by `faulty`.
 fn check(text: &str, safe: &str, faulty: &str) {
     let open = |hole| Vec::from_iter(open_lines(&text.replace('@', hole), UNITS));
     assert_eq!(open(safe), Vec::<u32>::new(), "these lines are open");

@@ -17,7 +17,8 @@ pub(crate) struct Effect {
     steps: u64,
 }
 
-/// The effects of a pass over one text, and of one over another that starts from its stored fixpoint.
+/// The results of a pass over `old`, and of a pass over `new` that starts from the saved fixpoint
+/// of `old`.
 pub(crate) fn before_and_after(old: &str, new: &str) -> [Effect; 2] {
     let [(old, _), (new, _)] = [old, new].map(load);
     let pass = |program: &cfa::Program, store: &Arc<FixpointStore>| {

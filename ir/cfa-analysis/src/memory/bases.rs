@@ -17,7 +17,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use super::Input;
 use super::points_to::PointsTo;
 
-/// The origin of the pointers in a group.
+/// The origin of the pointers in a group of local variables that are derived from each other.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Origin {
     Parameter(VarId),
@@ -40,7 +40,7 @@ enum Base {
 pub(super) struct Bases<'m> {
     groups: UnionFind<usize>,
     origins: FxHashMap<usize, Origin>,
-    /// The groups with an origin other than a fresh allocation.
+    /// The groups of related pointer variables with an origin other than a fresh allocation.
     old: FxHashSet<usize>,
     /// The function and the position of each parameter.
     params: FxHashMap<VarId, (FuncId, usize)>,

@@ -10,9 +10,9 @@ use rustc_hash::FxHashSet;
 
 use super::provenance::{Provenance, Tag};
 
-/// The nodes of other functions that a call of `func` may reach, without those of interrupt and signal
-/// handlers. `callback` is the argument of that call through which `func` itself makes all its
-/// indirect calls. `leaving` is that of the graph.
+/// The nodes of other functions that a call of `func` may reach, without those of interrupt and
+/// signal handlers. `callback` is the argument of that call through which `func` itself makes all
+/// its indirect calls. `leaving` has the edges that leave each node of the module.
 pub fn nodes_called_by(
     module: &Module,
     leaving: &Adjacency,
@@ -53,7 +53,8 @@ pub fn nodes_called_by(
     reached
 }
 
-/// The pointer and the object of the function, if an operation assumes that one points to the other.
+/// If `op` assumes that a pointer equals the address of a function, returns the pointer and the
+/// function's object.
 fn selection(module: &Module, op: &Op) -> Option<(ExprId, ObjectId)> {
     let &Op::Assume { cond, truth } = op else { return None };
     let ExprKind::Cmp(op, left, right) = module.exprs.get(cond).kind else { return None };

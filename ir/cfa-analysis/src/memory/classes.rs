@@ -11,30 +11,32 @@ use petgraph::unionfind::UnionFind;
 /// tracked, since they are never dereferenced.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(super) struct Value {
-    /// The class of the objects that it may point into.
+    /// The class of the objects that the value may point into.
     pub(super) class: Option<usize>,
     /// The offset within the object, or the integer value read as signed; `None` is bottom.
     pub(super) at: Option<Congruence>,
-    /// The class of the addresses from which it may be computed as a number, such as a tag or a
-    /// difference. It may point anywhere into that class if it is dereferenced after all.
+    /// The class of the addresses from which the value may be computed as a number, such as a tag
+    /// or a difference. It may point anywhere into that class if it is dereferenced after all.
     pub(super) derived: Option<usize>,
-    /// The bits that may be set when it is sign-extended.
+    /// The bits that may be set when the value is sign-extended.
     pub(super) bits: u64,
-    /// Whether it may be an input.
+    /// Whether the value may be an input.
     pub(super) input: bool,
-    /// Whether it may be a non-zero integer that is no address.
+    /// Whether the value may be a non-zero integer that is no address.
     pub(super) number: bool,
-    /// Whether it may be an address that the program converted to an integer.
+    /// Whether the value may be an address that the program converted to an integer.
     pub(super) exposed: bool,
-    /// Whether it may be the sum of such an integer and a number. Unlike a pointer, that may leave
-    /// its object without undefined behaviour.
+    /// Whether the value may be the sum of a number and an address that was converted to an
+    /// integer. Unlike a pointer, such a sum may leave its object without undefined behaviour.
     pub(super) displaced: bool,
-    /// Whether it may be computed from such an integer and a number, even if it is a pointer again.
-    /// The exclusive or of two addresses, as in a linked list, stays within their common class.
+    /// Whether the value may be computed from a number and an address that was converted to an
+    /// integer, even if it is a pointer again. The exclusive or of two addresses, as in a linked
+    /// list, stays within their common class.
     pub(super) was_displaced: bool,
-    /// Whether it may be a pointer that the environment supplied.
+    /// Whether the value may be a pointer that the environment supplied.
     pub(super) unknown: bool,
-    /// Whether it may be a pointer that is made from a computed number without any provenance.
+    /// Whether the value may be a pointer that is made from a computed number without any
+    /// provenance.
     pub(super) forged: bool,
 }
 
@@ -49,7 +51,7 @@ impl Value {
         Value { class: Some(class), at, bits: u64::MAX, ..Value::default() }
     }
 
-    /// The same value with an unknown offset.
+    /// A copy of the value with an unknown offset.
     pub(super) fn somewhere(self) -> Self {
         Value { at: self.at.map(|_| Congruence::TOP), bits: u64::MAX, ..self }
     }
@@ -72,7 +74,7 @@ pub(super) struct Field {
     /// Whether every access covers exactly this interval.
     pub(super) uniform: bool,
     pub(super) loaded: bool,
-    /// Whether code outside the program may write it, even if not all of its class.
+    /// Whether code outside the program may write the field, even if not all of its class.
     pub(super) external: bool,
     pub(super) content: Value,
 }
@@ -84,17 +86,17 @@ pub(super) struct Class {
     pub(super) stride: u64,
     /// Pairwise disjoint fields, by their start.
     pub(super) fields: BTreeMap<i64, Field>,
-    /// The alignment in bytes that all its objects have in every placement.
+    /// The alignment in bytes that all the class's objects have in every placement.
     pub(super) align: u64,
-    /// Whether the environment supplies the initial contents of one of its objects.
+    /// Whether the environment supplies the initial contents of one of the class's objects.
     pub(super) external: bool,
-    /// Whether one of its objects has a table, and so holds numbers that no edge stores.
+    /// Whether one of the class's objects has a table, and so holds numbers that no edge stores.
     pub(super) has_table: bool,
-    /// Whether it has several objects or allocation sites, whose layouts may differ.
+    /// Whether the class has several objects or allocation sites, whose layouts may differ.
     pub(super) unified: bool,
-    /// Whether it has dynamically allocated objects.
+    /// Whether the class has dynamically allocated objects.
     pub(super) allocated: bool,
-    /// Whether the program inspects the bits of its addresses.
+    /// Whether the program inspects the bits of addresses in the class.
     pub(super) inspected: bool,
 }
 
@@ -133,11 +135,11 @@ pub(super) struct Classes {
     classes: Vec<Class>,
     /// The classes whose addresses the program inspects.
     inspected: Vec<usize>,
-    /// Whether a class has been added to those since this was cleared.
+    /// Whether a class has been added to `inspected` since this flag was last cleared.
     pub(super) has_new_inspected: bool,
     /// Pending flows into fields: class, offset and value.
     deferred: Vec<(usize, i64, Value)>,
-    /// The classes that have grown or were unified since this was emptied.
+    /// The classes that have grown or were unified since this list was emptied.
     pub(super) changed: Vec<usize>,
 }
 
@@ -185,7 +187,7 @@ impl Classes {
         }
     }
 
-    /// Unifies a class with all whose addresses the program has inspected.
+    /// Unifies a class with all classes whose addresses the program has inspected.
     pub(super) fn unify_with_inspected(&mut self, class: Option<usize>) -> Option<usize> {
         if let [all] = self.inspected[..] {
             return self.unify(class, Some(all));

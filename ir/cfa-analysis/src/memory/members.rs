@@ -14,11 +14,12 @@ use super::points_to::PointsTo;
 /// A summary of the objects of a class.
 #[derive(Clone, Default)]
 pub(super) struct Members {
-    /// Whether an execution may have more than one.
+    /// Whether an execution may have more than one object of the class.
     pub(super) several: bool,
-    /// Their sizes in bytes, where constant.
+    /// The sizes of the objects in bytes; `None` stands for a size that is not constant.
     pub(super) sizes: FxHashSet<Option<i128>>,
-    /// Whether one is a local of a function that is called repeatedly, at any depth of the stack.
+    /// Whether an object of the class is a local of a function that is called repeatedly, at any
+    /// depth of the stack.
     pub(super) moves: bool,
     pub(super) on_heap: bool,
     pub(super) on_stack: bool,

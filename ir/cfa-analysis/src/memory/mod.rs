@@ -40,7 +40,7 @@ pub use taint::{Carrier, Tainted, sources, taint, taint_by_name};
 pub struct Environment {
     /// The pointers that are given to code outside the program.
     pub escaping: Vec<Escape>,
-    /// What their types say about the memory behind them.
+    /// What the types of the `escaping` pointers say about the memory that they point to.
     pub pointees: Arc<Pointees>,
     /// The functions whose addresses are taken, by their objects.
     pub functions: rustc_hash::FxHashMap<ObjectId, FuncId>,
@@ -48,7 +48,7 @@ pub struct Environment {
     pub literals: Vec<ObjectId>,
     /// Whether pointers from the environment can point only to objects whose address is in memory.
     pub isolated: bool,
-    /// Whether all variables that such a pointer may point to are objects.
+    /// Whether all variables that a pointer from the environment may point to are objects.
     pub externals_in_memory: bool,
     /// Whether leak checks scan memory, so that no store is dead.
     pub scanned: bool,
@@ -57,13 +57,14 @@ pub struct Environment {
 /// A pointer that is given to code outside the program.
 #[derive(Clone, Copy)]
 pub struct Escape {
-    /// Its value.
+    /// The pointer's value.
     pub pointer: ExprId,
-    /// What it points to, among [`Environment::pointees`].
+    /// What the pointer points to, among [`Environment::pointees`].
     pub pointee: PointeeId,
-    /// The size in bytes of the member to which it is confined; `None` for its whole object.
+    /// The size in bytes of the member to which the pointer is confined; `None` for its whole
+    /// object.
     pub member_size: Option<u64>,
-    /// Whether it has an integer type.
+    /// Whether the pointer has an integer type.
     pub is_integer: bool,
 }
 

@@ -16,7 +16,8 @@ const BLOCK_BITS: usize = Block::BITS as usize;
 /// A set of indices into [`Provenance::objects`](super::Provenance::objects).
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct ObjectSet {
-    /// Whether it has each index below [`FIRST_OBJECT`]. They change more often than the others.
+    /// Whether the set contains each index below [`FIRST_OBJECT`]. These members change more often
+    /// than the others.
     absent: [bool; FIRST_OBJECT],
     objects: Objects,
 }
@@ -26,7 +27,8 @@ enum Objects {
     #[default]
     None,
     One(usize),
-    /// At least two. The set ends with its greatest member, so equal sets have equal representations.
+    /// At least two members. The bit set ends with its greatest member, so equal sets have equal
+    /// representations.
     Many(Arc<FixedBitSet>),
 }
 
@@ -74,7 +76,7 @@ impl ObjectSet {
         has_new_object || self.absent != before
     }
 
-    /// Whether it has a member.
+    /// Whether the set contains `object`.
     pub fn contains(&self, object: usize) -> bool {
         match &self.objects {
             _ if object < FIRST_OBJECT => self.absent[object],
@@ -121,7 +123,7 @@ impl ObjectSet {
     }
 }
 
-/// Adds `others` to `own`, and returns whether that has grown.
+/// Adds `others` to `own`, and returns whether `own` has grown.
 fn unite(own: &mut Arc<FixedBitSet>, others: &Arc<FixedBitSet>) -> bool {
     if Arc::ptr_eq(own, others) {
         return false;

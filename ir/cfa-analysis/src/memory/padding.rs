@@ -19,7 +19,8 @@ struct Footprint {
 }
 
 impl Footprint {
-    /// That of an access, with its class; `None` if the address has no object.
+    /// The points-to class and the footprint of an access of `bits` bits at `addr`; `None` if the
+    /// address has no object.
     fn of(found: &mut PointsTo<'_>, addr: ExprId, bits: u32) -> Option<(usize, Self)> {
         let target = found.target(addr);
         let start = target.at.unwrap_or(Congruence::TOP);

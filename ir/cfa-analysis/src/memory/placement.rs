@@ -30,9 +30,11 @@ const GUESS: Observation = Observation::Unsupported("comparison of an address wi
 /// How a placement-dependent value is over-approximated.
 #[derive(Clone, Copy)]
 pub enum Observation {
-    /// By an arbitrary value on which no counterexample may rest; the text names it.
+    /// The value is replaced by an arbitrary value on which no counterexample may rest. The text
+    /// describes the value.
     Unmodelled(&'static str),
-    /// Not at all, since later accesses would depend on the placement too. The text names it.
+    /// The value is not over-approximated but unsupported, since later accesses would depend on the
+    /// placement too. The text describes the value.
     Unsupported(&'static str),
     /// The bits of the mask are arbitrary in proofs. Counterexamples use the reference placement.
     Bits(i128),
@@ -41,7 +43,7 @@ pub enum Observation {
     RoundedDown {
         /// The bits that are cleared.
         mask: i128,
-        /// Those of them that depend on the placement.
+        /// The cleared bits that depend on the placement of the object.
         unknown: i128,
     },
     /// The expression involves only bits below an alignment that the object has, but the reference
@@ -59,7 +61,7 @@ pub struct Dependence {
     pub address: ExprId,
     /// What is over-approximated: `address` or the whole expression.
     pub part: ExprId,
-    /// How it is over-approximated.
+    /// How `part` is over-approximated.
     pub observation: Observation,
     /// Whether `address` may also be a plain number, for which the expression stays exact.
     pub mixed: bool,
@@ -113,12 +115,13 @@ pub struct Dependences {
 }
 
 impl Dependences {
-    /// Whether some are found only at run time.
+    /// Whether some dependences on the placement can be found only at run time, with shadow state.
     pub fn needs_shadows(&self) -> bool {
         !self.punned.is_empty() || !self.torn.is_empty()
     }
 
-    /// Lets what is left to later passes apply to an expression that replaces another.
+    /// Copies the findings about `original` that later passes handle (punned variables and
+    /// comparisons of literals) to `image`, the expression that replaces it.
     pub fn extend_to(&mut self, original: ExprId, image: ExprId) {
         if let Some(vars) = self.punned.get(&original) {
             self.punned.insert(image, vars.clone());
@@ -247,7 +250,7 @@ impl DependenceFinder<'_, '_, '_> {
         }
     }
 
-    /// Asks the analysis that keeps the most fields apart.
+    /// Puts `question` to the variant of the points-to analysis that keeps the most fields apart.
     fn ask_precisely<T>(&mut self, question: impl FnOnce(&Input<'_>, &mut PointsTo<'_>) -> T) -> T {
         match self.by_copy.get_or_insert_with(|| PointsTo::by_copy(self.input)) {
             Some(precise) if precise.converged => question(self.input, precise),
@@ -540,7 +543,8 @@ impl DependenceFinder<'_, '_, '_> {
         None
     }
 
-    /// An object may lie anywhere except in the first and last page.
+    /// The dependence of `id`, a test for equality of `address` and `number`, on the placement. An
+    /// object may lie anywhere except in the first and last page.
     fn equality_with_number(
         &mut self,
         id: ExprId,

@@ -24,13 +24,16 @@ use super::worklist::{Event, Worklist};
 /// The iteration limit, after which the analysis gives up. A few iterations usually suffice.
 const MAX_ITERATIONS: usize = 1000;
 
-/// A fact cannot be withdrawn, so those that rest on the absence of an address wait for a fixpoint.
+/// A phase of the points-to analysis. A fact cannot be withdrawn, so facts that rest on the absence
+/// of an address are derived only after an earlier phase has reached a fixpoint.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Phase {
     Initial,
-    /// A minuend without a class is a number.
+    /// From this phase on, the left operand of a subtraction counts as a number if it has no
+    /// points-to class.
     MinuendsKnown,
-    /// A bottom offset is unknown, and a pointer without a class has no provenance.
+    /// In this last phase, a bottom offset is unknown, and a pointer without a class has no
+    /// provenance.
     Settled,
 }
 
@@ -47,8 +50,9 @@ pub(super) struct PointsTo<'p> {
     /// The class of the object that an edge allocates.
     sites: FxHashMap<usize, usize>,
     phase: Phase,
-    /// The parts of its memory are the classes. An edge reads a class only if its effect depends on
-    /// more than which class it is, since what it has done to one also holds after a unification.
+    /// The edges to evaluate again; the worklist's parts of memory are the classes. An edge counts
+    /// as reading a class only if its effect depends on more than the identity of the class, since
+    /// its effect on a class also holds after a unification.
     worklist: Worklist,
     /// Whether a variable or a class has grown in this iteration.
     has_grown: bool,
@@ -57,7 +61,8 @@ pub(super) struct PointsTo<'p> {
     pub(super) wild: bool,
     /// Whether a load or a store may go through a pointer that the environment has supplied.
     accesses_unknown: bool,
-    /// Whether that ends the iteration.
+    /// Whether the iteration ends once a load or a store may go through a pointer from the
+    /// environment.
     stops_at_unknown: bool,
     /// The comparisons of an address with a pointer that is made from an input number, each with that address.
     pub(super) guesses: FxHashMap<ExprId, ExprId>,
@@ -68,8 +73,9 @@ impl<'p> PointsTo<'p> {
         Self::unsolved(input, Vec::new()).solved()
     }
 
-    /// The same, but `None` as soon as it is certain that a load or a store goes through a pointer from
-    /// the environment, unless the externals are in memory. The module is then lowered again.
+    /// Runs the points-to analysis, but returns `None` as soon as it is certain that a load or a
+    /// store goes through a pointer from the environment, unless the externals are in memory. The
+    /// module is then lowered again.
     pub(super) fn for_regions(input: &'p Input<'p>) -> Option<Self> {
         let stops_at_unknown = !input.environment.externals_in_memory;
         Some(Self { stops_at_unknown, ..Self::unsolved(input, Vec::new()) }.solved())
@@ -81,8 +87,9 @@ impl<'p> PointsTo<'p> {
     }
 
     /// An analysis in which each call of `memcpy` or `memmove` copies field by field, and `memset`
-    /// merges no fields. It tells the bytes of addresses from the integers beside them, but yields no
-    /// regions, since the accesses of those functions are left out. `None` if the program has none.
+    /// merges no fields. It tells the bytes of addresses from the integers beside them, but yields
+    /// no regions, since the accesses of those functions are left out. `None` if the program calls
+    /// none of those functions.
     pub(super) fn by_copy(input: &'p Input<'p>) -> Option<Self> {
         let module = input.module;
         let is_copier = |func: &FuncId| {
@@ -260,7 +267,8 @@ impl<'p> PointsTo<'p> {
         self.access_target(value, bytes)
     }
 
-    /// The same for a result of [`Self::target`].
+    /// The class and field offset of an access through `value`, a result of [`Self::target`];
+    /// `None` if the value has no object.
     fn access_target(&mut self, value: Value, bytes: u32) -> Option<(usize, i64)> {
         self.wild |= value.unknown;
         self.accesses_unknown |= value.unknown;
@@ -682,7 +690,7 @@ fn wrap(at: Congruence, ty: IntTy) -> Congruence {
     bounded(at.wrap(IntTy { signed: true, ..ty }))
 }
 
-/// Any bits, which are no address.
+/// An abstract value that may have any bits but is not an address.
 fn indeterminate() -> Value {
     Value { at: Some(Congruence::TOP), bits: u64::MAX, ..Value::default() }
 }

@@ -33,7 +33,7 @@ pub enum Tag {
     Stack,
     /// Storage that the C library hands out and takes back, such as a mapping.
     Library,
-    /// The same, but read-only.
+    /// Read-only storage that the C library hands out and takes back.
     ReadOnly,
     /// An object from `malloc` or a relative.
     Heap,
@@ -48,11 +48,11 @@ pub enum Tag {
 /// A declared object, all objects of an allocation site, or the absence of an object.
 #[derive(Clone, Copy, Debug)]
 pub struct AbstractObject {
-    /// Its kind.
+    /// The object's kind.
     pub tag: Tag,
-    /// The declared object that it is.
+    /// The declared object that this abstract object stands for, if any.
     pub declared: Option<ObjectId>,
-    /// Its size in bytes, if that is constant.
+    /// The object's size in bytes, if that is constant.
     pub size: Option<i128>,
 }
 
@@ -87,7 +87,7 @@ impl Pointer {
         self
     }
 
-    /// Returns whether the value has grown.
+    /// Joins `other` into this pointer. Returns whether the pointer has grown.
     fn join(&mut self, other: &Self) -> bool {
         let offset = match (self.offset, other.offset) {
             (Offset::Bottom, offset) | (offset, Offset::Bottom) => offset,
@@ -104,12 +104,14 @@ impl Pointer {
         self.targets.iter().filter(|&object| object >= FIRST_OBJECT)
     }
 
-    /// Whether it may have the tag `Invalid`, `Null` or `Unknown`.
+    /// Whether the pointer may have `tag`, which is `Invalid`, `Null` or `Unknown`.
     pub fn may_be(&self, tag: Tag) -> bool {
         self.targets.contains(tag as usize)
     }
 
-    /// The bytes of a base address can be derived from those of a pointer only if both are equal.
+    /// The abstract pointer after a change of width. A non-zero constant offset becomes `Top`,
+    /// since the bytes of a base address can be derived from those of a pointer only if the two are
+    /// equal.
     fn resized(self) -> Self {
         match self.offset {
             Offset::Constant(offset) if offset != 0 => Self { offset: Offset::Top, ..self },
@@ -160,8 +162,8 @@ pub struct Provenance {
 }
 
 impl Provenance {
-    /// Analyses the reachable `edges` of a module with so many regions. Those in `startup` run before
-    /// the entry function. All copies and fills must be expanded.
+    /// Analyses the reachable `edges` of a module that has `regions` regions. The edges in
+    /// `startup` run before the entry function. All copies and fills must be expanded.
     pub fn new(
         module: &Module,
         regions: usize,
@@ -351,7 +353,8 @@ impl Provenance {
         self.evaluate(module, id, &mut |_| {})
     }
 
-    /// Tells `on_read` the variables on which the result depends.
+    /// The abstract value of an expression. Calls `on_read` with each variable on which the result
+    /// depends.
     fn evaluate(&self, module: &Module, id: ExprId, on_read: &mut dyn FnMut(VarId)) -> Pointer {
         let number = || Pointer::default().or(Tag::Null).or(Tag::Unknown);
         match self.source(module, id) {

@@ -16,22 +16,22 @@ use super::{Environment, Escape, Input};
 
 /// The objects of one points-to class that may be written.
 pub struct Targets {
-    /// Whether they are those that the pointer itself points into.
+    /// Whether the escaping pointer itself points into these objects.
     pub direct: bool,
-    /// The declared ones.
+    /// The declared objects of the class.
     pub declared: Vec<ObjectId>,
-    /// Whether there are dynamically allocated ones.
+    /// Whether the class has dynamically allocated objects.
     pub dynamic: bool,
-    /// Their regions that may be written and that the program reads.
+    /// The regions of the class that may be written and that the program reads.
     pub regions: Vec<RegionId>,
 }
 
 /// A function that code outside the program can find.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Callback {
-    /// Its object.
+    /// The function's object.
     pub object: ObjectId,
-    /// Whether it is found in memory, as a pointer of its type.
+    /// Whether the function is found in memory, as a pointer of its type.
     pub is_typed: bool,
 }
 
@@ -45,7 +45,7 @@ pub struct Reach {
     pub foreign: bool,
 }
 
-/// What the types of a pointer lead to.
+/// The points-to classes that are found by following a pointer according to its type.
 #[derive(Default)]
 pub(super) struct Walk {
     /// The class of the pointer and its bytes that may be written, unless it points to `const`.
@@ -54,7 +54,7 @@ pub(super) struct Walk {
     pub(super) written: BTreeSet<usize>,
     /// The classes in which every pointer may be followed.
     pub(super) untyped: BTreeSet<usize>,
-    /// Those of them from which functions may be found.
+    /// The classes in `untyped` from which functions may be found.
     searched: BTreeSet<usize>,
     /// The classes of the function pointers, each with its type.
     functions: Vec<(usize, PointeeId)>,
@@ -173,7 +173,8 @@ pub fn callbacks(
     escapes.iter().map(of_escape).collect()
 }
 
-/// `regions` gives the regions of a class that are read, among those that overlap some bytes.
+/// What outside code can reach from the pointer `escape`. `regions` gives the regions of a class
+/// that are read, among those that overlap some bytes.
 pub(super) fn reach(
     input: &Input<'_>,
     found: &mut PointsTo<'_>,

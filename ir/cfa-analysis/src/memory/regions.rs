@@ -19,9 +19,10 @@ use super::{Environment, Input};
 
 /// An access through a pointer that may come from the environment.
 pub struct UnknownAccess {
-    /// The index of its edge.
+    /// The index of the access's edge.
     pub edge: usize,
-    /// The inclusive address intervals of the objects that the program itself lets it point into.
+    /// The inclusive address intervals of the objects that the program itself lets the pointer
+    /// point into.
     pub known: Arc<[(u64, u64)]>,
 }
 

@@ -16,8 +16,9 @@ pub struct NeedsExternalsInMemory;
 
 /// A points-to analysis of a copy of a module.
 pub struct Survey {
-    /// The copy, with regions and with the bodies of stubs, but without dead stores. Its copies and
-    /// fills are expanded. It has the edges of the original under the same ids.
+    /// The analysed copy of the module, with regions and with the bodies of stubs, but without dead
+    /// stores. Its copies and fills are expanded. It has the edges of the original under the same
+    /// ids.
     pub module: Module,
     /// The result of [`regions`](super::regions()).
     pub partition: Partition,
@@ -44,7 +45,7 @@ impl Survey {
         self.edges.iter().copied()
     }
 
-    /// The objects that its pointers may have.
+    /// The objects that the module's pointers may have.
     pub fn provenance(&self) -> Provenance {
         let (edges, startup) = (self.module.reachable_edges(), self.module.startup_edges());
         Provenance::new(
@@ -55,8 +56,9 @@ impl Survey {
         )
     }
 
-    /// The loads and stores that can only access local objects whose addresses stay in local variables. A region
-    /// may join those with all others, as soon as one `memcpy` has been given both.
+    /// The loads and stores that can only access local objects whose addresses stay in local
+    /// variables. A region may join such objects with all other objects, as soon as one `memcpy`
+    /// has been given both.
     pub fn private_accesses(&self) -> FxHashSet<usize> {
         let (module, provenance) = (&self.module, self.provenance());
         let is_global = |&(index, _): &(usize, _)| module.vars[index].scope == Scope::Global;

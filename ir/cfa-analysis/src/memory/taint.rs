@@ -35,7 +35,7 @@ impl Carrier {
 pub struct Tainted(FixedBitSet);
 
 impl Tainted {
-    /// Whether it has a carrier.
+    /// Whether the set contains `carrier`.
     pub fn contains(&self, carrier: &Carrier) -> bool {
         self.0.contains(carrier.index())
     }
@@ -52,8 +52,9 @@ pub fn taint(
     follow(&flows(module, edges, propagates, |_, _, region| [Carrier::Region(region)]), seeds)
 }
 
-/// The same, but memory carries a value only between accesses that name the same object, as `table[i]` and `port.base` do.
-/// So it misses the flows through pointers.
+/// What the values of `seeds` flow into along `edges`, where memory carries a value only between
+/// accesses that name the same object, as `table[i]` and `port.base` do. The result therefore
+/// misses the flows through pointers.
 pub fn taint_by_name(
     module: &Module,
     edges: &[usize],
@@ -63,7 +64,8 @@ pub fn taint_by_name(
     follow(&flows(module, edges, propagates, |_, address, _| object_cell(module, address)), seeds)
 }
 
-/// The reverse: all that flows into some `sinks`, through any operand. `cells` gives what the load or the store at an edge accesses.
+/// All expressions, variables and memory cells whose values flow into `sinks`, through any operand.
+/// `cells` gives what the load or the store at an edge accesses.
 pub fn sources(
     module: &Module,
     edges: &[usize],

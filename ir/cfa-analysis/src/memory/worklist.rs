@@ -26,7 +26,7 @@ pub(super) struct Worklist {
 /// A change of the analysis that concerns neither one variable nor one part of memory.
 #[derive(Clone, Copy)]
 pub(super) enum Event {
-    /// Its next phase begins.
+    /// The next phase of the analysis begins.
     NewPhase,
     /// The program turns out to inspect the addresses of a further class.
     NewInspection,

@@ -30,7 +30,8 @@ fn flow(program: &Program) -> Vec<(NodeId, NodeId)> {
     flow
 }
 
-/// In(B) and Out(B) by the definitions of section 2.2.
+/// The entry and exit locations, In(B) and Out(B), of the block with the locations `inside`, as
+/// defined by Beyer and Friedberger (2018, section 2.2).
 fn borders(program: &Program, inside: &BTreeSet<NodeId>) -> (BTreeSet<NodeId>, BTreeSet<NodeId>) {
     let flow = flow(program);
     let is_in = |node: &NodeId| {
@@ -47,7 +48,8 @@ fn borders(program: &Program, inside: &BTreeSet<NodeId>) -> (BTreeSet<NodeId>, B
     )
 }
 
-/// Figure 1: three nested blocks, each with one entry and one exit location.
+/// Figure 1 of Beyer and Friedberger (2018): three nested blocks, each with one entry and one exit
+/// location.
 #[test]
 fn the_blocks_of_figure_1() {
     let text = "int f(int x) { return x + 1; }
@@ -73,7 +75,8 @@ fn the_blocks_of_figure_1() {
     assert_eq!(behind.leaving.len(), 1, "what is behind the loop belongs to main");
 }
 
-/// What a block sees and decides; other activations of a recursive function keep their variables.
+/// Tests which variables a block depends on and which it determines; other activations of a
+/// recursive function keep their variables.
 #[test]
 fn variables_of_blocks() {
     let text = "int g, h; int f(int x) { int y = x; g = y; if (x) { y = f(x - 1); } return y; }

@@ -13,8 +13,9 @@ use rustc_hash::FxHashSet;
 use super::Instrumenter;
 use super::state::Field;
 
-/// With more uses than this, a program gets no masks. They enlarge zlib and LibYAML by half, which
-/// slows down the search for violations.
+/// The most uses of address bytes as integers for which a program gets shadow masks that track
+/// address bits. The masks enlarge zlib and LibYAML by half, which slows down the search for
+/// violations.
 const MAX_TRACKED_USES: usize = 500;
 
 /// A place at which a variable may hold bytes of an address whose values matter.
@@ -27,7 +28,8 @@ enum Use {
 }
 
 impl Instrumenter {
-    /// Instruments all uses. A program whose loops are bounded always gets masks, since bounded model
+    /// Instruments all uses of variables that may hold bytes of an address. A program whose loops
+    /// are bounded always gets shadow masks that track the address bits, since bounded model
     /// checking is expected to prove it.
     pub(super) fn havoc_address_bits(&mut self, is_bounded: bool) {
         if !self.partition.placement.needs_shadows() {
@@ -141,8 +143,9 @@ impl Instrumenter {
         ops.map(|op| ObjectOp::When(cond, op).into())
     }
 
-    /// The mask of the bits of an expression that belong to an address. The result of any other operator
-    /// has none, since its operands are over-approximated.
+    /// The mask of the bits of an expression that belong to an address. The result of an operator
+    /// that does not just pass on an address has no such bits, since its operands are
+    /// over-approximated.
     pub(super) fn address_bits(&mut self, id: ExprId) -> ExprId {
         let cfa::Expr { kind, ty } = self.module.exprs.get(id).clone();
         let [none, all] = [0, -1].map(|mask| self.module.exprs.constant(ty, mask));

@@ -85,7 +85,7 @@ impl Instrumenter {
         self.module.exprs.with_operands(id, &operands)
     }
 
-    /// The mask that unwritten bytes at an address have.
+    /// The mask of the uninitialised bits that never-written bytes at `addr` have.
     fn initial_poison(&mut self, at: usize, addr: ExprId, ty: IntTy) -> ExprId {
         let [none, all] = [0, -1].map(|mask| self.module.exprs.constant(ty, mask));
         let Some(object) =
@@ -148,7 +148,7 @@ impl Instrumenter {
         }
     }
 
-    /// Enters the objects that start uninitialised into the tables.
+    /// Enters the objects that start uninitialised into the metadata tables.
     pub(super) fn poison_new_objects(&mut self) {
         let one = self.module.exprs.constant(TAG, 1);
         for object in Vec::from_iter(self.declared_locals()) {

@@ -20,7 +20,7 @@ const MAX_COUNTED: usize = 8;
 
 /// A place at which leaks are checked.
 struct Site {
-    /// The edge before which that happens.
+    /// The edge before which leaks are checked.
     edge: usize,
     roots: Roots,
     /// Whether the execution continues, in a loop without an exit.
@@ -216,7 +216,8 @@ impl Instrumenter {
         count
     }
 
-    /// Clears the pointer variables of the blocks that are apart from an edge: they are no roots.
+    /// The operations that clear the pointer variables of the blocks which do not contain the edge
+    /// `at`, since such variables are not roots of the leak check.
     fn forget_out_of_scope(&mut self, at: usize) -> Vec<Op> {
         let (place, scope, mut ops) =
             (self.span(at), Scope::Local(self.module.func_of(at)), Vec::new());

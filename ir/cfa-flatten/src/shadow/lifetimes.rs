@@ -133,9 +133,10 @@ pub(super) const RELEASABLE: [Tag; 4] = [Tag::Heap, Tag::Stream, Tag::Library, T
 /// An edge that frees or closes an object.
 pub(super) struct Release {
     edge: usize,
-    /// One of the abstract objects that it may release, which all have the same table.
+    /// One of the abstract objects that the edge may release, which all have the same metadata
+    /// table.
     object: usize,
-    /// The address under which the table has the object.
+    /// The base address under which the metadata table lists the released object.
     base: ExprId,
 }
 
@@ -235,7 +236,7 @@ impl Instrumenter {
         releases
     }
 
-    /// Records in the tables when objects are released or leave their scope.
+    /// Records in the metadata tables when objects are released or leave their scope.
     pub(super) fn end_lifetimes(&mut self, releases: Vec<Release>) {
         for Release { edge, object, base } in releases {
             let freed = self.tag_constant(Tag::Freed);

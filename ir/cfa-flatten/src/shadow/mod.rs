@@ -37,7 +37,7 @@ use self::state::Shadows;
 pub struct Annotations {
     /// The blocks of the locals.
     pub scopes: Scopes,
-    /// Its lvalues.
+    /// The module's lvalues.
     pub lvalues: Lvalues,
     /// The library models whose accesses are covered by checks at their calls.
     pub prechecked: FxHashSet<FuncId>,
@@ -75,7 +75,7 @@ pub(crate) struct Instrumenter {
     partition: Partition,
     /// The reachable edges.
     pub(crate) edges: Vec<usize>,
-    /// Those that run before the entry function.
+    /// The reachable edges that run before the entry function.
     startup: FxHashSet<usize>,
     leaving: Adjacency,
     provenance: Provenance,
@@ -84,9 +84,9 @@ pub(crate) struct Instrumenter {
     may_die: FixedBitSet,
     /// The abstract objects that start uninitialised.
     poisoned: FixedBitSet,
-    /// What may hold uninitialised bits.
+    /// The expressions, variables and regions that may hold uninitialised bits.
     indeterminate: Tainted,
-    /// What may hold bits of an address.
+    /// The expressions, variables and regions that may hold bits of an address.
     addresses: Tainted,
     insertions: BTreeMap<usize, Insertions>,
     /// What is inserted at a node, before all its leaving edges.

@@ -8,7 +8,7 @@ use cfa_analysis::memory::Tag;
 use super::Instrumenter;
 use super::state::{Field, TAG};
 
-/// No 64-bit system maps addresses below the first, or above the second of these.
+/// No 64-bit system maps addresses below this one, or above `HIGHEST_ADDRESS`.
 const LOWEST_ADDRESS: i128 = 1 << 16;
 const HIGHEST_ADDRESS: i128 = 1 << 62;
 
@@ -32,7 +32,8 @@ impl Instrumenter {
         self.module.exprs.equals(actual, tag as i128)
     }
 
-    /// Guards an operation on pointers, unless it cannot fail for lack of such pointers.
+    /// Inserts a guard for `fault` before the edge `at`, unless the fault's condition `cond` is
+    /// constantly false.
     fn guard_if_possible(&mut self, at: usize, fault: Fault, cond: ExprId, operands: Operands) {
         if self.module.exprs.as_const(cond) != Some(0) {
             self.guard(at, self.span(at), fault, cond, operands);
@@ -62,7 +63,8 @@ impl Instrumenter {
         self.guard_if_possible(at, Fault::UnrelatedPointers, cond, operands);
     }
 
-    /// An object may lie within [`MARGIN`] of either end of a 32-bit address space.
+    /// Guards against a `pointer` so far from its object that its address may wrap around. An
+    /// object may lie within [`MARGIN`] of either end of a 32-bit address space.
     pub(super) fn guard_wraparound(&mut self, at: usize, pointer: ExprId) {
         if self.pointer(pointer).objects().next().is_none() {
             return;
@@ -181,7 +183,8 @@ impl Instrumenter {
             .fold(valid, |all, one| exprs.and(all, one))
     }
 
-    /// Whether at least one of two values has an object, and the other does not have the same.
+    /// The condition that at least one of two values points into an object, and the other value
+    /// does not point into the same object.
     pub(super) fn are_unrelated(&mut self, pointers: [ExprId; 2]) -> ExprId {
         let [left, right] = pointers.map(|pointer| self.has_object(pointer));
         let [one, other] = pointers.map(|pointer| self.metadata(pointer, Field::Base));

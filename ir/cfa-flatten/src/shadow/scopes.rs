@@ -9,18 +9,18 @@ use rustc_hash::{FxHashMap, FxHashSet};
 /// An object with automatic storage duration.
 #[derive(Clone, Copy, Debug)]
 pub struct Local {
-    /// Its function.
+    /// The object's function.
     pub func: FuncId,
-    /// The source offset of its declaration.
+    /// The source offset of the object's declaration.
     pub declared_at: u32,
-    /// Its block; `None` if it lives until the function returns.
+    /// The object's block; `None` if it lives until the function returns.
     pub block: Option<Span>,
-    /// Whether it is declared in a statement expression, whose value may point to it.
+    /// Whether the object is declared in a statement expression, whose value may point to it.
     pub in_expression: bool,
 }
 
 impl Local {
-    /// Whether its block contains a source offset.
+    /// Whether the object's block contains a source offset.
     pub(crate) fn encloses(&self, offset: Option<u32>) -> bool {
         self.block
             .is_none_or(|block| offset.is_some_and(|at| (block.start..block.end).contains(&at)))

@@ -21,7 +21,8 @@ use super::Instrumenter;
 
 pub(super) const TAG: IntTy = IntTy { bits: 8, signed: false };
 
-/// With more declared objects, a lookup finds them in the tables, like dynamic ones.
+/// The most declared objects that a lookup of metadata tests one by one. If there are more, the
+/// lookup finds them in the metadata tables, like dynamic objects.
 const LINEAR_SEARCH: usize = 16;
 
 /// A component of the metadata of a value.
@@ -37,7 +38,7 @@ pub(super) enum Field {
 }
 
 impl Field {
-    /// The suffix of the names of its ghost variables.
+    /// The suffix of the names of the field's ghost variables.
     fn name(self) -> &'static str {
         match self {
             Self::Base => "base",
@@ -55,9 +56,10 @@ pub(super) struct Shadows {
     regions: FxHashMap<(RegionId, Field), RegionId>,
     /// The tables indexed by base address, for each group of objects.
     pub(super) tables: IndexMap<(usize, Field), RegionId>,
-    /// The fields of declared objects that are in the tables.
+    /// For each metadata field, the declared objects for which the field is stored in the tables.
     entered: FxHashMap<Field, FixedBitSet>,
-    /// The regions whose contents have only such declared objects.
+    /// The pairs of a region and a metadata field for which the tables have all declared objects
+    /// that the region's contents may point to.
     entered_regions: FxHashSet<(RegionId, Field)>,
     /// Objects are in one group if a pointer may point to either.
     pub(super) groups: UnionFind<usize>,
@@ -102,7 +104,7 @@ impl Instrumenter {
         }
     }
 
-    /// A field of an abstract object, if that is constant.
+    /// A metadata field of an abstract object, if that is constant.
     fn field_of(&mut self, object: usize, field: Field, ty: IntTy) -> Option<ExprId> {
         let object = self.provenance.objects[object];
         let value = match field {
@@ -212,7 +214,8 @@ impl Instrumenter {
         }
     }
 
-    /// Reads the ghost variable for a field of a variable. That of a function's result is global.
+    /// Reads the ghost variable for a metadata field of a variable. The ghost variable for a
+    /// function's result is global.
     pub(super) fn shadow(&mut self, var: VarId, field: Field) -> ExprId {
         if !self.shadows.vars.contains_key(&(var, field)) {
             let data = self.module.vars[var.index()].clone();
@@ -237,7 +240,7 @@ impl Instrumenter {
         self.module.read(self.shadows.vars[&(var, field)])
     }
 
-    /// The shadow region for a field of the values in a region.
+    /// The shadow region for a metadata field of the values in a region.
     pub(super) fn shadow_of_region(&mut self, region: RegionId, field: Field) -> RegionId {
         if !self.shadows.regions.contains_key(&(region, field)) {
             let shadow = self.shadow_region(self.partition.regions[region.index()].width);
@@ -247,7 +250,8 @@ impl Instrumenter {
         self.shadows.regions[&(region, field)]
     }
 
-    /// The table with a field of an object and the others of its group.
+    /// The shadow region that holds a metadata field of `object` and of the other objects in its
+    /// group.
     pub(super) fn table(&mut self, object: usize, field: Field) -> RegionId {
         let key = (self.shadows.groups.find_mut(object), field);
         if !self.shadows.tables.contains_key(&key) {
@@ -309,7 +313,8 @@ impl Instrumenter {
         self.poison_new_objects();
     }
 
-    /// If a variable is a parameter, adds one for its field. `calls` has the call edges of each function.
+    /// If a variable is a parameter, adds one for its metadata field. `calls` has the call edges of
+    /// each function.
     fn pass_as_parameter(&mut self, var: VarId, field: Field, calls: &[Vec<usize>]) {
         let Scope::Local(func) = self.module.vars[var.index()].scope else { return };
         let params = &mut self.module.funcs[func.index()].params;
@@ -333,7 +338,7 @@ impl Instrumenter {
         }
     }
 
-    /// Updates a field of `var` along an edge that writes the variable.
+    /// Updates a metadata field of `var` along an edge that writes the variable.
     fn define(&mut self, at: usize, var: VarId, field: Field) {
         let (shadow, current) = (self.shadows.vars[&(var, field)], self.module.read(var));
         let ty = self.module.vars[shadow.index()].ty;
@@ -437,7 +442,8 @@ impl Instrumenter {
         self.module.exprs.ite(non_null, result, null)
     }
 
-    /// Stores a field of declared objects in its table at the start of the program, once for each.
+    /// Stores a metadata field of declared objects in its table at the start of the program, once
+    /// for each.
     fn enter(&mut self, objects: &[usize], field: Field) {
         let entered = self.shadows.entered.entry(field).or_default();
         entered.grow(self.provenance.objects.len());
@@ -452,7 +458,8 @@ impl Instrumenter {
         }
     }
 
-    /// The field of the declared object at `base`, or `default` if it is none of `objects`.
+    /// The metadata field of the declared object at `base`, or `default` if it is none of
+    /// `objects`.
     fn search(&mut self, objects: &[usize], base: ExprId, field: Field, default: ExprId) -> ExprId {
         let (word, ty) = (self.module.machine.size_type(), self.module.exprs.ty(default));
         let get = |this: &mut Self, object, field, ty| {

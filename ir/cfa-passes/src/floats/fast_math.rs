@@ -9,7 +9,8 @@ use cfa::{ExprId, ExprKind, Exprs, HavocOrigin, Module, Op};
 
 use crate::havoc::{Rewrite, rewrite_with_havocs};
 
-/// Replaces the results of those operations. Returns what is assumed, if there are any.
+/// Replaces the results of floating-point operations by unmodelled values, as `-ffast-math`
+/// requires. Returns the text of the assumption, if there are any such operations.
 pub(crate) fn havoc_results(module: &mut Module) -> Option<String> {
     let is_float = Vec::from_iter(module.vars.iter().map(|var| var.float.is_some()));
     // Negation, `fabs` and `isnan` are operations on the bits of such a variable.

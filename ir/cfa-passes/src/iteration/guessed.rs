@@ -23,15 +23,16 @@ const COUNT: IntTy = IntTy { bits: 64, signed: false };
 
 /// A loop with a guess at its invariant.
 pub struct GuessedLoop {
-    /// Its head in the module.
+    /// The loop's head in the module.
     pub head: NodeId,
-    /// The indices of the variables that are declared in it.
+    /// The indices of the variables that are declared in the loop.
     pub own: Range<usize>,
     /// The conjuncts of the invariant, in `exprs`.
     pub invariant: Vec<ExprId>,
-    /// Their expressions.
+    /// The store that holds the expressions of `invariant`.
     pub exprs: Exprs,
-    /// What their variables stand for. For a pointer, that is its offset.
+    /// What each variable of the invariant stands for. The variable for a pointer stands for its
+    /// offset.
     pub quantities: BTreeMap<VarId, Quantity>,
 }
 
@@ -45,20 +46,23 @@ pub enum Quantity {
     Cell(Base, i64, IntTy),
     /// A pointer.
     Pointer(Base),
-    /// The value that one of the others has when the loop is entered.
+    /// The value that another quantity has when the loop is entered.
     First(Box<Quantity>),
 }
 
 /// What has been added to the module for a loop.
 pub struct Places {
-    /// The variable k. An execution is one of the original until such a variable is havocked.
+    /// The variable that counts the loop's iterations. An execution is also an execution of the
+    /// original program until such a counter is havocked.
     pub counter: VarId,
     /// For each conjunct, the node at which its assertion has failed. It has [`Mark::Obligation`].
     pub failures: Vec<NodeId>,
 }
 
-/// Whether loops may get guessed contracts. They would neither fit into the frames of other contracts
-/// nor describe the state of these checks, and their own state is initialised after any constructors.
+/// Whether loops may get guessed contracts. This is not so if the module has frames of other
+/// contracts, into which guesses would not fit; if checks are selected whose state a guess would
+/// not describe, such as leak checks; or if constructors run, since the state of guessed contracts
+/// is initialised after them.
 pub(crate) fn permits_guesses(Lowered { module, annotations, options, .. }: &Lowered) -> bool {
     use Fault::{MemoryLeak, NonTermination, UnfreedMemory, UninitializedRead, UnwindingBound};
     let stateful = [MemoryLeak, NonTermination, UnfreedMemory, UninitializedRead, UnwindingBound];
@@ -68,9 +72,9 @@ pub(crate) fn permits_guesses(Lowered { module, annotations, options, .. }: &Low
         && !module.startup_edges().into_iter().any(is_call)
 }
 
-/// The program with one arbitrary iteration in place of each of the `loops`, of which one precedes those
-/// that are nested in it. If it reaches no target, obligation or unsupported construct, neither does the
-/// original. `None` if the passes fail.
+/// The program with one arbitrary iteration in place of each of the `loops`, of which each precedes
+/// the loops that are nested in it. If the resulting program reaches no target, obligation or
+/// unsupported construct, neither does the original. `None` if the passes fail.
 pub fn abstract_loops(
     mut lowered: Lowered,
     loops: &[GuessedLoop],

@@ -50,7 +50,8 @@ use crate::frames::{Frame, FrameKind, Frames, Slots};
 use crate::long_jumps::LongJumps;
 use cfa::cursor::Builder;
 
-/// More elements of one array that have constant indices become one target.
+/// If a loop writes more elements of one array than this at constant indices, the whole array
+/// becomes one target of the loop's frame.
 const MAX_ELEMENTS: usize = 8;
 
 const OUTSIDE_ENCLOSING_FRAME: &str = "write that needs an assigns clause in a loop contract";
@@ -58,54 +59,57 @@ const OUTSIDE_ENCLOSING_FRAME: &str = "write that needs an assigns clause in a l
 /// The loops that have contracts, and what the source says about their writes.
 #[derive(Clone, Default)]
 pub struct LoopContracts {
-    /// The loops. One precedes those that are nested in it.
+    /// The loops. Each loop precedes the loops that are nested in it.
     pub loops: Vec<LoopContract>,
     /// The types of variables, where they restrict the values.
     pub variables: FxHashMap<VarId, Restricted>,
-    /// What helps to guess the targets.
+    /// Facts about the source that help to guess which memory a loop writes.
     pub hints: Hints,
 }
 
-/// A loop with a contract. Its places, as in the comment of this module, are indices of skip edges.
+/// A loop with a contract. The places at which the pass adds code (see the module documentation)
+/// are given as skip edges.
 #[derive(Clone, Default)]
 pub struct LoopContract {
-    /// Where the targets are computed.
+    /// The skip edge at which the targets, the ranges of memory that the loop may write, are
+    /// computed.
     pub entry: EdgeId,
-    /// Where they get any values.
+    /// The skip edge at which the memory and the variables that the loop may write are havocked.
     pub havoc: EdgeId,
     /// Where the checks after an iteration begin. No edge leads there yet.
     pub step: EdgeId,
-    /// Where those end.
+    /// The skip edge at which the checks after an iteration end.
     pub stop: EdgeId,
     /// Where the frame of the loop begins.
     pub begin: EdgeId,
-    /// The edge that enters its head.
+    /// The edge that enters the loop's head.
     pub first: EdgeId,
     /// The indices of the variables that are declared in the loop.
     pub own: Range<usize>,
-    /// Whether it has no clause `assigns`, so that its targets are guessed.
+    /// Whether the loop has no clause `assigns`, so that its targets are guessed.
     pub is_inferred: bool,
     /// Whether the whole contract is a guess, so that its frame may contain any object.
     pub is_guessed: bool,
-    /// Whether its first iteration is peeled.
+    /// Whether the loop's first iteration is peeled.
     pub is_peeled: bool,
-    /// The variables that its clauses list.
+    /// The variables that the loop's clauses list.
     pub variables: Vec<VarId>,
-    /// The memory that they list. The front end checks it against the enclosing frame.
+    /// The memory that the loop's clauses list. The front end checks it against the enclosing
+    /// frame.
     pub targets: Vec<Target>,
-    /// The variables with the addresses of the locals in memory that it assigns by name.
+    /// The variables with the addresses of the locals in memory that the loop assigns by name.
     pub locals: FxHashSet<VarId>,
 }
 
 /// The edges of a natural loop, by their indices.
 struct NaturalLoop {
-    /// Those that may lead to the head again.
+    /// The edges of the loop that may lead to the head again.
     repeating: Vec<usize>,
-    /// Those among them that end there.
+    /// The back edges: the edges of `repeating` that end at the loop head.
     back: Vec<usize>,
-    /// Those that leave the loop for code that does anything.
+    /// The edges that leave the loop for code that does anything.
     exits: Vec<usize>,
-    /// Whether a path from the entry of the function gets into it without passing the head.
+    /// Whether a path from the entry of the function gets into the loop without passing the head.
     has_other_entry: bool,
 }
 
@@ -113,7 +117,7 @@ struct NaturalLoop {
 struct Plan {
     graph: NaturalLoop,
     variables: IndexSet<VarId>,
-    /// The memory that no clause lists.
+    /// The memory that the loop is guessed to write and that no clause lists.
     guesses: IndexSet<Access>,
     /// Why one iteration cannot stand for the loop.
     obstacle: Option<&'static str>,
@@ -153,13 +157,13 @@ impl Plans {
         Self(contracts.loops.iter().map(plan).collect())
     }
 
-    /// The most targets of a loop.
+    /// The greatest number of targets (ranges of writable memory) that any of the loops has.
     pub(crate) fn most_targets(&self, contracts: &LoopContracts) -> usize {
         let loops = self.0.iter().zip(&contracts.loops);
         loops.map(|(plan, contract)| plan.guesses.len() + contract.targets.len()).max().unwrap_or(0)
     }
 
-    /// Cuts the loops, and adds their frames to `frames`.
+    /// Replaces each loop by one arbitrary iteration, and adds their frames to `frames`.
     pub(crate) fn apply(
         self,
         module: &mut Module,
@@ -230,14 +234,15 @@ impl NaturalLoop {
     }
 }
 
-/// Whether a frame may contain a variable or an object. The front end refuses a write to a static
-/// local in a loop, and the others change without being listed.
+/// Whether a frame may contain a variable or an object with this role. The front end refuses a
+/// write to a static local in a loop, and the variables with the other excluded roles change
+/// without being listed.
 fn may_be_target(role: Role) -> bool {
     !matches!(role, Role::StaticLocal | Role::Errno | Role::LeakRoot | Role::ContractState)
 }
 
-/// The variables of a frame, and its memory beyond what the clauses list. With such clauses, those
-/// are only the locals that the loop assigns by name.
+/// The variables of a frame, and its memory beyond what the clauses list. If the loop has such
+/// clauses, that memory is only the locals that the loop assigns by name.
 fn frame(
     module: &Module,
     contract: &LoopContract,

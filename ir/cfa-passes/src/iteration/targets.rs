@@ -12,11 +12,11 @@ use crate::frames::Permit;
 /// A range of memory that a loop may write. Its expressions keep their values in the loop.
 #[derive(Clone)]
 pub struct Target {
-    /// Its address; null if it is empty.
+    /// The range's address; null if it is empty.
     pub start: ExprId,
     /// The number of bytes.
     pub size: ExprId,
-    /// How it gets any contents.
+    /// The types of the contents, which determine how the range is havocked.
     pub contents: Contents,
 }
 
@@ -27,12 +27,12 @@ pub enum Contents {
     Scalar(IntTy, Option<Restricted>),
     /// Integers, each with its offset in bytes.
     Parts(Vec<(u64, IntTy)>),
-    /// Units of so many bytes.
+    /// Units of the given number of bytes.
     Units(u32),
 }
 
 impl Target {
-    /// The permission to write it.
+    /// The permission to write the range.
     pub(super) fn permit(&self) -> Permit {
         Permit { start: self.start, size: Some(self.size), bit_field: None }
     }
@@ -49,7 +49,8 @@ pub(super) fn input() -> HavocOrigin {
     HavocOrigin::Nondet { function: "havoc".into() }
 }
 
-/// Computes the bytes of a guess. The target is empty unless they may be written.
+/// Emits code that computes the range of bytes of a guessed access. The resulting target is empty
+/// unless those bytes may be written.
 pub(super) fn target_of(code: &mut Builder<'_>, Access { pointer, width }: &Access) -> Target {
     let base = value_of(code, &pointer.base);
     let exact = code.module.exprs.displace(base, pointer.offset.unwrap_or(0).into());
@@ -140,7 +141,8 @@ pub(super) fn havoc_variable(code: &mut Builder<'_>, var: VarId, restriction: Op
     }
 }
 
-/// The same for a target that is not empty.
+/// Gives the memory of `target` arbitrary contents, unless the target is empty. A pointer stays in
+/// its object.
 pub(super) fn havoc_target(code: &mut Builder<'_>, target: &Target) {
     let (addr, region) = (target.start, RegionId::SHARED);
     match target.contents {

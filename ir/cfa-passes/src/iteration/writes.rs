@@ -55,14 +55,14 @@ pub enum Base {
     Loaded(Box<Base>, i64),
 }
 
-/// A pointer into the object of a [`Base`]. Distances are in bytes from that.
+/// A pointer into the object of a [`Base`]. Distances are in bytes from the base.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Pointer {
-    /// The pointer that it is derived from.
+    /// The base from which the pointer is derived.
     pub base: Base,
-    /// `None` if it varies.
+    /// The distance from `base` in bytes; `None` if the distance varies.
     pub offset: Option<i64>,
-    /// The array in which it stays.
+    /// The bytes of the array in which the pointer stays, relative to `base`, if known.
     pub array: Option<Range<i64>>,
 }
 
@@ -72,14 +72,14 @@ pub(super) enum Width {
     Scalar(IntTy, Option<Restricted>),
     /// This many bytes.
     Bytes(ExprId),
-    /// Any part of its array, or else of its object.
+    /// Any part of the array that the pointer points into, or else of its object.
     Any,
 }
 
 /// A guess at the bytes that a write changes. Its width is [`Width::Any`] if its offset varies.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Access {
-    /// Where it begins.
+    /// Where the written range begins.
     pub pointer: Pointer,
     pub(super) width: Width,
 }
@@ -98,7 +98,7 @@ pub enum Written {
 pub struct Write {
     /// The index of the edge of the loop that causes it.
     pub edge: usize,
-    /// The function that this edge calls, if the write takes place during that call.
+    /// The function that `edge` calls, if the write takes place during that call.
     pub callee: Option<FuncId>,
     /// What changes.
     pub written: Written,
@@ -122,7 +122,7 @@ pub struct Writes<'m> {
 struct Code<'m> {
     /// The operations that give values to each variable.
     definitions: FxHashMap<VarId, Vec<&'m Op>>,
-    /// The declared objects whose lifetimes start here.
+    /// The declared objects whose lifetimes start in this loop or function.
     objects: FxHashSet<ObjectId>,
     owner: Owner,
 }
@@ -133,7 +133,8 @@ enum Owner {
     Function(FuncId),
 }
 
-/// The values of a pointer, without null and the objects that the code creates. `None` is any other.
+/// The values of a pointer, without null and the objects that the code creates. `None` stands for
+/// any other value.
 type Pointers = Vec<Option<Pointer>>;
 
 impl Pointer {
@@ -211,7 +212,7 @@ impl<'m> Writes<'m> {
         self.mod_ref.call_graph().reachable(direct).into_iter()
     }
 
-    /// The edges of those functions.
+    /// The edges of the functions that `edges` may call, directly or indirectly.
     pub(super) fn called_edges(&self, edges: &[usize]) -> Vec<usize> {
         self.callees(edges).flat_map(|func| &self.bodies[func.index()]).copied().collect()
     }
@@ -244,7 +245,8 @@ impl<'m> Writes<'m> {
         writes
     }
 
-    /// A guess at the objects of the pointer that an `edge` of that loop assigns or stores.
+    /// A guess at the objects of the pointer that `edge` assigns or stores. The edge lies in the
+    /// loop with the given `edges`, which declares the variables with the indices `own`.
     pub fn objects(&self, edges: &[usize], own: Range<usize>, edge: usize) -> Option<Vec<Base>> {
         let code = self.code(edges, Owner::Loop(own));
         let pointers = match self.graph.edges[edge].op {

@@ -10,7 +10,9 @@ use rustc_hash::FxHashSet;
 use super::Orders;
 
 impl Orders<'_> {
-    /// Keeps one of the two models at each call. No execution makes the lowering's call of the second.
+    /// At each call of `qsort` or `bsearch`, keeps either the exact model or the model that
+    /// compares in any order. No execution makes the call of the latter that the lowering has
+    /// emitted.
     pub(super) fn choose_sorting_models(&mut self) {
         let sorts = &self.sequencing.sorts;
         if sorts.is_empty() {

@@ -41,7 +41,7 @@ pub const UNSPECIFIED_ORDER: &str = "unspecified order of evaluation";
 pub struct Sequencing {
     /// The operands, in the order in which their evaluation ends.
     pub pairs: Vec<Unsequenced>,
-    /// The edges of all such operands, also of those without calls.
+    /// The edges of all unsequenced operands, also of those without calls.
     pub edges: Vec<cfa::UnsequencedEdges>,
     /// The models of `qsort` and `bsearch` that are called, each with its variant for any order.
     pub sorts: Vec<(FuncId, FuncId)>,
@@ -71,7 +71,7 @@ impl Sequencing {
 pub struct Unsequenced {
     /// The start of the first evaluation.
     pub node: NodeId,
-    /// Identifies the operator, call or operator chain that they belong to.
+    /// Identifies the operator, call or operator chain that the two evaluations belong to.
     pub group: usize,
     /// All operands of the group before `right`.
     pub left: Operand,
@@ -84,15 +84,15 @@ pub struct Unsequenced {
 /// The evaluation of one operand, or of all that precede another.
 #[derive(Clone)]
 pub struct Operand {
-    /// The indices of its edges.
+    /// The indices of the operand's edges.
     pub edges: Range<usize>,
-    /// The node at which it ends.
+    /// The node at which the operand ends.
     pub end: NodeId,
-    /// The edges that save its value before a later operand overwrites it.
+    /// The edges that save the operand's value before a later operand overwrites it.
     pub saves: Range<usize>,
-    /// The global variables that are read when its value is used.
+    /// The global variables that are read when the operand's value is used.
     pub globals: Vec<VarId>,
-    /// Whether its value is read from memory when it is used.
+    /// Whether the operand's value is read from memory when it is used.
     pub in_memory: bool,
 }
 
@@ -118,7 +118,8 @@ struct Orders<'m> {
     /// The transitive effects that have been asked for, by component of the call graph.
     summaries: FxHashMap<u32, Effects>,
     neighbours: Neighbours,
-    /// By the edges of the right operand of a pair.
+    /// How each conflict of evaluation orders was resolved, keyed by the edges of the right operand
+    /// of a pair.
     resolutions: FxHashMap<Range<usize>, Resolution>,
 }
 
@@ -138,7 +139,8 @@ pub(crate) struct Assumed {
 enum Resolution {
     /// Each operand that has any code comes first in some order.
     AllPermuted,
-    /// Those that conflict with no other always come last.
+    /// Only the conflicting operands are permuted. The operands that conflict with no other always
+    /// come last.
     SomePermuted,
     LeftToRight,
 }
@@ -225,7 +227,7 @@ pub fn is_shared(var: &cfa::Var) -> bool {
 /// What other functions can see.
 struct Shared {
     vars: FixedBitSet,
-    /// The expressions that read one of the variables.
+    /// The expressions that read a variable that other functions can see.
     exprs: FixedBitSet,
 }
 
@@ -259,7 +261,8 @@ impl Shared {
 }
 
 impl Orders<'_> {
-    /// Returns the source of the group if only one of its orders is kept.
+    /// Resolves the evaluation orders of one group of operands. Returns the span of the group if
+    /// only one of its orders is kept.
     fn resolve_group(&mut self, group: &[&Unsequenced], options: &Options) -> Option<Span> {
         let matters = Vec::from_iter(group.iter().map(|pair| self.order_matters(pair)));
         let last = matters.iter().rposition(|&matters| matters)?;

@@ -35,7 +35,7 @@ struct Subgraph {
 struct OperandGraph {
     piece: Subgraph,
     effects: Footprint,
-    /// The reads that are deferred until its value is used.
+    /// The reads that are deferred until the operand's value is used.
     late: Footprint,
 }
 
@@ -60,7 +60,7 @@ impl Neighbours {
         self.edges = graph.edges.len();
     }
 
-    /// Moves the edges that leave a node to a new one, and returns that.
+    /// Moves the edges that leave a node to a new node, and returns the new node.
     pub(super) fn split(&mut self, graph: &mut RawGraph, node: NodeId) -> NodeId {
         let next = graph.node(graph.func(node), false);
         self.update(graph);

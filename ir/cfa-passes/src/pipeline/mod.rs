@@ -32,9 +32,9 @@ struct Pass {
     run: fn(&mut State<'_>) -> PassResult,
     /// What must hold before the pass.
     needs: &'static [Property],
-    /// What holds after it, even if it has nothing to do.
+    /// What holds after the pass, even if it has nothing to do.
     gives: &'static [Property],
-    /// What no longer holds after it. It preserves all other properties.
+    /// What no longer holds after the pass. It preserves all other properties.
     destroys: &'static [Property],
 }
 

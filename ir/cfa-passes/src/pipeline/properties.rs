@@ -51,7 +51,7 @@ pub(super) enum Property {
     Preemption,
     /// The graph has all calls and jumps that an execution can make.
     AllControlFlow,
-    /// It is known which locals cannot keep one address for all their lifetimes.
+    /// The locals that cannot keep one address for all their lifetimes are known.
     EscapingLocals,
     /// Loops and recursions have their checks of termination.
     TerminationChecks,
@@ -71,13 +71,14 @@ pub(super) enum Property {
     PointsTo,
     /// Loads and stores are little-endian, whatever the target is.
     LittleEndian,
-    /// It is known which addresses have passed through integers and may have left their objects.
+    /// The addresses that have passed through integers and may have left their objects are known.
     StrayingAccesses,
     /// The stubs write the memory that their arguments reach.
     StubBodies,
     /// The graph for the replay of counterexamples is saved.
     ReplayGraph,
-    /// A straying access outside of its object is unsupported.
+    /// An access whose address has passed through an integer is unsupported if it lies outside its
+    /// object.
     StrayingGuards,
     /// A proof holds for every placement of the objects.
     AnyPlacement,

@@ -72,7 +72,8 @@ impl Writer<'_, '_> {
         }
     }
 
-    /// The instances of a local share an address, and at most one of them is live.
+    /// Identifies an object by its address and by whether it is a dead local. The instances of a
+    /// local share an address, and at most one of them is live.
     fn identity(&self, object: usize) -> (u64, bool) {
         let object = &self.world.objects.all[object];
         (object.address, object.kind == Kind::Stack && !object.is_live)
@@ -140,7 +141,7 @@ impl Writer<'_, '_> {
         }
     }
 
-    /// An access, with all that it happens before.
+    /// The hash of an access and of all that the access happens before.
     fn record(&self, object: usize, record: &Record) -> u128 {
         let (mut text, detector) = (Text::default(), &self.world.detector);
         (self.identity(object), &record.access).hash(&mut text);

@@ -50,7 +50,8 @@ impl World<'_> {
         }
     }
 
-    /// Notes that a call of the current thread takes effect now, after a gate. It may be followed by another one.
+    /// Notes that a call of the current thread takes effect now, after a gate. If `is_followed` is
+    /// set, another gate follows the call.
     pub(super) fn pass_gate(&mut self, is_followed: bool) {
         self.leave_gate();
         if let Some(history) = &mut self.history {

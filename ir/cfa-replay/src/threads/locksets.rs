@@ -24,7 +24,8 @@ struct Use {
     kind: AccessKind,
     is_atomic: bool,
     thread: ThreadId,
-    /// The locks that keep all conflicting accesses out which have them too.
+    /// The locks held at the access. Each excludes all conflicting accesses that hold the same
+    /// lock.
     locks: Vec<Channel>,
 }
 
@@ -50,11 +51,12 @@ struct Uses {
 
 #[derive(Default)]
 pub(super) struct Locksets {
-    /// By the address of the object. Objects of different executions may share one, which only exposes more.
+    /// The kinds of accesses to each object, by its address. Objects of different executions may
+    /// share an address, which only exposes more bytes.
     objects: FxHashMap<u64, Uses>,
     /// Whether a thread has released the lock of another, so that a common lock orders nothing.
     is_void: bool,
-    /// Whether more has been exposed since this was last cleared.
+    /// Whether more bytes have been exposed since this flag was last cleared.
     pub(super) has_changed: bool,
 }
 

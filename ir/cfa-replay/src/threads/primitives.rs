@@ -239,7 +239,9 @@ impl<'p> Runner<'p> {
         Ok(())
     }
 
-    /// An operation on a lock or the like is an atomic access to its first word, so it races with its initialisation.
+    /// Records an operation on a lock or the like, and returns the targets of its races. The
+    /// operation is an atomic access to the lock's first word, so it races with the lock's
+    /// initialisation.
     fn access_lock(&mut self, world: &mut World<'p>, lock: Value) -> Vec<NodeId> {
         let Some((object, offset)) = self.machine.objects.locate(lock) else { return Vec::new() };
         let (bytes, kind) = (offset..offset + 4, AccessKind::Write);
@@ -291,7 +293,7 @@ impl World<'_> {
         self.thread_mut().held.push(lock);
     }
 
-    /// Returns whether the current thread has held the lock.
+    /// Releases the lock at `address`. Returns whether the current thread has held the lock.
     fn unlock(&mut self, address: u64, is_shared: bool) -> bool {
         let channel = if is_shared { Channel::Readers(address) } else { Channel::Object(address) };
         self.detector.release(self.current, channel);

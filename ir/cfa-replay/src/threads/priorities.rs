@@ -17,7 +17,8 @@ pub(super) type PriorityWord = (Range, IntTy);
 pub(super) struct Ticks(pub(super) i128);
 
 impl World<'_> {
-    /// While the world advances, the machine has its `objects`.
+    /// The priority of the thread `id`. `objects` is passed separately because the machine holds
+    /// the objects while the world advances.
     fn priority(&self, objects: &Objects<'_>, id: ThreadId) -> Priority {
         let word = self.priorities.get(id.index()).copied().flatten();
         word.map_or_else(Priority::default, |(range, ty)| {
@@ -25,7 +26,7 @@ impl World<'_> {
         })
     }
 
-    /// What the current thread is.
+    /// Whether the current thread is an ordinary thread, a task or a handler.
     pub(super) fn kind(&self, objects: &Objects<'_>) -> ThreadKind {
         match self.priority(objects, self.current) {
             _ if self.priorities.is_empty() => ThreadKind::Thread,

@@ -23,13 +23,14 @@ pub(super) struct Site {
 /// An access to an object.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(super) struct Access {
-    /// The offsets of its bytes.
+    /// The offsets of the accessed bytes in the object.
     pub(super) bytes: Range<i128>,
     pub(super) kind: AccessKind,
     pub(super) is_atomic: bool,
-    /// Its guard; none for the operation of a lock and for the end of a lifetime.
+    /// The guard of the access; none for the operation of a lock and for the end of a lifetime.
     pub(super) site: Option<Site>,
-    /// Where a switch would let other threads go before it, unless there is one already.
+    /// The node at which a switch point would let other threads run before the access; `None` if
+    /// there is a switch point already.
     pub(super) node: Option<NodeId>,
 }
 
@@ -86,16 +87,16 @@ pub(super) struct Record {
     pub(super) access: Access,
     pub(super) thread: ThreadId,
     time: u32,
-    /// Its index in the history of a replay.
+    /// The index of the access in the history of a replay.
     event: usize,
 }
 
 #[derive(Clone, Default)]
 pub(super) struct ThreadClocks {
     pub(super) now: Clock,
-    /// The clock at its latest release fence, which its relaxed stores pass on.
+    /// The clock at the thread's latest release fence, which its relaxed stores pass on.
     pub(super) at_fence: Clock,
-    /// What its relaxed loads have read, which its next acquire fence takes in.
+    /// What the thread's relaxed loads have read, which its next acquire fence takes in.
     pub(super) unfenced: Clock,
 }
 
@@ -160,7 +161,8 @@ impl Detector {
         if order.acquires() { clocks.now.join(released) } else { clocks.unfenced.join(released) }
     }
 
-    /// An atomic store. That of a read-modify-write operation continues all release sequences, and another only that of its thread.
+    /// An atomic store. The store of a read-modify-write operation continues all release sequences;
+    /// any other store continues only the sequence of its own thread.
     pub(super) fn store(
         &mut self,
         thread: ThreadId,

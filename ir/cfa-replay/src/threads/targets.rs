@@ -8,8 +8,9 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::races::Site;
 
-/// The guard of a fault at an edge. One in a library model has the span of the user's call as well. The body
-/// of a primitive is not executed, so a deadlock or an invalid join has only that.
+/// Identifies a guard by its fault, its edge and, in a library model, the span of the user's call.
+/// The body of a primitive is not executed, so a deadlock or an invalid join has the span but no
+/// edge.
 type Key = (Fault, Option<usize>, Option<Span>);
 
 /// What is needed of a [`Guard`].

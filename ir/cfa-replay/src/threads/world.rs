@@ -20,25 +20,27 @@ pub(super) const WORD: IntTy = IntTy { bits: 32, signed: false };
 /// What a thread waits for.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(super) enum Wait {
-    /// That some bits of a word are 0. It may be that of a [turn](cfa::threads::Primitive::AwaitTurn).
+    /// The thread waits until the bits `mask` of a word are 0. The word may be that of a
+    /// [turn](cfa::threads::Primitive::AwaitTurn).
     Word { object: usize, offset: u64, mask: u32, is_turn: bool },
     /// The end of a thread, whose result a variable may take.
     Join { thread: ThreadId, result: Option<VarId> },
-    /// That it is woken from the queue with this address.
+    /// The thread waits to be woken from the queue with this address.
     Sleep { queue: u64, is_timed: bool },
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Status {
-    /// It is the current thread, and has not come to a switch point.
+    /// The thread is the current thread, and has not come to a switch point.
     Running,
-    /// It can go on. What it does first is independent if it commutes with all that other threads do.
+    /// The thread can go on. What it does first is independent if it commutes with all that other
+    /// threads do.
     Ready { is_independent: bool },
-    /// It has called a primitive that may block.
+    /// The thread has called a primitive that may block.
     Waiting(Wait, Site),
-    /// It has ended with this result.
+    /// The thread has ended with this result.
     Ended(Value),
-    /// It is about to end the process.
+    /// The thread is about to end the process.
     Halted,
 }
 
@@ -46,7 +48,7 @@ pub(super) enum Status {
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum Claim {
     Joinable,
-    /// Another thread waits to join it.
+    /// Another thread waits to join this thread.
     Awaited,
     Joined,
     Detached,
@@ -57,7 +59,7 @@ pub(super) enum Claim {
 pub(super) struct Held {
     pub(super) address: u64,
     pub(super) is_shared: bool,
-    /// The call that has taken it, unless the user has written none.
+    /// The call that has taken the lock, unless the user has written none.
     pub(super) call: Option<Span>,
 }
 
@@ -67,9 +69,11 @@ pub(super) struct Atomic {
     pub(super) address: u64,
     pub(super) order: MemoryOrder,
     pub(super) failure_order: MemoryOrder,
-    /// Whether it has read its object, so that a write continues the release sequence.
+    /// Whether the atomic operation has read its object, so that a write continues the release
+    /// sequence.
     pub(super) has_read: bool,
-    /// How many operations on the same object are nested in it, as the load is in `x += 1`.
+    /// How many operations on the same object are nested in the atomic operation, as the load is in
+    /// `x += 1`.
     pub(super) nested: u32,
 }
 
@@ -78,27 +82,29 @@ pub(super) struct Thread {
     pub(super) stack: Stack,
     pub(super) node: NodeId,
     pub(super) status: Status,
-    /// The index of the call in the user's code that has created it.
+    /// The index of the call in the user's code that has created the thread.
     pub(super) creation: Option<usize>,
     pub(super) held: Vec<Held>,
-    /// The number of the atomic sections that it is in.
+    /// The number of the atomic sections that the thread is in.
     pub(super) sections: u32,
-    /// Whether it enters one when it is resumed.
+    /// Whether the thread enters an atomic section when it is resumed.
     pub(super) enters_section: bool,
     pub(super) atomic: Option<Atomic>,
-    /// The operation that it performs when it is resumed, for the history.
+    /// The operation that the thread performs when it is resumed, for the history.
     pub(super) pending_event: Option<Span>,
-    /// Its steps since it has last let the others run at its own node.
+    /// The thread's steps since it has last let the others run at its own node.
     pub(super) steps: u32,
-    /// The edges on which it has read inputs since it was resumed. A loop that reads inputs lets the others run
-    /// in each iteration, where executions with different inputs can be found to have the same state.
+    /// The edges on which the thread has read inputs since it was resumed. A loop that reads inputs
+    /// lets the others run in each iteration, where executions with different inputs can be found
+    /// to have the same state.
     pub(super) inputs: Vec<usize>,
     pub(super) claim: Claim,
-    /// The tick at which its latest timed wait ends, if that is known.
+    /// The tick at which the thread's latest timed wait ends, if that is known.
     pub(super) deadline: Option<Ticks>,
-    /// Whether it has computed for a whole quantum since it has last blocked, so that a timeout may end meanwhile.
+    /// Whether the thread has computed for a whole quantum since it has last blocked, so that a
+    /// timeout may end meanwhile.
     pub(super) is_busy: bool,
-    /// Whether its node has been tested for a target.
+    /// Whether the thread's node has been tested for a target.
     pub(super) has_arrived: bool,
 }
 
@@ -129,13 +135,14 @@ impl Thread {
         self.steps = if self.status == Status::Running { self.steps + 1 } else { 1 };
     }
 
-    /// Whether it will take no further step.
+    /// Whether the thread will take no further step.
     pub(super) fn is_over(&self) -> bool {
         matches!(self.status, Status::Ended(_) | Status::Halted)
     }
 }
 
-/// The state of an execution. A copy is cheap, and shares what neither changes.
+/// The state of an execution with threads. A clone is cheap, since it shares the unchanged parts
+/// with the original.
 #[derive(Clone)]
 pub struct World<'p> {
     pub(super) objects: Objects<'p>,
@@ -148,7 +155,8 @@ pub struct World<'p> {
     pub(super) detector: Detector,
     /// Where each thread has its priority. It is empty unless the program has tasks.
     pub(super) priorities: Vec<Option<PriorityWord>>,
-    /// The latest deadline that has passed. Like those, it is no part of a fingerprint.
+    /// The latest deadline that has passed. Like the threads' deadlines, this time is not part of a
+    /// fingerprint.
     pub(super) now: Ticks,
     /// Whether a thread has run that did not [have precedence](Self::has_precedence).
     pub(super) has_ignored_priorities: bool,
@@ -306,7 +314,8 @@ impl<'p> World<'p> {
         true
     }
 
-    /// Ends that access. If it is an atomic write, it releases as its order says.
+    /// Ends an access that [`Self::begin_access`] has started. If it is an atomic write, it
+    /// releases as its order says.
     pub(super) fn end_access(&mut self, address: u64, kind: AccessKind) {
         if let Some(atomic) = self.thread().atomic
             && atomic.address == address

@@ -13,13 +13,15 @@ use crate::counters::{Counter, Loop, Place};
 /// The most bytes between a pointer and an address that stands for it.
 const MAX_DISTANCE: i128 = 4096;
 
-/// The distance of a quotient of the counter's value at the head, which is positive. No sum of constants has this lower bound.
+/// The special distance that marks a quotient of the loop counter's value at the loop head, where
+/// that value is positive. No sum of constants has this lower bound.
 pub(crate) const QUOTIENT: Interval = Interval::new(-(1 << 100), -1);
 
 /// What all paths have found out about the counter's value at the head, plus a `distance`.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Test {
-    /// It is not a value that an invariant expression determines, or not 0 if there is none.
+    /// The counter's value at the loop head plus `distance` differs from a value that the
+    /// loop-invariant expression `from` determines, or from 0 if `from` is `None`.
     Differs {
         distance: i128,
         from: Option<ExprId>,
@@ -28,9 +30,10 @@ pub(crate) enum Test {
         distance: i128,
         range: Interval,
     },
-    /// Memory has been accessed at a bounded distance from it.
+    /// Memory has been accessed at a bounded distance from the counter's value at the loop head.
     IsAccessed,
-    /// It is a pointer that has been found to lie before another one, as seen in a direction.
+    /// The counter is a pointer that has been found to lie before another one, as seen in a
+    /// direction.
     IsBefore(Direction),
 }
 
@@ -63,7 +66,7 @@ fn range_of(exprs: &Exprs, id: ExprId) -> Interval {
     exprs.as_const(id).map_or_else(any, Interval::constant)
 }
 
-/// The pointer that an address is computed from, and its distances from that in bytes.
+/// The pointer that an address is computed from, and its distances from that pointer in bytes.
 fn base_of(exprs: &Exprs, address: ExprId) -> (ExprId, Interval) {
     let ExprKind::Pointer(PointerExpr::Offset { base, index, scale }) = exprs.get(address).kind
     else {
@@ -87,7 +90,8 @@ impl Iteration {
         Self { distances: [(counter.place, Interval::constant(0))].into(), tests: Vec::new() }
     }
 
-    /// What holds after either. With `widens`, a distance that has grown becomes unbounded on that side.
+    /// The facts that hold in both `self` and `other`. With `widens`, a distance that has grown
+    /// becomes unbounded on that side.
     pub(crate) fn join(&self, other: &Self, widens: bool) -> Self {
         let both = |(&place, &old): (&Place, &Interval)| {
             let new = *other
@@ -222,7 +226,8 @@ impl Iteration {
         }
     }
 
-    /// Forgets the places that code may change which writes to any memory and global variable.
+    /// Forgets the places that may be changed by code that can write any memory and any global
+    /// variable.
     fn forget_all_but_locals(&mut self, cycle: &Loop<'_>) {
         let is_local = |var: cfa::VarId| cycle.module.vars[var.index()].scope != Scope::Global;
         self.distances.retain(|&place, _| matches!(place, Place::Variable(var) if is_local(var)));

@@ -50,20 +50,20 @@ pub enum Place {
     Memory(ExprId),
 }
 
-/// What a loop may count with.
+/// A number or a pointer that may serve as the counter of a loop.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Counter {
-    /// Where it is at the head of the loop.
+    /// Where the counter is at the head of the loop.
     pub place: Place,
-    /// Its type.
+    /// The counter's type.
     pub ty: IntTy,
-    /// Whether it is a pointer.
+    /// Whether the counter is a pointer.
     pub is_pointer: bool,
 }
 
 /// A loop in which nothing but its own edges changes the counter: no other thread, and no device.
 pub struct Loop<'m> {
-    /// The module that has it.
+    /// The module that contains the loop.
     pub module: &'m Module,
     /// The node at which each iteration starts.
     pub head: NodeId,
@@ -73,7 +73,7 @@ pub struct Loop<'m> {
     pub is_harmless: &'m dyn Fn(FuncId) -> bool,
 }
 
-/// A node gets so many states before the distances in them are widened.
+/// The number of states that a node receives before the distances in them are widened.
 const MAX_VISITS: u32 = 4;
 
 impl Loop<'_> {

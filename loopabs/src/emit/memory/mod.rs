@@ -29,9 +29,10 @@ use crate::strategy::memory::iteration::Iteration;
 /// The built-in functions that emitted code may use.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Builtins {
-    /// Those of CBMC, which `cpa-verify` knows too.
+    /// The built-in functions of CBMC, which `cpa-verify` knows too.
     Cbmc,
-    /// Those of SV-COMP. They cannot name the whole object of a pointer, so fewer loops qualify.
+    /// The built-in functions of SV-COMP. They cannot name the whole object of a pointer, so fewer
+    /// loops qualify.
     Competition,
 }
 
@@ -136,11 +137,12 @@ struct Code<'a> {
     auxiliaries: BTreeMap<VarId, String>,
     /// Declarations that save values when the loop is entered.
     entry: Vec<String>,
-    /// Statements that lead from there to the head after any number of iterations.
+    /// Statements that lead from the entry of the loop to its head after any number of iterations.
     later: Vec<String>,
-    /// All that those statements assume.
+    /// All conditions that the statements in `later` assume.
     asserted: Vec<String>,
-    /// The ranges that they havoc, by their pointers and their sizes if those are constant.
+    /// The ranges that the statements in `later` havoc, keyed by pointer and by size if the size is
+    /// constant.
     ranges: BTreeMap<(String, Option<u64>), Range>,
 }
 
@@ -175,7 +177,7 @@ impl<'a> Code<'a> {
         self.asserted.push(holds);
     }
 
-    /// Adds those of some guesses that C can express.
+    /// Adds to the invariant the `guesses` that C can express.
     fn assume_all(&mut self, guesses: Vec<(Claim, Term<'a>)>) {
         for (_, holds) in guesses {
             if let Some(holds) = self.integer(holds) {

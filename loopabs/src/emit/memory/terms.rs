@@ -23,7 +23,8 @@ pub(super) fn displaced(pointer: &str, bytes: i64) -> String {
     }
 }
 
-/// `value`, or 0 if a pointer is null. One that is written as an address never is.
+/// C code that yields `value`, or 0 if `pointer` is null. A pointer that is written as an address
+/// is never null.
 pub(super) fn unless_null(pointer: &str, value: &str) -> String {
     if pointer.starts_with('&') { value.to_owned() } else { format!("{pointer} ? {value} : 0") }
 }

@@ -39,11 +39,12 @@ pub(super) struct Frame<'a> {
 
 /// A pointer that a loop assigns by name.
 pub(super) struct PointerVariable {
-    /// One of its assignments.
+    /// The span of one assignment to the pointer.
     pub(super) span: Span,
-    /// Its variable, unless it is in memory.
+    /// The CFA variable of the pointer, unless the pointer is in memory.
     pub(super) var: Option<VarId>,
-    /// The guessed objects of the values that it is set to; `None` if it is only incremented.
+    /// The guessed objects of the values that are assigned to the pointer; `None` if the pointer is
+    /// only incremented.
     pub(super) objects: Option<Vec<Base>>,
 }
 
@@ -55,16 +56,16 @@ pub(super) struct Store {
     pub(super) size: Option<ExprRef>,
     /// The number of bytes from each of `starts`, if that is a constant.
     pub(super) width: Option<u64>,
-    /// The guesses at its address.
+    /// The guesses at the address of the store.
     pub(super) starts: Vec<Pointer>,
-    /// The first of its edges in the module. A structure may be written by several.
+    /// The first edge of the store in the module. A structure may be written by several edges.
     edge: usize,
 }
 
 /// The frames of the loops of a program.
 pub(super) struct Frames<'p> {
     module: &'p Module,
-    /// Its graph with the stores that no load observes.
+    /// The program's graph, including the stores that no load observes.
     graph: &'p RawGraph,
     writes: Writes<'p>,
     /// The names of the functions that the user's files define.
@@ -72,7 +73,8 @@ pub(super) struct Frames<'p> {
 }
 
 impl<'p> Frames<'p> {
-    /// `None` if the program has been rewritten, so that its module does not describe it exactly.
+    /// Prepares to compute the frames of `program`; `None` if the program has been rewritten, so
+    /// that its module does not describe it exactly.
     pub(super) fn new(program: &'p Program, hints: &'p Hints) -> Option<Self> {
         let cfa::CheckedModule { module, replay_graph: graph, .. } = &*program.checked;
         let own =
@@ -82,7 +84,8 @@ impl<'p> Frames<'p> {
         program.is_exact.then_some(Self { module, graph, writes, defined })
     }
 
-    /// Fails with the reason if the loop makes a write that can be neither havocked nor checked.
+    /// The frame of a loop. Fails with the reason if the loop makes a write that can be neither
+    /// havocked nor checked.
     pub(super) fn of<'a>(
         &mut self,
         site: &Site<'_>,
@@ -193,7 +196,7 @@ impl<'p> Frames<'p> {
         }
     }
 
-    /// The same for its callees.
+    /// Fails if the callees of a loop may do what their edges do not show.
     fn check_callees(&self, site: &Site<'_>) -> Result<(), String> {
         let program = site.program;
         let is_in_callee = |node: NodeId| {

@@ -15,17 +15,18 @@ type Sum = BTreeMap<Option<ExprId>, i128>;
 /// A variable or a cell that keeps its value from one iteration to the next.
 pub(crate) struct Carried<'b> {
     pub(crate) current: Term<'b>,
-    /// Its value when the loop is entered.
+    /// The value of the variable or cell when the loop is entered.
     pub(crate) first: Term<'b>,
-    /// The auxiliary variable that holds that value.
+    /// The auxiliary variable that saves the value at the entry of the loop.
     pub(crate) saved: VarId,
 }
 
-/// The templates, without the claims that have been refuted.
+/// The guessed invariant J(k) of a loop head after k > 0 iterations: the instances of the
+/// templates, without the claims that have been refuted.
 pub(crate) struct Invariant<'b> {
     builder: &'b Builder<'b>,
     pub(super) iteration: &'b Iteration<'b>,
-    /// The auxiliary variable k.
+    /// The auxiliary variable k, the number of completed iterations.
     pub(crate) counter: VarId,
     pub(crate) carried: BTreeMap<VarId, Carried<'b>>,
     refuted: &'b BTreeSet<Claim>,
@@ -102,7 +103,7 @@ impl<'b> Invariant<'b> {
         Some(signed(term.ty()).wrap(slope))
     }
 
-    /// The conjuncts of J.
+    /// The conjuncts of the guessed invariant, each with the name of its guess.
     pub(crate) fn conjuncts(&self) -> Vec<(Claim, Term<'b>)> {
         let zero = self.builder.constant(COUNT, 0);
         let mut all = vec![(Claim::Counts, self.count().compare(CmpOp::Ne, zero))];
@@ -238,7 +239,8 @@ impl<'b> Invariant<'b> {
         found
     }
 
-    /// Bounds on k from the comparisons of induction variables that all iterations have passed.
+    /// Bounds on the iteration count k, from the comparisons of induction variables that all
+    /// iterations have passed.
     fn bounds(&self, alternative: Alternative) -> Vec<(Claim, Term<'b>)> {
         let mut found = Vec::new();
         for branch in &self.iteration.branches {

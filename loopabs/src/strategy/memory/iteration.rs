@@ -12,7 +12,7 @@ use cfa::{EdgeId, ExprId, ExprKind, IntTy, NodeId, ObjectId, Op, RegionId, VarId
 use crate::builder::{Builder, Term};
 use crate::context::{Site, repeats};
 
-/// Further cells are treated like any other memory.
+/// The most memory cells that are tracked. Further cells are treated like any other memory.
 const MAX_CELLS: usize = 16;
 /// Deeper expressions are replaced by unknown values.
 const MAX_DEPTH: u32 = 12;
@@ -23,12 +23,12 @@ const FIRST_UNKNOWN: usize = 1 << 30;
 
 /// Memory at a loop-invariant address.
 pub(crate) struct Cell<'b> {
-    /// The auxiliary variable that stands for its contents.
+    /// The auxiliary variable that stands for the contents of the cell.
     pub(crate) var: VarId,
     pub(crate) ty: IntTy,
     pub(crate) addr: Term<'b>,
     region: RegionId,
-    /// Whether its first access loads a pointer.
+    /// Whether the first access to the cell loads a pointer.
     is_pointer: bool,
 }
 
@@ -42,11 +42,11 @@ pub(crate) struct Change<'b> {
 /// Where the other side of a branch leads.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Alternative {
-    /// To the next iteration as well.
+    /// The other side of the branch also leads to the next iteration.
     Repeats,
-    /// Out of the loop.
+    /// The other side of the branch leaves the loop.
     Leaves,
-    /// To the end of the execution, as a failed check does.
+    /// The other side of the branch ends the execution, as a failed check does.
     Fails,
 }
 
@@ -168,7 +168,8 @@ impl<'b> Iteration<'b> {
         if value.depth() > MAX_DEPTH { self.unknown(value.ty()) } else { value }
     }
 
-    /// An expression of the program. Its addresses are no numbers; see [`object_of`].
+    /// An expression of the program as a term. Addresses of objects become variables and not
+    /// numbers; see [`object_of`].
     fn import(&self, expr: ExprId) -> Term<'b> {
         let (builder, program) = (self.builder, self.builder.site.program);
         let (mut addresses, mut parts) = (BTreeMap::new(), vec![expr]);
@@ -344,7 +345,8 @@ fn leaves(site: &Site<'_>, from: NodeId) -> bool {
     false
 }
 
-/// Those of the `repeating` locations that no edge between them skips in reverse post-order.
+/// The `repeating` locations that each complete iteration visits: no edge between repeating
+/// locations skips them in reverse post-order.
 fn certain(site: &Site<'_>, repeating: &BTreeSet<NodeId>) -> BTreeSet<NodeId> {
     let program = site.program;
     let (mut found, mut furthest) = (BTreeSet::new(), 0);

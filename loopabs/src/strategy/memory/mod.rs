@@ -34,9 +34,9 @@ pub(crate) enum Claim {
     Drift(VarId),
     /// The variable has its first value, or one of the invariant values that are assigned to it.
     Values(VarId),
-    /// It is at least its first value.
+    /// The variable is at least its value at the entry of the loop.
     Rises(VarId),
-    /// It is at most its first value.
+    /// The variable is at most its value at the entry of the loop.
     Falls(VarId),
     /// The first variable moves in proportion to the second.
     Proportion(VarId, VarId),
@@ -94,7 +94,7 @@ impl Augmented {
     }
 }
 
-/// Those guesses about a loop that can be expressed in the module, and their names.
+/// The guesses about a loop that can be expressed in `module`, and their names.
 fn guess(
     site: &Site<'_>,
     module: &mut Module,

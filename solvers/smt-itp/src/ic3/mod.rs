@@ -36,12 +36,12 @@ const MAX_LITERALS: usize = 200;
 /// enumerates the values of a counter or an input. It may introduce this many for each block of the
 /// path, and the search for a fixpoint ends when it has introduced this many more.
 const MAX_FOREIGN_ATOMS: usize = 8;
-/// That search also ends this many levels beyond the length of the path.
+/// The search for a fixpoint ends this many levels beyond the length of the path.
 const MAX_EXTRA_LEVELS: usize = 100;
-/// It may waste one part in this many of the run.
+/// The search for a fixpoint may waste one part in this many of the run's steps.
 const FIXPOINT_PARTS: u32 = 3;
 
-/// The engine.
+/// The interpolation engine that runs IC3 on the path program.
 pub(crate) struct Ic3 {
     programs: FxHashMap<Key, Progress>,
     /// The cubes that were excluded at each location, in any path program.
@@ -69,7 +69,8 @@ impl Ic3 {
         Ic3 { programs: FxHashMap::default(), cubes: BTreeMap::new(), fixpoint }
     }
 
-    /// The path may be feasible. An execution of the path program is left in `task`.
+    /// Proposes interpolants for the path, which may be feasible. If an execution of the path
+    /// program is found, it is stored in `task`.
     pub(crate) fn interpolate(&mut self, task: &mut Task<'_>) -> Result<Proposal, String> {
         let cuts = task.path.len() - 1;
         if let Some(block) = task.path.formulas.iter().position(Option::is_none) {
@@ -141,7 +142,7 @@ impl Ic3 {
     }
 }
 
-/// The locations of the path program, each with the one that the caller knows it by.
+/// Maps each location of the path program to its number in the caller's hints, if there are hints.
 fn locations(task: &Task<'_>) -> BTreeMap<u32, Option<u32>> {
     let hinted = |cut| task.hints.cuts.get(cut).map(|hint: &CutHint| hint.location);
     (0..task.path.len() - 1).map(|cut| (task.location(cut), hinted(cut))).collect()
@@ -152,17 +153,17 @@ struct Obligation {
     location: u32,
     /// Sorted literals.
     cube: Vec<TermId>,
-    /// The transition that they take.
+    /// The transition that the states of the cube take towards the end.
     transition: usize,
-    /// The obligation that it leads to; `None` for the end.
+    /// The obligation that `transition` leads to; `None` for the end of the path program.
     successor: Option<usize>,
 }
 
 /// Whether a frame's predecessors reach a cube.
 enum Consecution {
-    /// They do not even reach this subcube.
+    /// The predecessors cannot reach the cube, nor the more general cube of these literals.
     Blocked(Vec<TermId>),
-    /// They do, by this transition from this state.
+    /// The cube is reached by the given transition from the given state.
     Reached(usize, justify::State),
 }
 
@@ -172,7 +173,7 @@ struct Search<'a, 'b> {
     transitions: &'a [Transition<'b>],
     progress: Progress,
     vocabulary: Vocabulary,
-    /// The foreign atoms of the lemmas that this search has learnt.
+    /// The atoms in this search's lemmas that are not made of the program's own terms.
     foreign: BTreeSet<TermId>,
     max_foreign: usize,
 }

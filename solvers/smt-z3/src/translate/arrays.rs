@@ -29,7 +29,7 @@ type Read = (Dynamic, Vec<usize>);
 #[derive(Default)]
 pub(crate) struct Cells {
     pub(crate) all: Vec<Cell>,
-    /// Keyed by array and index.
+    /// The translated reads, keyed by array and index.
     reads: FxHashMap<(TermId, TermId), Read>,
 }
 

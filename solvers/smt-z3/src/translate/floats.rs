@@ -18,7 +18,8 @@ use super::{Translator, cast};
 use crate::config::Z3Logic;
 
 impl Translator {
-    /// The result is only valid until the next term is built.
+    /// The Z3 floating-point sort of `width` bits. The result is only valid until the next term is
+    /// built.
     fn float_sort(&self, width: u32) -> Result<Z3_sort, Error> {
         let make = if width == 32 { Z3_mk_fpa_sort_32 } else { Z3_mk_fpa_sort_64 };
         // SAFETY: the context is alive.
@@ -145,7 +146,7 @@ impl Translator {
         Ok(fits.ite(&value, &indefinite).into())
     }
 
-    /// Whether it has translated an operation on floating-point numbers.
+    /// Whether an operation on floating-point numbers has been translated.
     pub(crate) fn has_floats(&self) -> bool {
         !self.templates.is_empty() || !self.floats.is_empty()
     }

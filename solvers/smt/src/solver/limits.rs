@@ -14,7 +14,7 @@ use steps::{Deadline, Steps};
 pub struct Allowance(Rc<dyn Fn() -> Steps>);
 
 impl Allowance {
-    /// The budget that `ask` answers for.
+    /// An allowance that calls `ask` to learn how many steps the solver may take.
     pub fn new(ask: impl Fn() -> Steps + 'static) -> Self {
         Self(Rc::new(ask))
     }
@@ -43,7 +43,7 @@ impl Limits {
         Self::default()
     }
 
-    /// The same limits, with at most these steps for the call.
+    /// A copy of these limits that allows at most `steps` for the call.
     pub fn at_most(&self, steps: Steps) -> Self {
         let steps = self.steps.map_or(steps, |own| own.min(steps));
         Limits { steps: Some(steps), ..self.clone() }

@@ -16,7 +16,7 @@ pub struct ArrayValue {
     index: u32,
     element: u32,
     default: u128,
-    /// No entry has the default.
+    /// The elements that differ from the default, by index.
     entries: Arc<BTreeMap<u128, u128>>,
 }
 

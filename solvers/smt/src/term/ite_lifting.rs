@@ -99,7 +99,8 @@ impl Terms {
         Some(result)
     }
 
-    /// None if there are too many leaves.
+    /// Applies `op` to each leaf of the if-then-else tree `root`; `None` if there are too many
+    /// leaves.
     fn map_leaves(&mut self, op: LeafOp, root: TermId) -> Option<TermId> {
         let mut stack = vec![root];
         let mut leaves = 0;

@@ -196,7 +196,8 @@ fn is_float(terms: &Terms, t: TermId) -> bool {
     }
 }
 
-/// A float, except for a conversion to an integer.
+/// The SMT-LIB text that applies `op` to `bits`. The result is a float, except for a conversion to
+/// an integer.
 fn float_unary(op: FpUn, width: u32, bits: &str) -> String {
     let x = number(width, bits);
     match op {

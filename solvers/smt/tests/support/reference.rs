@@ -94,12 +94,12 @@ impl<'a> Decoder<'a> {
         }
     }
 
-    /// The same with widths from 8 to 64.
+    /// A decoder of expressions with widths from 8 to 64 bits.
     pub fn wide(bytes: &'a [u8], with_int: bool) -> Self {
         Decoder { unit: 8, ..Self::new(bytes, with_int) }
     }
 
-    /// The same with floating-point operations.
+    /// A decoder whose expressions include floating-point operations.
     pub fn floats(bytes: &'a [u8]) -> Self {
         Decoder { floats: true, ..Self::wide(bytes, false) }
     }

@@ -116,7 +116,8 @@ impl CauseGroup<'_> {
 }
 
 impl CheckResult {
-    /// Its entry in a list. The reason is left out if it is the `common` one of that list.
+    /// The entry of the check in a list. The reason is left out if it equals the `common` reason of
+    /// that list.
     pub(super) fn entry(&self, common: Option<&str>) -> String {
         let place = format!("{}: ", self.source.location);
         let details = self.doubt().into_iter().flat_map(|doubt| {

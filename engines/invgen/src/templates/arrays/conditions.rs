@@ -68,9 +68,9 @@ pub(super) type Origins = IndexMap<VarId, Origin>;
 
 /// How a variable relates to memory.
 pub(super) enum Origin {
-    /// It is only ever loaded from this element.
+    /// The variable is only ever loaded from this array element.
     Element(Base, Index),
-    /// It is loaded from or stored to some element.
+    /// The variable is loaded from or stored to some array element.
     Somewhere,
 }
 

@@ -104,7 +104,8 @@ impl Templates<'_> {
         found
     }
 
-    /// Returns `None` if no sampled array is in scope.
+    /// Collects the ingredients of facts about array elements; `None` if no sampled array is in
+    /// scope.
     fn vocabulary(&mut self) -> Option<Vocabulary> {
         let Self { program, layout, samples, .. } = *self;
         let live = layout.arrays.iter().positions(|a| a.base.is_in_scope(&|var| self.is_live(var)));

@@ -23,7 +23,8 @@ use crate::types::Type;
 /// What the lowering records for checks.
 #[derive(Default)]
 pub(super) struct Checks {
-    /// The faults that are checked anywhere, and those that need no pragma for it.
+    /// The faults that are checked anywhere. `selected` has the faults that are checked without a
+    /// pragma.
     faults: Faults,
     selected: Faults,
     /// How subscript expressions are used, unless they are read.
