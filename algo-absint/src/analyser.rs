@@ -39,7 +39,7 @@ pub enum Nesting {
     Unswitched,
 }
 
-/// The effort of a pass.
+/// The settings of one pass of abstract interpretation, which trade its cost against its precision.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Precision {
     /// The name of the pass in statistics.
@@ -51,7 +51,7 @@ pub struct Precision {
     pub inlined: u64,
     /// The most summaries of a function for different constant arguments.
     pub contexts: usize,
-    /// Up to this many states at a location are never joined.
+    /// If a location has at most this many states, the states are all kept apart instead of joined.
     pub paths: usize,
     /// The most states at a location that differ in flags, results of calls or null pointers.
     pub partitions: usize,
@@ -68,7 +68,7 @@ pub struct Precision {
     pub nesting: Nesting,
     /// The steps after which a pass over the whole program gives up.
     pub max_steps: u64,
-    /// The joins before the first widening.
+    /// The number of times that a candidate invariant grows by a plain join before widening starts.
     pub delay: u32,
     /// If the fixpoint of a loop takes more steps than this, the next analysis of the enclosing
     /// unit starts from the invariants already found. Reusing invariants is faster, but may lose
@@ -190,7 +190,7 @@ pub const PRECISIONS: [Precision; 9] = [
     },
 ];
 
-/// The answer to a [`Request`].
+/// The invariants and abstract states that a pass returns in answer to a [`Request`].
 pub(crate) struct Exports {
     pub(crate) invariants: Invariants,
     /// The states at those requested lines that the pass has analysed.
@@ -200,7 +200,8 @@ pub(crate) struct Exports {
 }
 
 impl Exports {
-    /// The exports of a pass that provides no information about states.
+    /// The exports of a pass that provides no information: no invariants, no visits, and one
+    /// unconstrained state as the description.
     pub(crate) fn nothing() -> Self {
         Self { invariants: Invariants::new(), described: LineStates::new(), visits: None }
     }
@@ -225,7 +226,8 @@ pub struct Analyser<D: ?Sized> {
     /// The flow-insensitive unknowns, as the last pass over the whole program has left them.
     globals: Globals,
     pub(crate) functions: Arc<Functions>,
-    /// The blocks of the entry function, after those that initialise the program.
+    /// The basic blocks from the start of the program: first the initialisation of static objects,
+    /// then the entry function.
     start: Arc<Body>,
     /// The fixpoint of the last pass, if the domain has units.
     pub(crate) rounds: Option<Rounds>,
@@ -235,7 +237,8 @@ pub struct Analyser<D: ?Sized> {
     test: Test,
     forks: Option<Forks>,
     unit_forks: Option<UnitForks>,
-    /// The targets for whose sake no unit is [analysed again](Self::refine_open_units).
+    /// Targets that do not count as open when units are chosen to be [analysed
+    /// again](Self::refine_open_units).
     pub(crate) ignored: BTreeSet<PointId>,
     /// The abstract domain. This must be the last field, so that its type can be
     /// [erased](Self::erased).
@@ -243,8 +246,8 @@ pub struct Analyser<D: ?Sized> {
 }
 
 impl<D: Interpretable> Analyser<D> {
-    /// Analyses the module of a program if the domain takes it, and otherwise the program
-    /// itself. `None` if the domain takes neither.
+    /// Creates an analyser for the module of `program` if the domain supports modules, and
+    /// otherwise for the flattened program. `None` if the domain supports neither.
     pub fn new(program: &Arc<Program>) -> Option<Self> {
         let forms = [Cfg::Module(Arc::clone(&program.checked)), Cfg::Program(Arc::clone(program))];
         Some(Self::with_domain(forms.iter().find_map(|cfg| D::new(program, cfg))?))
@@ -341,7 +344,7 @@ impl<D: Interpretable> Analyser<D> {
         }
     }
 
-    /// Runs a pass.
+    /// Runs one pass with `precision`, and adds its proofs to those of the earlier passes.
     ///
     /// # Errors
     /// If the budget of `cx` or the steps are exhausted. The results of earlier passes remain.
@@ -373,12 +376,13 @@ impl<D: Interpretable> Analyser<D> {
 }
 
 impl<D: ?Sized> Analyser<D> {
-    /// The points of the module that executions can reach, by all passes so far.
+    /// The points of the module that no pass so far has proved unreachable.
     pub fn reachable(&self) -> Reachable {
         self.findings.reachable(&self.functions)
     }
 
-    /// What executions can do in the analysed program, or in a program of the analysed module.
+    /// The edges and locations of `program` that no pass so far has proved unreachable. `program`
+    /// must be the analysed program, or a program of the analysed module.
     pub fn feasible(&self, program: &Program) -> Feasible {
         self.findings.feasible(program, &self.functions)
     }
@@ -418,7 +422,8 @@ impl Analyser<dyn AnyDomain> {
         Watched { nodes, induction: self.self_check.is_some() }
     }
 
-    /// Adds the results of a completed pass to the findings, unless the self-check refutes them.
+    /// Adds the `log` of a completed pass to the findings, and returns the invariants and states
+    /// that `request` asks for. Fails if the self-check refutes the pass.
     fn conclude(&mut self, cx: &Cx, mut log: Log, request: &Request) -> Result<Exports, Stop> {
         log.flatten();
         let (cfg, unanalysed) = (&self.functions.cfg, Findings::unanalysed(&self.functions, &log));
@@ -454,7 +459,8 @@ impl Analyser<dyn AnyDomain> {
         Ok(Exports { invariants, described, visits: unanalysed.is_empty().then_some(log.states) })
     }
 
-    /// Runs a pass, and repeats it while an unknown grows after it has been read.
+    /// Runs a pass from scratch, and repeats the pass as long as a flow-insensitive unknown grows
+    /// after it has been read.
     pub(crate) fn pass(
         &mut self,
         cx: &Cx,

@@ -14,10 +14,10 @@ use itertools::Itertools;
 use petgraph::graph::DiGraph;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-/// The most blocks of a small loop.
+/// The maximum number of basic blocks of an innermost loop that counts as small.
 const SMALL_LOOP: usize = 24;
 
-/// The position of a block in its function.
+/// The index of a basic block in the `Body` of its function.
 pub(crate) type Position = usize;
 
 #[derive(Debug)]
@@ -30,7 +30,7 @@ pub(crate) struct Block {
     pub(crate) branch: Option<[EdgeId; 2]>,
     pub(crate) successors: Vec<Position>,
     pub(crate) is_join: bool,
-    /// If the block is a loop head, the position at which its loop ends.
+    /// If the block is a loop head, the position just after the last block of the loop.
     pub(crate) loop_end: Option<Position>,
     /// The head of the innermost loop around the block, not counting a loop that the block itself
     /// heads.
@@ -49,7 +49,8 @@ pub(crate) struct Body {
 }
 
 impl Body {
-    /// The blocks of the loop with this head, if they are few and have no further loop.
+    /// The positions of the blocks of the loop at `head`. `None` unless `head` starts a loop with
+    /// at most `SMALL_LOOP` blocks and no inner loop.
     pub(crate) fn small_loop(&self, head: Position) -> Option<Range<Position>> {
         let end = self.blocks[head].loop_end.filter(|end| end - head <= SMALL_LOOP)?;
         self.blocks[head + 1..end].iter().all(|block| block.loop_end.is_none()).then_some(head..end)
@@ -125,7 +126,8 @@ impl Functions {
         })
     }
 
-    /// Whether a path leads to a node.
+    /// Whether `node` is the start of the program, the entry of a function, or the destination of a
+    /// reachable edge.
     pub(crate) fn has_node(&self, node: NodeId) -> bool {
         let body = self.cfg.func(self.cfg.func_of(node)).body;
         self.entering[node.index()] > 0
@@ -229,7 +231,8 @@ impl Functions {
 /// Sorts the blocks so that each loop is contiguous and starts with its head.
 fn ordered(Body { func, mut blocks, exit }: Body) -> Body {
     enum Task {
-        /// Orders some blocks, which are listed in the order of their discovery.
+        /// Splits these blocks, listed in the order of their discovery, into strongly connected
+        /// components, and orders the components.
         Decompose(Vec<usize>),
         Component(Vec<usize>),
         Close(usize),
@@ -297,7 +300,8 @@ fn keep_returns_apart(cfg: &Cfg, body: &mut Body) {
     }
 }
 
-/// Propagates each use backwards to the definitions that reach it.
+/// Computes the live local variables at the start of each block, by propagating each use backwards
+/// to its definitions.
 fn add_liveness(cfg: &Cfg, body: &mut Body) {
     let mut predecessors = vec![Vec::new(); body.blocks.len()];
     let (mut defined, mut uses) = (FxHashSet::default(), Vec::new());

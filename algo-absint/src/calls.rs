@@ -15,7 +15,7 @@ use crate::erased::{Candidate, Instance, State, Summary};
 use crate::findings::Log;
 use crate::iterator::Pass;
 
-/// Deeper calls are not followed.
+/// The maximum depth of the call stack at which a call is still followed into its callee.
 const MAX_DEPTH: usize = 80;
 /// The estimated cost of a loop, as a multiple of the cost of its body.
 const LOOP_FACTOR: u64 = 5;
@@ -36,12 +36,13 @@ struct CallContext {
     constants: PartitionKey,
 }
 
-/// A summary with what its analysis has found.
+/// A function summary together with the log of the analysis that computed the summary.
 struct Analysed {
     summary: Summary,
     log: Arc<Log>,
     number: usize,
-    /// The position of the first active function whose assumed summary this one relies on.
+    /// The stack position of the outermost unfinished function whose assumed summary was used to
+    /// compute this summary. `None` if no such assumption was used.
     assumes: Option<usize>,
 }
 
@@ -51,7 +52,7 @@ struct Entry {
     summaries: Vec<Arc<Analysed>>,
 }
 
-/// A summary that covers a call, and the instance with which it does.
+/// A function summary that covers a call, with the values of the summary's symbols for that call.
 type Covering = (Arc<Analysed>, Instance);
 
 /// A function whose summary is being computed.
@@ -69,7 +70,8 @@ pub(crate) struct Active {
 pub(crate) struct Summaries {
     entries: FxHashMap<FuncId, IndexMap<CallContext, Entry, FxBuildHasher>>,
     pub(crate) active: Vec<Active>,
-    /// The first active function whose assumed summary the current analysis has used.
+    /// The stack position of the outermost unfinished function whose assumed summary the current
+    /// analysis has used.
     first_assumed: Option<usize>,
     /// The estimated number of steps of each function.
     pub(crate) costs: Arc<FxHashMap<FuncId, u64>>,
@@ -77,13 +79,15 @@ pub(crate) struct Summaries {
 }
 
 impl Summaries {
-    /// Notes that the current analysis relies on what is assumed for an active function, if any.
+    /// Records that the current analysis uses the assumed summary of the unfinished function at
+    /// stack position `active`. Does nothing for `None`.
     fn rely_on(&mut self, active: Option<usize>) {
         self.first_assumed = self.first_assumed.into_iter().chain(active).min();
     }
 }
 
-/// The call from the user's code that has led into the innermost function, if that is a model.
+/// If the innermost of the active `calls` enters a library model, the span of the call at which the
+/// user's code entered the models. Otherwise `None`.
 pub(crate) fn user_call(cfg: &Cfg, calls: &[EdgeId]) -> Option<Span> {
     let edges = calls.iter().rev().map(|&call| cfg.edge(call));
     let models =
@@ -111,7 +115,8 @@ impl Pass<'_> {
         Arc::clone(&self.summaries.costs)
     }
 
-    /// The estimated number of steps of a function, given those of each callee that is inlined.
+    /// Estimates the steps of analysing `func`, weighting each block by its loop depth.
+    /// `cost_if_inlined` gives the cost of a callee, or `None` if the callee is not inlined.
     pub(crate) fn cost_of_body(
         &mut self,
         func: FuncId,
@@ -226,7 +231,8 @@ impl Pass<'_> {
         context
     }
 
-    /// A summary that covers a state at the entry of a function that is not active.
+    /// Finds or computes a summary of `func` that covers the entry `state`. No summary of `func`
+    /// may be in progress.
     fn summary(&mut self, func: FuncId, state: &mut State) -> Result<Covering, Stop> {
         let context = self.call_context(func, state);
         let delay = self.precision.delay + u32::from(self.precision.detail > Detail::Coarse);
@@ -272,7 +278,8 @@ impl Pass<'_> {
         }
     }
 
-    /// Analyses a function from a candidate, which grows until it includes all recursive calls.
+    /// Computes a summary of `func` for the entry state `candidate`, which is enlarged until it
+    /// includes the entry states of all recursive calls.
     fn summarise(&mut self, func: FuncId, candidate: &mut Candidate) -> Result<Analysed, Stop> {
         let outer_log = std::mem::take(&mut self.log);
         let (outer_assumed, depth) =

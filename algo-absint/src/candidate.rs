@@ -3,10 +3,11 @@
 
 use cpa_core::domain::{Candidates, Round};
 
-/// How often a candidate grows without widening by states that do not depend on it.
+/// The number of plain joins after which `Candidate::join` widens instead.
 const MAX_JOINS: u32 = 30;
 
-/// A candidate of the domain, and how often it has grown.
+/// A candidate invariant of a loop head or function entry, with the counters that decide when
+/// widening starts.
 pub(crate) struct Candidate<D: Candidates> {
     pub(crate) inner: D::Candidate,
     round: Round,
@@ -14,7 +15,7 @@ pub(crate) struct Candidate<D: Candidates> {
 }
 
 impl<D: Candidates> Candidate<D> {
-    /// A candidate whose first `delay` rounds only join.
+    /// Creates a candidate from the state `seed`. The first `delay` calls of `widen` only join.
     pub(crate) fn new(domain: &mut D, seed: D::State, epoch: D::Epoch, delay: u32) -> Self {
         Self { inner: domain.candidate(seed, epoch), round: Round { count: 0, delay }, joins: 0 }
     }
@@ -34,14 +35,16 @@ impl<D: Candidates> Candidate<D> {
         self.round.count > self.round.delay
     }
 
-    /// Makes the candidate include a state, and returns the instance with which it does.
+    /// Enlarges the candidate to include `state`: by a join during the initial delay, and by
+    /// widening afterwards. Returns the values of the candidate's symbols that give `state`.
     pub(crate) fn widen(&mut self, domain: &mut D, state: &mut D::State) -> D::Instance {
         let round = self.round;
         self.round.count += 1;
         domain.extend(&mut self.inner, state, round, round.count >= round.delay)
     }
 
-    /// Makes the candidate include a state that does not depend on it.
+    /// Joins `state`, which was not computed from this candidate, into the candidate. Widens
+    /// instead after `MAX_JOINS` such joins.
     pub(crate) fn join(&mut self, domain: &mut D, state: &mut D::State) {
         self.joins += 1;
         if self.joins > MAX_JOINS {

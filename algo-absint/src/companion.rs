@@ -15,12 +15,13 @@ use crate::findings::Findings;
 use crate::threads::Threads;
 use crate::{Analyser, COARSE_UNITS, Precision, UNITS};
 
-/// The steps for each operation of the module after which the coarse pass gives way to the precise one. Most
-/// programs need less than a quarter of them. More are a sign that a pointer has become unknown, which then
-/// makes all states large.
+/// The step limit of the coarse pass, per operation of the module. At the limit, the precise pass
+/// takes over. Most programs need less than a quarter of the limit; more steps are a sign that a
+/// pointer has become unknown, which makes all states large.
 const COARSE_STEPS_PER_OPERATION: u64 = 225;
 
-/// The number of groups of open units. It does not depend on the cores, and so neither do the results.
+/// The maximum number of groups in which the units with open checks are analysed again. The number
+/// is fixed, so that the results do not depend on the number of cores.
 const GROUPS: u64 = 8;
 /// The step limit of a group of units, as a multiple of the steps that the last analyses of its
 /// units have taken. `MIN_GROUP_STEPS` is added to the limit.
@@ -29,7 +30,8 @@ const MIN_GROUP_STEPS: u64 = 5_000;
 
 /// An analysis in another domain, which adds to the findings of an [`Analyser`].
 pub(crate) trait Companion {
-    /// Runs passes until one has ended with a valid result. Returns whether there was one.
+    /// Runs passes until one has a valid result, and adds that result to `findings`. Returns
+    /// `false` if no remaining pass has one.
     fn add_to(&mut self, cx: &mut Cx, findings: &mut Findings) -> Result<bool, Stop>;
 }
 
@@ -112,7 +114,8 @@ where
         Self { analyser, precisions: [coarse, UNITS].into_iter(), has_fixpoint: false, workers }
     }
 
-    /// Runs passes until one has ended with a valid result. Returns whether there was one.
+    /// Runs the remaining precisions until a pass has a valid result. After the last precision,
+    /// analyses the units with open checks again. Returns `false` if there is no further result.
     fn next_result(&mut self, cx: &mut Cx) -> Result<bool, Stop> {
         for precision in &mut self.precisions {
             self.has_fixpoint = false;

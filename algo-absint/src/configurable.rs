@@ -45,13 +45,14 @@ pub(crate) struct Analysis<D: Resumable> {
     pub(crate) graphs: Graphs<D>,
     iterations: Vec<Iteration<D>>,
     globals: Globals,
-    /// All obligations, none of which is proved.
+    /// The initial findings, in which no obligation is proved. The end of a round adds its log to a
+    /// copy of them.
     findings: Findings,
     /// The log of all states of this round, including states that have been replaced.
     log: Log,
 }
 
-/// What follows from one state at a loop head, up to the next loop heads.
+/// Bookkeeping for the exploration from one state at a loop head up to the next loop heads.
 struct Iteration<D: Resumable> {
     head: NodeId,
     recording: D::Iteration,
@@ -68,7 +69,8 @@ pub(crate) struct IterationId(usize);
 pub struct ModuleState<D: Resumable>(pub(crate) Rc<Reached<D>>);
 
 pub(crate) struct Reached<D: Resumable> {
-    /// `None` if an exit state of a block is infeasible for a call.
+    /// The state of the underlying domain. `None` (bottom) if an exit state of a BAM block is
+    /// infeasible for the call to which it was applied.
     pub(crate) state: Option<D::State>,
     pub(crate) context: Context,
     role: Role<D>,
@@ -78,7 +80,7 @@ pub(crate) struct Reached<D: Resumable> {
     is_expanded: Cell<bool>,
 }
 
-/// Where a state comes from.
+/// The reachability graph, call stack and loop iteration to which a state belongs.
 #[derive(Clone)]
 pub(crate) struct Context {
     pub(crate) graph: GraphId,
@@ -91,7 +93,8 @@ pub(crate) struct Context {
     pub(crate) iteration: Option<IterationId>,
 }
 
-/// How a state is merged.
+/// Whether a state is kept separate, joined with others, or widened as the candidate of a loop
+/// head.
 enum Role<D: Resumable> {
     Separate,
     Join,
@@ -185,7 +188,7 @@ impl<D: Resumable> ModuleCpa<D> {
         this.iterations.clear();
     }
 
-    /// What executions of the program can do, given that the exploration is complete. `None` if a
+    /// Ends a complete exploration, and returns the edges that executions may take. `None` if a
     /// flow-insensitive unknown has grown after it was read, so that another round is needed.
     ///
     /// # Errors
@@ -213,7 +216,8 @@ impl<D: Resumable> ModuleCpa<D> {
 }
 
 impl<D: Resumable> Analysis<D> {
-    /// Lets the domain work on an edge of the module.
+    /// Runs `work` with the domain and an environment that logs alarms at `edge` of the module,
+    /// under the call stack `calls`.
     fn at(&mut self, calls: &[EdgeId], edge: EdgeId, work: impl FnOnce(&mut D, &mut Env<'_>)) {
         let (obligations, call) =
             (&self.findings.obligations, user_call(&self.skeleton.functions.cfg, calls));
@@ -346,7 +350,8 @@ impl<D: Resumable> Analysis<D> {
         states.into_iter().map(successor).collect()
     }
 
-    /// A state after a step, with the role of its location.
+    /// Wraps `state`, the result of `step`, as a state of the CPA. The destination of `step`
+    /// determines whether the state is later widened, joined or kept separate.
     fn arrival(&mut self, step: Step, mut state: D::State, context: Context) -> ModuleState<D> {
         let program = &self.skeleton.program;
         let (node, edge) = (step.destination(program), program.edge(step.edge()));
@@ -364,7 +369,8 @@ impl<D: Resumable> Analysis<D> {
         ModuleState::with_role(Some(state), context, role)
     }
 
-    /// The state of a candidate, from which an iteration starts.
+    /// Starts a new iteration at the loop head `head`, and returns the CPA state that holds
+    /// `candidate`. `is_cycle` says whether the state has arrived by a back edge.
     fn head(
         &mut self,
         head: NodeId,

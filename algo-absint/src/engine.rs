@@ -26,22 +26,24 @@ pub const INVARIANT_PASS: usize = 3;
 /// its passes has a result with this number.
 const COMPANION_PASS: usize = 2;
 
-/// Makes a companion when its pass is due, unless its domain does not take the program.
+/// Creates the companion when its pass is due. Returns `None` if the companion's domain does not
+/// support the program.
 type Maker = Box<dyn FnOnce() -> Option<Box<dyn Companion>>>;
 
-/// What is known after a pass. [`AbstractInterpreter`] publishes one for each in its [`Facts`].
+/// The combined results of all passes up to a given pass. [`AbstractInterpreter`] publishes one in
+/// its [`Facts`] after each pass.
 #[derive(Debug)]
 pub struct PassResult {
     /// The name of the domain.
     pub domain: &'static str,
     /// The number of the pass in [`PRECISIONS`], from 1.
     pub passes: usize,
-    /// Where executions can get.
+    /// The points that are not proved unreachable.
     pub reachable: Reachable,
     /// The guards that are not proved, by their targets.
     pub alarms: BTreeMap<PointId, Alarm>,
-    /// The accesses at which a thread may cause a fault that has no guard, because the points-to sets
-    /// exclude it. Empty unless the program may start one.
+    /// The accesses with an unproved fault whose guard was omitted because of the points-to sets,
+    /// which ignore the effects of threads. Empty unless the program may start a thread.
     pub doubtful_accesses: rustc_hash::FxHashSet<cfa::Span>,
     /// The loop invariants, at the nodes of the analysed code.
     invariants: Invariants,
@@ -72,7 +74,8 @@ struct Goal {
 }
 
 impl Goal {
-    /// The first open target or unsupported construct.
+    /// The location with the lowest id that is an open target, or starts an unsupported construct
+    /// that may be reachable.
     fn first_alarm(&self, facts: &Facts) -> Option<NodeId> {
         let open = self.targets.iter().find(|&&target| facts.is_open(target));
         open.into_iter().chain(self.unsupported.first()).min().copied()
@@ -145,8 +148,7 @@ impl AbstractInterpreter {
         Self { make_companion: Some(Box::new(boxed)), ..self }
     }
 
-    /// Runs the next pass of the companion if one is due, and publishes its result. Returns whether there
-    /// was one.
+    /// Runs the next pass of the companion if one is due. Returns whether a result was published.
     fn run_companion(&mut self, cx: &mut Cx) -> Result<bool, Stop> {
         if let Some(make) = self.make_companion.take_if(|_| self.next + 1 == COMPANION_PASS) {
             self.companion = make();

@@ -105,7 +105,8 @@ pub(crate) trait AnyDomain: Any {
 }
 
 impl dyn AnyDomain {
-    /// The domain with its type, for an ability that not all domains have. Panics unless it is a `D`.
+    /// Downcasts the domain to its type `D`, for operations that not all domains have. Panics if
+    /// the domain is not a `D`.
     pub(crate) fn get<D: Interpretable>(&self) -> &D {
         <dyn Any>::downcast_ref(self).expect("an analyser asks only for the type of its own domain")
     }

@@ -39,7 +39,7 @@ pub struct Alarm {
 /// Whether a check is proved for one particular call of the enclosing function.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct CallStatus {
-    /// The call.
+    /// The source span of the call.
     pub span: Span,
     /// Whether no execution violates the check during that call.
     pub is_proved: bool,
@@ -73,7 +73,8 @@ impl Alarm {
     }
 }
 
-/// An alarm as a domain raises it.
+/// An alarm in the raw form in which a domain reports it, before it is turned into an `Alarm` with
+/// text and spans.
 #[derive(Clone, Copy)]
 pub(crate) struct Raised {
     cause: Cause,
@@ -181,9 +182,9 @@ pub struct Visit<S> {
     /// The edges of the active calls, outermost first. Within a function that is summarised, the
     /// state also stands for the other calls that the summary covers.
     pub calls: Vec<EdgeId>,
-    /// The location.
+    /// The CFA node that is reached.
     pub node: NodeId,
-    /// The state.
+    /// The abstract state at that node.
     pub state: S,
 }
 
@@ -194,11 +195,13 @@ pub(crate) struct Log {
     /// The first node of each block that was reached, and how many of its edges were taken.
     pub(crate) blocks: FxHashMap<NodeId, usize>,
     pub(crate) alarms: FxHashMap<Obligation, Raised>,
-    /// Each alarm with the calls of its function for which it was raised. `None` stands for any.
+    /// Pairs of an obligation with an alarm and the inlined call of its function during which the
+    /// alarm was raised. `None` stands for any call.
     pub(crate) failing_calls: FxHashSet<(Obligation, Option<EdgeId>)>,
     /// The functions of which a call was not followed.
     pub(crate) skipped: BTreeSet<FuncId>,
-    /// The library models of which a call was replaced by a summary, since it has no fault.
+    /// The library models for which the domain computed the effect of a fault-free call directly,
+    /// without analysing the model's body.
     pub(crate) replaced: BTreeSet<FuncId>,
     /// The arguments of the calls that were not followed.
     pub(crate) calls: BTreeMap<FuncId, Arguments>,
@@ -242,7 +245,9 @@ impl Log {
             .extend(other.summaries.iter().map(|(&number, log)| (number, Arc::clone(log))));
     }
 
-    /// The status of an alarm for each of the calls of its function; none unless each was analysed apart.
+    /// Whether `obligation` is proved for each of the `calls` of its function. Empty unless there
+    /// are several calls, all in the user's code and each analysed separately, of which at least
+    /// one has the alarm.
     fn statuses_of_calls(
         &self,
         module: &Module,
@@ -311,17 +316,19 @@ impl Alarms for Recorder<'_> {
     }
 }
 
-/// The intersection of the results of all passes so far.
+/// The nodes that may be reachable and the alarms that remain after all passes so far. Whatever one
+/// pass proves stays proved.
 #[derive(Clone)]
 pub(crate) struct Findings {
     /// The nodes that may be reached.
     pub(crate) reached: FixedBitSet,
-    /// The alarm of each obligation that is not proved.
+    /// All obligations, each with its alarm, or with `None` if the obligation is proved.
     pub(crate) obligations: FxHashMap<Obligation, Option<Alarm>>,
     /// The obligations that have no target because their guard was omitted, each with the index of
     /// another guard of the same operation.
     omitted: Vec<(Obligation, usize)>,
-    /// See [`Units::invariants`](cpa_core::domain::Units::invariants).
+    /// The invariants between fields of objects, as C text with a source span. See
+    /// [`Units::invariants`](cpa_core::domain::Units::invariants).
     pub(crate) object_invariants: Vec<(Span, String)>,
 }
 
@@ -391,7 +398,8 @@ impl Findings {
         open.map(|&(_, guard)| ir.guards[guard].span).collect()
     }
 
-    /// The functions whose states a log does not have.
+    /// The functions that may run without `log` recording all their states: skipped functions and
+    /// replaced models with their callees, and functions whose analysis is incomplete.
     pub(crate) fn unanalysed(functions: &Functions, log: &Log) -> BTreeSet<FuncId> {
         // The handlers that may interrupt a summary are analysed.
         let callees = |func| {
@@ -409,7 +417,7 @@ impl Findings {
         &functions.calls.reachable(log.skipped.iter().copied()) | &log.incomplete
     }
 
-    /// Intersects with the flattened log of a pass.
+    /// Adds the proofs of a pass: removes the nodes and alarms that its flattened `log` excludes.
     pub(crate) fn add(&mut self, functions: &Functions, domain: &dyn AnyDomain, log: &Log) {
         let (cfg, unanalysed) = (&functions.cfg, Self::unanalysed(functions, log));
         let mut reached = FixedBitSet::with_capacity(cfg.node_count());

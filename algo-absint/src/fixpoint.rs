@@ -27,11 +27,12 @@ struct Arrival {
     partition: Option<usize>,
 }
 
-/// What follows from a candidate up to the next loop heads.
+/// The result of analysing a loop once from a candidate invariant up to the next loop heads: the
+/// states at those heads, the exit states and the log.
 #[derive(Default)]
 struct Iteration {
     arrivals: Vec<Arrival>,
-    /// The state from which the arrivals follow, if invariants are tested.
+    /// The state from which the iteration started. Kept only for the self-check.
     origin: Option<State>,
     exits: Frontier,
     log: Log,
@@ -44,7 +45,8 @@ struct Partition {
     last: Iteration,
 }
 
-/// The head and the key of a partition; there is no key for the states that exceed the limit.
+/// Identifies a partition of the states at a loop head, by the head and the partition key. The key
+/// `None` collects the states that exceed the limit on partitions.
 type Place = (Position, Option<PartitionKey>);
 
 /// The invariants that an earlier fixpoint for the same loop has found. The candidates start from them.
@@ -61,7 +63,8 @@ struct Fixpoint<'f, 'p> {
 }
 
 impl Pass<'_> {
-    /// Adds the states that leave a loop to the frontier, given those that enter its head.
+    /// Computes the invariants of the loop `blocks` from the states `entries` at its head, and adds
+    /// the states that leave the loop to `frontier`.
     pub(crate) fn fixpoint(
         &mut self,
         body: &Body,
@@ -127,7 +130,8 @@ impl Fixpoint<'_, '_> {
         source.map_or(&mut self.entries, |source| &mut self.partitions[source].last.arrivals)
     }
 
-    /// Makes the candidates include the entries, or the arrivals from a partition.
+    /// Enlarges the candidates to include the loop-head states that the last iteration of partition
+    /// `source` has produced, or the loop's entry states if `source` is `None`.
     fn absorb(&mut self, source: Option<usize>) {
         let mut arrivals = std::mem::take(self.arrivals_mut(source));
         let origin =
@@ -231,8 +235,9 @@ impl Fixpoint<'_, '_> {
         Ok(())
     }
 
-    /// Tests that the candidates include the entries, and all that follows from states that
-    /// include them. It relies on nothing that the search has noted about inclusions.
+    /// Logs, for the self-check, whether the candidates are inductive: each was covered by an
+    /// iteration, and together they include the entry states and the results of the iterations. All
+    /// inclusions are tested afresh.
     fn test_induction(&mut self) {
         let (domain, induction) = (&mut *self.pass.domain, &mut self.pass.log.induction);
         for (&(head, _), Partition { candidate, last, .. }) in &self.partitions {
@@ -263,7 +268,8 @@ impl Fixpoint<'_, '_> {
         }
     }
 
-    /// An iteration from a candidate, with a log of its own. The candidate may learn from it.
+    /// Analyses one loop iteration from the candidate of partition `index`, with a separate log.
+    /// The domain may store in the candidate what it has observed during the iteration.
     fn iterate(&mut self, index: usize) -> Result<Iteration, Stop> {
         let (&(head, _), Partition { candidate, .. }) =
             self.partitions.get_index(index).expect("it exists");

@@ -19,7 +19,8 @@ pub(crate) type Logs = Vec<Result<Log, Stop>>;
 /// meet.
 type Analyse = fn(&mut Forks, &mut Pass<'_>, Vec<Task>) -> Logs;
 
-/// The means to analyse functions in forks of a domain.
+/// Analyses the functions of a modular pass in forks of the domain, on worker threads if there are
+/// any.
 pub(crate) struct Forks {
     threads: Threads,
     analyse: Analyse,
@@ -37,7 +38,7 @@ impl Forks {
         (self.analyse)(self, pass, tasks)
     }
 
-    /// Ends the threads.
+    /// Shuts down the worker threads.
     pub(crate) fn end(&mut self) {
         self.threads.end();
     }

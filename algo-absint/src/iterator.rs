@@ -19,9 +19,10 @@ use crate::findings::{Findings, Log, Recorder, Visit};
 use crate::units::Rounds;
 use crate::{Nesting, Precision};
 
-/// Where the states are collected that return from a function.
+/// The pseudo-position under which a frontier collects the states that return from the function.
 const RETURN: Position = Position::MAX;
-/// The most partitions by the states of state machines.
+/// The maximum number of partitions at a location, including those that distinguish the states of a
+/// state machine in the program.
 pub(crate) const MAX_MODES: usize = 128;
 /// The steps between two polls of the budget.
 const POLL_INTERVAL: u64 = 4096;
@@ -34,7 +35,7 @@ pub(crate) type Frontier = BTreeMap<Position, Vec<State>>;
 pub(crate) struct Watched {
     /// The nodes whose states are logged.
     pub(crate) nodes: FxHashSet<NodeId>,
-    /// Whether final invariants and summaries are tested.
+    /// Whether the self-check tests that the final invariants and summaries are inductive.
     pub(crate) induction: bool,
 }
 
@@ -53,7 +54,8 @@ pub(crate) struct Pass<'p> {
     pub(crate) calls: Vec<EdgeId>,
     pub(crate) summaries: Summaries,
     pub(crate) rounds: Rounds,
-    /// The number of iterations from candidates, and of trial iterations, that are under way.
+    /// The nesting depth of the fixpoint iterations and trial iterations of loops that are in
+    /// progress.
     pub(crate) iterations: usize,
     pub(crate) transfers: u64,
     next_poll: u64,
@@ -92,12 +94,13 @@ impl<'p> Pass<'p> {
         }
     }
 
-    /// A measure of the work so far.
+    /// The steps of this pass so far: its transfers plus the work that the domain reports.
     pub(crate) fn steps(&self) -> u64 {
         self.transfers + self.domain.work()
     }
 
-    /// Lets the domain work on an edge.
+    /// Runs `work` with the domain and an environment that logs alarms at `edge`, under the current
+    /// call stack.
     pub(crate) fn at(&mut self, edge: EdgeId, work: impl FnOnce(&mut dyn AnyDomain, &mut Env<'_>)) {
         let (obligations, call) = (&self.findings.obligations, user_call(self.cfg, &self.calls));
         let calls_user = |call: &EdgeId| matches!(self.cfg.edge(*call).op, Op::Call { callee, .. } if !self.cfg.is_model(callee));
@@ -164,7 +167,8 @@ impl<'p> Pass<'p> {
         self.run(start, next, states).map(drop)
     }
 
-    /// The states in which a function returns.
+    /// Analyses `body` from `states` at the block `start`, and returns the states in which the
+    /// function returns.
     pub(crate) fn run(
         &mut self,
         body: &Body,
@@ -178,7 +182,8 @@ impl<'p> Pass<'p> {
         Ok(self.domain.end_body(body.func, exits))
     }
 
-    /// Puts states at the start of a block, without the variables that are dead there.
+    /// Adds `states` to `frontier` at the block `position`, without the variables that are dead
+    /// there. Drops the states if an earlier pass has proved the block unreachable.
     pub(crate) fn arrive(
         &self,
         body: &Body,
@@ -325,7 +330,8 @@ impl<'p> Pass<'p> {
         Ok(())
     }
 
-    /// One iteration from the head of a loop; the frontier gets the states that return or leave.
+    /// Analyses one iteration of the loop `blocks` from `states` at its head. Returns the states
+    /// that get back to the head or leave the loop, by position.
     pub(crate) fn iteration(
         &mut self,
         body: &Body,
@@ -355,7 +361,8 @@ impl<'p> Pass<'p> {
         result.map(|_| cases)
     }
 
-    /// Replaces the states in a loop by those that leave it.
+    /// Analyses the loop `blocks` completely, by a summary, unrolling or a fixpoint. Replaces the
+    /// states of `frontier` inside the loop by the states that leave the loop.
     fn iterate(
         &mut self,
         body: &Body,

@@ -17,7 +17,8 @@ use crate::calls::user_call;
 use crate::candidate::Candidate;
 use crate::configurable::{Analysis, Context, ModuleCpa, ModuleState, Reached};
 
-/// The analysis of the whole program, or of a function from one general state.
+/// Identifies a reachability graph of BAM: that of the whole program, or that of a function for one
+/// general entry state.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct GraphId(usize);
 
@@ -26,15 +27,17 @@ impl GraphId {
 }
 
 struct Graph<D: Resumable> {
-    /// The epoch at the start of this graph. All names that the domain has created since then arise
-    /// within the graph.
+    /// The domain's marker for the start of this graph. All names that the domain has created after
+    /// the marker arise within the graph.
     epoch: D::Epoch,
-    /// What the domain has recorded in the graph, while it works on another one.
+    /// The domain's recording for this graph, such as its footprint, saved while the domain works
+    /// on another graph.
     recording: D::Recording,
     /// The version of the graph's footprint. Incremented if the footprint grows after an exit state
     /// has been applied to a call.
     version: u32,
-    /// A summary with the footprint that has been applied in this version, if any.
+    /// A summary that holds the footprint with which an exit state was last applied, to detect
+    /// later growth. `None` if no exit state has been applied in this version.
     applied: Option<D::Summary>,
 }
 
@@ -70,7 +73,7 @@ struct Entry<D: Resumable> {
     roots: Vec<Rc<Root<D>>>,
 }
 
-/// The graphs of one round.
+/// All reachability graphs of BAM in one exploration of the program.
 pub(crate) struct Graphs<D: Resumable> {
     all: Vec<Graph<D>>,
     /// The graph whose recording the domain currently holds.
@@ -99,7 +102,8 @@ impl Context {
 }
 
 impl<D: Resumable> Analysis<D> {
-    /// Lets the domain go on with a graph.
+    /// Makes `graph` the current graph: saves the domain's recording for the previous graph, and
+    /// restores the recording of `graph`.
     pub(crate) fn resume(&mut self, graph: GraphId) {
         let last = std::mem::replace(&mut self.graphs.current, graph);
         if last != graph {
@@ -108,7 +112,8 @@ impl<D: Resumable> Analysis<D> {
         }
     }
 
-    /// The version of the footprint of the current graph.
+    /// Returns the version of the current graph's footprint, after incrementing the version if the
+    /// footprint has changed since an exit state was last applied.
     pub(crate) fn footprint_version(&mut self) -> u32 {
         let graph = &mut self.graphs.all[self.graphs.current.0];
         if graph.applied.take_if(|applied| !self.domain.has_same_footprint(applied)).is_some() {
@@ -161,7 +166,8 @@ impl<D: Resumable> Analysis<D> {
         Root { func, state: ModuleState::new(Some(entry.clone()), context), entry, general }
     }
 
-    /// An exit state of the graph that covers a call, for that call; `None` if it is infeasible there.
+    /// Instantiates `exit`, an exit state of the graph that covers `call`, for the caller's state
+    /// `entry`. `None` if the exit state is obsolete, or infeasible for this call.
     fn apply(&mut self, entry: &Reached<D>, call: &Call<D>, exit: &Reached<D>) -> Option<D::State> {
         if self.is_obsolete(&exit.context) {
             return None;
@@ -180,7 +186,8 @@ impl<D: Resumable> Analysis<D> {
     }
 }
 
-/// How a state at the entry of a block is covered.
+/// The record of which graph covers `entry`, a state at the entry of `block`. Fails with an
+/// internal error if the state does not come from a call.
 fn call_of<D: Resumable>(block: BlockId, entry: &ModuleState<D>) -> Result<&Call<D>, Stop> {
     entry.0.call.as_ref().ok_or_else(|| Stop::Internal(format!("{block} is entered by no call")))
 }

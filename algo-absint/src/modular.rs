@@ -19,10 +19,11 @@ use crate::iterator::Pass;
 /// added.
 const STEPS_PER_FUNCTION: u64 = 100_000;
 const STEPS_PER_EDGE: u64 = 600;
-/// The most steps for any function.
+/// The cap on the step limit for analysing one function, however large the function is.
 const MAX_STEPS: u64 = 4_000_000;
 
-/// A function that is analysed apart, or the start of the program.
+/// The accumulated arguments and the log of a function that the modular pass analyses separately,
+/// or of the start of the program.
 #[derive(Default)]
 struct Root {
     arguments: Option<Arguments>,
@@ -30,14 +31,14 @@ struct Root {
     log: Log,
 }
 
-/// One analysis of a function.
+/// A request to analyse one function in the modular pass.
 pub(crate) struct Task {
     func: FuncId,
     arguments: Arguments,
 }
 
 impl Root {
-    /// Adds the arguments of a call; returns whether there were new ones.
+    /// Enlarges the function's abstract arguments to include `new`. Returns whether they grew.
     fn add(&mut self, new: Arguments) -> bool {
         let Some(known) = &mut self.arguments else {
             self.arguments = Some(new);
@@ -48,7 +49,8 @@ impl Root {
 }
 
 impl Pass<'_> {
-    /// Analyses the program from its `start`, and each function of which a call is not followed.
+    /// Runs the modular pass: analyses the program from `start`, and then, wave by wave, each
+    /// function that is called without being inlined or is entered from outside.
     ///
     /// # Errors
     /// If the budget is exhausted. The log then holds the results for the completed functions.

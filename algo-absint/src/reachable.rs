@@ -16,7 +16,8 @@ pub struct Reachable {
     evidence: Evidence,
 }
 
-/// What the passes have found in the code that they have analysed.
+/// The reachability results of the passes, in terms of the code that they analysed: a module or a
+/// program.
 #[derive(Clone, Debug)]
 enum Evidence {
     /// The results for a module. A point that is neither `excluded` nor `included` lies within an
@@ -64,12 +65,13 @@ impl Evidence {
 }
 
 impl Findings {
-    /// What executions of the analysed program, or of a program of the analysed module, can do.
+    /// The edges and locations of `program` that no pass so far has proved unreachable. `program`
+    /// must be the analysed program, or a program of the analysed module.
     pub(crate) fn feasible(&self, program: &Program, functions: &Functions) -> Feasible {
         Evidence::new(self, functions).in_program(program)
     }
 
-    /// The points that executions can reach.
+    /// The points of the module that are not proved unreachable.
     pub(crate) fn reachable(&self, functions: &Functions) -> Reachable {
         let evidence = Evidence::new(self, functions);
         let is_excluded = |point: PointId| match (&evidence, &functions.cfg) {

@@ -20,7 +20,7 @@ use crate::iterator::Pass;
 use crate::threads::Threads;
 use crate::units::Rounds;
 
-/// The most groups of a round.
+/// The maximum number of groups, and hence of forks, into which a round divides the units.
 const MAX_GROUPS: u64 = 16;
 
 /// The units that one fork may analyse, besides those that it finds.
@@ -30,7 +30,7 @@ type Group = FxHashSet<Unit>;
 /// meet.
 type Round = fn(&mut Threads, &mut Pass<'_>, &Body, Vec<Group>) -> Result<bool, Stop>;
 
-/// The means to run a round in forks of a domain.
+/// Runs the rounds of a pass over units in forks of the domain, on worker threads if there are any.
 pub(crate) struct UnitForks {
     threads: Threads,
     round: Round,
@@ -154,7 +154,8 @@ impl Rounds {
         }
     }
 
-    /// All states in the progress of a fork.
+    /// All abstract states in the logs and saved loop invariants of a fork, so that merging the
+    /// fork can rewrite them.
     fn states_mut(&mut self) -> Vec<&mut State> {
         let logs = self
             .last
@@ -164,7 +165,8 @@ impl Rounds {
         visits.chain(self.seeds.values_mut().flat_map(|seeds| seeds.values_mut())).collect()
     }
 
-    /// The progress of a fork in terms of the domain into which it has been merged.
+    /// Renumbers the units in a fork's progress to the ids that they have after the merge. Keeps
+    /// only the analyses that the merge has adopted.
     fn renamed(mut self, merged: &Merged) -> Self {
         let rename = |unit: Unit| merged.units[unit.index()];
         let adopted = merged.adopted.iter();
@@ -181,7 +183,8 @@ impl Rounds {
         Self { last, first_calls: first_calls.collect(), seeds: seeds.collect(), ..self }
     }
 
-    /// Takes over the progress of a fork.
+    /// Adds the analyses, saved loop invariants, costs and first calls of `part`, the progress of a
+    /// merged fork.
     fn add(&mut self, part: Self) {
         self.last.extend(part.last);
         self.seeds.extend(part.seeds);

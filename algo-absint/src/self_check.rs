@@ -52,9 +52,9 @@ pub struct Tested {
     pub passes: u64,
     /// The number of loop invariants and function summaries that were tested.
     pub invariants: u64,
-    /// The concrete runs against which each pass is tested.
+    /// The number of concrete runs against which each pass is tested.
     pub runs: usize,
-    /// The comparisons of a concrete state with the abstract ones at its location.
+    /// The number of concrete states that were compared with the abstract states at their location.
     pub states: u64,
 }
 

@@ -11,7 +11,8 @@ use cpa_core::domain::Cfg;
 
 use crate::blocks::{Block, Body, Functions, Position};
 
-/// What an edge of the skeleton stands for. The edges in it are those of the module.
+/// The part of the module that an edge of the skeleton, the block-level control-flow graph, stands
+/// for. The edge ids refer to the module.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Action {
     /// The edges of a block, other than its call.
@@ -32,12 +33,14 @@ pub(crate) struct Skeleton {
     /// For each node of the skeleton, the block that starts there, if any.
     starts: Vec<Option<Position>>,
     pub(crate) functions: Functions,
-    /// The blocks of the entry function, after those that initialise the program.
+    /// The basic blocks from the start of the program: first the initialisation of static objects,
+    /// then the entry function.
     start: Body,
 }
 
 impl Skeleton {
-    /// The skeleton of `cfg`, which is a form of `original`. It follows no call of the entry function.
+    /// Builds the block-level control flow of `cfg`, which is `original` or its module. `follows`
+    /// selects the callees that are entered; calls of the entry function are always skipped.
     pub(crate) fn new(
         original: &Program,
         cfg: &Cfg,

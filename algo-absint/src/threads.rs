@@ -24,7 +24,8 @@ enum Message {
     End(Steps),
 }
 
-/// The budget of a job on another thread.
+/// The budget of a job on a worker thread, which forwards the job's steps and budget checks to the
+/// calling thread.
 struct Relay {
     /// Charges the CPU time of the thread to the run.
     _own: Box<dyn Budget>,

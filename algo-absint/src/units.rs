@@ -30,7 +30,8 @@ const MAX_INLINING: usize = 8;
 /// The maximum estimated steps of an allocator function that is inlined. Allocators need inlining
 /// at every precision.
 const MAX_INLINED_ALLOCATOR: u64 = 480;
-/// A library model with more estimated steps has a unit for each call.
+/// The maximum estimated steps of an inlined library model. A more costly model, unless it
+/// allocates, gets a unit for each call.
 const MAX_INLINED_MODEL: u64 = 60;
 /// A pass gives up after so many rounds.
 const MAX_ROUNDS: u32 = 2000;
@@ -44,7 +45,8 @@ pub(crate) struct Active {
     nested_steps: u64,
 }
 
-/// A loop in a unit, or in a function that is inlined in it.
+/// Identifies a loop by its unit, inlined calls and entry partition. The loop's invariants are
+/// saved under this key for the next analysis of the unit.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(crate) struct LoopSite {
     pub(crate) unit: Unit,
@@ -56,14 +58,14 @@ pub(crate) struct LoopSite {
     refinements: usize,
 }
 
-/// The last analysis of a unit.
+/// The log and the cost of the latest analysis of a unit.
 pub(crate) struct Analysed {
     pub(crate) log: Log,
     /// The steps of the analysis, excluding the nested analyses of other units.
     pub(crate) steps: u64,
 }
 
-/// The first call of a unit.
+/// The caller through which a unit was first reached.
 #[derive(Clone, Copy)]
 pub(crate) struct FirstCall {
     pub(crate) caller: Unit,
@@ -82,7 +84,8 @@ pub(crate) struct Rounds {
     /// The invariants last found for each loop. A unit is analysed for ever larger states, so the
     /// next fixpoint computation can start from these invariants.
     pub(crate) seeds: FxHashMap<LoopSite, Seeds>,
-    /// The estimated number of steps of each function, without those of the functions that it calls.
+    /// The estimated number of steps of each function, including the callees that are inlined in
+    /// it.
     pub(crate) costs: FxHashMap<FuncId, u64>,
     /// The precision of the units that have not been [reopened](Self::reopened).
     pub(crate) precision: Precision,
@@ -91,13 +94,14 @@ pub(crate) struct Rounds {
 }
 
 impl Rounds {
-    /// The start of a pass.
+    /// The progress at the start of a pass, when no unit has been analysed.
     pub(crate) fn new(precision: Precision) -> Self {
         let (last, first_calls, visited, active, seeds, costs, focus) = Default::default();
         Self { last, first_calls, visited, active, seeds, costs, precision, focus }
     }
 
-    /// The units that have one of some `open` checks, each with the steps of its last analysis.
+    /// The units whose last analysis raised an alarm for an obligation in `open`, each with the
+    /// steps of that analysis.
     pub(crate) fn open_units(&self, open: &FxHashSet<Obligation>) -> Vec<(Unit, u64)> {
         let is_open = |obligation| open.contains(obligation);
         let open = self.last.iter().filter(|(_, last)| last.log.alarms.keys().any(is_open));
@@ -128,7 +132,8 @@ impl Pass<'_> {
         self.domain.units().expect("the pass is for such a domain")
     }
 
-    /// The loop that a state enters, if this is a pass with units.
+    /// The key under which the invariants of the loop at `head` are saved for the state `entry`.
+    /// `None` unless a unit is being analysed.
     pub(crate) fn loop_site(&self, head: NodeId, entry: &State) -> Option<LoopSite> {
         let &Active { unit, refinements, .. } = self.rounds.active.last()?;
         let key = self.domain.key(entry, Level::Flags);

@@ -26,7 +26,7 @@ pub struct Parts {
     pub reducers: Reducers,
     /// The blocks into which the program is divided.
     pub blocks: Rc<Blocks>,
-    /// The wrapped refiner.
+    /// The refiner of the wrapped analysis. It sees each path to a target with all blocks inlined.
     pub refiner: Box<dyn Refiner>,
 }
 
@@ -40,7 +40,7 @@ pub struct Settings {
     pub strategy: RefinementMode,
 }
 
-/// Event counters.
+/// Statistics on the exploration and the refinements of BAM.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Counters {
     /// The number of refinements, including those that only recomputed a block whose graph was
@@ -48,9 +48,9 @@ pub struct Counters {
     pub refinements: u64,
     /// Recomputations of a block whose graph was changed in place.
     pub holes: u64,
-    /// Nodes that were expanded.
+    /// The number of ARG nodes that were taken from a waitlist to compute their successors.
     pub expanded: u64,
-    /// The maximum depth of nested analyses.
+    /// The greatest number of block graphs that were on the exploration stack at once.
     pub max_depth: usize,
 }
 
@@ -150,7 +150,9 @@ impl Bam {
         }
     }
 
-    /// Refines the path to a target. Returns `None` if exploration continues.
+    /// Inlines the blocks on the path to the target `found`, lets the refiner check the path, and
+    /// refines the block graphs if the path is spurious. Returns the verdict that ends the run, or
+    /// `None` if exploration continues.
     fn refine(&mut self, cx: &mut Cx, found: Found) -> Result<Option<Verdict>, Stop> {
         self.counters.refinements += 1;
         let mut flat = match self.flatten(cx, found)? {

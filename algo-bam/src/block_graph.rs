@@ -23,7 +23,8 @@ pub struct BlockUse {
     pub sealed: bool,
 }
 
-/// The origin of a node that results from applying a summary.
+/// The exit node of an inner block graph from which a node of the enclosing graph was computed. The
+/// link allows the path through the block to be reconstructed.
 #[derive(Clone, Debug)]
 pub struct ExitLink {
     /// The graph of the block.
@@ -36,7 +37,8 @@ pub struct ExitLink {
     pub precision: Precision,
 }
 
-/// The graph of a block.
+/// The ARG of a function or loop for one reduced entry state and precision. Its exit states are the
+/// summary that BAM reuses.
 pub struct BlockGraph {
     /// The block.
     pub block: BlockId,
@@ -46,9 +48,10 @@ pub struct BlockGraph {
     pub precision: Precision,
     /// The ARG and its waitlist.
     pub exploration: Exploration,
-    /// The blocks that begin at nodes of the graph.
+    /// For each node at which an inner block is entered, the summaries that are applied there.
     pub uses: BTreeMap<ArgId, Vec<BlockUse>>,
-    /// The origin of each summary edge, by parent and child.
+    /// For each ARG edge that stands for a whole inner block, the exit of the block that it comes
+    /// from. The key is the edge's parent and child.
     pub links: BTreeMap<(ArgId, ArgId), ExitLink>,
     /// The exit nodes, possibly covered or removed.
     pub(crate) exits: BTreeSet<ArgId>,
@@ -101,7 +104,8 @@ impl BlockGraph {
         }
     }
 
-    /// Drops the entries of removed and requeued nodes.
+    /// Updates the bookkeeping after the ARG has changed: forgets removed nodes, and the block uses
+    /// and exits of nodes that are on the waitlist again.
     pub(crate) fn purge(&mut self) {
         let arg = self.exploration.arg();
         let stays = |id: &ArgId| arg.is_alive(*id);

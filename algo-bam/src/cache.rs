@@ -23,7 +23,7 @@ pub struct CacheCounters {
     pub copies: u64,
 }
 
-/// The arena of block graphs and its index.
+/// Owns all block graphs, and finds the graph for a block, a reduced entry state and a precision.
 #[derive(Default)]
 pub struct Cache {
     slots: Vec<Option<Box<BlockGraph>>>,
@@ -95,7 +95,7 @@ impl Cache {
         Ok(None)
     }
 
-    /// Indexes a graph, replacing older copies of it.
+    /// Makes lookups return the graph `id`, in place of older copies of that graph.
     pub(crate) fn register(&mut self, cpa: &Composite, reducers: &mut Reducers, id: GraphId) {
         let graph = self.get(id);
         let key = key(cpa, reducers, graph.block, &graph.entry);

@@ -37,7 +37,9 @@ struct CutPoint {
 }
 
 impl Bam {
-    /// Applies a cut to the graphs along a path. Returns whether a precision grew.
+    /// Applies a refiner's cut of the inlined path to the block graphs from which the path was
+    /// built. A cut that would not make its block more precise moves to the enclosing graph.
+    /// Returns whether a precision grew.
     pub(crate) fn apply(&mut self, flat: &mut FlatPath, cut: &Cut) -> Result<bool, Stop> {
         let (frame, node) = flat.origins[cut.pivot.index()];
         let mut place = CutPoint { frame, node, below: false };
@@ -61,7 +63,9 @@ impl Bam {
         self.cut(&mut flat.frames, place, &cut.precisions)
     }
 
-    /// Fills a hole: recomputes a block whose graph has changed since it was used.
+    /// Removes the descendants of the block entry `node` in the graph of `frame`, so that they are
+    /// computed again. This repairs a hole: a use of a block graph that has since been changed in
+    /// place.
     pub(crate) fn fill(
         &mut self,
         frames: &mut [Frame],
@@ -71,7 +75,8 @@ impl Bam {
         self.cut(frames, CutPoint { frame, node, below: true }, &[]).map(|_| ())
     }
 
-    /// Whether a cut makes the analysis of the block more precise.
+    /// Whether adding the precisions `parts` at `place` changes a precision even after its
+    /// reduction to the block that contains `place`.
     fn strengthens(
         &mut self,
         flat: &FlatPath,
@@ -96,7 +101,8 @@ impl Bam {
         arg.parents(place.node).iter().map(|&(parent, _)| arg.precision(parent).clone()).collect()
     }
 
-    /// Cuts at `place` and after the block entries in all enclosing graphs.
+    /// Removes the subtree at `place` and adds `parts` to the precision there. In each enclosing
+    /// graph, also removes what follows the entry into the block. Returns whether a precision grew.
     fn cut(
         &mut self,
         frames: &mut [Frame],

@@ -29,9 +29,10 @@ enum Pause {
 /// The block graphs that a graph depends on and that are not yet known to be fully explored and
 /// free of targets.
 struct Dependencies {
-    /// The graphs that are not on the stack.
+    /// The dependencies that are not on the stack of graphs under exploration.
     members: Vec<GraphId>,
-    /// Whether a dependency is lower on the stack.
+    /// Whether a dependency lies further down the stack of graphs under exploration, as in a
+    /// recursion. The graph then cannot be marked as settled yet.
     below: bool,
     /// One of `members` that has pending work, if any.
     unfinished: Option<GraphId>,
@@ -121,7 +122,8 @@ impl Bam {
             || graph.pending.iter().flat_map(|node| &graph.uses[node]).any(new_exits)
     }
 
-    /// The graph of the whole program.
+    /// Returns the outermost graph, that of the whole program. The first call creates the graph
+    /// with the initial state.
     fn start(&mut self, cx: &mut Cx) -> Result<GraphId, Stop> {
         if let Some(main) = self.main {
             return Ok(main);
@@ -197,7 +199,9 @@ impl Bam {
         self.blocks.of_call(&self.program, edge).map(|block| (block, edge))
     }
 
-    /// Looks up the block that starts at a node and applies its current summary.
+    /// Enters `block` at node `id` of graph `at` and applies the exit states known so far. `call`
+    /// is the call edge, or `None` for a loop. Returns a reason to pause if a target was found or
+    /// the block's graph must be explored first.
     fn visit(
         &mut self,
         cx: &mut Cx,
@@ -276,7 +280,8 @@ impl Bam {
         Ok(())
     }
 
-    /// The graph for a block that is entered with a state and a precision.
+    /// Reduces `entry` and `precision` to `block`, and returns the cached graph for them. Creates
+    /// an unexplored graph if the cache has none.
     fn graph(
         &mut self,
         cx: &mut Cx,
@@ -339,7 +344,9 @@ impl Bam {
         Ok(())
     }
 
-    /// Expands an exit state and adds its successors.
+    /// Continues graph `at` after an inner block: expands the state of the block's node `exit` to
+    /// the caller's context, and adds the result below node `id`. `index` selects one of the block
+    /// uses at `id`.
     fn leave(
         &mut self,
         cx: &mut Cx,

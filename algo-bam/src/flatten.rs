@@ -23,7 +23,8 @@ pub(crate) struct Frame {
     entry: ArgId,
 }
 
-/// A path through the whole program.
+/// A path from the program entry to a target with all block graphs inlined, so that an ordinary
+/// refiner can check it.
 #[derive(Debug)]
 pub(crate) struct FlatPath {
     /// The path, including merged branches.
@@ -179,14 +180,16 @@ impl Flattener<'_> {
         self.bam.reducers.unfold(&Unfolding { block, entry, before, step }, state)
     }
 
-    /// The parents to follow: all for an intermediate state, otherwise the oldest.
+    /// The parents of `id` that belong on the inlined path: only the oldest if the node is
+    /// coverable or a target, and otherwise all.
     fn parents(arg: &Arg, id: ArgId) -> &[(ArgId, Step)] {
         let parents = arg.parents(id);
         let one = arg.is_coverable(id) || arg.target(id).is_some();
         if one { &parents[..parents.len().min(1)] } else { parents }
     }
 
-    /// Appends the paths from the entry of a frame to one of its nodes.
+    /// Copies the paths from the entry of `frame` to its node `end` into the inlined path. Returns
+    /// the copy of `end`.
     fn segment(&mut self, cx: &mut Cx, frame: usize, end: ArgId) -> Result<ArgId, Break> {
         cx.check()?;
         let number = self.frames[frame].graph;

@@ -14,7 +14,7 @@ use crate::bam::Bam;
 use crate::block_graph::{BlockGraph, GraphId};
 use crate::copy_on_write::RefinementMode;
 
-/// A proof as one graph.
+/// The block graphs of a finished analysis, combined into one ARG of the whole program.
 #[derive(Debug)]
 pub struct Proof {
     /// The graph.
@@ -113,7 +113,9 @@ impl Bam {
         Ok(())
     }
 
-    /// The whole-program ARG; `None` if in-place refinement left holes.
+    /// Combines the block graphs in use into one ARG of the whole program. Returns `None` if some
+    /// graph is not known to be fully explored and free of targets, as can happen after in-place
+    /// refinement.
     pub fn proof(&self) -> Option<Proof> {
         let ids = self.used();
         if ids.iter().any(|&id| !self.store.get(id).settled) {
@@ -169,7 +171,9 @@ impl Bam {
         matches!(block.kind, BlockKind::Loop(_)) && block.ends_at(graph.arg().location(node))
     }
 
-    /// The actual sources of an edge; for a summary edge these are inside the block.
+    /// The nodes of the combined ARG from which the edge `step` out of `node` starts. If the edge
+    /// stands for an inner block, these nodes lie at the end of that block. `flat` maps the nodes
+    /// of block graphs to those of the combined ARG.
     fn sources(
         &self,
         flat: &BTreeMap<(GraphId, ArgId), ArgId>,

@@ -50,7 +50,8 @@ pub struct Options {
     pub last: Option<u32>,
     /// How the bound grows.
     pub increase: Increase,
-    /// Whether the forward condition is checked.
+    /// Whether the solver checks the forward condition, that no execution exceeds the bound. If the
+    /// condition holds, a search without a violation is a proof.
     pub forward_condition: bool,
     /// Whether target states are checked; if not, the verdict is always UNKNOWN.
     pub check_targets: bool,
@@ -88,11 +89,11 @@ impl Options {
 /// Time per phase, on the clock of the run's budget.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Times {
-    /// Unrolling and building formulas.
+    /// The time for unrolling and building formulas.
     pub formula: Duration,
-    /// Satisfiability of the target states.
+    /// The time for checking whether target states are reachable.
     pub targets: Duration,
-    /// The forward condition.
+    /// The time for checking the forward condition, that no execution exceeds the bound.
     pub forward: Duration,
 }
 
@@ -100,7 +101,8 @@ pub struct Times {
 /// bound).
 const PRUNING_STEPS: Steps = Steps::giga(2);
 
-/// A loop that outlasts this bound is unlikely to be unrolled completely.
+/// The bound above which the engine reports to the scheduler that it diverges. A loop that outlasts
+/// this bound is unlikely to be unrolled completely.
 const DEEP_BOUND: u32 = 64;
 
 /// After the solver has returned this many models, the remaining states cut off by the bound are
@@ -254,7 +256,9 @@ impl Bmc {
         }))
     }
 
-    /// Checks the target states added by the current bound.
+    /// Asks the solver whether a target state that the current bound added is reachable. Returns
+    /// FALSE for an accepted counterexample. Otherwise returns `None`, and records any obstacle to
+    /// a proof in `open`.
     fn check_targets(&mut self, cx: &mut Cx) -> Result<Option<Verdict>, Stop> {
         let mut violations = self.unrolling.violations();
         let manager = Rc::clone(self.unrolling.manager());
@@ -301,7 +305,8 @@ impl Bmc {
         Ok(None)
     }
 
-    /// Records an unsupported construct that may be reachable.
+    /// Asks the solver whether an unsupported construct in the current epoch is reachable. Unless
+    /// the solver excludes that, records the construct as the reason why TRUE is impossible.
     fn check_unsupported(&mut self, cx: &mut Cx, manager: &mut Manager) -> Result<(), Stop> {
         if self.open.is_some() {
             return Ok(());

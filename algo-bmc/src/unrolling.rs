@@ -92,7 +92,7 @@ impl Unrolling {
         }
     }
 
-    /// The shared part of the predicate analysis.
+    /// The manager that holds the SMT terms, the encoder and the solvers for the path formulas.
     pub fn manager(&self) -> &Rc<RefCell<Manager>> {
         &self.manager
     }

@@ -13,7 +13,7 @@ use cpa_core::{
 /// Event counters and timers.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Counters {
-    /// Targets that a refiner examined.
+    /// The number of targets that a refiner examined.
     pub refinements: u64,
     /// The number of examined targets whose path was refuted.
     pub refuted: u64,
@@ -55,7 +55,8 @@ impl Cegar {
         }
     }
 
-    /// Enables forced covering.
+    /// Enables forced covering: before a node is expanded, `fcover` tries to strengthen its state
+    /// so that another node covers it.
     pub fn with_forced_covering(mut self, fcover: Box<dyn ForcedCovering>) -> Self {
         self.fcover = Some(fcover);
         self
@@ -91,7 +92,8 @@ impl Cegar {
         }
     }
 
-    /// Concludes a finished exploration, in which no target may remain.
+    /// Returns TRUE for a finished exploration, or an internal error if the ARG still contains a
+    /// target.
     fn proved(&self) -> Result<Verdict, Stop> {
         self.verify()?;
         match self.arg().ids().find(|&id| self.arg().target(id).is_some()) {
@@ -102,7 +104,8 @@ impl Cegar {
         }
     }
 
-    /// Refines the path to a target. Returns `None` if exploration continues.
+    /// Lets the refiner check the path to `target`, and applies the refinement to the ARG if the
+    /// path is spurious. Returns the verdict that ends the run, or `None` if exploration continues.
     fn refine(&mut self, cx: &mut Cx, target: ArgId) -> Result<Option<Verdict>, Stop> {
         let steps = self.arg().path_to(target).steps;
         let node = self.arg().location(target);
@@ -152,8 +155,8 @@ impl Cegar {
         cx.report(&Progress::Refined { number: self.counters.refinements, target, what });
     }
 
-    /// Guards against wrong proofs: a refinement must remove the target and leave work to do,
-    /// unless it covered a node.
+    /// Guards against wrong proofs: returns an internal error if the refuted `target` is still in
+    /// the ARG, or if the waitlist is empty although the refinement has not `covered` a node.
     fn check_refuted(&self, target: ArgId, covered: bool) -> Result<(), Stop> {
         self.verify()?;
         if self.arg().is_alive(target) {

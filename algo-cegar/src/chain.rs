@@ -3,7 +3,7 @@
 
 use cpa_core::{Arg, ArgId, Cx, Refinement, Refiner, Stop};
 
-/// A chain of refiners.
+/// A refiner that tries several refiners in order, until one is conclusive.
 #[derive(Default)]
 pub struct Chain {
     refiners: Vec<Box<dyn Refiner>>,

@@ -40,11 +40,11 @@ pub struct Options {
 /// Wall time outside the base case.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 struct Times {
-    /// Building the formulas of the step case.
+    /// The time for building the formulas of the step case.
     formula: Duration,
-    /// Checking the step case.
+    /// The time for checking the step case.
     check: Duration,
-    /// Finding invariants.
+    /// The time for finding invariants.
     invariants: Duration,
 }
 
@@ -148,8 +148,8 @@ impl KInduction {
         self.proved
     }
 
-    /// Generates more invariants than the step case needed. Returns `false` if there are no more,
-    /// or if the step case has not held.
+    /// After a proof, tries to generate further invariants beyond those that the step case needed.
+    /// Returns `false` if there are no more, or if the step case has not held.
     ///
     /// # Errors
     /// If the budget runs out; a later call resumes.

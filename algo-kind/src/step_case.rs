@@ -35,7 +35,9 @@ pub(crate) fn holds_algebraically(cx: &Cx, system: &TransitionSystem) -> Result<
     Ok(true)
 }
 
-/// Whether the solver shows the last unrolled segments safe, within `max_steps` per cut point.
+/// Whether the step case holds: from each cut point, under the invariants, the last unrolled
+/// segment reaches no error. The solver gets `max_steps` per cut point, and an undecided query
+/// gives `false`.
 pub(crate) fn holds(cx: &Cx, system: &TransitionSystem, max_steps: Steps) -> Result<bool, Stop> {
     let manager = &mut *system.manager.borrow_mut();
     for (step, &invariant) in system.steps.iter().zip(system.invariants()) {

@@ -71,7 +71,8 @@ impl Aggregate {
         })
     }
 
-    /// The value for a column, or `None` if there is no data.
+    /// Computes the aggregate over the results in one column of `matrix`; `None` if there is no
+    /// data.
     pub(crate) fn of(&self, matrix: &Matrix, column: usize) -> Option<f64> {
         matrix.records(column).next()?;
         let total = |metric| Self::Reduce(sum, None, metric).of(matrix, column);

@@ -33,7 +33,8 @@ impl Verdict {
     }
 }
 
-/// Why there is no verdict. `cpa-verify --stats` names it, and so may the patterns of another tool.
+/// Why a run ended with UNKNOWN. `cpa-verify --stats` prints the cause; for another tool, the
+/// verdict patterns may specify it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Cause {
@@ -69,12 +70,12 @@ impl Cause {
     }
 }
 
-/// How a tool's line of output gives a verdict.
+/// A rule for parsing a tool's output: a line that matches the pattern reports the verdict.
 #[derive(Clone, Debug)]
 pub struct VerdictRule {
-    /// Matches the line.
+    /// The regular expression that a line of output must match.
     pub pattern: Regex,
-    /// What the line means.
+    /// The verdict that a matching line reports.
     pub verdict: Verdict,
     /// For FALSE, the violated property.
     pub violated: Option<String>,
@@ -85,7 +86,8 @@ pub struct VerdictRule {
 /// Patterns for parsing a tool's output.
 #[derive(Clone, Debug, Default)]
 pub struct Patterns {
-    /// Verdict lines; if empty, those of `cpa-verify`.
+    /// The rules that recognise verdict lines. If there are none, the output format of `cpa-verify`
+    /// is expected.
     pub verdicts: Vec<VerdictRule>,
     /// Statistics by label; the first capture group is the value.
     pub statistics: Vec<(String, Regex)>,
@@ -106,7 +108,8 @@ pub struct Answer {
     pub reason: Option<String>,
     /// The cause of UNKNOWN, if the tool names a known one.
     pub cause: Option<Cause>,
-    /// The result of executing the counterexample, if the tool did so.
+    /// Whether executing the counterexample reproduced the violation, and if not, why. `None` if
+    /// the tool did not execute it.
     pub executed: Option<Result<(), String>>,
     /// Whether a validated correctness witness proves the property by itself.
     pub inductive: bool,
@@ -127,7 +130,8 @@ const MAX_LINE: usize = 300;
 const LOG_LEVELS: [&str; 3] = [", INFO)", ", WARNING)", ", SEVERE)"];
 
 impl Answer {
-    /// Parses arbitrary bytes; invalid UTF-8 is replaced.
+    /// Extracts the verdict, diagnostics and statistics from a tool's `output`. Invalid UTF-8 is
+    /// replaced.
     ///
     /// # Errors
     ///

@@ -35,14 +35,15 @@ pub(crate) struct CgroupUsage {
 }
 
 impl Cgroups {
-    /// Sets up the parent cgroup, falling back to polling.
+    /// Sets up the parent cgroup of all runs. If that fails, the result holds the reason, and runs
+    /// are measured by polling `/proc`.
     pub(crate) fn find() -> Cgroups {
         let mounts = fs::read_to_string("/proc/self/mounts").unwrap_or_default();
         let own = fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
         Cgroups { base: own_folder(&mounts, &own).and_then(|folder| prepare(&folder)) }
     }
 
-    /// Forces polling.
+    /// Disables cgroups, so that runs are measured by polling `/proc`.
     pub(crate) fn none() -> Cgroups {
         Cgroups { base: Err("disabled".into()) }
     }
@@ -80,7 +81,8 @@ impl Drop for Cgroups {
     }
 }
 
-/// The directory of this process's cgroup.
+/// The directory of this process's v2 cgroup, given the contents of `/proc/self/mounts` (`mounts`)
+/// and `/proc/self/cgroup` (`own`).
 fn own_folder(mounts: &str, own: &str) -> Result<PathBuf, String> {
     let mut mounts = mounts.lines().filter_map(|line| line.split(' ').next_tuple());
     let mount = mounts.find(|&(_, _, file_system)| file_system == "cgroup2");

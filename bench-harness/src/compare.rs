@@ -13,7 +13,8 @@ use crate::units::show_seconds;
 
 /// The maximum number of slowdowns, and of speedups, to list.
 const MAX_CHANGES: usize = 10;
-/// A change in CPU time is listed if it reaches both this factor and `SECONDS`.
+/// A task's change in CPU time is listed only if the ratio reaches this factor and the difference
+/// reaches `SECONDS`.
 const FACTOR: f64 = 2.0;
 const SECONDS: f64 = 1.0;
 
@@ -99,7 +100,8 @@ pub fn compare<'a>(old: &'a [Record], new: &'a [Record]) -> Comparison<'a> {
 }
 
 impl Comparison<'_> {
-    /// Whether there is a wrong verdict, a lost task, or a total slowdown above `slower`.
+    /// Whether there is a wrong verdict or a task that is no longer solved, or the CPU time on the
+    /// tasks solved in both files grew by more than the factor `slower`.
     pub(crate) fn is_regression(&self, slower: Option<f64>) -> bool {
         let too_slow = slower.is_some_and(|factor| self.ratio() > factor);
         !self.wrong.is_empty() || !self.lost.is_empty() || too_slow

@@ -52,7 +52,7 @@ pub(crate) struct Overrides {
 }
 
 impl Overrides {
-    /// The executable given for the named tool.
+    /// The executable that `--tool` gives for the tool `name`, if any. The last such option wins.
     pub(crate) fn program(&self, name: &str) -> Option<&Path> {
         self.tool.iter().rev().find_map(|text| {
             let named = text.split_once('=').filter(|(tool, _)| !tool.contains('/'));
@@ -61,8 +61,8 @@ impl Overrides {
         })
     }
 
-    /// The directory that contains the categories of tasks: the given one, or its `c` if it is the
-    /// root of SV-Benchmarks.
+    /// The directory that contains the categories of tasks, from `--tasks` or `CPA_TASKS`; `None`
+    /// if neither is set. For the root of SV-Benchmarks, returns the subdirectory `c`.
     pub(crate) fn collection(&self) -> Option<PathBuf> {
         let given = self.task_folder.clone().or(env::var_os("CPA_TASKS").map(Into::into))?;
         Some(if given.join("c/properties").is_dir() { given.join("c") } else { given })
@@ -76,7 +76,7 @@ impl Overrides {
         self.only.is_empty() || self.only.contains(name)
     }
 
-    /// Replaces the limits that were given on the command line.
+    /// The effective limits: those given on the command line, and `defaults` for the rest.
     pub(crate) fn limits(&self, defaults: LimitTexts) -> LimitTexts {
         LimitTexts {
             time: self.timelimit.clone().unwrap_or(defaults.time),
@@ -111,7 +111,8 @@ impl LimitTexts {
     }
 }
 
-/// The expansion of `{output}`, in the working directory of a run.
+/// The file in a run's working directory to which the abstraction step writes its program. The
+/// placeholder `{output}` expands to this name.
 pub(crate) const ABSTRACTED: &str = "abstracted.c";
 
 /// A tool with its options and limits.

@@ -77,7 +77,8 @@ struct Logs {
 }
 
 impl Logs {
-    /// Returns the log's index, or `None` if it is unreadable or does not fit.
+    /// Adds the tail of the log at `path`, unless the same text is stored already, and returns its
+    /// index. `None` if the log is unreadable or would exceed the total size limit.
     fn add(&mut self, path: &Path) -> Option<usize> {
         let text = end_of(path).ok()?;
         if self.texts.contains(&text) || self.size + text.len() > MAX_TOTAL_LOG_BYTES {

@@ -33,7 +33,7 @@ pub(crate) struct Limits {
     pub memory: u64,
 }
 
-/// Time for a tool to report its own timeout before SIGTERM.
+/// The time beyond its limit that a tool gets to report its own timeout before it is sent SIGTERM.
 const TIMEOUT_SLACK: Duration = Duration::from_millis(300);
 /// Grace period between SIGTERM and SIGKILL.
 const GRACE_PERIOD: Duration = Duration::from_millis(400);

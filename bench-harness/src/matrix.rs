@@ -13,7 +13,7 @@ use crate::result::{Record, ResultFile};
 use crate::summary;
 use crate::summary::Counts;
 
-/// A configuration.
+/// A column of the result matrix: one tool configuration from one result file.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Column {
     /// The heading, unique in the matrix.
@@ -26,7 +26,7 @@ pub struct Column {
     pub first: Record,
 }
 
-/// A task with one property.
+/// A row of the result matrix: the results of all configurations for one task and property.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Row {
     /// `CATEGORY/NAME`.
@@ -37,7 +37,7 @@ pub struct Row {
     pub property: String,
     /// The expected verdict.
     pub expected: Option<String>,
-    /// One entry per column.
+    /// The result of each column for this task; `None` if the configuration has not run the task.
     pub cells: Vec<Option<Record>>,
 }
 

@@ -15,7 +15,8 @@ use crate::files::cannot;
 use crate::runner::RunSettings;
 use crate::task::Task;
 
-/// Writes the provenance next to `results`, unless that is a device.
+/// Records the setup of the benchmark in a `.setup.json` file next to the result file `results`.
+/// Does nothing if `results` is not a regular file.
 pub(crate) fn write(results: &Path, jobs: &[Job], plan: &RunSettings) -> Result<()> {
     if !results.is_file() {
         return Ok(());

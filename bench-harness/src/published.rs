@@ -42,7 +42,8 @@ pub struct TableSpec {
     pub notes: String,
 }
 
-/// Published cells by row name, for the columns that we ran.
+/// The rows of a published table: each row's name, and its cells in the columns that were also run
+/// here.
 type Cells = Vec<(String, Vec<String>)>;
 
 impl TableSpec {

@@ -89,7 +89,8 @@ fn emphasised(outcome: Outcome) -> String {
     }
 }
 
-/// Counts each identifier once, with its worst outcome. `checked` is sorted by identifier.
+/// A sentence that says how many claims have each outcome. A claim that several experiments check
+/// counts once, with its worst outcome. `checked` must be sorted by claim identifier.
 fn totals(checked: &[Checked]) -> String {
     let claims = checked.chunk_by(|a, b| a.claim.id == b.claim.id).collect_vec();
     let counts =

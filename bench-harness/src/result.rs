@@ -69,7 +69,7 @@ impl Status {
     }
 }
 
-/// One line of a result file.
+/// The result of one run of a tool on a task, stored as one JSON line of a result file.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Record {
     /// `CATEGORY/NAME`.
@@ -85,7 +85,7 @@ pub struct Record {
     /// The violated subproperty that the tool named, such as `valid-deref`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub subproperty: Option<String>,
-    /// The classification.
+    /// How the run counts, such as correct, wrong or timeout.
     pub status: Status,
     /// Why there is no verdict, or what is wrong with it.
     pub reason: Option<String>,
@@ -163,7 +163,8 @@ impl Record {
         self.status == Status::Correct
     }
 
-    /// SV-COMP points: 2 for a proof, 1 for an alarm, and -16 times that if the verdict is wrong.
+    /// The SV-COMP score of the run: 2 for a correct TRUE, 1 for a correct FALSE, -32 for a wrong
+    /// TRUE, -16 for a wrong FALSE, and otherwise 0.
     pub(crate) fn score(&self) -> i64 {
         let points = if self.is_proof() { 2 } else { 1 };
         match self.status {
@@ -189,8 +190,8 @@ impl Record {
     }
 }
 
-/// Classifies a run. A wrong verdict always counts; a correct one only if the tool exited normally
-/// within its limits.
+/// Returns the status of a run, and the reason for it if there is one. A wrong verdict always
+/// counts; a correct one only if the tool exited normally within its limits.
 pub(crate) fn judge(
     expected: Option<&Expected>,
     answer: &Answer,
@@ -309,7 +310,8 @@ impl ResultFile {
     }
 }
 
-/// Parses the complete lines of a file and returns their total length in bytes.
+/// Returns the last record of each run in a result file, and the total length in bytes of the
+/// file's complete lines. An incomplete last line is ignored.
 fn read_records(path: &Path) -> Result<(Vec<Record>, u64)> {
     let bytes = fs::read(path).map_err(cannot("read", path))?;
     let complete = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);

@@ -87,7 +87,8 @@ pub(crate) fn run(plan: &RunSettings, jobs: &[Job], writer: &mut Writer) -> Resu
     Ok(records)
 }
 
-/// The first termination signal sets the flag; a second one has its default effect.
+/// Installs handlers for SIGINT, SIGTERM and SIGHUP, and returns a flag that the first such signal
+/// sets. A second signal has its default effect.
 fn catch_interrupts() -> Result<Arc<AtomicBool>> {
     let flag = Arc::new(AtomicBool::new(false));
 
@@ -207,7 +208,7 @@ fn after_abstraction(
     Ok((answer, outcome))
 }
 
-/// Rounds to 0.1 ms.
+/// Converts a duration to seconds, rounded to 0.1 ms.
 fn seconds(duration: Duration) -> f64 {
     (duration.as_secs_f64() * 1e4).round() / 1e4
 }

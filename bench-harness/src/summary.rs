@@ -19,7 +19,7 @@ const MAX_REASONS: usize = 12;
 /// Totals over a set of records.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Counts {
-    /// All records.
+    /// The number of records, whatever their status.
     pub tasks: usize,
     /// The number of records with each status.
     pub by_status: BTreeMap<Status, usize>,
@@ -59,7 +59,7 @@ impl Counts {
         self.of(Status::Correct)
     }
 
-    /// Inconclusive runs that did not exhaust a resource.
+    /// The number of runs whose status is unjudged, unknown, error or crash.
     pub(crate) fn other(&self) -> usize {
         let statuses = [Status::Unjudged, Status::Unknown, Status::Error, Status::Crash];
         statuses.into_iter().map(|status| self.of(status)).sum()
@@ -161,7 +161,8 @@ fn evidence(text: &mut String, records: &[Record]) {
     }
 }
 
-/// Tool, options and limits, as far as all records agree.
+/// A line that gives the number of tasks, the tool with its options, and the limits. Settings on
+/// which the records differ appear as `various`.
 fn setup_line(records: &[Record]) -> String {
     let Some(first) = records.first() else { return "no results".into() };
     let same = |f: fn(&Record) -> String| {

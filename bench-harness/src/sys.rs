@@ -103,8 +103,9 @@ pub(crate) fn kill(pid: i32, at_once: bool) {
     }
 }
 
-/// The available logical CPUs in allocation order: one per physical core if that yields `needed`,
-/// otherwise all, with siblings adjacent.
+/// The logical CPUs to which runs can be pinned, in allocation order. Returns one per physical core
+/// if that gives at least `needed`, and otherwise all available CPUs, with the threads of a core
+/// adjacent.
 pub(crate) fn cores(needed: usize) -> Vec<usize> {
     let Ok(set) = sched_getaffinity(None) else { return Vec::new() };
     let available: Vec<usize> = (0..CpuSet::MAX_CPU).filter(|&cpu| set.is_set(cpu)).collect();

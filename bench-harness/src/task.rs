@@ -22,7 +22,7 @@ pub(crate) struct Task {
     pub name: String,
     /// The name of the definition's directory.
     pub category: String,
-    /// The programs, absolute.
+    /// The absolute paths of the program's source files.
     pub inputs: Vec<PathBuf>,
     /// The stem of the property file.
     pub property: String,
@@ -47,7 +47,7 @@ pub(crate) const UNREACH_CALL: &str = "CHECK( init(main()), LTL(G ! call(reach_e
 pub(crate) struct Expected {
     /// The property holds.
     pub holds: bool,
-    /// Which of several joined properties is violated.
+    /// The part of the property that is violated, such as `valid-deref` for memory safety.
     pub subproperty: Option<String>,
 }
 

@@ -22,7 +22,7 @@ use crate::files::parent;
 use crate::limits::{Limits, Outcome, Supervisor, Termination};
 use crate::task::DataModel;
 
-/// A `[tools.NAME]` table.
+/// How to run a verifier and parse its output, as given by a `[tools.NAME]` table.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Description {
@@ -88,7 +88,8 @@ pub(crate) struct Tool {
 }
 
 impl Description {
-    /// `cpa-verify`, and tools that have the same interface.
+    /// The built-in description of `cpa-verify`, which also suits tools that have the same
+    /// interface.
     pub(crate) fn cpa_verify() -> Description {
         let words = |text: &str| text.split(' ').map(String::from).collect::<Vec<_>>();
         let common =

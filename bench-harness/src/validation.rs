@@ -43,8 +43,9 @@ pub struct ValidationResult {
     pub cpu_s: f64,
 }
 
-/// Compares the validation run with the original. An executed counterexample must also have reached
-/// the error.
+/// Decides whether the witness validation run (`second`, with its `outcome` and `cpu_s`) confirms
+/// the verdict of the original run (`first`). If the original run executed its counterexample, that
+/// execution must also have reached the error.
 pub(crate) fn judge(
     first: &Answer,
     second: &Answer,

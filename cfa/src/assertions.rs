@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The functions by which C libraries and verifiers express assertions.
 
-/// The call site that marks the failure of any assertion in the automaton.
+/// The function name under which the failure of any assertion is recorded as a call site, whichever
+/// assertion function the source uses.
 pub const FAILURE: &str = "__assert_fail";
 
 /// Failure handlers whose names are so specific that a call is a failure even if the program

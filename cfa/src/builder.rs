@@ -45,7 +45,8 @@ pub struct Finished {
 }
 
 impl RawGraph {
-    /// Adds a node; `keep` pins it against skip contraction.
+    /// Adds a node to `func`. If `keep` is set, the node is pinned: when skip edges are contracted,
+    /// it is merged only with a successor that has no other predecessor.
     pub fn node(&mut self, func: FuncId, keep: bool) -> NodeId {
         self.nodes.push((func, keep));
         NodeId::new(self.nodes.len() - 1)
@@ -165,8 +166,9 @@ impl RawGraph {
             .is_some_and(|call| *call < edges.end)
     }
 
-    /// Finishes the graph with program entry `start`, and renumbers the entries and exits in
-    /// `funcs`.
+    /// Builds the final graph: drops the nodes that neither the program entry `start` nor a
+    /// function entry reaches, contracts skip edges if `contract_skips` is set, and renumbers the
+    /// rest. Updates the entries and exits in `funcs`.
     pub fn finish(
         mut self,
         start: NodeId,
@@ -307,7 +309,8 @@ impl RawGraph {
     }
 }
 
-/// The merged nodes and contracted edges.
+/// The result of contracting skip edges: which nodes are merged into one, and which edges
+/// disappear.
 struct Classes {
     nodes: UnionFind<usize>,
     contracted: Vec<bool>,

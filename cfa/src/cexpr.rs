@@ -85,8 +85,8 @@ pub fn literal(value: i128, ty: IntTy) -> String {
     format!("{value}{suffix}")
 }
 
-/// A C expression with the value of `id`, if there is one. `names` may also name integer variables
-/// that the program does not have.
+/// Prints `id` as a C expression with the same value, using `names` for the variables; `None` if it
+/// cannot be printed. `names` may also name integer variables that the program does not have.
 pub fn expression(
     program: &Program,
     exprs: &Exprs,
@@ -170,7 +170,8 @@ impl Writer<'_> {
         Some(self.value(id)?.text)
     }
 
-    /// An expressible consequence of the expression.
+    /// Prints a C condition that the condition `id` implies, by leaving out conjuncts that cannot
+    /// be printed. Returns `None` if nothing but "true" remains.
     fn weakened(&self, id: ExprId) -> Option<CExpr> {
         if !self.is_printable(id) {
             return None;
@@ -372,7 +373,8 @@ impl Writer<'_> {
         CExpr::new(text, precedence, IntTy::INT)
     }
 
-    /// The comparison of a pointer with another one or with NULL.
+    /// Prints `==` or `!=` between two named pointer variables, or between `left` and NULL if
+    /// `right` is `None`. Returns `None` for other operators and operands.
     fn pointers(&self, op: CmpOp, left: ExprId, right: Option<ExprId>) -> Option<CExpr> {
         let name = |id: ExprId| match self.exprs.get(id).kind {
             ExprKind::Var(var) => {
@@ -392,7 +394,9 @@ impl Writer<'_> {
         CExpr::new(text, precedence::EQ, IntTy::INT)
     }
 
-    /// The float that the expression encodes, parenthesised unless atomic.
+    /// Prints `id`, which holds the bits of a number in `format`, as a floating-point expression of
+    /// C, parenthesised unless atomic. Returns `None` unless it consists of named variables, finite
+    /// constants and arithmetic operators.
     fn float(&self, id: ExprId, format: FloatTy) -> Option<String> {
         match self.exprs.get(id).kind {
             ExprKind::Var(var) if self.program.var(var).float == Some(format) => {

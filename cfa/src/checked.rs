@@ -19,7 +19,8 @@ use crate::objects::Module;
 use crate::program::{Allocation, Options, Source};
 use crate::termination::{CycleId, Cycles, ProbeId};
 
-/// A module whose checks are listed.
+/// A module together with its flow graph, the list of its guards and its sources. "Checked" means
+/// that the checks are inserted and listed, not that they are decided.
 #[derive(Clone, Debug)]
 pub struct CheckedModule {
     /// The module, with all evaluation orders and with the values that C leaves unspecified, but
@@ -47,13 +48,13 @@ pub struct CheckedModule {
     pub unsequenced: Vec<UnsequencedEdges>,
     /// The module's loops and recursions, if termination is checked.
     pub cycles: Cycles,
-    /// How the sources were read.
+    /// The front-end options with which the module was built.
     pub options: Options,
     /// The source files. From [`Module::library`] on, they are definitions of library functions.
     pub sources: Vec<Source>,
     /// Where the lines of the sources start.
     pub lines: Vec<LineTable>,
-    /// The assumptions made beyond the C standard.
+    /// The assumptions made beyond the C standard, as text for the report.
     pub assumptions: Vec<String>,
     /// The undefined functions whose behaviour is assumed, sorted by name.
     pub undefined: Vec<Arc<str>>,
@@ -165,7 +166,8 @@ impl CheckedModule {
         self.lines[span.file as usize].location(&self.sources[span.file as usize].name, span.start)
     }
 
-    /// The source of the operation that follows a point, or else of one that precedes it.
+    /// The source span of the operation that follows a point, or else of one that precedes it. Skip
+    /// edges are passed over.
     pub fn span_at(&self, point: PointId) -> Option<Span> {
         let point = self.flow.after_skips(point);
         let before = || self.flow.before_skips(point).first().copied();
@@ -188,7 +190,9 @@ impl CheckedModule {
         self.options.faults.iter().any(|fault| fault.category() != Category::Assertions)
     }
 
-    /// What a proof assumes about allocation.
+    /// The assumptions of a proof about allocation, as text for the report: that allocation does
+    /// not fail, and that all allocations fit into the address space. Each is listed only if it
+    /// concerns this program.
     pub fn allocation_assumptions(&self) -> impl Iterator<Item = String> + use<> {
         let ops = || self.flow.links().iter().map(|link| &self.edge(link.edge).op);
         let small = 1 << self.module.machine.pointer_bits.saturating_sub(32).min(16);

@@ -208,7 +208,8 @@ faults! {
 }
 
 impl Fault {
-    /// The faults that `-fwrapv` defines.
+    /// The faults that are no longer undefined behaviour if `-fwrapv` makes signed arithmetic wrap
+    /// around.
     pub const WRAPPING: [Self; 3] =
         [Self::SignedOverflow, Self::ShiftNegative, Self::ShiftOverflow];
 

@@ -60,7 +60,7 @@ impl Construct {
         if self.may_interfere() { self } else { Self::Interfering(self.into()) }
     }
 
-    /// The construct without what is known about its cause and its later effects.
+    /// The construct without its `Interfering` and `Explained` wrappers.
     pub fn innermost(&self) -> &Self {
         match self {
             Self::Interfering(construct) | Self::Explained(construct, _) => construct.innermost(),

@@ -28,7 +28,7 @@ pub struct Builder<'m> {
     pub module: &'m mut Module,
     /// Where the next operation starts.
     pub current: NodeId,
-    /// The source of the new edges.
+    /// The source span that the new edges get.
     pub span: Span,
 }
 
@@ -118,13 +118,14 @@ impl<'m> Builder<'m> {
         self.current = self.module.graph.chain(self.current, vec![op], self.span);
     }
 
-    /// Continues at `node`.
+    /// Adds a skip edge from the current node to `node`, and moves the cursor there.
     pub fn flow_to(&mut self, node: NodeId) {
         self.module.graph.edge(self.current, node, Op::Skip, self.span);
         self.current = node;
     }
 
-    /// Continues if `cond` holds, and otherwise jumps to `otherwise`.
+    /// Emits a branch that jumps to `otherwise` if `cond` is false. The cursor moves to the side on
+    /// which `cond` holds.
     pub fn branch(&mut self, cond: ExprId, otherwise: NodeId) {
         let (next, Module { graph, exprs, .. }) = (self.fresh(), &mut *self.module);
         graph.branch(exprs, self.current, cond, [next, otherwise], self.span);
@@ -141,7 +142,8 @@ impl<'m> Builder<'m> {
         }
     }
 
-    /// Builds a loop that runs `body` at every multiple of `step` below `end`.
+    /// Emits `for (size_t i = 0; i < end; i += step)`. `body` is called once, with the expression
+    /// `i`, to emit the loop body.
     pub fn counted_loop(&mut self, end: ExprId, step: u64, body: impl FnOnce(&mut Self, ExprId)) {
         let (var, zero) = (self.temporary(self.module.machine.size_type()), self.module.word(0));
         self.emit(Op::Assign { var, value: zero });
@@ -167,7 +169,8 @@ impl<'m> Builder<'m> {
         self.module.temporary("tmp", ty, Scope::Local(self.module.graph.func(self.current)))
     }
 
-    /// A new variable that starts with a truth value.
+    /// Creates a local ghost variable of type `int`, and emits the assignment of `initial` to it as
+    /// 0 or 1.
     pub fn flag(&mut self, initial: bool) -> VarId {
         let (var, value) = (self.temporary(IntTy::INT), self.module.exprs.truth_const(initial));
         self.module.vars[var.index()].ghost = true;
@@ -206,7 +209,8 @@ impl<'m> Builder<'m> {
         self.module.read(var)
     }
 
-    /// An input that is a truth value.
+    /// Emits a nondeterministic Boolean input and returns its value. `external` says which decision
+    /// of the environment the input stands for.
     pub fn choice(&mut self, external: External) -> ExprId {
         let value = self.havoc(HavocOrigin::External(external), IntTy { bits: 8, signed: false });
         self.module.vars.last_mut().expect("just created").truth = true;
@@ -255,7 +259,8 @@ impl<'m> Builder<'m> {
         self.when(cond, |code| code.emit(Op::Unsupported { construct: what.into() }));
     }
 
-    /// The value at an address, in a new variable.
+    /// Emits a load of type `ty` from `addr` into a new temporary, and returns an expression that
+    /// reads the temporary.
     pub fn load(&mut self, addr: ExprId, ty: IntTy, region: RegionId) -> ExprId {
         let var = self.temporary(ty);
         self.emit(Op::Load { var, addr, region });

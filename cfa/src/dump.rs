@@ -34,7 +34,7 @@ impl Printer<'_> {
         out
     }
 
-    /// An operation: `[x < 10]` for assumptions, `x = y + 1;` for assignments.
+    /// Formats an operation: `[x < 10]` for an assumption, `x = y + 1` for an assignment.
     fn display_op(&self, op: &Op) -> String {
         match op {
             Op::Skip => "skip".to_owned(),
@@ -150,7 +150,8 @@ impl Printer<'_> {
         }
     }
 
-    /// Writes with C's precedence levels: 2 ternary, 3 `||` to 13 unary.
+    /// Appends the expression to `out`, in parentheses if its precedence is lower than `outer`. The
+    /// levels are those of C: 2 for `?:`, 3 for `||`, up to 13 for unary operators.
     fn write_expr(&self, out: &mut String, id: ExprId, outer: u32) {
         let expr = self.exprs.get(id);
         let level = level(&expr.kind);
@@ -530,7 +531,7 @@ fn level(kind: &ExprKind) -> u32 {
     }
 }
 
-/// The libm suffix of a format.
+/// The suffix, `f32` or `f64`, that shows the format of a floating-point operation in a dump.
 fn suffix(ty: FloatTy) -> &'static str {
     match ty {
         FloatTy::F32 => "f32",

@@ -8,7 +8,8 @@
 
 const ESCAPES: u32 = 0x10_FF00;
 
-/// The text of a source file. [`encode`] is its inverse.
+/// Decodes the bytes of a source file as UTF-8 without loss: each invalid byte becomes a reserved
+/// escape character. [`encode`] is the inverse.
 pub fn decode(bytes: &[u8]) -> String {
     if bytes.is_ascii() {
         return str::from_utf8(bytes).expect("ASCII is UTF-8").to_owned();
@@ -31,7 +32,8 @@ pub fn decode(bytes: &[u8]) -> String {
     text
 }
 
-/// The bytes to write for a text that contains decoded source.
+/// Encodes text as UTF-8, but turns the escape characters of `decode` back into the bytes that they
+/// stand for.
 pub fn encode(text: &str) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(text.len());
     for c in text.chars() {
@@ -43,7 +45,8 @@ pub fn encode(text: &str) -> Vec<u8> {
     bytes
 }
 
-/// The byte that an escape character represents.
+/// The non-ASCII byte for which `decode` uses `c` as an escape character; `None` for an ordinary
+/// character.
 pub(crate) fn escaped_byte(c: char) -> Option<u8> {
     u8::try_from(u32::from(c).checked_sub(ESCAPES)?).ok().filter(|byte| !byte.is_ascii())
 }

@@ -74,7 +74,8 @@ impl Exprs {
         (0..self.table.len()).map(ExprId::new)
     }
 
-    /// The value of a constant expression.
+    /// The value of the expression if it is an integer constant. Nothing is evaluated, and a
+    /// constant address gives `None`.
     pub fn as_const(&self, id: ExprId) -> Option<i128> {
         match self.get(id).kind {
             ExprKind::Const(value) => Some(value),
@@ -82,7 +83,7 @@ impl Exprs {
         }
     }
 
-    /// The variable under any number of casts.
+    /// The variable `x` if the expression is `x` under zero or more casts, such as `(long)(char)x`.
     pub fn converted_var(&self, id: ExprId) -> Option<VarId> {
         match self.get(id).kind {
             ExprKind::Var(var) => Some(var),
@@ -116,7 +117,8 @@ impl Exprs {
         self.facts[id.index()].depth
     }
 
-    /// The tree size of each expression, saturating.
+    /// For each expression, by id, its number of nodes if shared operands are counted at every use.
+    /// The numbers saturate at `u32::MAX`.
     pub fn tree_sizes(&self) -> Vec<u32> {
         let mut sizes: Vec<u32> = Vec::with_capacity(self.len());
         for id in self.ids() {
@@ -261,12 +263,12 @@ impl Exprs {
         self.constant(IntTy::INT, i128::from(value))
     }
 
-    /// The value of a variable of the given type.
+    /// Builds the expression that reads `var`, whose type is `ty`.
     pub fn var(&mut self, var: VarId, ty: IntTy) -> ExprId {
         self.intern(ExprKind::Var(var), ty)
     }
 
-    /// A unary operator.
+    /// Builds the expression `op arg`, folding constants and double negations.
     pub fn unary(&mut self, op: UnOp, arg: ExprId) -> ExprId {
         let ty = self.ty(arg);
         match self.get(arg).kind {
@@ -276,7 +278,8 @@ impl Exprs {
         }
     }
 
-    /// A binary operator on operands of one type.
+    /// Builds `left op right` for operands of one type, folding constants and identities such as
+    /// `x + 0`.
     pub fn binary(&mut self, op: BinOp, left: ExprId, right: ExprId) -> ExprId {
         let ty = self.ty(left);
         debug_assert_eq!(ty, self.ty(right), "operands of a binary operator have one type");
@@ -397,7 +400,8 @@ impl Exprs {
         }
     }
 
-    /// The argument of a conversion that keeps every value.
+    /// The operand of `id` if `id` is a cast that preserves every value, such as one from `short`
+    /// to `int`.
     fn widened(&self, id: ExprId) -> Option<ExprId> {
         match self.get(id) {
             Expr { kind: ExprKind::Cast(arg), ty } if contains(*ty, self.ty(*arg)) => Some(*arg),
@@ -549,7 +553,8 @@ impl Exprs {
         is_operation && self.operands(id).all(|operand| self.as_const(operand).is_some())
     }
 
-    /// Folds the result unless it is NaN, whose bits are unspecified.
+    /// Builds the result of a floating-point operation: the constant `value` if it is given and is
+    /// not NaN, whose bits are unspecified, and otherwise the unfolded expression `kind`.
     fn float_result(&mut self, value: Option<i128>, ty: FloatTy, kind: ExprKind) -> ExprId {
         match value.filter(|&value| floats::compare(CmpOp::Eq, ty, value, value)) {
             Some(value) => self.constant(ty.bits(), value),
@@ -576,7 +581,8 @@ impl Exprs {
         }
     }
 
-    /// An integer as the bits of a floating-point number.
+    /// Builds the numeric conversion of an integer to the format `to`, as in `(double)i`. The
+    /// result holds the bits of the floating-point number.
     pub fn float_from_int(&mut self, to: FloatTy, arg: ExprId) -> ExprId {
         match self.as_const(arg) {
             Some(value) => self.constant(to.bits(), floats::from_int(to, value)),
@@ -584,7 +590,8 @@ impl Exprs {
         }
     }
 
-    /// A floating-point number as an integer.
+    /// Builds the numeric conversion of a floating-point number to the integer type `ty`, as in
+    /// `(int)d`. `arg` holds the bits of a number in the format `from`.
     pub fn float_to_int(&mut self, from: FloatTy, arg: ExprId, ty: IntTy) -> ExprId {
         match self.as_const(arg).and_then(|value| floats::to_int(from, value, ty).ok()) {
             Some(value) => self.constant(ty, value),
@@ -592,7 +599,8 @@ impl Exprs {
         }
     }
 
-    /// A floating-point number in the other format.
+    /// Builds the conversion from `float` to `double`, or the reverse. `from` is the format of
+    /// `arg`.
     pub fn float_to_float(&mut self, from: FloatTy, arg: ExprId) -> ExprId {
         let to = from.other();
         let value = self.as_const(arg).map(|value| floats::convert(from, value));
@@ -616,7 +624,9 @@ pub fn closed_value(exprs: &Exprs, id: ExprId) -> Option<Result<i128, Undefined>
     exprs.vars(id).is_empty().then(|| crate::eval::eval(exprs, id, &mut |_| 0))
 }
 
-/// Strips negations and truth-preserving conversions; returns the condition and its polarity.
+/// Strips negations, comparisons with 0 and truth-preserving casts from a condition. Returns the
+/// rest, with `true` if it is equivalent to `cond` and `false` if it is the negation: `x == 0`
+/// gives `(x, false)`.
 pub fn canonical(exprs: &Exprs, cond: ExprId) -> (ExprId, bool) {
     let (mut cond, mut truth) = (cond, true);
     loop {

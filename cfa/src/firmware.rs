@@ -17,7 +17,8 @@ pub fn is_vector_section(name: &str) -> bool {
     ["vector", "intvec"].iter().any(|word| name.contains(word))
 }
 
-/// The hardware around a program.
+/// The description of the environment of an embedded program: its device memory and registers,
+/// interrupt handlers, start-up code, linker symbols and kernel.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Firmware {
     /// The addresses of device memory: accesses are valid, reads are inputs, and writes are lost.
@@ -94,7 +95,8 @@ pub struct Register {
     pub reset: Option<u64>,
     /// The bits that a store changes.
     pub writable: u64,
-    /// The bits that only a store changes.
+    /// The bits that the hardware never changes, so that they keep their value until the program
+    /// stores to them.
     pub kept: u64,
     /// The bits that are likely to change only by a store. No proof relies on this expectation, but
     /// a counterexample must agree with it.
@@ -124,7 +126,8 @@ pub struct Bit {
 }
 
 impl Bit {
-    /// The bit with a number in the little-endian register at an address.
+    /// Bit `number` of the little-endian register at the address `register`. For example, bit 9 is
+    /// bit 1 of the byte at `register + 1`.
     pub const fn of(register: u64, number: u32) -> Self {
         Self { address: register + number as u64 / 8, number: number % 8 }
     }
@@ -195,8 +198,8 @@ pub enum Origin {
 }
 
 impl Handler {
-    /// The handler for an entry of a vector table; `None` if that handler runs only when the
-    /// program asks for it.
+    /// The handler for an entry of a vector table. Returns `None` for the entries that do not
+    /// interrupt the program: the stack pointer, the reset and the supervisor call.
     pub fn of_vector(name: String, irq: Irq, origin: Origin) -> Option<Self> {
         let is_unmaskable = irq <= Irq::HARD_FAULT;
         let handler = Self { name, origin, is_unmaskable, ..Self::default() };
@@ -338,7 +341,7 @@ impl Program {
 }
 
 impl Module {
-    /// Whether a function belongs to the model of a [`Kernel`].
+    /// Whether a function is defined in the model of the real-time [`Kernel`].
     pub fn is_kernel(&self, func: FuncId) -> bool {
         self.has_kernel && self.funcs[func.index()].span.file as usize == self.library
     }

@@ -116,7 +116,8 @@ impl FlowGraph {
         std::iter::successors(Some(point), next).take(MAX_SKIPS).last().unwrap_or(point)
     }
 
-    /// The links other than skips after which only skips lead to a point.
+    /// The last links other than skips on the paths to `point`: those that end at `point` or from
+    /// whose end only skips lead there.
     pub fn before_skips(&self, point: PointId) -> Vec<&Link> {
         let skips = |point| self.entering(point).filter(|link| link.kind == LinkKind::Skip);
         let merged = crate::reachable([point], |point| skips(point).map(|link| link.src));
@@ -146,7 +147,7 @@ pub struct FlowBuilder<'m> {
     module: &'m Module,
     funcs: Vec<FuncId>,
     roots: Vec<NodeId>,
-    /// The kind of each edge; `None` if no path takes it.
+    /// The kind of link for each edge of the module, by index; `None` if no path takes the edge.
     kinds: Vec<Option<LinkKind>>,
     /// The nodes to which a path leads from a root.
     connected: FixedBitSet,
@@ -215,8 +216,9 @@ impl<'m> FlowBuilder<'m> {
         self.ends[node.index()]
     }
 
-    /// Adds a branch from `test`, a point before an edge, to a new point, which it returns. Unless the new
-    /// point `is_final`, it leads on to the edge.
+    /// Adds the failing side of a guard: a branch from `test`, a point before `edge`, to a new
+    /// point, which is returned. If `is_final`, executions end there; otherwise they continue with
+    /// `edge`.
     pub fn branch_off(&mut self, test: PointId, edge: EdgeId, is_final: bool) -> PointId {
         let target = self.link_to_new(test, edge, LinkKind::Branch);
         if !is_final && let Some(dst) = self.before(edge) {
@@ -232,7 +234,7 @@ impl<'m> FlowBuilder<'m> {
         dst
     }
 
-    /// The graph.
+    /// Adds a link for each edge of the module that a path takes, and returns the finished graph.
     pub fn finish(self) -> FlowGraph {
         let Self { module, funcs, roots, kinds, ends, mut links, .. } = self;
         for (at, (edge, kind)) in module.graph.edges.iter().zip(kinds).enumerate() {

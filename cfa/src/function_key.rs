@@ -42,7 +42,7 @@ impl CheckedModule {
     }
 }
 
-/// The definitions of the functions of a program, by their places.
+/// An index that finds the function whose definition contains a source position.
 #[derive(Debug)]
 pub struct Definitions {
     /// Maps the file and start offset of each definition to the function and the end offset of the

@@ -93,8 +93,8 @@ pub struct Expr {
     pub ty: IntTy,
 }
 
-/// The value of an input that selects a path which only proofs must cover. It is one of many, so a search
-/// for counterexamples is unlikely to try it.
+/// The value that an input must have to select a path which only proofs must cover. The value is
+/// arbitrary, so a search for counterexamples is unlikely to try it.
 pub const UNUSUAL_INPUT: i128 = 12345;
 
 /// Where the value of a [`Op::Havoc`] comes from.
@@ -137,7 +137,8 @@ pub enum HavocOrigin {
     LeakedObject(Roots),
 }
 
-/// The roots of a leak check.
+/// The storage from which a heap object must be reachable through pointers in order not to count as
+/// leaked.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Roots {
     /// There are no roots, so every live heap object is leaked.
@@ -252,7 +253,7 @@ pub struct Object {
     pub align: u64,
     /// Number of bytes; 0 for functions, which have addresses but no contents.
     pub size: u64,
-    /// The object's scope.
+    /// Whether the object has static storage or is local to a function.
     pub scope: Scope,
     /// The object's region; the first one if it spans several.
     pub region: RegionId,
@@ -265,7 +266,8 @@ pub struct Object {
     pub table: Option<Arc<crate::Table>>,
     /// What the object holds.
     pub role: Role,
-    /// The scope of the object's first declaration in the user's files, if it has one.
+    /// The source range in which the object's first declaration in the user's files is in scope, if
+    /// there is such a declaration.
     pub visible: Option<Span>,
 }
 
@@ -377,7 +379,8 @@ impl Op {
         }
     }
 
-    /// The region that the operation reads or writes.
+    /// The region that a load, a store or a `Zero` accesses; `None` for all other operations,
+    /// including copies and fills.
     pub fn accessed(&self) -> Option<RegionId> {
         match *self {
             Op::Load { region, .. } | Op::Store { region, .. } | Op::Zero { region, .. } => {
@@ -445,9 +448,9 @@ pub struct Span {
 /// An edge of the automaton.
 #[derive(Clone, Debug)]
 pub struct Edge {
-    /// The source location.
+    /// The node at which the edge starts.
     pub src: NodeId,
-    /// The destination location.
+    /// The node at which the edge ends.
     pub dst: NodeId,
     /// The operation.
     pub op: Op,
@@ -477,7 +480,8 @@ impl Node {
     }
 }
 
-/// The scope of a variable or object.
+/// Whether a variable or object exists once for the whole run, or belongs to a function. This is
+/// its storage duration, not the lexical scope of its name.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Scope {
     /// A global variable or a static local one: one instance for the whole run.
@@ -532,7 +536,7 @@ impl Var {
     }
 }
 
-/// The body of a function.
+/// The entry and exit nodes of the CFA of a defined function.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Body {
     /// Where a call enters.

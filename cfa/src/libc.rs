@@ -71,7 +71,8 @@ impl Choice {
         all.into_iter().find(|choice| choice.function() == function)
     }
 
-    /// Whether the choice decides if a call fails.
+    /// Whether the choice decides if an allocation, the opening of a file or an output fails. The
+    /// failure to create a thread is not included.
     pub fn is_fault(self) -> bool {
         matches!(self, Self::AllocationFailure | Self::OpenFailure | Self::OutputFailure)
     }

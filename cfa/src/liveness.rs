@@ -12,8 +12,9 @@ use crate::program::Program;
 use crate::reachability::reachable;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-/// Calls `visit` with each local, and the nodes at which it is live. The backward search from its uses takes
-/// time proportional to that range. `read_by` gives the variables that an operation reads.
+/// Calls `visit` with each local variable, the nodes at which it is live, and a membership test for
+/// those nodes. `read_by` gives the variables that an operation reads. The backward search from the
+/// uses takes time proportional to the live range.
 fn live_ranges(
     (edges, nodes): (&[Edge], usize),
     (vars, funcs): (&[Var], &[Function]),
@@ -73,7 +74,8 @@ pub fn live_locals(
     live
 }
 
-/// The locals that die on each edge, and the unused parameters of each function.
+/// The result of liveness analysis that tells which values can be forgotten: the locals that become
+/// dead on each edge, and the parameters that are dead on entry to each function.
 #[derive(Debug)]
 pub struct DeadVars {
     edges: Vec<Vec<VarId>>,
@@ -114,7 +116,7 @@ impl DeadVars {
         &self.edges[edge.index()]
     }
 
-    /// The parameters that a function never reads.
+    /// The parameters whose initial values a function never reads.
     pub fn unread_params(&self, func: FuncId) -> &[VarId] {
         &self.params[func.index()]
     }
@@ -146,7 +148,8 @@ impl Current {
     }
 }
 
-/// The variables that may be written before a node but not after it.
+/// The `locals` that have their final value at `node`: each is a parameter or may be written before
+/// the node, and no path from the node writes it.
 fn written_last(program: &Program, locals: &[VarId], node: NodeId) -> FxHashSet<VarId> {
     let before = reachable([node], |node| {
         program.node(node).entering.iter().map(|&edge| program.edge(edge).src)

@@ -33,7 +33,8 @@ pub struct LineTable {
 }
 
 impl LineTable {
-    /// The table of a text; line markers count only if they are asked for.
+    /// Indexes the lines of `text`. If `line_markers` is set, markers such as `# 12 "a.c"`
+    /// determine the file names and line numbers.
     pub fn new(text: &str, line_markers: bool) -> Self {
         let ends = text.bytes().enumerate().filter(|(_, byte)| *byte == b'\n');
         let starts = std::iter::once(0)

@@ -17,7 +17,8 @@ use crate::ids::{EdgeId, LoopId, NodeId};
 use crate::program::Program;
 use crate::scc::components;
 
-/// A loop.
+/// A loop in the CFA of a function, found from its back edges. It need not be a loop statement in
+/// the source.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Loop {
     /// The node where the back edges arrive.
@@ -73,7 +74,7 @@ impl Loops {
         std::iter::successors(innermost, |inner| inner.parent.map(|id| self.get(id)))
     }
 
-    /// Finds the loops of a program with numbered nodes.
+    /// Finds the loops of a program whose nodes already have their reverse post-order numbers.
     pub fn find(program: &Program) -> Self {
         let mut back: BTreeMap<NodeId, Vec<EdgeId>> = BTreeMap::new();
         for id in program.edge_ids() {
@@ -212,8 +213,9 @@ fn postorder(leaving: &Adjacency, count: usize) -> Vec<usize> {
     order
 }
 
-/// For each node the number (in reverse post-order, from 1) of the head of its innermost loop, and
-/// the parents of heads.
+/// A loop nesting forest: for each node the head of its innermost loop, and for each head that of
+/// the enclosing loop. A head is given by its position in reverse post-order, counted from 1; 0
+/// means no loop.
 #[derive(Clone, Debug)]
 struct Heads {
     of_node: Vec<usize>,

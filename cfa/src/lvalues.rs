@@ -11,8 +11,8 @@ use crate::{ExprId, Span};
 /// offset to the end offset.
 pub type Lvalues = FxHashMap<ExprId, BTreeMap<(u32, u32), u32>>;
 
-/// The lvalue that an edge with the span `outer` accesses: the first lvalue within `outer` that has
-/// `address`.
+/// The span of the lvalue that an edge with the span `outer` accesses: the first lvalue within
+/// `outer` that has `address`. Returns `outer` if there is none.
 pub fn lvalue_span(lvalues: &Lvalues, outer: Span, address: ExprId) -> Span {
     let within = (outer.file, outer.start)..(outer.file, outer.end);
     let first = lvalues.get(&address).and_then(|all| all.range(within).next());

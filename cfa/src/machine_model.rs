@@ -358,7 +358,8 @@ pub enum ZeroedPadding {
     All,
 }
 
-/// What decides the meaning of a program besides its target.
+/// The compiler, the version of the C standard, and the options that affect the meaning of a
+/// program independently of the target platform.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Dialect {
     /// The compiler.
@@ -371,7 +372,7 @@ pub struct Dialect {
     pub requested_padding: ZeroedPadding,
     /// The arrays that may be longer than declared.
     pub flexible_arrays: FlexibleArrays,
-    /// Whether this is a default, because no compiler was asked.
+    /// Whether the dialect is an assumed default, because no compiler was queried for it.
     pub is_assumed: bool,
 }
 
@@ -424,7 +425,8 @@ pub enum FlexibleArrays {
 }
 
 impl FlexibleArrays {
-    /// Whether an array of this declared length is flexible.
+    /// Whether an array of this declared length at the end of a structure counts as a flexible
+    /// array member.
     pub fn include(self, length: u64) -> bool {
         match self {
             Self::AnyLength => true,
@@ -471,7 +473,7 @@ impl MachineModel {
         (1 << (self.pointer_bits - 1).min(52)) - 1
     }
 
-    /// The lowest address of an object.
+    /// The address at which the reference placement starts to put declared objects.
     pub fn first_address(self) -> u64 {
         if self.pointer_bits == 64 { 0x2b47_a000_0000 } else { 1 << (self.pointer_bits - 3) }
     }

@@ -50,8 +50,9 @@ impl Mark {
     }
 }
 
-/// The back edges that the loops with contracts have lost, each as its source and its destination, given
-/// the `marks` of a module or of a program. What an iteration does beyond its contract has effects along them.
+/// The back edges that were removed when loops with contracts were replaced by one iteration, as
+/// pairs of source and destination, found from the `marks` of a module or a program. Effects of an
+/// iteration that its contract does not describe still flow along these edges.
 pub fn cut_edges<Place: Copy>(marks: &[(Mark, Place, Span)]) -> Vec<(Place, Place)> {
     let with_mark = |wanted| marks.iter().filter(move |&&(mark, ..)| mark == wanted);
     let mut edges = Vec::new();

@@ -33,7 +33,7 @@ pub enum LoopKind {
     PostTest,
 }
 
-/// The statement of a loop head.
+/// Relates a loop head of the CFA to its `while`, `for` or `do` statement in the source.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct LoopStatement {
     /// The loop head: where the condition of a pre-test loop is evaluated next, or where the body
@@ -52,7 +52,7 @@ pub struct LoopStatement {
 /// The source name of a variable.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Name {
-    /// An expression of C.
+    /// The C expression that denotes the variable, such as `x` or `s.x`.
     pub text: String,
     /// Whether the variable is a pointer.
     pub pointer: bool,

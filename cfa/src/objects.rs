@@ -45,7 +45,9 @@ pub enum PointerExpr {
     Expose(ExprId),
 }
 
-/// An operation on objects.
+/// An operation that occurs only in modules, where a pointer is an object and an offset: a check, a
+/// copy or fill, a query about a pointer, or a change of lifetime. Flattening removes all such
+/// operations.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum ObjectOp {
     /// Tests for a run-time error.
@@ -260,7 +262,7 @@ impl From<Check> for Op {
     }
 }
 
-/// The source of unique readable names: `x`, `x#2`.
+/// A generator of unique readable names, which numbers repeated names: `x`, `x#2`.
 #[derive(Clone, Default, Debug)]
 pub struct UniqueNames(FxHashMap<Arc<str>, u32>);
 
@@ -300,7 +302,7 @@ pub struct Sites {
 /// assigned them.
 #[derive(Clone, Debug)]
 pub struct Module {
-    /// The sizes of the basic types.
+    /// The properties of the target platform, such as the sizes of the basic types.
     pub machine: MachineModel,
     /// All expressions.
     pub exprs: Exprs,
@@ -316,9 +318,10 @@ pub struct Module {
     pub start: NodeId,
     /// The entry function.
     pub main: FuncId,
-    /// The names in use.
+    /// The display names that are taken, so that new variables and functions get unique names.
     pub names: UniqueNames,
-    /// The first source file that holds library models.
+    /// The index of the first source file that holds library models. All files before it are the
+    /// user's.
     pub library: usize,
     /// Whether the source file with the index `library` is the model of a real-time kernel.
     pub has_kernel: bool,
@@ -375,7 +378,7 @@ impl Module {
         (func, body)
     }
 
-    /// The value of a variable.
+    /// Builds the expression that reads a variable.
     pub fn read(&mut self, var: VarId) -> ExprId {
         self.exprs.var(var, self.vars[var.index()].ty)
     }

@@ -20,7 +20,8 @@ impl Program {
         program
     }
 
-    /// Disables all edges that are not in `edges`. The caller must recompute the loops.
+    /// Disables all edges that are not in `edges`, by redirecting them to a new dead-end node of
+    /// their function. The caller must recompute the loops.
     pub(crate) fn cut(&mut self, edges: &BTreeSet<EdgeId>) {
         let mut ends: BTreeMap<FuncId, NodeId> = BTreeMap::new();
         for id in self.edge_ids().filter(|id| !edges.contains(id)) {

@@ -64,7 +64,8 @@ pub struct Link {
     pub target: PointeeId,
 }
 
-/// The pointees of all calls of a program.
+/// A graph of the types that code outside the program can reach through the pointer arguments of
+/// calls. One graph serves all calls of a program.
 #[derive(Clone, Default, Debug)]
 pub struct Pointees(Vec<Pointee>);
 
@@ -75,7 +76,9 @@ impl Pointees {
         PointeeId(self.0.len() as u32 - 1)
     }
 
-    /// The functions to which links lead from a node, by their types alone.
+    /// The functions that may be called back through a pointer to `start`: those of the function
+    /// types to which a chain of pointer members leads. Only types are considered, and untyped data
+    /// contribute nothing.
     pub fn functions(&self, start: PointeeId) -> impl Iterator<Item = FuncId> {
         let nodes = crate::reachable([start], |id| self[id].links().iter().map(|link| link.target));
         nodes.into_iter().flat_map(|id| match &self[id] {

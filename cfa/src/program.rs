@@ -63,14 +63,15 @@ pub enum Allocation {
 pub struct Unwinding {
     /// The bound of the loops that have none of their own.
     pub default: Option<u32>,
-    /// Function, number of the loop in it, and bound.
+    /// The bounds of individual loops, each as the name of the function, the number of the loop
+    /// within that function, and the bound.
     pub loops: Vec<(String, u32, u32)>,
 }
 
 /// Options of the front end.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Options {
-    /// The sizes of the basic types.
+    /// The properties of the target platform, such as the sizes of the basic types.
     pub machine: MachineModel,
     /// The compiler and the standard.
     pub dialect: Dialect,
@@ -156,9 +157,9 @@ impl Default for Options {
 }
 
 impl Options {
-    /// The options by which a program is lowered, given whether it starts threads. What a function
-    /// of the library reads appears only in the memory checks, so data-race checks need the memory
-    /// checks.
+    /// A copy of the options to which the memory checks are added if the program has threads and
+    /// data races are checked. The race checks need them, because what a library function reads
+    /// appears only in its memory checks.
     #[must_use]
     pub fn for_threads(&self, has_threads: bool) -> Self {
         let mut options = self.clone();
@@ -169,12 +170,13 @@ impl Options {
     }
 }
 
-/// A program as control-flow automata.
+/// The flattened control-flow automata of a whole C program, on which solvers work. Pointers are
+/// integers, memory is divided into regions, and guards are branches.
 #[derive(Clone, Debug)]
 pub struct Program {
-    /// The sizes of the basic types.
+    /// The properties of the target platform, such as the sizes of the basic types.
     pub machine: MachineModel,
-    /// How the program was read.
+    /// The front-end options with which the program was built.
     pub options: Options,
     /// All variables.
     pub vars: Vec<Var>,
@@ -211,7 +213,7 @@ pub struct Program {
     pub heap_counter: Option<VarId>,
     /// The loop statements; empty unless [`Options::loop_sites`] is set.
     pub loop_sites: LoopSites,
-    /// The assumptions made beyond the C standard.
+    /// The assumptions made beyond the C standard, as text for the report.
     pub assumptions: Vec<String>,
     /// The statements of reachable loop heads.
     pub loop_statements: Vec<LoopStatement>,
@@ -315,7 +317,8 @@ impl Program {
         self.edges.iter().map(|edge| (self.node(edge.src).func, &edge.op))
     }
 
-    /// What is assigned to variables and passed to parameters, anywhere in the program.
+    /// All pairs of a variable and an expression that is assigned to it, or passed to it as an
+    /// argument, anywhere in the program. Loads, havocs and results of calls are not included.
     pub fn assigned(&self) -> impl Iterator<Item = (VarId, ExprId)> {
         self.edges.iter().flat_map(|edge| {
             let (vars, values) = match &edge.op {
@@ -345,7 +348,8 @@ impl Program {
         self.checked.is_users(span)
     }
 
-    /// The variables of each function.
+    /// The local variables of each function, including parameters and temporaries, indexed by
+    /// function.
     pub fn locals(&self) -> Vec<Vec<VarId>> {
         let mut locals = vec![Vec::new(); self.funcs.len()];
         for (index, var) in self.vars.iter().enumerate() {

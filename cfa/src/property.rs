@@ -11,8 +11,8 @@ use crate::checks::{Category, Fault, Faults};
 use crate::ids::NodeId;
 use crate::program::Program;
 
-/// The SV-COMP formulas about faults. `valid-deref` bounds accesses by whole objects and permits any
-/// pointer arithmetic.
+/// The formulas of SV-COMP's property files, each with the faults that violate it. `valid-deref`
+/// bounds accesses by whole objects and permits any pointer arithmetic.
 const FORMULAS: [(&str, &[Fault]); 7] = {
     use Fault::*;
     [
@@ -125,7 +125,8 @@ impl Property {
         Ok(property)
     }
 
-    /// The checks of some categories.
+    /// The property that no fault of the given categories occurs. The category of assertions also
+    /// forbids calls of error functions such as `reach_error`.
     pub fn of(categories: &[Category]) -> Self {
         let calls = ["reach_error", "__VERIFIER_error"].into_iter().chain(REPLACEABLE_HANDLERS);
         let calls = calls.filter(|_| categories.contains(&Category::Assertions));

@@ -18,9 +18,9 @@ impl Program {
         body.map(|body| body.entry).into_iter().chain([edge.dst])
     }
 
-    /// The locations with an interprocedural path to `targets`, these included. An unsupported
-    /// construct leads to every target unless it is known to execute no code of the program, and
-    /// only assertions are checked.
+    /// The locations with an interprocedural path to `targets`, including the targets. An
+    /// unsupported construct counts as leading to a target, except if it is known to execute no
+    /// code of the program and only assertions are checked.
     pub fn leading_to(&self, targets: &BTreeSet<NodeId>) -> BTreeSet<NodeId> {
         // Only functions whose addresses are taken are objects, and they have no size.
         let indirect = self.objects.iter().any(|object| object.size == 0);

@@ -34,7 +34,8 @@ pub struct Cell {
 /// Builds the graph of a transformed program from copies of the original's locations and from new
 /// ones. Every edge carries a tag of type `T`. Variables, expressions and regions keep their ids.
 pub struct Rewriter<T> {
-    /// The original graph, with the variables and expressions of the result.
+    /// A copy of the original program, to which the new variables and expressions are added. Its
+    /// graph stays unchanged until `finish`.
     program: Program,
     graph: RawGraph,
     tags: Vec<T>,
@@ -42,7 +43,8 @@ pub struct Rewriter<T> {
     copies: Vec<Vec<NodeId>>,
     /// The original locations whose copies must survive the contraction of skips.
     pinned: FxHashSet<NodeId>,
-    /// The module of the result.
+    /// The module that is rewritten in step with the program, and becomes the module of the
+    /// transformed program.
     module: Module,
     /// For each original location that is not instrumentation, its node in the original module.
     sources: FxHashMap<NodeId, NodeId>,
@@ -84,7 +86,8 @@ impl<T: Copy> Rewriter<T> {
         }
     }
 
-    /// The expressions of the result.
+    /// The expression store of the transformed program, in which to build the operands of new
+    /// edges.
     pub fn exprs(&mut self) -> &mut Exprs {
         &mut self.program.exprs
     }
@@ -132,7 +135,8 @@ impl<T: Copy> Rewriter<T> {
         leaving.map(|&id| self.program.edge(id).dst).chain(in_module).collect()
     }
 
-    /// Gives a copy the edges of its original. `images` says where each of [`Self::successors`] is.
+    /// Copies the edges that leave `original` so that they leave `copy`, and tags them with `tag`.
+    /// `images` maps each of [`Self::successors`] to its location in the new graph.
     pub fn copy_edges(
         &mut self,
         original: NodeId,

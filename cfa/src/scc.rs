@@ -2,8 +2,9 @@
 //! Strongly connected components (Tarjan, 1972). Iterative, because CFAs are too deep for
 //! petgraph's recursive implementation.
 
-/// The number of the component of each of `count` nodes; `successor` gives the successors of a node
-/// by their position. Components that can be reached from another one have smaller numbers.
+/// Computes the strongly connected components of a graph with `count` nodes, and returns the number
+/// of each node's component. `successor(node, i)` is the node's `i`th successor, or `None` after
+/// the last. A component that is reachable from another has the smaller number.
 pub fn components(count: usize, successor: impl Fn(usize, usize) -> Option<usize>) -> Vec<u32> {
     let mut index = vec![u32::MAX; count];
     let mut low = vec![0u32; count];

@@ -88,16 +88,19 @@ pub struct LoopGraph {
     pub nodes: BTreeSet<NodeId>,
 }
 
-/// What the text of a loop contains.
+/// The syntactic features of a loop that its CFA does not show: labels, and statement expressions
+/// in its header.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct LoopSyntax {
     /// Whether the loop contains labels, or cases of an enclosing `switch`.
     pub labels: bool,
-    /// Statement expressions in the condition or the other clauses.
+    /// Whether the condition or another clause of the loop contains a GNU statement expression,
+    /// `({ ... })`.
     pub header_statements: bool,
 }
 
-/// A named variable.
+/// A C variable that is in scope at a loop or in a file, with its name and its representation in
+/// the CFA.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Visible {
     /// The variable's name.
@@ -150,7 +153,7 @@ pub enum ScalarType {
 /// A function as a file declares it.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct FileFunction {
-    /// The file.
+    /// The index of the source file that declares the function.
     pub file: u32,
     /// The byte offset of the function's first declaration.
     pub declared: u32,
@@ -165,7 +168,7 @@ pub struct FileFunction {
 /// A variable of a file: visible after its first declaration.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct FileVariable {
-    /// The file.
+    /// The index of the source file that declares the variable.
     pub file: u32,
     /// The byte offset of the variable's first declaration.
     pub declared: u32,

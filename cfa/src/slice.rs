@@ -60,7 +60,9 @@ impl Occurrences {
 }
 
 impl Program {
-    /// The slice for some targets.
+    /// Computes the backward slice for `targets`: a copy of the program without the operations and
+    /// branches on which reaching a target does not depend. A counterexample of the slice must be
+    /// confirmed on the original program.
     pub fn slice(&self, targets: &BTreeSet<NodeId>) -> Slice {
         let leading = self.leading_to(targets);
         // The summary of a loop of the slice would omit effects that the loop has in the module.
@@ -158,7 +160,9 @@ impl Program {
         }
     }
 
-    /// The edges reachable under constant conditions, and their siblings.
+    /// All edges that leave a node which is reachable from the entry. The search does not follow
+    /// the side of a branch that a constant condition excludes, but the result includes that edge
+    /// itself.
     fn taken(&self) -> BTreeSet<EdgeId> {
         let is_never = |edge: &Edge| match edge.op {
             Op::Assume { cond, truth } => {
@@ -174,7 +178,8 @@ impl Program {
     }
 }
 
-/// The dependence closure of the targets.
+/// Computes the locations, operations and variables on which reaching the targets depends, through
+/// data or control flow. These are the *relevant* parts, which the slice keeps.
 struct Relevance<'a> {
     program: &'a Program,
     postdominators: &'a Postdominators,
@@ -246,7 +251,8 @@ impl<'a> Relevance<'a> {
         }
     }
 
-    /// Computes the closure. Reachable sinks and unsupported edges are always relevant.
+    /// Marks as relevant everything on which `targets` transitively depend. Reachable unsupported
+    /// edges and sinks (dead ends and endless loops) are always relevant.
     fn close(&mut self, targets: &BTreeSet<NodeId>) {
         let program = self.program;
         let mut reachable = FxHashSet::from_iter([program.entry]);
@@ -315,7 +321,8 @@ impl<'a> Relevance<'a> {
         );
     }
 
-    /// Marks a definition of a relevant variable.
+    /// Marks the edge `id`, which writes a relevant variable, as relevant. For a call, also marks
+    /// the value that the callee returns.
     fn writes(&mut self, id: EdgeId) {
         self.open.push(Item::Edge(id));
         if let Op::Call { callee, .. } = self.program.edge(id).op {
@@ -334,7 +341,9 @@ impl<'a> Relevance<'a> {
         }
     }
 
-    /// Marks the reaching definitions of a local.
+    /// Marks the local `var` as relevant at `node`, and propagates that backwards: to the edges
+    /// that write it, to the other predecessors, and for a parameter at the function's entry to the
+    /// arguments.
     fn local(&mut self, node: NodeId, var: VarId) {
         if !self.locals.insert(node, var) {
             return;

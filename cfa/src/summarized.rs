@@ -16,7 +16,7 @@ use crate::ir::Op;
 use crate::program::Program;
 use crate::step::Step;
 
-/// The operation of a summarised edge.
+/// A loop-free part of the CFA that large-block encoding treats as the operation of a single edge.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum LargeBlock {
     /// One step of the original CFA.
@@ -74,7 +74,8 @@ impl SummarizedCfa {
     }
 }
 
-/// Prints blocks, identifying them by address.
+/// Prints large blocks, and gives each composite block that is used more than once a name such as
+/// `b1`. Blocks are identified by the addresses of their `Arc`s.
 struct Notation<'a> {
     program: &'a Program,
     uses: FxHashMap<*const LargeBlock, u32>,

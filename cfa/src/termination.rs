@@ -11,10 +11,12 @@ use crate::checked::CheckedModule;
 use crate::ids::VarId;
 use crate::ir::Span;
 
-/// The unmodelled value that stands for a read of a volatile object, which a loop may be waiting for.
+/// The description of the unmodelled value that stands for a read of a volatile object, which a
+/// loop may be polling.
 pub const POLL: &str = "a volatile access";
 
-/// What is known about the cycles of a module before any analysis.
+/// The data for termination checks of a module's loops and recursions, collected before any
+/// analysis: guessed ranking functions, and the loops that wait for input.
 #[derive(Clone, Default, Debug)]
 pub struct Cycles {
     /// The candidates for the cycles' ranking functions, the simplest first.
@@ -25,11 +27,11 @@ pub struct Cycles {
     pub terms: Vec<String>,
 }
 
-/// The number of a term of a clause `decreases`.
+/// Identifies a term of a `decreases` clause, as an index into `Cycles::terms`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct TermId(pub usize);
 
-/// The number of a loop, a cycle of jumps or a recursive function.
+/// Identifies a loop, a cycle of jumps or a recursive function whose termination is checked.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct CycleId(pub u32);
 

@@ -193,8 +193,9 @@ pub struct SharedAccess {
     pub kind: AccessKind,
 }
 
-/// Whether the analyses of threads test a fault. They have no shadow state, and the state that a loop repeats says
-/// nothing about other threads.
+/// Whether a fault can be checked in a program with threads. Leaks and uninitialised reads cannot,
+/// because the analyses of threads have no shadow state. Termination cannot, because the state that
+/// a loop repeats says nothing about other threads.
 pub fn is_checked(fault: Fault) -> bool {
     !matches!(
         fault.category(),
@@ -219,7 +220,7 @@ impl Module {
             && self.graph.edges.iter().any(|edge| is_spawn(&edge.op))
     }
 
-    /// The primitive that a function is.
+    /// The thread primitive that `func` implements; `None` for any other function.
     pub fn primitive(&self, func: FuncId) -> Option<Primitive> {
         match self.funcs[func.index()].role {
             FunctionRole::Primitive(primitive) => Some(primitive),

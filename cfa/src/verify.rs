@@ -8,7 +8,8 @@ use thiserror::Error;
 use self::types::Types;
 use crate::{EdgeId, FuncId, Module, NodeId, Op, Program, Region};
 
-/// A broken invariant.
+/// The error that a program or module is not well formed, for example because the types of an
+/// assignment differ.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 #[error("{place}: {problem}")]
 pub struct InvalidCfa {

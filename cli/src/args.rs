@@ -282,7 +282,8 @@ fn replacement(text: &str) -> Result<(Selector, Selector), &'static str> {
 /// The argument of `--state-at`.
 #[derive(Clone, Debug)]
 pub(crate) struct SourceLine {
-    /// The end of a path; by default the first program.
+    /// The trailing components of the source file's path. `None` selects the first file on the
+    /// command line.
     pub(crate) file: Option<PathBuf>,
     pub(crate) line: u32,
 }
@@ -298,7 +299,8 @@ fn source_line(text: &str) -> Result<SourceLine, &'static str> {
     })
 }
 
-/// An item of `--unwindset`.
+/// Parses an item `FUNCTION.LOOP:N` of `--unwindset` into the function name, the loop number and
+/// the bound.
 fn loop_bound(text: &str) -> Result<(String, u32, u32), &'static str> {
     let parts = text.split_once('.').and_then(|(function, rest)| {
         let (number, bound) = rest.split_once(':')?;

@@ -18,7 +18,8 @@ use crate::input::Input;
 /// The most bytes of all test cases that are kept for one program.
 const MAX_CORPUS_BYTES: usize = 16 << 20;
 
-/// An open cache. Its clones share what they have learnt about files and compilers.
+/// A handle to the directory of `--cache`, which keeps preprocessed files, analysis records and
+/// test cases between runs. Clones share the memoised file digests and compiler output.
 #[derive(Clone)]
 pub(crate) struct RunCache(Arc<Shared>);
 
@@ -84,7 +85,8 @@ impl RunCache {
         self.0.cache.put(&self.key_of_record(input, config), record);
     }
 
-    /// The key of the corpus for some files. Test cases stay of use whatever the options and the contents are.
+    /// The cache key of the fuzzing corpus for `input`. The key depends only on the file paths and
+    /// the working directory, since test cases stay useful when the options or the code change.
     fn key_of_corpus(&self, input: &Input) -> String {
         let paths = Vec::from_iter(input.units.iter().map(|unit| &unit.path));
         self.0.cache.key(["corpus", &format!("{:?} {paths:?}", std::env::current_dir())])
@@ -95,8 +97,8 @@ impl RunCache {
         self.0.cache.get(&self.key_of_corpus(input)).unwrap_or_default()
     }
 
-    /// Replaces the cached test cases for `input` by as many leading test cases of `corpus` as fit
-    /// into the size limit.
+    /// Replaces the cached test cases for `input` by those of `corpus`, taken in order. A test case
+    /// that would exceed the total size limit is skipped.
     pub(crate) fn keep_corpus<'c>(
         &self,
         input: &Input,
@@ -137,7 +139,8 @@ impl PreprocessorCache for RunCache {
     }
 }
 
-/// All that the preprocessed `text` of a unit depends on; `None` if that is not known.
+/// The files, compiler programs and include directories on which the preprocessed `text` of `unit`
+/// depends; `None` if some are unknown. `messages` is the compiler's `-v` output.
 fn dependencies(unit: &Unit, messages: &str, text: &str) -> Option<Dependencies> {
     let files = read_files(text).chain([unit.path.to_str()?.into()]).collect();
     let mut found = Dependencies { files, ..Dependencies::default() };

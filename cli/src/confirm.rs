@@ -31,15 +31,16 @@ pub(crate) const LIMIT: Duration = Duration::from_secs(20);
 /// The wall-time limit of a compiled program that is expected to hang. The interpreter has seen the
 /// program's state repeat much sooner.
 const HANG: Duration = Duration::from_secs(2);
-/// When the standard error of a program that still runs is first read. Each later look is after twice the time.
+/// The delay before the standard error of a running program is first polled. Each later poll comes
+/// after twice the time.
 const FIRST_LOOK: Duration = Duration::from_millis(50);
 /// The largest file that the compiler or the compiled program may write, in bytes.
 const MAX_FILE_SIZE: u64 = 256 << 20;
 /// A minimal runtime for bare-metal targets, and for hosts without a 32-bit C library.
 const FREESTANDING: &str = include_str!("freestanding.c");
 
-/// Compiles and runs the program with the harness. Returns what was observed, or why the error was
-/// not reached.
+/// Reproduces `counterexample` by compiling and running the program with the test `harness`.
+/// Returns a description of the observed failure, or an error that says why none was observed.
 pub(crate) fn confirm(
     program: &Program,
     input: &Input,
@@ -51,8 +52,9 @@ pub(crate) fn confirm(
         .failure(harness)
 }
 
-/// Runs the program with the inputs of a possible violation and with the real library. Returns what was
-/// observed if `check` is the first to fail, and otherwise why nothing follows.
+/// Tries to turn a possible violation of `check` into a real one, by running the compiled program
+/// with the same inputs and the real C library. Returns a description of the failure if `check` is
+/// the first to fail; the error says why the run is inconclusive.
 pub(crate) fn settle(
     results: &Results<'_>,
     check: &Check,
@@ -202,7 +204,8 @@ fn is_native(machine: MachineModel) -> bool {
         || machine.architecture == Architecture::X86 && host.starts_with("x86")
 }
 
-/// The command of qemu-user for a target, unless it is native.
+/// The qemu-user command that runs programs for `machine`; `None` if the host runs them directly.
+/// Fails if no suitable emulator is installed.
 fn emulator(machine: MachineModel) -> Result<Option<String>, String> {
     let name = match machine.architecture {
         _ if is_native(machine) => return Ok(None),
@@ -260,7 +263,9 @@ impl WorkDir {
     }
 }
 
-/// The harness, whose functions come first, and the files of the program, for a counterexample that ends at `end`.
+/// Writes the test harness and the program's sources into `folder` and returns their paths, harness
+/// first. `end` is the last node of the counterexample. If `gated` gives a thread schedule, gates
+/// that enforce it are inserted.
 fn sources(
     program: &Program,
     substituted: &Decisions,
@@ -294,7 +299,8 @@ fn sources(
     Ok(files)
 }
 
-/// Inserts a call after each `label:`. Matches in strings and comments are never executed.
+/// Inserts a call of the function `LABEL_REACHED` after each `label:` in the C `text`, so that a
+/// run shows when it reaches the error label. Matches in strings and comments are never executed.
 fn with_visible_label(text: &str, label: &str) -> String {
     let mut result = String::new();
     let mut rest = text;

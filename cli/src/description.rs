@@ -113,7 +113,8 @@ fn files_with_options(args: &Args, config: &Config) -> impl Iterator<Item = Path
         .chain(args.input.specifications.clone())
 }
 
-/// The code that a proof reaches.
+/// A normalised text of the C code that a proof reaches. A project uses the digest of this text to
+/// decide whether a cached result still applies.
 #[derive(Default)]
 struct Code {
     /// The text from which the digest of the code is computed.
@@ -217,7 +218,9 @@ impl Code {
     }
 }
 
-/// Whether a body may declare a symbol or publish an address, which counts even if it is unreachable.
+/// Whether the tokens of a function body contain `extern`, `weak` or `return &x;`. Such a body may
+/// declare a symbol or publish an address, which affects the program even if the body is
+/// unreachable.
 fn affects_symbols(body: &[Token<'_>]) -> bool {
     let code = || body.iter().map(|token| token.text).filter(|&text| text != "(" && text != ")");
     code().any(|text| ["extern", "weak", "__weak__"].contains(&text))
@@ -288,7 +291,9 @@ fn dependencies(input: &Input, args: &Args, config: &Config) -> Option<Dependenc
     Some(found)
 }
 
-/// Adds the programs of a compiler and the directories that it searches, from its `messages` with `-v`.
+/// Adds the executables and include directories of `compiler` to `found`, parsed from its `-v`
+/// output `messages`. Returns `None` if they cannot be determined, or if an option has inputs that
+/// cannot be tracked.
 pub(crate) fn add_compiler(
     compiler: &Compiler,
     messages: &str,

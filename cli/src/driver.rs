@@ -33,7 +33,8 @@ use crate::{Failure, VERSION, help, input, limits, patience, since};
 
 /// How long a cancelled analysis may take to return before the results are written without it.
 const GRACE: Duration = Duration::from_secs(2);
-/// How long writing the files may then take before the result is printed without them.
+/// The time for writing the output files of a cancelled analysis, in addition to `GRACE`. After
+/// that, the result is printed without the files.
 const WRITING_GRACE: Duration = Duration::from_secs(15);
 /// How often the watchdog looks at limits and signals.
 const TICK: Duration = Duration::from_millis(20);
@@ -130,7 +131,8 @@ fn run(args: &Args) -> Result<i32, Failure> {
     print(text.trim_end()).map(|()| 0)
 }
 
-/// A line for each preset with the comment at the start of its file, or else the whole files.
+/// The text of `--print-presets`: each preset's name with the leading comment of its TOML file or,
+/// if `verbose`, with the whole file.
 fn presets(verbose: bool) -> String {
     let width = PRESETS.iter().map(|(name, _)| name.len()).max().unwrap_or(0);
     let describe = |(name, toml): &(&str, &str)| {
@@ -249,7 +251,9 @@ fn report_bug(args: &Args, message: &str) -> Result<i32, Failure> {
     print_summary(args, &Summary::unknown(VERSION, "", "internal error")).map(|()| 3)
 }
 
-/// Runs a session, cancels it at a limit or a signal, and takes over if it does not return.
+/// The watchdog: runs `session` on another thread, and cancels it when a limit is reached or
+/// `signal` returns a signal number. If the analysis does not return in time, the reply is made
+/// from the results so far.
 fn watch(session: &Arc<Session>, signal: impl Fn() -> i32) -> Result<Reply, Failure> {
     let (sender, receiver) = mpsc::channel();
     spawn("analysis", session, &sender, Session::run)?;
@@ -312,7 +316,8 @@ fn print_summary(args: &Args, summary: &Summary) -> Result<(), Failure> {
     }
 }
 
-/// The status line: twice a second on a terminal, otherwise every 60 s (10 s with `--verbose`).
+/// Prints the progress line periodically: twice a second on a terminal, otherwise every 60 s (10 s
+/// with `--verbose`).
 struct Heartbeat {
     terminal: bool,
     active: bool,

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use crate::args::DumpFormat;
 
-/// The automata of a program.
+/// Renders the CFAs of `program` in `format`, for `--dump`.
 pub(crate) fn write(program: &Program, format: DumpFormat) -> String {
     match format {
         DumpFormat::Text => program.dump().trim_end().to_string(),

@@ -39,7 +39,8 @@ impl Efforts {
         self.current = Some(index);
     }
 
-    /// Records that the latest work has decided a check.
+    /// Credits the decision of `check` to the pass or stage that ran last, unless the check is
+    /// already credited.
     pub(crate) fn credit(&mut self, check: CheckId) {
         if let Some(current) = self.current {
             self.deciders.entry(check).or_insert(current);

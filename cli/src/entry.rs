@@ -156,7 +156,8 @@ impl<'a> Entry<'a> {
         Ok(Some((input.with_assumptions(loaded).assuming(linkable.assumptions), executable)))
     }
 
-    /// Writes the harness as a file that includes its unit. Returns how to verify it.
+    /// Writes the generated proof harness to `path`, as a C file that includes the entry function's
+    /// source file. Returns a message that tells the user how to verify that file.
     pub(crate) fn write(&self, path: &Path) -> Result<String, Failure> {
         let harness = self.harness.as_ref().expect("`new` rejects --write-harness without one");
         let locate = |path: &Path| {
@@ -202,7 +203,7 @@ pub(crate) struct Linkable<'a> {
     pub(crate) input: &'a Input,
     pub(crate) sources: &'a [Source],
     pub(crate) options: &'a Options,
-    /// What the harness assumes.
+    /// The assumptions of the generated harness, as text for the report.
     pub(crate) assumptions: Vec<String>,
     pub(crate) decisions: &'a Decisions,
     pub(crate) linked: Linked<'a>,
@@ -216,7 +217,8 @@ pub(crate) struct FuzzInput {
 }
 
 impl FuzzInput {
-    /// Requires a program whose caller is [`Caller::Fuzzer`].
+    /// Extracts the bytes that the counterexample `run` passes to the fuzz target. Requires a
+    /// program whose caller is [`Caller::Fuzzer`].
     pub(crate) fn of(program: &Program, run: &Counterexample) -> Self {
         let is_own =
             |input: &RunInput| program.node(program.edge(input.edge).src).func == program.main;

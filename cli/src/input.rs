@@ -51,7 +51,7 @@ pub(crate) struct Input {
     /// For each source, the parts that need not be parsed.
     pub(crate) unused: Vec<Skipped>,
     pub(crate) options: Options,
-    /// Whether a compiler has decided the target and the dialect.
+    /// Whether the target platform and the C dialect were determined by probing a compiler.
     is_measured: bool,
     pub(crate) property: Property,
     /// The name of the property file, if there is one.
@@ -76,7 +76,8 @@ pub(crate) enum Purpose {
     Verification,
     /// A witness is read or written, which refers to the files as they are given.
     Witness,
-    /// The text is rewritten, so all of it is kept.
+    /// The source text will be edited and written out, as by `cpa-loopabs`, so unused declarations
+    /// are kept.
     Rewriting,
 }
 
@@ -364,8 +365,9 @@ impl Input {
         )
     }
 
-    /// Sources with the substitutions and without contracts as C text, and the options with the new
-    /// name of the entry function. No contract may be selected.
+    /// Prints `sources` as C text with the function substitutions applied and the contract clauses
+    /// removed. Also returns `options`, updated if the entry function was renamed. Requires that no
+    /// option selects a contract.
     pub(crate) fn printed(
         &self,
         sources: &[Source],
@@ -386,13 +388,15 @@ impl Input {
         )
     }
 
-    /// Loads the printed program, whose text can be edited for another tool.
+    /// Applies the function substitutions to the source text and loads the result with `loader`.
+    /// The spans of the program thus refer to text that can be edited for another tool.
     pub(crate) fn load(&self, options: &Options, loader: Loader) -> Result<Arc<Program>, Failure> {
         let (sources, options) = self.printed(&self.sources, options)?;
         Ok(self.with_assumptions(loader(&sources, &options)?).into_program().into())
     }
 
-    /// A module that has just been loaded, with the assumptions of the input.
+    /// Attaches to `loaded` the descriptions of assumptions that the report lists: those made while
+    /// reading the input, and those that the program states outside its harness.
     pub(crate) fn with_assumptions(&self, loaded: Loaded) -> Loaded {
         let stated =
             crate::stated_assumptions::list(loaded.checked()).into_iter().map(|it| it.clause);
@@ -404,7 +408,8 @@ impl Input {
         self.remarks.notes.iter().chain(self.contract_notes.get().into_iter().flatten()).collect()
     }
 
-    /// The answer to `--list-contracts`.
+    /// The names of the functions that have both a contract and a definition, for
+    /// `--list-contracts`.
     pub(crate) fn enforceable(&self) -> Result<Vec<String>, Failure> {
         let asts = cfa_c::link::parse(&self.sources, &self.options, &[])?;
         Ok(c_contracts::enforceable(&self.sources, &asts, &self.options)?)
@@ -505,7 +510,9 @@ fn uses_program_memory(tokens: &[Token<'_>]) -> bool {
     tokens.windows(2).any(is_attribute)
 }
 
-/// The functions that options name, and what the models of the C library and harnesses refer to.
+/// The names whose declarations must be kept even if the program does not use them: the entry
+/// function, handlers, functions named in options, and what the C library models and harnesses
+/// refer to.
 fn roots<'a>(args: &'a InputArgs, options: &'a Options) -> Vec<&'a str> {
     let mut names = vec![&*options.entry];
     names.extend(functions_in_options(args));
@@ -530,7 +537,8 @@ fn selectors(args: &InputArgs) -> impl Iterator<Item = &Selector> {
     args.remove_function_body.iter().chain(replaced)
 }
 
-/// [`cfa_c::load`] or [`cfa_c::load_reachable`].
+/// A function that translates preprocessed sources to a module, such as [`cfa_c::load`] or
+/// [`cfa_c::load_reachable`].
 pub(crate) type Loader = fn(&[Source], &Options) -> Result<Loaded, LoadError>;
 
 pub(crate) fn load(sources: &[Source], options: &Options) -> Result<Arc<Program>, Failure> {

@@ -165,7 +165,8 @@ impl Ledger {
         }
     }
 
-    /// Names the limit for which the run was cancelled, which the verifier does not know.
+    /// Replaces the reason "cancelled" in all outcomes by `limit`, the resource limit that caused
+    /// the cancellation. The verifier itself does not know why it was cancelled.
     pub(crate) fn explain_cancellation(&mut self, limit: &Stop) {
         let stopped = Arc::new(Outcome::unknown(Reason::Stopped(limit.clone())));
         for outcome in self.outcomes.values_mut().filter(|outcome| is_cancelled(outcome)) {
@@ -186,7 +187,8 @@ impl Ledger {
         self.outcomes[&id].verdict()
     }
 
-    /// The path to the violation of a check, if it has one.
+    /// The counterexample path of the check `id`; `None` if the check is not violated, or if a test
+    /// case shows the violation.
     pub(crate) fn counterexample(&self, id: CheckId) -> Option<&Counterexample> {
         match self.verdict(id) {
             Verdict::False(run) if !run.is_test_case => Some(run),
@@ -223,7 +225,8 @@ impl Ledger {
         }
     }
 
-    /// Records what running the program has shown about the possible violation of a check.
+    /// Records the `result` of running the compiled program on the possible violation of the check
+    /// `id`. If the result is `Ok`, the check becomes violated.
     pub(crate) fn settle(&mut self, id: CheckId, result: Result<String, String>) {
         if result.is_ok() {
             let violation = Verdict::False(self.possible[&id].run.clone());
@@ -447,7 +450,8 @@ impl Ledger {
         drafts
     }
 
-    /// The lines of the user's functions at which an operation starts.
+    /// The lines of the user's functions at which an operation starts, each with whether the
+    /// analysis considers it possibly reachable.
     pub(crate) fn coverage(&self) -> Vec<CoveredLine> {
         let (program, mut lines) = (self.loaded.program(), BTreeMap::<_, bool>::new());
         let sources = SourceMap::new(&program.checked);

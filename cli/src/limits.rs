@@ -29,12 +29,13 @@ pub(crate) use self::threads::{take_precedence, use_one_processor};
 use crate::args::Args;
 use crate::ledger::Ledger;
 
-/// The analysis gets the time limit divided by this number to stop, clamped to a minimum and a
-/// maximum.
+/// The time reserved for stopping the analysis is the time limit divided by this number, clamped to
+/// `MIN_STOPPING..=MAX_STOPPING`.
 const STOPPING_DIVISOR: u32 = 40;
 const MIN_STOPPING: Duration = Duration::from_millis(40);
 const MAX_STOPPING: Duration = Duration::from_secs(2);
-/// The percentage of the memory limit above which an analysis is not waited for.
+/// If memory use exceeds this percentage of the limit, the results are written without waiting for
+/// the cancelled analysis.
 const MEMORY_OVERRUN: u64 = 110;
 
 /// Estimates of the CPU time for output. They leave room for a slower machine.
@@ -109,7 +110,8 @@ pub(crate) fn output_time(args: &Args, ledger: &Ledger) -> Duration {
         + only_if(has_report, cost::GRAPHS)
 }
 
-/// The time to keep when the graphs of the HTML report are drawn, whose layout adapts to what is left.
+/// The estimated time for the output other than the HTML report and `--confirm`. The layout of the
+/// report's graphs must leave this much time.
 pub(crate) fn time_after_graphs(args: &Args, ledger: &Ledger) -> Duration {
     output_time(&Args { report: None, confirm: false, ..args.clone() }, ledger)
 }
@@ -151,7 +153,8 @@ impl Limits {
         cpu_time().saturating_sub(self.inherited)
     }
 
-    /// The CPU time and the wall time until a deadline. At most half of a limit is kept back.
+    /// The remaining CPU time and wall time until `deadline`, each `None` if unlimited. Time for
+    /// output and for freeing `resident` bytes is reserved, but at most half of a limit.
     fn time_left(&self, deadline: Deadline, resident: u64) -> [Option<Duration>; 2] {
         let exit = cost::FIXED + cost::EXIT * (resident / MIB) as u32;
         let left = |limit: Duration, used: Duration| {
@@ -175,7 +178,7 @@ impl Limits {
         Config { time_cpu, time_wall, memory: self.memory, ..config.clone() }
     }
 
-    /// Whether a time limit is still further away than the given time.
+    /// Whether more than `time` remains under both the CPU and the wall-time limit.
     pub(crate) fn has_time(&self, time: Duration) -> bool {
         !self.time_left(Deadline::Output(time), resident()).contains(&Some(Duration::ZERO))
     }
@@ -191,7 +194,8 @@ impl Limits {
     }
 }
 
-/// Bounds the reservations of libraries, and the free memory that the allocator keeps. Must be called before the process starts a thread.
+/// Limits the address space that the BDD library and `malloc` reserve, and the free memory that
+/// `malloc` keeps. Must be called before the process starts a thread.
 #[allow(unsafe_code)]
 pub(crate) fn bound_reservations() {
     // OxiDD 0.13 reserves 1 GiB of stack for a worker of each manager, even without its feature

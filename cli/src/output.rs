@@ -18,7 +18,7 @@ use crate::monitor::Views;
 use crate::results::Results;
 use crate::{Failure, dump};
 
-/// Larger ARGs are not written.
+/// The maximum number of states of an ARG that is dumped.
 const MAX_STATES: usize = 100_000;
 /// The bytes of JSON that are written at once.
 const JSON_BUFFER: usize = 1 << 16;

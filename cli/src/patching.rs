@@ -254,7 +254,7 @@ fn supervise(mut args: LoopArgs) -> Result<i32, Failure> {
     }
 }
 
-/// One invocation.
+/// The loaded program and the settings of one run of `cpa-loopabs`.
 struct Job<'a> {
     args: &'a LoopArgs,
     input: Input,
@@ -263,7 +263,7 @@ struct Job<'a> {
     /// The strategies that may be emitted, in the order of preference.
     wanted: Vec<Strategy>,
     program: Arc<Program>,
-    /// The files as the user wrote them.
+    /// The contents of each source file before preprocessing.
     originals: Vec<String>,
     loops: Loops,
 }
@@ -493,7 +493,8 @@ impl<'a> Job<'a> {
         (0..self.program.loop_sites.sites.len()).map(first).collect()
     }
 
-    /// The strategies and summaries of an abstraction that can be proved.
+    /// Searches for a strategy for each loop with which the abstracted program passes its checks.
+    /// Returns `None` if no such abstraction is found within the limits.
     fn proving(&self, reports: &[Report]) -> Result<Option<Abstraction>, Failure> {
         if let Some(chosen) = self.with_memory(reports) {
             let mut simple = Config {
@@ -512,7 +513,8 @@ impl<'a> Job<'a> {
         self.search(&self.config, &mut self.clock.search(&self.config))
     }
 
-    /// Memory abstraction for each loop that has no closed form; `None` if no loop needs it.
+    /// Chooses a strategy for each loop: constant extrapolation if it applies, otherwise memory
+    /// abstraction, otherwise none. Returns `None` if no loop needs memory abstraction.
     fn with_memory(&self, reports: &[Report]) -> Option<Vec<Strategy>> {
         let mut chosen = vec![Strategy::Base; self.program.loop_sites.sites.len()];
         for &Report { site, .. } in reports {
@@ -529,7 +531,8 @@ impl<'a> Job<'a> {
         (0..chosen.len()).any(is_needed).then_some(chosen)
     }
 
-    /// Whether the C code for some strategies passes the checks, with its proof obligations.
+    /// Emits the program with the strategy `chosen` for each loop, and returns whether its checks
+    /// and proof obligations are proved.
     fn is_proved(&self, chosen: &[Strategy]) -> Result<bool, Failure> {
         let emitter = Emitter::new(&self.program, &self.loops, 0, |site| chosen[site]);
         let Ok(text) = emitter.checked_by(&self.input.property).preprocessed() else {

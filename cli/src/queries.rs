@@ -13,7 +13,8 @@ const MAX_BYTES: usize = 200_000_000;
 /// The maximum number of files per solver role.
 const MAX_FILES: usize = 10_000;
 
-/// Logs into new files in a directory. I/O errors truncate the log but do not fail the run.
+/// Creates a logger that writes the SMT queries of each solver to a new file `KIND-N.smt2` in
+/// `folder`. I/O errors truncate the log but do not fail the run.
 pub(super) fn into_directory(folder: PathBuf) -> QueryLog {
     let _ = fs::create_dir_all(&folder);
     Rc::new(move |kind: &str| {

@@ -32,7 +32,8 @@ use crate::output::write;
 use crate::validate::{self, Validator, Validity};
 use crate::{Failure, VERSION};
 
-/// A finished run.
+/// The inputs and outcomes of a finished verification, from which the summary and the output files
+/// are made.
 pub(crate) struct Results<'a> {
     pub checked: &'a CheckedModule,
     pub property: &'a Property,
@@ -117,7 +118,8 @@ impl Results<'_> {
         !run.is_test_case && self.ledger.possible.values().all(|possible| possible.run != *run)
     }
 
-    /// The ledger after running the program for each possible violation, as far as there is time.
+    /// Compiles and runs the program for each possible violation while time remains. Returns a copy
+    /// of the ledger in which the reproduced failures are violations.
     pub(crate) fn settle(&self) -> Ledger {
         let mut ledger = self.ledger.clone();
         for check in self.ledger.checks.iter() {
@@ -292,7 +294,7 @@ impl Results<'_> {
         write(path, &write_witness(self.program(), invariants, &self.metadata()?))
     }
 
-    /// Writes the report.
+    /// Writes the HTML report to `path`.
     pub(crate) fn report(
         &self,
         path: &Path,

@@ -174,7 +174,8 @@ impl Session {
         })))
     }
 
-    /// When the verification of the checks ends.
+    /// The stopping condition: the first violation with `--spec` or `--stop-on-fail`, and otherwise
+    /// that all checks are decided.
     fn until(&self) -> Until {
         if self.args.input.spec.is_some() || self.args.stop_on_fail {
             Until::FirstViolation
@@ -183,7 +184,8 @@ impl Session {
         }
     }
 
-    /// The module, or the reply to a request that ends before it is lowered.
+    /// Parses, links and lowers the program. Returns `Break` with the text to print if the request
+    /// ends before lowering, as `--write-harness` does.
     fn load(
         &self,
         options: &cfa::Options,
@@ -336,7 +338,8 @@ impl Session {
         Some(ledger.clone())
     }
 
-    /// What is decided so far, for a session that cannot write its results.
+    /// A summary of the checks decided so far, for a run that must end without writing its output
+    /// files.
     pub(crate) fn abandon(&self) -> Summary {
         let ledger = self.monitor.ledger().clone();
         let mut summary = match &ledger {
@@ -362,7 +365,8 @@ impl Session {
         self.limit_reached.get().cloned().unwrap_or(Stop::Cancelled)
     }
 
-    /// Sets the status line and returns what the monitor has observed of the stages.
+    /// Starts charging time to `phase` and sets the status line. Returns the monitor's observations
+    /// of the stages so far, and clears them.
     fn begin_phase(&self, phase: Phase, status: &str) -> Observed {
         self.monitor.timeline().begin(phase);
         let next = Observed { status: status.into(), ..Observed::default() };

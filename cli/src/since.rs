@@ -163,7 +163,8 @@ fn lies_in(finding: &Finding, files: &[PathBuf]) -> bool {
     }
 }
 
-/// Runs a command, and passes on a request to terminate.
+/// Runs `command` to its end. An interrupt or termination signal that this process receives
+/// meanwhile is forwarded to the child.
 fn wait_for(mut command: Command, interruption: &Interruption) -> io::Result<ExitStatus> {
     let mut child = command.spawn()?;
     interruption.passed_on(child.id(), || child.wait())

@@ -23,7 +23,7 @@ const GENERATED: &str = "__cpa_";
 
 /// A condition that the program assumes outside its harness, and that nothing checks.
 pub(crate) struct Assumption {
-    /// What the user is told, with the place.
+    /// The description of the assumption in the report, including its source location.
     pub(crate) clause: String,
     pub(crate) location: Location,
     span: Span,

@@ -177,12 +177,13 @@ impl Samples {
         ])
     }
 
-    /// Whether no file was read.
+    /// Whether the user has given neither test cases nor dictionary tokens.
     pub(crate) fn is_empty(&self) -> bool {
         self.cases.is_empty() && self.tokens.is_empty()
     }
 
-    /// Whether a program is to be lowered for execution too.
+    /// Whether the program will be run on test cases, and so must also be lowered for concrete
+    /// execution. Fails if an option asks for test cases that cannot be used with this program.
     ///
     /// # Errors
     /// If an option asks for test cases, and the program cannot be run on them.

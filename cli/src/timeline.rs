@@ -34,7 +34,8 @@ impl Phase {
     }
 }
 
-/// The CPU time that has been spent, from the start of the process.
+/// Accounts the CPU time of the process to the phases of the run and to the stages of the
+/// portfolio.
 pub(crate) struct Timeline {
     phase: Phase,
     /// The time up to which phases have been charged.

@@ -18,7 +18,9 @@ use crate::session::Session;
 const BRANCH_PART: f64 = 0.1;
 const LEAST_BRANCH_STEPS: Steps = Steps::mega(250);
 
-/// Adds warnings about the assumptions of a proof.
+/// Tests whether a proof is vacuous, and adds warnings to `summary` about assumptions that no
+/// execution satisfies. The budget for individual assumptions is derived from `steps_of_proof`, the
+/// cost of the proof.
 pub(crate) fn check(
     session: &Session,
     loaded: &Loaded,

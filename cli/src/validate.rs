@@ -76,7 +76,8 @@ pub(crate) fn read(text: &str, programs: &[PathBuf]) -> Result<Witness, String> 
 }
 
 impl Validator<'_> {
-    /// Checks a witness.
+    /// Validates `witness` against the program: proves the invariants and the property of a
+    /// correctness witness, or searches for a failing execution that follows a violation witness.
     pub(crate) fn check(&self, witness: &Witness) -> Result<Validity, Failure> {
         let sources = match self.sources() {
             Ok(sources) => sources,
@@ -201,7 +202,8 @@ impl Validator<'_> {
         })
     }
 
-    /// The checks whose violation is an error of the program.
+    /// The checks of the property, without those that only mark a limitation of the verifier, such
+    /// as an unsupported construct.
     fn conclusive(&self, program: &Program) -> Vec<Check> {
         let mut checks = Check::all(&program.checked, &self.session.input.property);
         checks.retain(|check| check.kind.limitation().is_none());

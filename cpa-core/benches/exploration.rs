@@ -20,7 +20,8 @@ fn program(text: String) -> Arc<Program> {
     Arc::new(cfa_c::load(&[source], &Options::default()).expect("it is a program"))
 }
 
-/// Functions with branches, each called twice.
+/// Generates a C program with `count` branching functions, each of which has two call sites in
+/// `main`.
 fn functions(count: usize) -> String {
     let mut text = String::from("int input(void);\n");
     for at in 0..count {

@@ -7,10 +7,11 @@ use std::rc::Rc;
 use cpa_core::{ArgId, Bfs, Dfs, Rank, ReversePostOrder, Unrolled, Waitlist};
 use criterion::{BenchmarkId, Criterion};
 
-/// Makes an empty list.
+/// Creates an empty waitlist.
 type Make = fn() -> Box<dyn Waitlist>;
 
-/// Alternates three pushes with two pops, then drains the waitlist.
+/// Pushes one node for each rank, with two pops for every three pushes, and then drains the
+/// waitlist. Returns the number of popped nodes.
 fn pass(list: &mut dyn Waitlist, ranks: &[Rank]) -> usize {
     let mut taken = 0;
     for (at, rank) in ranks.iter().enumerate() {

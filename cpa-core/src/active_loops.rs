@@ -13,7 +13,8 @@ pub(crate) fn active_loops(program: &Program, graph: &Arg, id: ArgId) -> Vec<(No
     iterations_on_path(program, &path(graph, id))
 }
 
-/// The locations on the first path to a node, up to it.
+/// The program locations on the path from the root of the ARG to `id` that follows the oldest
+/// parent of each node.
 fn path(graph: &Arg, id: ArgId) -> Vec<NodeId> {
     let first = |&id: &ArgId| graph.parents(id).first().map(|&(parent, _)| parent);
     // Merges can create cycles; the path is then truncated.
@@ -48,7 +49,9 @@ mod tests {
     use cfa::{Options, Source};
     use expect_test::expect;
 
-    /// Follows the branches selected by the digits and prints the active loops.
+    /// Walks through the C program `text`, taking at each branch the edge that the next digit of
+    /// `branches` selects. Returns the loops that are active at the end, as lines
+    /// `line N: ITERATIONS`.
     fn after(text: &str, branches: &str) -> String {
         let source = Source { name: "t.c".into(), text: text.into() };
         let program = cfa_c::load(&[source], &Options::default()).unwrap();

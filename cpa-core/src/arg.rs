@@ -42,7 +42,8 @@ impl Todo {
     }
 }
 
-/// The data of a node.
+/// A node of the ARG: its state, precision and location, its edges and coverings, and the steps
+/// that remain to be explored.
 #[derive(Clone, Debug)]
 pub(crate) struct Node {
     pub(crate) state: State,
@@ -422,7 +423,9 @@ impl Arg {
         text
     }
 
-    /// Checks the structural invariants.
+    /// Checks that the graph is consistent: for example, that the root reaches every node, that
+    /// parent and child edges agree, and that uncovered nodes with unexplored steps are on the
+    /// waitlist.
     ///
     /// # Errors
     /// Describes the first violated invariant.

@@ -110,14 +110,15 @@ impl fmt::Debug for Callstack {
     }
 }
 
-/// The call-stack analysis.
+/// The CPA that tracks the call stack, so that each function returns only to its caller.
 pub struct CallstackCpa {
     program: Arc<Program>,
     recursion: bool,
 }
 
 impl CallstackCpa {
-    /// Follows the calls of `program`.
+    /// Creates the call-stack analysis of `program`. Recursive calls are unsupported unless
+    /// `following_recursion` is called.
     pub fn new(program: Arc<Program>) -> Self {
         Self { program, recursion: false }
     }
@@ -206,8 +207,8 @@ impl Cpa for CallstackCpa {
     }
 }
 
-/// Hides the callers from a block. Recursive functions are blocks, so stacks stay bounded; only
-/// recursion of the entry function remains unsupported.
+/// The BAM reducer of call stacks, which hides the callers from a block. Recursive functions are
+/// blocks, so stacks stay bounded; only recursion of the entry function remains unsupported.
 pub(crate) struct CallstackReducer {
     pub(crate) program: Arc<Program>,
 }

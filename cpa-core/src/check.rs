@@ -151,7 +151,9 @@ impl Check {
     }
 }
 
-/// The branches of the condition that leads to a point, or else the entry of its function.
+/// The points at which the check with this `target` counts as tested: the target and the branches
+/// of the condition that leads to it, as in `if (a && b) reach_error();`. Without such a condition,
+/// the points go back to the entry of the function.
 fn branches_before(checked: &CheckedModule, target: PointId) -> Vec<PointId> {
     let line = |span: Span| (span.file, checked.lines[span.file as usize].place(span.start).1);
     let contains = |outer: Span, inner: Span| outer.start <= inner.start && inner.end <= outer.end;

@@ -85,7 +85,7 @@ impl Precision {
     }
 }
 
-/// A list of components that run together.
+/// The product of several CPAs, its *components*, which analyse one program together.
 pub struct Composite {
     program: Arc<Program>,
     components: Vec<Box<dyn ErasedCpa>>,
@@ -189,7 +189,9 @@ impl Composite {
         Ok(product.into_iter().map(State::from_parts).collect())
     }
 
-    /// Precision adjustment; `None` if the state is bottom.
+    /// Applies the precision adjustment of every component to a new state at `node`, which `step`
+    /// has reached. Returns the adjusted state and precision, or `None` if a component finds the
+    /// state to be bottom.
     ///
     /// # Errors
     /// If the budget is exhausted or a component fails.
@@ -221,7 +223,7 @@ impl Composite {
         }))
     }
 
-    /// The product order.
+    /// Whether `greater` covers `lesser` in every component.
     ///
     /// # Errors
     /// If the budget is exhausted or a component fails.
@@ -293,7 +295,9 @@ impl Composite {
         })
     }
 
-    /// The combination of [`Cpa::project`] over the components.
+    /// The content hash that the fingerprint of a state shaped like `example` must have for that
+    /// state to cover `state`. Combines [`Cpa::project`] over the components; `None` if no such
+    /// state can cover `state`, or if no component has fingerprints.
     pub(crate) fn project(&self, state: &State, example: &State) -> Option<u64> {
         let mut content = None;
         for ((cpa, state), example) in self.paired(state).zip(example.0.iter()) {

@@ -11,7 +11,8 @@ use cfa::ids::{EdgeId, NodeId};
 use crate::cx::{Cx, Stop};
 use cfa::Step;
 
-/// Where a new state arises.
+/// The context of a new state that precision adjustment receives: its location, the step that led
+/// there, and whether it is a target.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct At {
     /// The location of the new state.
@@ -66,7 +67,8 @@ impl PartitionKey {
     /// The key that tells nothing apart.
     pub const NONE: Self = Self(0);
 
-    /// A hash of some features of a state. That of an empty list is [`PartitionKey::NONE`].
+    /// The key that hashes `features`, the properties of a state by which it is partitioned. An
+    /// empty list gives [`PartitionKey::NONE`].
     ///
     /// ```
     /// # use cpa_core::PartitionKey;
@@ -78,7 +80,8 @@ impl PartitionKey {
     }
 }
 
-/// An index key: states of equal shape cover each other only if their contents are equal.
+/// Two hashes of a state, by which the reached set finds covering states without a scan. States of
+/// equal shape cover each other only if their contents are equal.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Fingerprint {
     /// A hash of which variables the state constrains. A partition should have few shapes.

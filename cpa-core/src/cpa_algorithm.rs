@@ -31,12 +31,12 @@ pub enum Status {
     Target(ArgId),
 }
 
-/// The abort predicate that stops at every target.
+/// An `abort` argument for `run` that ends the exploration at the first target node.
 pub fn at_target(arg: &Arg, id: ArgId) -> bool {
     arg.target(id).is_some()
 }
 
-/// The abort predicate that never stops.
+/// An `abort` argument for `run` that lets the exploration go on until the waitlist is empty.
 pub fn never(_arg: &Arg, _id: ArgId) -> bool {
     false
 }
@@ -107,7 +107,8 @@ pub fn next(
     }
 }
 
-/// Explores one step of a node, stopping at the first target. An unfinished step is requeued.
+/// Adds the successors of node `id` along `step` to the ARG. Stops at the first successor that is a
+/// target, and returns it. An unfinished step is requeued.
 ///
 /// # Errors
 /// If the budget is exhausted or a component fails.
@@ -165,7 +166,9 @@ pub fn add_successor(
     }
 }
 
-/// Tries to avoid the expansion of a node by covering it.
+/// Tries to cover a node from the waitlist, so that it need not be expanded: by a reached node if
+/// it has lost an earlier covering, or else by forced covering. Returns whether the node is now
+/// covered.
 fn try_cover(
     cx: &mut Cx,
     cpa: &mut Composite,
@@ -205,7 +208,8 @@ fn try_cover(
     Ok(false)
 }
 
-/// Explores the pending steps of a node until `abort` accepts a successor.
+/// Explores the pending steps of a node. Returns the node at which `abort` ends the exploration, or
+/// `None` once all steps are explored.
 fn expand(
     cx: &mut Cx,
     cpa: &mut Composite,
@@ -249,7 +253,8 @@ struct Explorer<'a> {
 }
 
 impl Explorer<'_> {
-    /// Explores the step until `abort` accepts a node. An unfinished step is requeued.
+    /// Adds the successors of `state` along the step to the ARG. Stops at the first node for which
+    /// `abort` holds, and returns it. An unfinished step is requeued.
     fn run(&mut self, state: &State, precision: &Precision) -> Result<Option<ArgId>, Stop> {
         let result = self.explore(state, precision);
         result.inspect_err(|_| self.exploration.requeue_steps(self.id, [self.step]))
@@ -284,7 +289,8 @@ impl Explorer<'_> {
         children.filter(|(_, step)| *step == self.step).map(|&(child, _)| child).collect()
     }
 
-    /// The child that is this successor, if the step was explored before.
+    /// The node in `known`, the children from an earlier exploration of this step, whose state
+    /// equals `successor`, if there is one.
     fn is_known(&mut self, known: &[ArgId], successor: &State) -> Result<Option<ArgId>, Stop> {
         for &child in known {
             let arg = self.exploration.arg();

@@ -50,13 +50,14 @@ impl Stop {
 
 /// The limits of a run.
 pub trait Budget {
-    /// Called once per expanded state, so it must be cheap. It may suspend the thread.
+    /// Returns an error if a limit is reached and the computation must stop. Called once per
+    /// expanded state, so it must be cheap. It may suspend the thread.
     ///
     /// # Errors
     /// If the budget is exhausted.
     fn check(&self) -> Result<(), Stop>;
-    /// The most work that may be done before the next check. Only a solver that cannot make checks
-    /// needs to know.
+    /// The most steps that may be taken before `check` is called again. Only a solver that cannot
+    /// call `check` needs to know.
     fn allowance(&self) -> Steps {
         Steps::MAX
     }
@@ -157,7 +158,7 @@ pub enum Progress {
         /// The heads of the active loops, outermost first, with iteration counts.
         loops: Vec<(NodeId, u64)>,
     },
-    /// The program is executed.
+    /// An engine is running the program on concrete inputs.
     Executed {
         /// Executions that have ended.
         runs: u64,
@@ -169,7 +170,8 @@ pub enum Progress {
     },
 }
 
-/// The means to do a part of an analysis on further threads.
+/// The settings with which an analysis may start worker threads: their number, stack size and
+/// budgets.
 #[derive(Clone)]
 pub struct Workers {
     /// How many worker threads may run at the same time.
@@ -183,7 +185,8 @@ pub struct Workers {
 
 type Listener = Box<dyn FnMut(&Progress)>;
 
-/// The context of a run.
+/// The context that long computations receive: the budget, the cancellation token and the listener
+/// for progress reports.
 pub struct Cx {
     budget: Rc<dyn Budget>,
     /// Measures the work that has been done since the budget was created.

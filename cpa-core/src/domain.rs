@@ -56,7 +56,8 @@ pub trait Domain {
     /// The code that is analysed. Steps and variables refer to it.
     fn cfg(&self) -> &Cfg;
 
-    /// All states of a function that is analysed without its callers.
+    /// The abstract state that includes all concrete states. It is the starting point for a
+    /// function that is analysed without its callers.
     fn top(&mut self) -> Self::State;
 
     /// Over-approximates the states at the start of the program, before its initialisers.
@@ -102,8 +103,9 @@ pub trait Domain {
         self.join(old, new)
     }
 
-    /// States with different keys are kept apart while there is room (Rival and Mauborgne, *The Trace
-    /// Partitioning Abstract Domain*, 2007). Any key is sound.
+    /// The key by which trace partitioning groups a state. States with different keys are not
+    /// joined while the limit on their number allows (Rival and Mauborgne, *The Trace Partitioning
+    /// Abstract Domain*, 2007). Any key is sound.
     fn key(&self, _state: &Self::State, _level: Level) -> PartitionKey {
         PartitionKey::NONE
     }

@@ -13,11 +13,11 @@ use crate::cpa::{Adjusted, At, Cpa, Fingerprint, Merge, PartitionKey, Rank, Targ
 use crate::cx::{Cx, Stop};
 use cfa::Step;
 
-/// A state of some component.
+/// The state of a component CPA, with its type erased so that a composite can hold it.
 pub trait AnyState: Any + Debug + Display {}
 impl<S: Any + Debug + Display> AnyState for S {}
 
-/// A precision of some component.
+/// The precision of a component CPA, with its type erased so that a composite can hold it.
 pub trait AnyPrecision: Any + Debug {
     /// Whether `other` has the same type and value.
     fn equals(&self, other: &dyn Any) -> bool;
@@ -113,7 +113,8 @@ impl<C: Cpa + 'static> Cpa for Typed<C> {
         self.0.project(downcast(&**state), downcast(&**example))
     }
 
-    /// Returns `old` itself if nothing changes.
+    /// Joins two type-erased precisions with the wrapped CPA. Returns the same `Rc` as `old` if
+    /// nothing changes.
     fn join_precision(&self, new: &DynPrecision, old: &DynPrecision) -> DynPrecision {
         if Rc::ptr_eq(new, old) {
             return Rc::clone(old);

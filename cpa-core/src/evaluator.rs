@@ -15,7 +15,9 @@ use steps::Cost;
 /// allocation, and those with heavy sharing take linear time.
 const MEMO_THRESHOLD: u32 = 128;
 
-/// The abstract values of expressions in one abstract state. Every method must over-approximate.
+/// Evaluates expressions to abstract values in one abstract state. A domain supplies the values of
+/// variables and may interpret operators; the rest is computed on intervals. Every method must
+/// over-approximate.
 pub trait Evaluator: Sized {
     /// An abstract value.
     type Value: Clone;
@@ -62,7 +64,8 @@ pub trait Evaluator: Sized {
         self.evaluate_as(exprs, id, None)
     }
 
-    /// Like [`Evaluator::evaluate`], with the format in which the result will be read, if any.
+    /// Like [`Evaluator::evaluate`]. `format` is given if the resulting bits will be read as a
+    /// floating-point number of that format.
     fn evaluate_as(&mut self, exprs: &Exprs, id: ExprId, format: Option<FloatTy>) -> Self::Value {
         Traversal { domain: self, exprs, visited: 0, memo: FxHashMap::default() }.value(id, format)
     }
@@ -109,7 +112,8 @@ impl SignOp {
     }
 }
 
-/// One evaluation. It recurses, since the front end bounds the depth of expressions.
+/// The state of the abstract evaluation of one expression, with memoised results of subexpressions.
+/// Recursion is safe, since the front end bounds the depth of expressions.
 struct Traversal<'a, D: Evaluator> {
     domain: &'a mut D,
     exprs: &'a Exprs,
@@ -168,7 +172,8 @@ impl<D: Evaluator> Traversal<'_, D> {
         self.domain.is_nonzero(&value, self.exprs.ty(id))
     }
 
-    /// Kleene's conjunction or disjunction; an `absorbing` left operand short-circuits.
+    /// Evaluates `left || right` if `absorbing` is true, and otherwise `left && right`, in Kleene's
+    /// three-valued logic. The right operand is skipped if the left decides the result.
     fn connective(&mut self, left: ExprId, right: ExprId, absorbing: bool) -> D::Value {
         let truth = match self.truth(left) {
             Some(left) if left == absorbing => Some(left),
@@ -177,7 +182,8 @@ impl<D: Evaluator> Traversal<'_, D> {
         self.domain.embed(ValueInterval::from_truth(truth))
     }
 
-    /// An operator that evaluates all of its operands, which have one type.
+    /// Evaluates all operands `ids`, which have one type, and applies the operator of `expr`: in
+    /// the domain if it interprets the operator, and otherwise on intervals.
     fn strict<const N: usize>(
         &mut self,
         expr: &Expr,
@@ -194,7 +200,9 @@ impl<D: Evaluator> Traversal<'_, D> {
     }
 }
 
-/// The interval semantics of a strict operator; exact on constants. A unary one has `a == b`.
+/// Applies the operator of `expr`, which must not short-circuit, to the intervals `a` and `b`;
+/// exact on constants. A unary operator has `a == b`. Returns an error if the operation may be
+/// undefined.
 #[inline]
 fn on_intervals(
     exprs: &Exprs,

@@ -31,7 +31,8 @@ pub enum Remerge {
     Keep,
 }
 
-/// The maximum number of prunings per partition.
+/// How often, in one partition of the reached set, a merge may remove the descendants of the merged
+/// node. Later merges keep them, which ensures termination.
 pub(crate) const PRUNE_LIMIT: u32 = 64;
 
 /// Event counters of an exploration.
@@ -92,7 +93,8 @@ enum Covered {
     Remove,
 }
 
-/// A resumable exploration.
+/// The state of the CPA algorithm: the ARG, the reached set and the waitlist. An interrupted
+/// exploration can be resumed from it.
 pub struct Exploration {
     pub(crate) arg: Arg,
     pub(crate) reached: Reached,
@@ -316,7 +318,9 @@ impl Exploration {
         self.statistics.merges += 1;
     }
 
-    /// Whether the descendants of `node` may be removed while `from` is expanded.
+    /// Whether a merge into `node` may remove its descendants while `from` is expanded: there are
+    /// some, `from` is not among them, and the partition is within its limit of prunings. Counts
+    /// the pruning towards that limit.
     fn may_prune(&mut self, node: ArgId, from: ArgId) -> bool {
         // A merge into an ancestor must not remove the node under expansion.
         if self.arg.children(node).is_empty() || self.arg.is_reachable(node, from) {
@@ -327,7 +331,8 @@ impl Exploration {
         *prunes <= PRUNE_LIMIT
     }
 
-    /// Records an edge to `node`, which subsumes the new state.
+    /// Handles a successor that `node` already subsumes: adds the edge `from` (parent and step) to
+    /// `node` and joins the precisions, without requeueing the node.
     pub(crate) fn absorb(
         &mut self,
         cpa: &Composite,
@@ -452,7 +457,8 @@ impl Exploration {
         self.arg.disconnect_children(id);
     }
 
-    /// Removes a set of nodes that is closed under children, except for a pruning node. Each
+    /// Removes the nodes of `set`, which must contain all their children except the node below
+    /// which the caller prunes. `covered` says what happens to the nodes that they cover. Each
     /// surviving parent is passed to `touch` and requeued for the removed edges.
     fn remove(
         &mut self,
@@ -577,7 +583,8 @@ impl Exploration {
         changed
     }
 
-    /// Strengthens nodes in place and requeues the nodes they covered.
+    /// Replaces one component of each given node's state by the stronger one, and requeues the
+    /// nodes that it covered. Returns whether any of the nodes was still in the graph.
     pub(crate) fn strengthen(&mut self, cpa: &Composite, nodes: &[Strengthening]) -> bool {
         let mut changed = false;
         for Strengthening { node, state } in nodes {

@@ -30,7 +30,7 @@ enum Closed {
     Dropped,
 }
 
-/// A list that only grows.
+/// An append-only linked list of the results, of any type, that engines have published.
 #[derive(Debug, Default)]
 struct Results(OnceLock<(Arc<dyn Any + Send + Sync>, Box<Results>)>);
 
@@ -42,7 +42,8 @@ struct Store {
     results: Arc<Results>,
 }
 
-/// What is known about one program and its targets. Clones share the store.
+/// The store through which the engines for one program share the status of targets, candidate
+/// invariants and other results. Clones refer to the same store.
 ///
 /// A target is *open* until it is proved unreachable or dropped, whichever comes first.
 #[derive(Clone, Debug, Default)]

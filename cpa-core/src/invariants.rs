@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 
 use cfa::{ExprId, Exprs, NodeId, VarId};
 
-/// With more disjuncts at a location, only their common conjuncts are kept.
+/// The maximum number of disjuncts in the invariant of a location. If there are more, only their
+/// common conjuncts are kept.
 const MAX_CASES: usize = 64;
 
 /// Location invariants in disjunctive normal form. An expression holds if it is non-zero. A
@@ -18,7 +19,7 @@ pub struct Invariants {
 }
 
 impl Invariants {
-    /// The trivial invariants.
+    /// Creates an empty set of invariants, in which every location is unconstrained.
     pub fn new() -> Self {
         Self { exprs: Exprs::new(), cases: BTreeMap::new() }
     }

@@ -17,7 +17,8 @@ use crate::reducer::{Reducer, Site};
 use cfa::Program;
 use cfa::Step;
 
-/// A program location.
+/// The state of the location CPA: the current node, and the unsupported edge that led there, if
+/// any.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct LocationState {
     /// The location.
@@ -36,7 +37,8 @@ impl fmt::Display for LocationState {
     }
 }
 
-/// The location analysis.
+/// The CPA that tracks the program counter. It offers the steps of the control flow, and marks
+/// error locations and unsupported constructs as targets.
 pub struct LocationCpa {
     program: Arc<Program>,
     targets: BTreeSet<NodeId>,

@@ -40,7 +40,7 @@ struct Frame {
     func: FuncId,
     /// The number of other activations of the function further down the call stack.
     activation: u32,
-    /// The length of the part of the position that names the activation.
+    /// The length of the prefix of `LoopCounters::position` that identifies this activation.
     base: usize,
     /// The heads visited since their loop was entered, outermost first, with the number of visits
     /// minus one.
@@ -48,7 +48,8 @@ struct Frame {
     below: Option<Rc<Frame>>,
 }
 
-/// How often each loop body was traversed: the number of visits of the loop head minus one.
+/// The state of the loop-bound CPA. It counts how often the body of each enclosing loop was
+/// traversed, which is the number of visits of the loop head minus one.
 #[derive(Clone)]
 pub struct LoopCounters {
     frame: Rc<Frame>,
@@ -124,7 +125,8 @@ impl fmt::Display for LoopCounters {
     }
 }
 
-/// The loop-bound analysis. Its precision is the bound.
+/// The CPA that counts loop iterations and cuts off each path that reaches a bound. Its precision
+/// is the bound.
 pub struct LoopBoundCpa {
     program: Arc<Program>,
     loops: Loops,
@@ -137,7 +139,8 @@ pub struct LoopBoundCpa {
 }
 
 impl LoopBoundCpa {
-    /// Counts in all loops of the program; at most `k` iterations of each loop on a path.
+    /// Creates the analysis for all loops of `program`, with the bound `k` on what `counting`
+    /// counts. Panics if `k` is 0.
     pub fn new(program: Arc<Program>, counting: Counting, k: u32) -> Self {
         assert!(k > 0, "the bound of an unrolling is positive");
         let loops = Loops::find(&program);

@@ -19,7 +19,8 @@ use crate::erased::{DynPrecision, DynState, ErasedCpa, Handle, Typed, downcast};
 use crate::location::LocationCpa;
 use cfa::Step;
 
-/// Where a block is used.
+/// One use of a BAM block, with the states outside the block that are needed to expand its exit
+/// states.
 #[derive(Clone, Copy, Debug)]
 pub struct Site<'a, S> {
     /// The block.
@@ -32,7 +33,8 @@ pub struct Site<'a, S> {
     pub entry: &'a S,
 }
 
-/// The context of a block state on a whole-program path.
+/// What a reducer needs to turn a reduced state inside a BAM block into a state on a path through
+/// the whole program.
 #[derive(Clone, Copy, Debug)]
 pub struct Unfolding<'a, S> {
     /// The block.
@@ -58,7 +60,8 @@ impl<'a, S> Unfolding<'a, S> {
     }
 }
 
-/// The reducer of one component.
+/// The BAM operators of one component CPA: they reduce states and precisions to what a block needs,
+/// and expand the block's results again.
 pub trait Reducer {
     /// The component.
     type Cpa: Cpa + ?Sized + 'static;
@@ -92,7 +95,7 @@ pub trait Reducer {
     ) -> Result<StateOf<Self>, Stop>;
 
     /// The precision after a block, computed from the precision before the block (`outer`) and the
-    /// precision at the block's exit.
+    /// precision at the block's exit (`inner`). The default keeps `outer`.
     fn expand_precision(
         &mut self,
         outer: &PrecisionOf<Self>,
@@ -111,7 +114,8 @@ pub trait Reducer {
         returned.clone()
     }
 
-    /// A state of a block as part of a path through the whole program, for refiners.
+    /// Converts `inner`, a reduced state inside a block, to the state that a refiner sees on a path
+    /// through the whole program. The default leaves it unchanged.
     fn unfold(&mut self, _: &Unfolding<'_, StateOf<Self>>, inner: &StateOf<Self>) -> StateOf<Self> {
         inner.clone()
     }

@@ -100,14 +100,16 @@ pub enum Refinement {
 pub trait Refiner {
     /// A short name for messages and statistics.
     fn name(&self) -> &'static str;
-    /// Examines the paths to `target`.
+    /// Checks whether an execution follows a path of `arg` to `target`. Returns a counterexample if
+    /// so, the changes that exclude the path if it is spurious, or that this refiner cannot decide.
     ///
     /// # Errors
     /// If the budget is exhausted or a component fails.
     fn refine(&mut self, cx: &mut Cx, arg: &Arg, target: ArgId) -> Result<Refinement, Stop>;
 }
 
-/// A forced covering that succeeded.
+/// The result of a successful forced covering: the covering node, and the stronger states that make
+/// the covering valid.
 #[derive(Clone, Debug)]
 pub struct Forced {
     /// The node that covers now; one of the candidates.
@@ -133,7 +135,8 @@ pub trait ForcedCovering {
 }
 
 impl Target {
-    /// The verdict for a target that a refiner found feasible. A violation must pass `replay`.
+    /// The verdict for a target that a refiner found feasible: FALSE if it is a violation and
+    /// `replay` accepts `cex`. A failed replay or an unsupported construct gives UNKNOWN.
     pub fn verdict<E: ToString>(
         &self,
         program: &Program,

@@ -39,9 +39,9 @@ pub enum Reason {
 }
 
 impl Reason {
-    /// Converts the reason for an analysis whose abstraction reaches an unsupported construct that
-    /// no execution is known to reach. Another analysis may yet prove the construct unreachable.
-    /// Other reasons are unchanged.
+    /// Weakens `Unsupported`, which says that an execution reaches the construct, to `Imprecise`,
+    /// which says only that the construct may be reachable. Another analysis may yet prove it
+    /// unreachable. Other reasons are unchanged.
     pub fn not_excluded(self) -> Self {
         let Reason::Unsupported { construct, place } = self else { return self };
         Reason::Imprecise(format!(
@@ -101,7 +101,8 @@ impl fmt::Display for Verdict {
     }
 }
 
-/// Whether an analysis was sound. It can only be lowered.
+/// Records whether an analysis has covered all executions, so that its proof is valid, and
+/// otherwise why not. A loss of soundness cannot be undone.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Assurance {
     not_sound: Vec<String>,
@@ -116,7 +117,8 @@ impl Assurance {
     pub(crate) fn sound(&self) -> bool {
         self.not_sound.is_empty()
     }
-    /// Records that states were dropped.
+    /// Marks the analysis as unsound because it has dropped states, for the reason `why`. Its proof
+    /// then becomes UNKNOWN.
     pub(crate) fn lower_sound(&mut self, why: impl Into<String>) {
         self.not_sound.push(why.into());
     }
@@ -131,7 +133,8 @@ pub struct Outcome {
 }
 
 impl Outcome {
-    /// Clamps the verdict: a proof that is not sound becomes `Unknown`.
+    /// Creates an outcome, in which TRUE becomes `Unknown` unless `assurance` is sound. The
+    /// `assumptions`, which are text for the report, are sorted and deduplicated.
     pub fn conclude(verdict: Verdict, assurance: Assurance, mut assumptions: Vec<String>) -> Self {
         let verdict = match verdict {
             Verdict::True if !assurance.sound() => {
@@ -152,7 +155,8 @@ impl Outcome {
         Self::conclude(Verdict::Unknown(reason), Assurance::full(), Vec::new())
     }
 
-    /// Adds further assumptions to the outcome.
+    /// Adds to the assumptions that the report lists with the verdict. They are only text, and do
+    /// not change the verdict.
     #[must_use]
     pub fn assuming(mut self, assumptions: impl IntoIterator<Item = String>) -> Self {
         self.assumptions.extend(assumptions);
@@ -192,11 +196,12 @@ impl Outcome {
     pub fn is_violation(&self) -> bool {
         matches!(self.verdict, Verdict::False(_))
     }
-    /// The assurance of the analysis.
+    /// Whether the analysis has covered all executions, and otherwise why not.
     pub fn assurance(&self) -> &Assurance {
         &self.assurance
     }
-    /// The assumptions, sorted and without duplicates.
+    /// The assumptions under which the verdict holds, as text for the report, sorted and without
+    /// duplicates.
     pub fn assumptions(&self) -> &[String] {
         &self.assumptions
     }

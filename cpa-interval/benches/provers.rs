@@ -21,7 +21,7 @@ fn load(body: &str) -> (Arc<Program>, BTreeSet<NodeId>) {
     (program, targets)
 }
 
-/// A polynomial whose minimum is `gap`.
+/// The source of a C program that asserts that a polynomial with the minimum `gap` is not negative.
 fn polynomial(gap: f64) -> String {
     format!(
         "int main(void) {{ double x = real(); if (!(x >= -2.0 && x <= 2.0)) return 0;
@@ -29,7 +29,8 @@ fn polynomial(gap: f64) -> String {
     )
 }
 
-/// A cascade of second-order filters.
+/// The source of a C program that runs `count` second-order filters in series, and asserts a bound
+/// on the output of the first.
 fn filters(count: usize) -> String {
     let mut text = String::from("int main(void) { double x");
     for at in 0..count {

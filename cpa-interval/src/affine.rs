@@ -15,7 +15,7 @@ use steps::Cost;
 /// Beyond this many terms, the smallest ones move into the error interval.
 const MAX_TERMS: usize = 512;
 
-/// How a value number is read as a real number.
+/// How the bits of a numbered value are interpreted as a real number.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) enum Sort {
     /// Bits of an integer.
@@ -49,7 +49,7 @@ impl NoiseSymbol {
     }
 }
 
-/// Noise symbols by value number.
+/// The noise symbols with their bounds, keyed by the number that identifies a value or error term.
 pub(crate) type Symbols = BTreeMap<u32, NoiseSymbol>;
 
 /// The affine forms of one state over shared noise symbols, keyed by value number.
@@ -60,7 +60,8 @@ pub(crate) struct Zonotope {
 }
 
 impl Zonotope {
-    /// The form of a value, if it has one of this sort.
+    /// The affine form of the value with the id `number`; a noise symbol is its own form. `None` if
+    /// the value has no form of this `sort`.
     pub(crate) fn get(&self, number: u32, sort: Sort) -> Option<Arc<AffineForm>> {
         if let Some((own, form)) = self.forms.get(&number) {
             return (*own == sort).then(|| Arc::clone(form));
@@ -70,7 +71,8 @@ impl Zonotope {
             .then(|| Arc::new(AffineForm { terms: vec![(number, 1.0)], low: 0.0, high: 0.0 }))
     }
 
-    /// Bounds a value: tightens the symbols of its form, or else makes it a symbol itself.
+    /// Restricts the value with the id `number` to the bounds of `symbol`. Tightens the symbols of
+    /// the value's form, or makes the value a noise symbol if it has no form.
     pub(crate) fn constrain(&mut self, number: u32, symbol: NoiseSymbol) {
         match self.forms.get(&number) {
             None => {
@@ -187,7 +189,8 @@ impl AffineForm {
         (middle, (high - middle).max(middle - low).next_up())
     }
 
-    /// A weighted sum of forms plus an interval.
+    /// The sum of the forms in `parts`, each times its factor, plus the interval `low..=high`.
+    /// Includes rounding errors. `None` if the result is not finite.
     pub(crate) fn combination(
         parts: &[(&AffineForm, f64)],
         (mut low, mut high): (f64, f64),
@@ -221,7 +224,8 @@ impl AffineForm {
         finite(form.condensed(symbols))
     }
 
-    /// Enforces [`MAX_TERMS`].
+    /// If the form has more than [`MAX_TERMS`] terms, keeps the `MAX_TERMS / 2` largest and moves
+    /// the rest into the error interval.
     fn condensed(mut self, symbols: &Symbols) -> AffineForm {
         if self.terms.len() > MAX_TERMS {
             let weight = |&(number, coef): &(u32, f64)| (coef * symbols[&number].magnitude()).abs();
@@ -263,7 +267,7 @@ impl AffineForm {
         (low, high)
     }
 
-    /// `self + factor * other`.
+    /// `self + factor * other`, or `None` if the result is not finite.
     pub(crate) fn plus(
         &self,
         other: &AffineForm,
@@ -279,7 +283,7 @@ impl AffineForm {
         AffineForm { terms, low: -self.high, high: -self.low }
     }
 
-    /// Adds an interval.
+    /// Adds `low..=high` to the error interval. `None` if the result is not finite.
     pub(crate) fn offset(&self, low: f64, high: f64) -> Option<AffineForm> {
         finite(AffineForm {
             terms: self.terms.clone(),
@@ -288,7 +292,8 @@ impl AffineForm {
         })
     }
 
-    /// The product; `same` if it is a square.
+    /// An affine over-approximation of `self * other`, or `None` if that is not finite. `same` says
+    /// that both factors are the same value, which gives tighter bounds.
     pub(crate) fn times(
         &self,
         other: &AffineForm,
@@ -372,7 +377,7 @@ mod tests {
         ty.round(low + (high - low) * at).clamp(low, high)
     }
 
-    /// Evaluates random expressions both abstractly and concretely.
+    /// The affine form of a random expression includes the concrete value of the expression.
     #[test]
     fn affine_operations_are_sound() {
         let mut random = Pcg64Mcg::seed_from_u64(1);

@@ -65,7 +65,8 @@ impl IntervalState {
         Ok(vec![self])
     }
 
-    /// Restricts an expression that is a variable, possibly promoted to `double`.
+    /// Restricts the expression `id` to `values` if it is a floating-point variable, possibly
+    /// promoted to `double`. Does nothing for other expressions.
     fn restrict_float(&mut self, program: &Program, id: ExprId, values: FloatInterval) {
         match program.exprs.get(id).kind {
             ExprKind::Var(var) if self.interval(var).as_constant().is_none() => {
@@ -79,7 +80,8 @@ impl IntervalState {
         }
     }
 
-    /// Splits on the sign of a variable known to be zero, so that its bits become constant.
+    /// If one of `sides` is a floating-point variable that equals zero, splits the state into one
+    /// for `-0.0` and one for `+0.0`, so that the variable's bits are constant.
     fn split_zero(mut self, program: &Program, sides: [ExprId; 2]) -> Vec<Self> {
         for side in sides {
             if let ExprKind::Var(var) = program.exprs.get(side).kind

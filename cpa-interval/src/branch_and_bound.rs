@@ -18,22 +18,25 @@ use crate::input_box::{Input, InputBox};
 use crate::state::{IntervalState, Taint, Value};
 use crate::transfer::{Alarm, Point, Transfer};
 
-/// The number of open boxes at which the search turns from breadth-first to depth-first.
+/// The number of undecided boxes (one interval for each input) at which the search turns from
+/// breadth-first to depth-first.
 const MAX_BREADTH: usize = 2048;
 /// The bisection depth from which every run may fork [`MAX_FORKS`] times.
 const THOROUGH_DEPTH: u32 = 40;
 /// The most steps of one run, over all its paths.
 const MAX_STEPS: u32 = 20_000;
-/// The most forks of one run.
+/// The maximum number of branches at which the abstract execution of one input box may follow
+/// several paths.
 const MAX_FORKS: u32 = 300;
-/// The forks allowed at depth 0. A wide box is better bisected than explored.
+/// The number of branches at which the execution of the initial input box may follow several paths.
+/// A wide box is better bisected than explored.
 const MIN_FORKS: u32 = 4;
 /// The most interpreter steps for a sampled counterexample.
 const REPLAY_STEPS: u64 = 1 << 22;
 /// The number of runs between progress reports.
 const REPORT_PERIOD: u64 = 256;
 
-/// A path that prevents a box from being discarded.
+/// A path that keeps a box of input intervals from being proved safe.
 struct OpenPath {
     /// The target that the path reaches. `None` if the path ends at a limit or at a possibly
     /// undefined operation.
@@ -45,7 +48,8 @@ struct OpenPath {
     taint: Taint,
 }
 
-/// The taint of the input at a position on the path. Late inputs share one bit.
+/// The bit that stands for the input at `position` of a path in a set of inputs. Positions from 63
+/// on share one bit.
 fn taint_of(position: usize) -> Taint {
     1 << position.min(63)
 }
@@ -107,7 +111,9 @@ impl BranchAndBound {
         Ok(Verdict::True)
     }
 
-    /// Explores the paths of a box depth-first; `None` if all of them are safe.
+    /// Explores depth-first the paths for the input intervals `values`, splitting at most
+    /// `max_forks` times. Returns the first path that is not proved safe, or `None` if all are
+    /// safe.
     fn execute(&self, values: &InputBox, max_forks: u32) -> Result<Option<OpenPath>, Alarm> {
         let mut stack = vec![(self.start.clone(), Vec::<(Input, VarId)>::new())];
         let (mut steps, mut forks) = (0, 0);
@@ -137,7 +143,8 @@ impl BranchAndBound {
         Ok(None)
     }
 
-    /// Tries the midpoint of a box as a counterexample.
+    /// Tries the midpoint of the box `inputs` as a counterexample, if `path` reaches a target.
+    /// Returns the verdict FALSE if the counterexample replays, and `None` otherwise.
     fn sample(
         &mut self,
         cx: &Cx,

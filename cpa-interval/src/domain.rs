@@ -17,11 +17,12 @@ use crate::widening::{Thresholds, Widening};
 
 /// The number of widenings after which the thresholds are ignored.
 const THRESHOLD_WIDENINGS: u32 = 38;
-/// The greatest magnitude up to which the values of a counter are kept apart.
+/// The greatest absolute value of a counter for which each value gets its own partition of states.
 const MAX_COUNT: u128 = 32;
-/// The number of subintervals per factor when one, two or three factors are subdivided.
+/// The number of subintervals for each operand of nonlinear operations, if one, two or three such
+/// operands are subdivided.
 const SUBINTERVALS: [u32; 3] = [64, 16, 8];
-/// The most bisections of the inputs.
+/// The maximum number of successive bisections of the input ranges, summed over all inputs.
 const MAX_BISECTIONS: u32 = 64;
 
 /// Intervals of variables and memory cells (Cousot and Cousot, 1977). Affine forms refine them
@@ -46,7 +47,8 @@ pub struct IntervalDomain {
 }
 
 impl IntervalDomain {
-    /// The domain for the paths of a transfer relation, which end at its [alarms](Transfer::alarms).
+    /// Creates the domain for the program of `transfer`. Paths end at the
+    /// [alarms](Transfer::alarms) of `transfer`.
     pub fn along(transfer: Arc<Transfer>) -> Self {
         let program = &transfer.program;
         Self {
@@ -93,7 +95,8 @@ impl IntervalDomain {
         next
     }
 
-    /// Covers a state by states in which the factors have narrow intervals.
+    /// Splits `state` into states that together cover it, by subdividing the intervals of up to
+    /// three operands of nonlinear floating-point operations.
     fn subdivide(&self, program: &Program, state: &IntervalState) -> Vec<IntervalState> {
         let mut numbers = BTreeSet::new();
         let wide = self.factors.iter().filter_map(|&var| {
@@ -151,7 +154,8 @@ impl Domain for IntervalDomain {
         }
     }
 
-    /// Affine forms are not compared, so a state that has some includes only itself.
+    /// Tests inclusion by intervals. Affine forms are not compared, so a state with affine
+    /// relations includes only itself.
     fn leq(&mut self, lesser: &IntervalState, greater: &IntervalState) -> bool {
         lesser == greater || greater.covers(&self.transfer.program, lesser) && greater.is_box()
     }
@@ -198,7 +202,9 @@ impl Simple for IntervalDomain {
         reduced
     }
 
-    /// The two states number their values independently, so only intervals are taken from `entry`.
+    /// The state after a call: the memory and the `shared` variables of `exit`, and the other
+    /// variables of `entry`. Only intervals are taken from `entry`, since the two states number
+    /// their values independently.
     fn expand(
         &self,
         entry: &IntervalState,

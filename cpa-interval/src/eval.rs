@@ -13,7 +13,7 @@ use crate::affine::{AffineForm, Sort, Symbols};
 use crate::state::{IntervalState, Taint, Value};
 
 impl IntervalState {
-    /// The value of an expression.
+    /// The abstract value of the expression `id`. Fails if the evaluation may be undefined.
     pub(crate) fn eval(&self, program: &Program, id: ExprId) -> Result<Value, Undefined> {
         Evaluation::new(program, self).run(id)
     }
@@ -102,7 +102,9 @@ impl<'a> Evaluation<'a> {
         self.defined.map(|()| Value { interval, taint: self.taint, number })
     }
 
-    /// Intersects a float interval with the bounds of its affine form.
+    /// Intersects the floating-point interval `value` with the bounds of the affine form that
+    /// `form` computes. `None` if `value` is an integer or may be NaN, if there is no form, or if
+    /// the intersection is empty.
     fn tighten(
         &mut self,
         value: ValueInterval,
@@ -118,7 +120,8 @@ impl<'a> Evaluation<'a> {
         new.has_numbers().then_some(ValueInterval::Float(new))
     }
 
-    /// Bounds the real difference of two finite values.
+    /// Bounds the exact value of `left - right` by subtracting their affine forms. `None` if either
+    /// has no form.
     fn difference(&mut self, sort: Sort, left: ExprId, right: ExprId) -> Option<FloatInterval> {
         let (left, right) = (self.form(left, sort)?, self.form(right, sort)?);
         let symbols = &self.state.zonotope.as_ref()?.symbols;
@@ -126,7 +129,8 @@ impl<'a> Evaluation<'a> {
         (low <= high).then(|| FloatInterval::new(FloatTy::F64, low, high))
     }
 
-    /// The affine form of an expression. An expression that has one is finite.
+    /// The affine form of the expression `id`, if it has one of this `sort`. An expression with a
+    /// form is neither infinite nor NaN.
     fn form(&mut self, id: ExprId, sort: Sort) -> Option<Arc<AffineForm>> {
         self.state.zonotope.as_ref()?;
         if let Some(form) = self.forms.get(&(id, sort)) {
@@ -221,7 +225,8 @@ impl<'a> Evaluation<'a> {
     }
 }
 
-/// The integral part.
+/// An affine form that includes the value of `form` after rounding towards zero. `None` if the
+/// result is not finite.
 fn truncated(form: &AffineForm, symbols: &Symbols) -> Option<AffineForm> {
     match form.bounds(symbols) {
         (low, _) if low >= 0.0 => form.offset(-1.0, 0.0),

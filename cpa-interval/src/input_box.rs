@@ -10,20 +10,23 @@ use cfa::ir::FloatTy;
 
 use numeric::{FloatInterval, Interval, ValueInterval};
 
-/// A havoc edge and the number of its earlier occurrences on the path.
+/// Identifies an input by its havoc edge and the number of earlier occurrences of that edge on the
+/// path.
 pub(crate) type Input = (EdgeId, u32);
 
-/// Up to this magnitude, floats are bisected at the arithmetic midpoint; otherwise by ordinal.
+/// A floating-point interval within this magnitude is bisected at its arithmetic midpoint. Other
+/// intervals are bisected by ordinal, into halves with equally many representable values.
 const LINEAR_MAGNITUDE: f64 = 16.0;
-/// Narrower intervals are bisected by ordinal, which isolates a single value faster.
+/// The width up to which a floating-point interval is bisected into halves with equally many
+/// representable values, which isolates a single value faster.
 const LINEAR_WIDTH: f64 = 1e-9;
 
 /// The values of one input.
 #[derive(Clone, Copy, PartialEq, Debug)]
 enum Part {
-    /// Integers or bit patterns.
+    /// An inclusive range of integers or bit patterns.
     Integers(i128, i128),
-    /// Floats other than NaN, by ordinal.
+    /// An inclusive range of floats other than NaN. The bounds are ranks as computed by `ordinal`.
     Numbers(FloatTy, i128, i128),
     /// All NaNs.
     Nan(FloatTy),
@@ -138,7 +141,7 @@ impl InputBox {
         self.parts.values().map(|(_, depth)| depth).sum()
     }
 
-    /// One value of an input.
+    /// A value of `input` near the midpoint of its range in this box; for a float, the bit pattern.
     pub(crate) fn sample(&self, program: &Program, input: Input, var: VarId) -> i128 {
         self.part(program, input, var).0.sample()
     }

@@ -12,7 +12,8 @@ use crate::state::{IntervalState, Value};
 const MAX_CELL: u64 = 8;
 /// The largest zeroed block whose contents are tracked, in bytes.
 const MAX_ZEROS: i128 = 512;
-/// The widest address interval for weak updates, in bytes.
+/// The maximum width in bytes of an address interval for which a load or store considers the
+/// individual cells.
 const MAX_SPAN: u64 = 1 << 14;
 
 impl IntervalState {
@@ -80,8 +81,8 @@ impl IntervalState {
         }
     }
 
-    /// A strong update at a known address, a weak update at an `aligned` imprecise one. Any other
-    /// store invalidates all cells.
+    /// Stores `value`: by a strong update if `addr` is known, and by a weak update if `addr` has a
+    /// narrow range and is `aligned` to the size of `ty`. Any other store forgets all cells.
     pub(crate) fn store(&mut self, addr: Value, ty: IntTy, value: Value, aligned: bool) {
         self.memory_taint |= value.taint;
         let size = u64::from(ty.bits / 8);
@@ -125,7 +126,8 @@ impl IntervalState {
         memory.extract_if(near, |start, (width, _)| start + u64::from(*width / 8) > from).collect()
     }
 
-    /// Zeroes `size` bytes.
+    /// Zeroes `size` bytes at `addr`. A block above `MAX_ZEROS` bytes becomes unknown instead, and
+    /// all memory becomes unknown if `addr` or `size` is not constant.
     pub(crate) fn zero(&mut self, addr: Value, size: Value) {
         let block = addr.interval.as_constant().zip(size.interval.as_constant());
         match block.and_then(|(at, size)| Some((address(at)?, address(at + size)?, size))) {
@@ -156,7 +158,7 @@ fn addresses(addr: ValueInterval) -> Option<(u64, u64)> {
     (high - low <= MAX_SPAN && low >> 32 == high >> 32).then_some((low, high))
 }
 
-/// A bit field of a cell, as an unsigned integer.
+/// The range of the `bits` bits of `cell` above its lowest `skipped` bits, as an unsigned integer.
 fn extract(cell: Value, skipped: u32, bits: u32) -> Interval {
     let Interval { low, high } = cell.interval.integers();
     Interval::new(low >> skipped, high >> skipped).wrap(IntTy { bits, signed: false })

@@ -24,7 +24,8 @@ pub struct SetPrecision {
     pub important: Vec<VarId>,
 }
 
-/// The domain of [`SetState`]. It widens to the constants of the program and their neighbours.
+/// The domain of [`SetState`], which keeps a union of intervals for each variable. The widening
+/// thresholds are the constants of the program and their neighbours.
 pub struct SetDomain {
     cfg: Cfg,
     transfer: Arc<Transfer>,
@@ -34,7 +35,8 @@ pub struct SetDomain {
 }
 
 impl SetDomain {
-    /// The domain for the paths of a transfer relation, which end at its [alarms](Transfer::alarms).
+    /// Creates the domain for the program of `transfer`. Paths end at the
+    /// [alarms](Transfer::alarms) of `transfer`.
     pub fn along(transfer: Arc<Transfer>, precision: SetPrecision) -> Self {
         let exprs = &transfer.program.exprs;
         let constants = exprs.ids().filter_map(|id| exprs.as_const(id)).chain([0]);

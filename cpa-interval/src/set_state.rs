@@ -12,10 +12,11 @@ use numeric::{Congruence, Interval, IntervalSet, ValueInterval};
 
 use crate::transfer::Environment;
 
-/// The most order relations in a state.
+/// The maximum number of relations `x < y` or `x <= y` between variables that a state keeps.
 const MAX_ORDERS: usize = 16;
 
-/// A set of values per variable.
+/// An abstract state with a union of intervals for each variable, and a few order relations between
+/// variables.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct SetState {
     values: BTreeMap<VarId, Arc<IntervalSet>>,
@@ -134,7 +135,8 @@ impl SetState {
         }
     }
 
-    /// Restricts both operands to the values that can satisfy a comparison.
+    /// Narrows `a` and `b` to the values that can satisfy `a op b`. `None` if there are no such
+    /// values.
     fn satisfying(
         &self,
         op: CmpOp,
@@ -153,7 +155,8 @@ impl SetState {
         restrict(&a, &b, left).zip(restrict(&b, &a, right))
     }
 
-    /// Backward evaluation: propagates the `allowed` values of an expression to its variable.
+    /// Backward evaluation: narrows the variable in the expression `id`, given that `id` has one of
+    /// the `allowed` values. `None` if that is impossible.
     fn restrict(mut self, program: &Program, id: ExprId, allowed: &IntervalSet) -> Option<Self> {
         let Expr { ref kind, ty } = *program.exprs.get(id);
         match *kind {

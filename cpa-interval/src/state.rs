@@ -45,9 +45,9 @@ pub struct IntervalState {
     pub(crate) vars: Vec<Value>,
     /// Disjoint cells by address, with their widths in bits. Other bytes are unconstrained.
     pub(crate) memory: Arc<BTreeMap<u64, (u32, Value)>>,
-    /// The taint of everything stored so far.
+    /// The inputs on which any store so far depends.
     pub(crate) memory_taint: Taint,
-    /// The taint of the conditions assumed so far.
+    /// The inputs on which the branch conditions so far depend.
     pub(crate) path_taint: Taint,
     /// The greatest value number in use.
     pub(crate) numbers: u32,
@@ -75,7 +75,8 @@ impl IntervalState {
         self.vars[var.index()] = self.numbered(value);
     }
 
-    /// Assigns a fresh number to a value that has none.
+    /// Returns `value` with a fresh value number if it has none, so that its copies are known to be
+    /// equal.
     pub(crate) fn numbered(&mut self, mut value: Value) -> Value {
         if value.number == 0 {
             self.numbers += 1;

@@ -17,7 +17,8 @@ use crate::state::{IntervalState, Value};
 /// The longest straight-line prefix that is executed in advance, in edges.
 const MAX_PREFIX: u32 = 100_000;
 
-/// The most locations that are looked at along edges without an operation, which may form a cycle.
+/// The maximum number of locations that `Transfer::skipping` returns. The limit is needed because
+/// edges without an operation may form a cycle.
 const MAX_SKIPS: usize = 8;
 
 /// A program point: the active call edges, outermost first, and a location.
@@ -91,7 +92,8 @@ impl Transfer {
         &self.alarms
     }
 
-    /// Why there is no proof if one of the [alarms](Self::alarms) is not excluded.
+    /// The reason for giving up if `node`, one of the [alarms](Self::alarms), is not proved
+    /// unreachable.
     pub fn stop_at(&self, node: NodeId) -> cpa_core::Stop {
         let alarm = if self.targets.contains(&node) { Alarm::Target } else { Alarm::Unsupported };
         alarm(node).stop(&self.program)
@@ -102,8 +104,9 @@ impl Transfer {
         self.relevant.contains(&node)
     }
 
-    /// The successors for an iterator. Paths end at alarms, and where no target is reachable. An
-    /// unsupported construct or an undefined operation may change everything, and yields `top`.
+    /// The successors of `state` along `step`, for the abstract interpreter. Paths end at alarms,
+    /// and where no target is reachable. An unsupported construct or an undefined operation may
+    /// change everything, and yields `top`.
     pub(crate) fn advance<E: Environment>(
         &self,
         state: E,
@@ -176,8 +179,9 @@ impl Transfer {
         Ok(vec![state])
     }
 
-    /// The successors of a state at a point; none if no target is reachable from there. Calls are
-    /// analysed in their full context.
+    /// The successors of `state` at `point`, with calls analysed in their full context; none if no
+    /// target is reachable from `point`. Fails at a target, and at an operation that is unsupported
+    /// or may be undefined.
     pub(crate) fn successors<E: Environment>(
         &self,
         point: &Point,
@@ -222,7 +226,7 @@ impl Transfer {
         Ok(next)
     }
 
-    /// The edge that reads an input at a location, and the variable it assigns.
+    /// If the only edge that leaves `node` is a havoc, that edge and the variable that it assigns.
     pub(crate) fn input_at(&self, node: NodeId) -> Option<(EdgeId, VarId)> {
         let [edge] = self.program.node(node).leaving[..] else { return None };
         let Op::Havoc { var, .. } = self.program.edge(edge).op else { return None };
@@ -240,7 +244,8 @@ impl Transfer {
         std::iter::successors(Some(node), next).take(MAX_SKIPS)
     }
 
-    /// Executes the straight-line prefix common to all executions.
+    /// Executes the straight-line code with which all executions start, and returns the point and
+    /// the state after that code.
     pub(crate) fn prefix(&self) -> (Point, IntervalState) {
         let program = &*self.program;
         let entry = || ((Vec::new(), program.entry), IntervalState::top(program));
@@ -268,7 +273,8 @@ impl Environment for IntervalState {
         self.cases(program, cond, truth)
     }
 
-    /// Splits on an undecided condition, which relates the variable to the operands.
+    /// Assigns the expression `id` to `var`. An undecided condition, as in `b = x < y`, splits the
+    /// state into the cases `b == 0` and `b == 1`, which relates `b` to the operands.
     fn assign(mut self, program: &Program, var: VarId, id: ExprId) -> Result<Vec<Self>, Undefined> {
         let value = self.define(program, id)?;
         if value.interval.truth().is_some() || !program.exprs.is_truth(id) {

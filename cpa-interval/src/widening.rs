@@ -15,7 +15,7 @@ use crate::state::{IntervalState, Value};
 const MAGNITUDES: [f64; 15] =
     [0.0, 1.0, 2.0, 4.0, 10.0, 20.0, 50.0, 100.0, 1e3, 1e4, 1e5, 1e6, 1e10, 1e20, f32::MAX as f64];
 
-/// Candidate bounds in ascending order.
+/// The bounds that widening tries for integers and floats, in ascending order.
 #[derive(Debug, Default)]
 pub(crate) struct Thresholds {
     integers: Vec<i128>,
@@ -46,7 +46,8 @@ impl Thresholds {
         Self { integers: integers.into_iter().collect(), floats }
     }
 
-    /// Delayed widening: joins for `delay` updates, then uses thresholds up to update `limit`.
+    /// The kind of widening for a state that has grown `updates` times: a join below `delay`,
+    /// thresholds below `limit`, and the limits of the type from then on.
     pub(crate) fn schedule(&self, updates: u32, delay: u32, limit: u32) -> Widening<'_> {
         match updates {
             _ if updates < delay => Widening::None,

@@ -58,7 +58,9 @@ impl IntervalState {
         self.collect_forms();
     }
 
-    /// Matches the symbols and subtracts the forms; `None` if the states differ in structure.
+    /// Matches the noise symbols of this state with those of `other`. Returns the matching, and for
+    /// each form the error interval that it needs to cover its counterpart. `None` if the states
+    /// differ in structure.
     fn pairs(&self, other: &IntervalState) -> Option<(Pairs, Vec<Difference>)> {
         let (own, theirs) = (self.zonotope.as_ref()?, other.zonotope.as_ref()?);
         let mut same: BTreeMap<u32, u32> = BTreeMap::new();

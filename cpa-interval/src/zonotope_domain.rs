@@ -18,25 +18,26 @@ use crate::widening::Widening;
 
 /// The most disjuncts of a state.
 const MAX_DISJUNCTS: usize = 128;
-/// The most arrivals at loop heads.
+/// The total number of states arriving at loop heads beyond which the pass is abandoned.
 const MAX_ARRIVALS: u32 = 30_000;
 /// The number of updates after which widening ignores the thresholds.
 const THRESHOLD_UPDATES: u32 = 8;
-/// The most updates of one disjunct.
+/// The number of widenings of one disjunct beyond which the pass is abandoned.
 const MAX_UPDATES: u32 = 24;
 /// The relative overshoot when an error term is widened.
 const MARGIN: f64 = 0.1;
 /// The cost of a transfer of long affine forms, in steps of the iterator.
 const TRANSFER_COST: u64 = 16;
-/// The number of iterations between condensations, unless one is given.
+/// The default number of loop iterations between two condensations, which merge old noise symbols.
 const DEFAULT_PERIOD: u32 = 24;
 
 #[derive(Clone, Debug)]
 struct Disjunct {
     state: IntervalState,
-    /// The number of iterations since the last condensation.
+    /// The number of loop iterations since old noise symbols were last merged (condensed).
     age: u32,
-    /// The greatest value number at the last condensation.
+    /// The greatest value number at the last condensation. The next condensation merges the noise
+    /// symbols up to this number.
     epoch: u32,
     /// How often the disjunct has been widened.
     updates: u32,
@@ -51,7 +52,7 @@ impl Zonotopes {
         Self(vec![Disjunct { state, age: 0, epoch: 0, updates: 0 }])
     }
 
-    /// The disjuncts.
+    /// The interval states of which this state is the union.
     pub fn into_states(self) -> Vec<IntervalState> {
         self.0.into_iter().map(|disjunct| disjunct.state).collect()
     }
@@ -166,8 +167,8 @@ impl Domain for ZonotopeDomain {
         all
     }
 
-    /// The length of the longest form, in which similar disjuncts agree. Each iteration of a period
-    /// thus gets an invariant of its own.
+    /// Partitions states by the length of their longest affine form, in which similar disjuncts
+    /// agree. Each iteration between two condensations thus gets an invariant of its own.
     fn key(&self, all: &Zonotopes, _: Level) -> PartitionKey {
         let zonotopes = all.0.iter().flat_map(|disjunct| &disjunct.state.zonotope);
         let forms = zonotopes.flat_map(|zonotope| zonotope.forms.values());

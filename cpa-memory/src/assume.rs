@@ -24,7 +24,8 @@ const MAX_BISECTIONS: usize = 300;
 pub(crate) type Branches = [Vec<State>; 2];
 
 impl State {
-    /// Splits the state by a condition. It is copied only if the condition is undecided.
+    /// Splits the state by `cond`, and adds the false and the true cases to `branches`. The state
+    /// is copied only if `cond` is undecided.
     pub(crate) fn branch(mut self, context: &Context, cond: ExprId, branches: &mut Branches) {
         let exprs = &context.module().exprs;
         let is_small = context.tables.tree_sizes[cond.index()] < LARGE_CONDITION;
@@ -65,7 +66,8 @@ impl State {
         }
     }
 
-    /// The value of an expression, by cases if it is a truth value or a conditional.
+    /// Evaluates the expression `id`, and appends pairs of a state and a value to `cases`. Truth
+    /// values and conditionals such as `c ? a : b` split the state, up to a limit.
     pub(crate) fn cases(mut self, context: &Context, id: ExprId, cases: &mut Vec<(Self, Value)>) {
         let exprs = &context.module().exprs;
         let (ty, mut branches) = (exprs.ty(id), Branches::default());
@@ -119,7 +121,8 @@ impl State {
         cases.push((self, value));
     }
 
-    /// One state for each value of a variable, if it has few.
+    /// Splits the state into one for each value of `var`, if `var` is a number with at most
+    /// `MAX_CASES` values. Otherwise returns the state alone.
     pub(crate) fn by_values(mut self, context: &Context, var: VarId) -> Vec<Self> {
         let value = self.read(context, var);
         let range = self.constraints.bounds(&value.form);
@@ -135,7 +138,8 @@ impl State {
         (range.low..=range.high).filter_map(case).collect()
     }
 
-    /// Whether an address has a conditional operand.
+    /// Whether the address expression `id` is small and has a conditional operand, as in
+    /// `p + (c ? 1 : 2)`.
     pub(crate) fn has_choice(&self, context: &Context, id: ExprId) -> bool {
         context.tables.tree_sizes[id.index()] < LARGE_EXPRESSION
             && inner_condition(&context.module().exprs, id).is_some()
@@ -179,7 +183,8 @@ impl State {
             || self.is_in_bounds(context, pointer)
     }
 
-    /// Two numbers that compare as the values do, and their type.
+    /// Two linear forms that compare under `op` as `left` and `right` do, and their type: the
+    /// numbers themselves, or the offsets of pointers into one object. `None` for other values.
     fn comparable(
         &self,
         context: &Context,
@@ -229,7 +234,8 @@ impl State {
         }
     }
 
-    /// Decides a comparison without splitting the state.
+    /// The truth of `left op right`, or `None` if it is undecided. Does not split the state, but
+    /// may expose the objects of compared pointers.
     pub(crate) fn compare(
         &mut self,
         context: &Context,
@@ -248,7 +254,8 @@ impl State {
         None
     }
 
-    /// A comparison reveals bits of an address, unless it is an equality with a pointer or with null.
+    /// Exposes the objects of `left` and `right` if their comparison may reveal bits of an address:
+    /// a pointer is compared with a non-constant number, or is ordered against any number.
     fn expose_compared(&mut self, context: &Context, op: CmpOp, left: Value, right: Value) {
         let is_number = |value: &Value| value.base == Base::None && value.as_constant().is_none();
         if [left, right].iter().any(is_number)
@@ -262,7 +269,7 @@ impl State {
         }
     }
 
-    /// Decides `difference op 0`.
+    /// The truth of `difference op 0`, or `None` if the constraints do not decide it.
     fn decide(&self, op: CmpOp, difference: &Form) -> Option<bool> {
         let constraints = &self.constraints;
         let above = |least| constraints.entails(&difference.negated().shifted(least));
@@ -297,7 +304,8 @@ impl State {
         (may_be_empty && null.constraints.assume(&size).is_ok()).then_some(null)
     }
 
-    /// Whether a pointer has lost all its possibilities.
+    /// Whether `pointer` has no possible value left, neither an object nor null nor an invalid
+    /// address, so that the state is infeasible.
     pub(crate) fn is_impossible(&self, context: &Context, pointer: &Value) -> bool {
         let pointee = self.referent(context, pointer).pointee;
         pointee.targets.is_empty() && (pointee.flags - Flags::CONSTANT).is_empty()
@@ -465,7 +473,7 @@ impl State {
         quadrants.zip([self.clone(), self]).filter_map(case).collect()
     }
 
-    /// Adds the cases of `difference op 0`.
+    /// Splits the state by `difference op 0`, and adds the feasible cases to `branches`.
     fn split_numbers(
         mut self,
         context: &Context,

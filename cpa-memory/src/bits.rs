@@ -35,7 +35,7 @@ impl Bits {
         self.join(other) == other
     }
 
-    /// Only the bits that a type has.
+    /// Forgets what is known about the bits beyond the width of `ty`.
     pub(crate) fn truncated(self, ty: IntTy) -> Self {
         let mask = u64::MAX >> (64 - ty.bits.min(64));
         Self { zeros: self.zeros & mask, ones: self.ones & mask }
@@ -49,7 +49,7 @@ impl Bits {
         }
     }
 
-    /// The bits of the result of an operator; the right operand of a shift is a constant.
+    /// The known bits of `self op right`. Only `&`, `|`, `^`, and `>>` by a constant give any.
     pub(crate) fn binary(self, op: BinOp, right: Self) -> Self {
         match op {
             BinOp::BitAnd => Self { zeros: self.zeros | right.zeros, ones: self.ones & right.ones },

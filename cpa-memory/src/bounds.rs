@@ -13,13 +13,14 @@ use crate::form::Form;
 use crate::state::State;
 use crate::value::{Base, Flags, Value};
 
-/// The most quantities that are related to each other.
+/// The maximum number of values, offsets and rooms whose pairwise differences `State::differences`
+/// bounds.
 const MAX_RELATED: usize = 24;
 /// The greatest factor of a quantity in a bounded difference of two quantities.
 const MAX_FACTOR: i128 = 1 << 12;
 const MAX_DIFFERENCE: i128 = 1 << 32;
 
-/// An integer that a state determines.
+/// An integer property of a variable whose bounds a state can report: its value, offset or room.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) enum Quantity {
     /// The value of an integer variable.
@@ -35,7 +36,8 @@ pub(crate) enum Quantity {
 pub(crate) type Term = (i128, Quantity);
 
 impl State {
-    /// The quantities of a variable whose forms are exact.
+    /// The value of a numeric `var`, or the offset and the room of a pointer, each with its linear
+    /// form and range. A quantity whose form may wrap around is omitted.
     fn quantities(
         &self,
         context: &Context,

@@ -24,7 +24,8 @@ const MAX_ANALYSES: u32 = 2;
 pub struct Arguments(Vec<Option<Hull>>);
 
 impl MemoryDomain {
-    /// Appends the states at the entry of a function.
+    /// Evaluates `args` in `state`, pushes a frame with the parameters of `func`, and appends the
+    /// resulting entry states to `next`.
     pub(crate) fn enter(&self, state: State, func: FuncId, args: &[ExprId], next: &mut Vec<State>) {
         let (context, mut cases) = (&self.context, vec![(state, Vec::new())]);
         for &arg in args {
@@ -123,8 +124,8 @@ impl Summaries for MemoryDomain {
         self.owners.push(owner);
     }
 
-    /// Whether the domain models `func` itself. Analysing the loops of `memmove` would hide that
-    /// the function copies pointers.
+    /// Whether the domain computes the effect of `func` without its body, which it does only for
+    /// `memmove`. Analysing the loops of `memmove` would hide that the function copies pointers.
     fn has_model(&self, func: FuncId) -> bool {
         let cfa::Function { name, meets_devices, .. } = self.cfg().func(func);
         self.cfg().is_model(func) && cfa::plain_name(name) == "memmove" && !meets_devices
@@ -236,14 +237,15 @@ impl Summaries for MemoryDomain {
     }
 }
 
-/// The part of the context that belongs to a function or to an iteration of a loop.
+/// The first unpinned symbol and the recorded comparisons of one function or loop iteration, saved
+/// while the domain works on another.
 #[derive(Default, Debug)]
 pub struct Scope {
     pinned: Symbol,
     comparisons: Comparisons,
 }
 
-/// The part of the context that belongs to the function that is being analysed.
+/// The scope and the footprint recorded for one function, saved while the domain works on another.
 #[derive(Default, Debug)]
 pub struct Recording {
     scope: Scope,

@@ -23,7 +23,7 @@ const LAST_THRESHOLDS: u32 = 10;
 const LAST_EQUALITIES: u32 = 20;
 const LAST_RELATIONS: u32 = 28;
 const LAST_ROUND: u32 = 60;
-/// How often a candidate is strengthened by guesses.
+/// The maximum number of times that a candidate is strengthened by guessed inequalities.
 const MAX_GUESSES: u32 = 2;
 /// The most comparisons that a candidate considers.
 pub(crate) const MAX_COMPARISONS: usize = 96;
@@ -95,7 +95,8 @@ impl Candidate {
         joined.instance
     }
 
-    /// Records what an analysis from the candidate has compared.
+    /// Keeps those `comparisons` of the last analysis that concern the candidate's own symbols, as
+    /// hints for widening and guessing.
     pub(crate) fn learn(&mut self, comparisons: &Comparisons) {
         let is_own = |form: &&Form| {
             !form.is_older(self.first_own)
@@ -193,12 +194,14 @@ impl Candidate {
 }
 
 impl MemoryDomain {
-    /// Starts to note comparisons anew, until [`MemoryDomain::pop_scope`].
+    /// Saves the pinned symbols and the recorded comparisons, and starts an empty record, until
+    /// [`MemoryDomain::pop_scope`].
     pub(crate) fn push_scope(&mut self) {
         self.scopes.push((self.context.pinned.get(), self.context.comparisons.take()));
     }
 
-    /// Returns to the enclosing loop or function. The result is what has been compared since.
+    /// Restores the pinned symbols and the comparisons of the enclosing loop or function. Returns
+    /// the comparisons recorded since the matching `push_scope`.
     pub(crate) fn pop_scope(&mut self) -> Comparisons {
         let (pinned, outer) = self.scopes.pop().expect("the iterator ends only what it has begun");
         self.context.pinned.set(pinned);
@@ -265,8 +268,8 @@ impl Candidates for MemoryDomain {
         candidate.learn(&comparisons);
     }
 
-    /// Splits by the first bound of a symbol that the iteration has tested, such as whether a
-    /// capacity is 0.
+    /// Ends a trial iteration, and splits `entry` by the first undecided test of a single symbol in
+    /// that iteration, such as whether a capacity is 0.
     fn cases(&mut self, entry: State) -> Vec<State> {
         let comparisons = self.pop_scope();
         let cases = |form: &Form| [*form, form.negated().shifted(1)];

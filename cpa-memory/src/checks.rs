@@ -19,7 +19,8 @@ use crate::value::{Base, Flags, Object, Pointee, Referent, Value};
 const NO_OBJECT: [Fault; 3] =
     [Fault::NullDereference, Fault::InvalidPointer, Fault::UnknownPointer];
 
-/// Whether some execution closes one of the standard streams.
+/// The key of the flow-insensitive unknown that says whether some execution may close a standard
+/// stream.
 #[derive(PartialEq, Eq, Hash)]
 pub(crate) struct ClosesStandardStream;
 
@@ -28,7 +29,8 @@ impl Unknown for ClosesStandardStream {
 }
 
 impl State {
-    /// The states after a check.
+    /// Raises an alarm if `check` may fail, and appends the states in which execution continues to
+    /// `next`. Checks for initialisation and leaks are ignored.
     pub(crate) fn check(
         mut self,
         context: &Context,
@@ -128,7 +130,8 @@ impl State {
         }
     }
 
-    /// Adds the intervals of `other`, another case of the same state, for use in a description.
+    /// Joins the intervals of the symbols with those in `other`, another case of the same state,
+    /// and drops all relations. The result serves only to describe values.
     fn with_ranges_of(mut self, other: &Self) -> Self {
         self.constraints.relations = Default::default();
         for range in Arc::make_mut(&mut self.constraints.ranges) {
@@ -206,7 +209,8 @@ impl State {
         is_number && !self.exposed.is_empty()
     }
 
-    /// Restricts the base of a pointer to live objects that satisfy a condition.
+    /// Narrows the base of `pointer` to the objects that satisfy `keep`, and clears its flags
+    /// `removed`. Returns the narrowed pointer, or `Infeasible` if no value is left.
     fn restrict(
         &mut self,
         context: &Context,
@@ -234,7 +238,8 @@ impl State {
         }
     }
 
-    /// Checks an access, and returns the pointer as it is known to be if that is valid.
+    /// Raises alarms if an access of `bytes` bytes at `pointer` may be invalid, and then assumes
+    /// that it is valid. Returns the narrowed pointer, or `Infeasible` if the access always fails.
     pub(crate) fn check_access(
         &mut self,
         context: &Context,
@@ -463,7 +468,8 @@ impl State {
         Ok(())
     }
 
-    /// The answer to a question about a pointer.
+    /// Evaluates `query`, such as the offset of `pointer` or the size of its object, to a number of
+    /// type `ty`.
     pub(crate) fn answer(
         &mut self,
         context: &Context,

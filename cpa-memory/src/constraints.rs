@@ -12,7 +12,7 @@ use crate::form::{Form, Symbol};
 
 /// The upper bound of an unbounded value.
 pub(crate) const INFINITY: i128 = Interval::TOP.high;
-/// Greater bounds of symbols count as infinite.
+/// The magnitude above which a bound of a symbol counts as infinite.
 const MAX_BOUND: i128 = 1 << 80;
 /// The most inequalities that one search for a bound expands.
 const MAX_DERIVED: usize = 12;
@@ -24,7 +24,7 @@ const MAX_COMBINED: usize = 36;
 /// The constraints have no solution.
 pub(crate) struct Infeasible;
 
-/// The values of a symbol.
+/// What is known about one symbol alone: its interval, its known bits, and whether it is nonzero.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(crate) struct Range {
     pub(crate) symbol: Symbol,
@@ -63,7 +63,8 @@ impl Constraints {
         self.position(symbol).is_some()
     }
 
-    /// Adds a symbol that is later than all others.
+    /// Adds `symbol` with the given interval. The symbol must be newer than all symbols in the
+    /// constraints.
     pub(crate) fn declare(&mut self, symbol: Symbol, Interval { low, high }: Interval) {
         let low = if low < -MAX_BOUND { -INFINITY } else { low.min(MAX_BOUND) };
         let high = if high > MAX_BOUND { INFINITY } else { high.max(-MAX_BOUND) };
@@ -101,8 +102,8 @@ impl Constraints {
         }
     }
 
-    /// An upper bound, by a breadth-first search over Fourier-Motzkin steps that ends when it
-    /// reaches `goal`.
+    /// An upper bound of `form`, by a breadth-first search over Fourier-Motzkin steps. The search
+    /// stops early once the bound is at most `goal`.
     pub(crate) fn upper(&self, form: &Form, goal: i128) -> i128 {
         let mut best = self.plain_upper(form);
         if best <= goal || self.relations.is_empty() || form.terms().is_empty() {
@@ -170,7 +171,9 @@ impl Constraints {
         best
     }
 
-    /// The symbol whose term varies the most, among those whose sign occurs in a relation.
+    /// The symbol of `form` with the widest interval, among those that may occur with the same sign
+    /// in a relation. `related` has the Bloom filters of the relations' negative and positive
+    /// terms.
     fn widest(&self, form: &Form, related: [u64; 2]) -> Option<Symbol> {
         let width = |&&(symbol, _): &&(Symbol, i32)| {
             let Some(Range { interval, .. }) = self.range(symbol) else { return u32::MAX };
@@ -192,7 +195,8 @@ impl Constraints {
         bounds.non_empty().unwrap_or(plain)
     }
 
-    /// The tightest bounds that are found.
+    /// The tightest bounds of `form` that a limited search derives from the intervals and the
+    /// relations.
     pub(crate) fn bounds(&self, form: &Form) -> Interval {
         let Interval { low, high } = self.interval(form);
         self.bounds_within(form, Interval::new(high, low))

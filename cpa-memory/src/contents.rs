@@ -51,7 +51,7 @@ impl Grid {
     }
 }
 
-/// The elements of a grid up to the one at `last`: the places that an access may have.
+/// The byte ranges that an access may touch: the elements of `grid` up to the one at offset `last`.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) struct Places {
     pub(crate) grid: Grid,
@@ -109,7 +109,8 @@ pub(crate) struct Segment {
     pub(crate) values: Option<Hull>,
 }
 
-/// The bytes from `start` to `end` are zero if the mask has the bit of their offset modulo `period`.
+/// A periodic pattern of zero bytes: a byte in `start..end` is zero if `mask` has the bit for its
+/// offset modulo `period`.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(crate) struct Zeros {
     pub(crate) start: i64,
@@ -127,7 +128,8 @@ impl Zeros {
         self.period == 1
     }
 
-    /// The mask for another period; it has only bits that are certain.
+    /// Converts the mask to another `period`. A bit is set only if all bytes that it stands for are
+    /// known to be zero.
     fn mask_for(self, period: i64) -> u128 {
         if period == self.period || self.is_solid() {
             return if self.is_solid() { u128::MAX >> (MAX_PERIOD - period) } else { self.mask };
@@ -179,7 +181,8 @@ pub(crate) struct Contents {
     pub(crate) segments: Vec<Segment>,
     /// The ranges with known zero bytes, disjoint and in ascending order.
     pub(crate) zeros: Vec<Zeros>,
-    /// The offset of a byte that is zero.
+    /// The symbolic offset of a byte that is known to be zero, and so bounds the length of a
+    /// string. The byte need not be the first zero.
     pub(crate) terminator: Option<Form>,
     /// Whether the last byte is zero. Unlike a terminator, this can hold for many objects.
     pub(crate) ends_with_zero: bool,
@@ -198,7 +201,7 @@ impl Contents {
         Self { referenced, ..Self::default() }
     }
 
-    /// The positions of the cells that overlap a range.
+    /// The indices into `cells` of the cells that overlap the byte range `range`.
     pub(crate) fn cells_in(&self, range: Range<i64>) -> Range<usize> {
         let first =
             self.cells.partition_point(|cell| cell.offset + cell.value.bytes() <= range.start);
@@ -252,7 +255,7 @@ impl Contents {
         self.zeros[self.zeros_in(offset..offset + 1)].first().copied()
     }
 
-    /// The positions of the zeros that overlap a range.
+    /// The indices into `zeros` of the patterns that overlap the byte range `range`.
     pub(crate) fn zeros_in(&self, range: Range<i64>) -> Range<usize> {
         let first = self.zeros.partition_point(|zeros| zeros.end <= range.start);
         first..first + self.zeros[first..].partition_point(|zeros| zeros.start < range.end)
@@ -331,7 +334,7 @@ impl Contents {
         self.zeros.iter().copied().flat_map(near).collect()
     }
 
-    /// Whether a fact follows from the zeros here.
+    /// Whether the known zero patterns of these contents imply the pattern `fact`.
     pub(crate) fn implies(&self, fact: Zeros) -> bool {
         let mut covered = fact.start;
         for zeros in &self.zeros[self.zeros_in(fact.start..fact.end)] {

@@ -19,7 +19,8 @@ use crate::value::{Flags, Hull, Object, Pointee, Targets};
 /// The most grids of one object that get a segment.
 const MAX_GRIDS: usize = 12;
 
-/// The longest chain of allocation sites that own each other.
+/// The maximum length of a chain of allocation sites in which each is the `owner` of the next, that
+/// is, the depth of object sensitivity.
 const MAX_OWNERS: usize = 4;
 
 /// The forms `f` for which the program's comparisons suggest the invariant `f <= 0`.
@@ -49,10 +50,12 @@ pub(crate) struct Site {
     pub(crate) owner: Option<Owner>,
 }
 
-/// An object and an offset in it.
+/// The object and the offset to which a function's first pointer argument points. Allocations for
+/// different owners get different abstract objects.
 pub(crate) type Owner = (Object, i128);
 
-/// A cell that partitions states.
+/// A memory cell by whose value states are kept apart, such as a flag or the state of a state
+/// machine.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) struct Selector {
     pub(crate) object: Object,
@@ -131,7 +134,8 @@ impl Footprint {
     }
 }
 
-/// The part of the domain value that operations on states read and note their uses in.
+/// The data that all operations on states share: the module, the settings of the pass, the supply
+/// of symbols, and the records of accesses and comparisons.
 pub(crate) struct Context {
     ir: Arc<CheckedModule>,
     pub(crate) tables: Arc<Tables>,
@@ -141,7 +145,8 @@ pub(crate) struct Context {
     /// The first symbol that is not pinned. Older symbols occur at an enclosing loop head or
     /// function entry and are never garbage-collected.
     pub(crate) pinned: Cell<Symbol>,
-    /// The comparisons of pinned symbols.
+    /// The forms over pinned symbols that the current loop iteration or function has compared.
+    /// Widening uses them as hints.
     pub(crate) comparisons: RefCell<Comparisons>,
     /// What the function that is being summarised has used so far.
     pub(crate) footprint: RefCell<Footprint>,
@@ -150,7 +155,8 @@ pub(crate) struct Context {
     pub(crate) constants: OnceCell<Arc<FxHashMap<Object, Arc<Contents>>>>,
     /// Caches the results of reads from read-only objects at variable offsets.
     pub(crate) constant_hulls: RefCell<FxHashMap<(Object, Places), Option<Hull>>>,
-    /// A placeholder for contents that are being changed.
+    /// A dummy that stands in a state for an object's contents while those are taken out to be
+    /// changed.
     pub(crate) no_contents: Arc<Contents>,
     /// Whether an invalid access ends an execution.
     pub(crate) checks_accesses: bool,
@@ -182,7 +188,7 @@ impl Context {
         }
     }
 
-    /// The context of the next pass.
+    /// Creates a fresh context for the same module, for a pass with `setting` and `hints`.
     pub(crate) fn renewed(&self, setting: Setting, hints: Hints) -> Self {
         let new = Self::new(Arc::clone(&self.ir), Arc::clone(&self.tables), self.checks_accesses);
         Self { setting, hints: hints.into(), ..new }
@@ -203,8 +209,9 @@ impl Context {
         &self.ir.module
     }
 
-    /// Whether nothing is known about arrays and about the older objects of an allocation site, no
-    /// relations are guessed, and widening has few thresholds.
+    /// Whether this pass has the lowest level of detail. Such a pass tracks nothing about arrays or
+    /// the older objects of an allocation site, guesses no relations, and has few widening
+    /// thresholds.
     pub(crate) fn is_coarse(&self) -> bool {
         self.setting.detail == Detail::Coarse
     }
@@ -290,8 +297,8 @@ impl Context {
         Object::new(self.module().objects.len() + 2 * index)
     }
 
-    /// Whether an object may own those of an allocation edge: its chain of owners is short and does
-    /// not lead back to the edge.
+    /// Whether `object` may be the owner that distinguishes the allocations at `edge` under
+    /// `calls`: its chain of owners must be short and must not contain that allocation.
     pub(crate) fn may_own(&self, object: Object, edge: EdgeId, calls: &[EdgeId]) -> bool {
         let hints = self.hints.borrow();
         let site = |object| hints.sites.get_index(self.site_index(object)?).map(|entry| entry.0);
@@ -305,7 +312,7 @@ impl Context {
         Some(self.hints.borrow().sites.get_index(self.site_index(object)?)?.0.edge)
     }
 
-    /// An object as the user knows it.
+    /// The declaration or the allocating call by which reports name `object`.
     pub(crate) fn origin(&self, object: Object) -> Origin {
         let Some(index) = self.site_index(object) else {
             return Origin::Declared(ObjectId::new(object.index()));

@@ -23,7 +23,8 @@ use crate::value::{Base, Flags, Hull, Object, Pointee, Value};
 const MAX_TARGETS: usize = 4;
 const MAX_FACTS: usize = 12;
 
-/// What a pointer may be other than a pointer to a live object.
+/// The flags for a pointer that may not point to a live object, each with the phrase that describes
+/// it.
 const DEFECTS: [(Flags, &str); 5] = [
     (Flags::NULL, "null"),
     (Flags::INVALID, "uninitialised"),
@@ -43,7 +44,8 @@ struct Description<'s> {
 }
 
 impl State {
-    /// The facts about the variables that are in scope at a place, and about their objects.
+    /// Describes, as lines of text for the user, the variables in scope at the source position
+    /// `place`, their relations and the contents of their objects.
     pub(crate) fn describe(
         &self,
         context: &Context,
@@ -189,7 +191,7 @@ impl Description<'_> {
         self.context.origin(object).describe(self.checked)
     }
 
-    /// A form as a constant, in terms of one variable, or by its bounds.
+    /// Renders `form` as text: as a constant, in terms of one variable, or by its bounds.
     fn form(&self, form: &Form) -> String {
         let bounds = self.state.constraints.bounds(form);
         if let Some(constant) = bounds.as_constant() {

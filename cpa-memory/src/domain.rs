@@ -17,7 +17,8 @@ use crate::tables::Tables;
 use crate::transfer::Transfer;
 use crate::value::Base;
 
-/// The domain for one module. Its states are meaningful only with it, and within one pass.
+/// The abstract domain of linear constraints, pointers and memory contents for one module. A state
+/// is meaningful only with the domain that made it, and within one pass.
 pub struct MemoryDomain {
     cfg: Cfg,
     pub(crate) context: Context,
@@ -25,9 +26,10 @@ pub struct MemoryDomain {
     pub(crate) selectors: Vec<Selector>,
     /// For each active call, where its first pointer argument points if that is certain.
     pub(crate) owners: Vec<Option<Owner>>,
-    /// The pinned symbols and the comparisons outside of each active iteration or summary.
+    /// A stack with the saved first unpinned symbol and comparisons of the code around each active
+    /// iteration or summary.
     pub(crate) scopes: Vec<(Symbol, Comparisons)>,
-    /// The footprints outside of each active summary.
+    /// A stack with the saved footprint of the caller of each function that is being summarised.
     pub(crate) outer_footprints: Vec<Footprint>,
     /// The union of the footprints of the summaries of each function.
     pub(crate) footprints: FxHashMap<FuncId, Footprint>,
@@ -37,7 +39,7 @@ pub struct MemoryDomain {
 }
 
 impl MemoryDomain {
-    /// The domain for the module of a program.
+    /// Creates the domain for the module `checked`.
     pub fn of(checked: &Arc<CheckedModule>) -> Self {
         let checks_accesses = checked.options.faults.contains(&Fault::OutOfBoundsRead);
         let context =
@@ -160,7 +162,8 @@ impl Passes for MemoryDomain {
         *self = Self::with_context(self.cfg.clone(), self.context.renewed(setting, hints));
     }
 
-    /// Moves the read-only objects out of the state.
+    /// After static initialisation, moves the contents of read-only objects from `state` into the
+    /// context, where all states share them.
     fn initialised(&mut self, state: &mut State) {
         let is_fixed = |object, contents: &Arc<Contents>| {
             self.context.declared(object).is_some_and(|declared| declared.constant)

@@ -19,11 +19,14 @@ use crate::value::{Base, Flags, Object, Value};
 /// The maximum number of symbols in the linear form of a value.
 pub(crate) const MAX_TERMS: usize = 3;
 const MAX_COEFFICIENT: i32 = 1 << 24;
-/// The most operations that a state remembers from one iteration of a loop.
+/// The maximum number of nonlinear operations from one loop iteration whose result symbols a state
+/// remembers.
 const MAX_OPERATIONS: usize = 12;
-/// The values of larger expressions are memoised, and their conditions do not split states.
+/// The tree size from which the value of an expression is memoised, and its conditions do not split
+/// states.
 pub(crate) const LARGE_EXPRESSION: u32 = 200;
-/// The greatest difference between two factors from which their products are related.
+/// The greatest difference between `a` and `b` for which the products `a * c` and `b * c` are
+/// related.
 const MAX_GAP: i128 = 16;
 
 /// The numbers `k` for which `range` meets quadrant `k`: the values of `ty` shifted by
@@ -52,7 +55,8 @@ impl State {
         self.value(context, id, &mut Memo::default())
     }
 
-    /// The exact value of an expression that is used as a number.
+    /// Evaluates the expression `id` to a linear form that equals its value, not just modulo
+    /// `2^bits`. A pointer gives an arbitrary number, and its object is exposed.
     pub(crate) fn exact_value(&mut self, context: &Context, id: ExprId) -> Form {
         let value = self.evaluate(context, id);
         let form = self.as_number(context, value);
@@ -176,7 +180,8 @@ impl State {
         )
     }
 
-    /// Evaluates in interval arithmetic.
+    /// Evaluates the floating-point expression `id` in interval arithmetic. Returns a constant or a
+    /// fresh symbol for the bits of the result.
     fn floating_point(&mut self, context: &Context, id: ExprId) -> Form {
         let exprs = &context.module().exprs;
         let mut range = Interval::of_type(exprs.ty(id));
@@ -224,7 +229,8 @@ impl State {
         }
     }
 
-    /// The congruent form that is nearest to zero, if there is an evident one.
+    /// Shifts `form` by a multiple of `2^bits` into the signed range of `ty`. Returns `form`
+    /// unchanged if no single shift does so for all its values.
     fn signed(&self, form: Form, ty: IntTy) -> Form {
         shifted_into(&form, self.constraints.interval(&form), IntTy { signed: true, ..ty })
             .unwrap_or(form)
@@ -325,7 +331,8 @@ impl State {
         self.nonlinear(context, op, ty, operands)
     }
 
-    /// A small form that is congruent to the given one.
+    /// A form that equals `form` modulo `2^bits` of `ty` and has few terms and small numbers. May
+    /// introduce a new symbol.
     pub(crate) fn simplified(&mut self, context: &Context, form: Form, ty: IntTy) -> Form {
         if let Some(value) = form.as_constant() {
             return Form::constant(ty.wrap(value));
@@ -351,7 +358,8 @@ impl State {
         shifted_into(&form, range, ty).unwrap_or_else(|| self.reduced(context, form, range, ty))
     }
 
-    /// A symbol for the value of a form in a type, which the variables with that form adopt.
+    /// Introduces a symbol for the value of `form`, which lies in `range`, after wrap-around into
+    /// `ty`. Returns a form over that symbol, which also replaces `form` in the local variables.
     fn reduced(&mut self, context: &Context, form: Form, range: Interval, ty: IntTy) -> Form {
         let stride = preserved_stride(&form, ty);
         let residue = form.constant.rem_euclid(stride);
@@ -383,7 +391,8 @@ impl State {
         result
     }
 
-    /// The symbol for the result of an operation, which lies in `range`.
+    /// A form for the result of `op` on `operands`, which lies in `range`. Reuses the symbol of an
+    /// identical earlier operation, or else creates and remembers one.
     fn named(
         &mut self,
         context: &Context,
@@ -410,14 +419,16 @@ impl State {
         result
     }
 
-    /// Adds a fact that always holds. Ignoring a contradiction only loses precision.
+    /// Adds the constraint that `form`, if given, lies in `range`, which must be true of all
+    /// executions. A contradiction is ignored, which only loses precision.
     pub(crate) fn learn(&mut self, form: Option<Form>, range: Interval) {
         if let Some(form) = form {
             _ = self.constraints.assume_within(&form, range);
         }
     }
 
-    /// Names the result of an operator on exact operands, and relates it to them.
+    /// A form for the result of the nonlinear operation `a op b`, whose operands must already lie
+    /// in `ty`. Adds linear constraints that relate the result to the operands.
     fn nonlinear(&mut self, context: &Context, op: BinOp, ty: IntTy, [a, b]: [Form; 2]) -> Form {
         let limits = Interval::of_type(ty);
         let [x, y] = [&a, &b]

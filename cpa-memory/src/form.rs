@@ -22,7 +22,8 @@ impl Symbol {
         Self(self.0 + 1)
     }
 
-    /// A copy that is distinct from all symbols of a pass.
+    /// A tagged version of this symbol that differs from all ordinary symbols, to keep the two
+    /// sides of a join apart.
     pub(crate) fn primed(self) -> Self {
         Self(self.0 | 1 << 31)
     }

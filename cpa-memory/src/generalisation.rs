@@ -99,7 +99,8 @@ impl Join<'_> {
         result
     }
 
-    /// A form of which two given ones are the instances, modulo the width of a type.
+    /// Joins two forms: returns a form that equals `given[0]` in the first state and `given[1]` in
+    /// the second, modulo `2^bits` of `ty`. If the forms are offsets, `base` is their object.
     pub(crate) fn form(&mut self, given: [Form; 2], ty: IntTy, base: Base) -> Form {
         let is_same = |[a, b]: &[Form; 2]| a == b && a.is_older(self.first_own);
         if is_same(&given) {
@@ -133,7 +134,8 @@ impl Join<'_> {
         form
     }
 
-    /// A symbol whose bits are those that two forms agree on.
+    /// Joins two forms that hold bit fields or flags. Differing forms become a new symbol that
+    /// keeps the known bits on which both agree.
     pub(crate) fn packed(&mut self, given: [Form; 2], ty: IntTy) -> Form {
         if given[0] == given[1] && given[0].is_older(self.first_own) {
             return given[0];

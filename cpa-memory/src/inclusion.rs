@@ -30,7 +30,8 @@ struct Matching<'s> {
     postponed: Vec<(Segment, Contents)>,
 }
 
-/// What becomes of a fact about symbols that the variables and cells do not determine.
+/// How an inclusion test treats a fact about symbols whose values the variables and cells do not
+/// determine.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Doubt {
     /// Values are guessed, and the fact must hold for them.
@@ -162,7 +163,8 @@ impl Matching<'_> {
         ours.terminator.map_or(Some(()), |offset| self.form(&offset, &theirs.terminator?, word))
     }
 
-    /// The end of a segment of the specific state whose elements have the values of `segment`.
+    /// The end of the segment in `theirs`, the contents in the specific state, that has the grid of
+    /// `segment`. `None` if there is none, or if `segment` does not include its values.
     fn matching_end(&self, segment: &Segment, theirs: &Contents) -> Option<Form> {
         let Segment { end, values, .. } =
             self.specific.peek_segment(self.context, theirs, segment)?;
@@ -171,7 +173,7 @@ impl Matching<'_> {
         is_included.then_some(end)
     }
 
-    /// Whether the equations have given a value to each own symbol of a form.
+    /// Whether the matching has found a value for each symbol of `form` from `first_own` on.
     fn is_determined(&self, form: &Form) -> bool {
         form.symbols()
             .all(|symbol| symbol < self.first_own || self.values.forms.contains_key(&symbol))
@@ -262,7 +264,8 @@ impl Matching<'_> {
         Some(())
     }
 
-    /// Finds the values of the own symbols, and checks all equations.
+    /// Solves the collected equations for the general state's symbols from `first_own` on. `None`
+    /// if no solution is found.
     fn solve(&mut self) -> Option<()> {
         let (first_own, values) = (self.first_own, &mut self.values);
         let (mut open, mut before) = (std::mem::take(&mut self.equations), usize::MAX);

@@ -9,7 +9,8 @@ use crate::form::{Form, Symbol};
 use crate::inclusion::Doubt;
 use crate::state::State;
 
-/// The solutions of a state's constraints that are tried if its inclusion is not evident.
+/// The number of sample solutions of a state's constraints that are tested if the state's inclusion
+/// cannot be proved.
 const SAMPLES: u64 = 12;
 
 /// Whether `general` includes `specific`, as for [`State::includes`]. Entailment between

@@ -12,7 +12,8 @@ use crate::state::State;
 use crate::value::{Flags, Targets};
 
 impl State {
-    /// Forgets the memory and the global variables that some damage may change.
+    /// Forgets the memory and the global variables that unanalysed code of the level `damage` may
+    /// change, and exposes all objects. Does nothing for `Damage::None`.
     pub(crate) fn clobber(&mut self, context: &Context, damage: Damage) {
         let known = &context.tables.interference;
         if damage == Damage::None {
@@ -27,7 +28,8 @@ impl State {
         self.effects.damage = self.effects.damage.max(damage);
     }
 
-    /// The effect of an unsupported construct.
+    /// Over-approximates an unsupported `construct`: forgets what it may write, treats allocated
+    /// objects as possibly freed, and notes if it may start a thread.
     pub(crate) fn pass_construct(&mut self, context: &Context, construct: &Construct) {
         self.clobber(context, Damage::of(construct));
         if !construct.is_call() {

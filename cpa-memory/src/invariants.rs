@@ -9,10 +9,11 @@ use crate::context::Context;
 use crate::state::State;
 use crate::value::{Base, Value};
 
-/// The most variables whose pairs are related.
+/// The maximum number of variables whose pairwise relations are exported as invariants.
 const MAX_RELATED: usize = 8;
 
-/// Holds a small combination of 32-bit variables exactly.
+/// The type in which exported relations are computed, wide enough that a small linear combination
+/// of 32-bit variables cannot overflow.
 const WIDE: IntTy = IntTy { bits: 64, signed: true };
 
 impl State {

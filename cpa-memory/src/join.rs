@@ -48,7 +48,7 @@ impl Substitution {
     }
 }
 
-/// A form of the result, with the differing forms that it generalises.
+/// A form of the joined state, with the two forms of the operands that it generalises.
 pub(crate) struct Generalised {
     pub(crate) form: Form,
     pub(crate) instances: [Form; 2],
@@ -68,7 +68,8 @@ pub(crate) struct Join<'s> {
     pub(crate) symbols: Vec<Symbol>,
     pub(crate) instances: [Substitution; 2],
     pub(crate) generalised: Vec<Generalised>,
-    /// The forms for which the joined state is to get an upper bound.
+    /// For each joined pointer with a variable offset, the offset minus the size of its object. The
+    /// join looks for an upper bound of each of these forms.
     pub(crate) overhangs: Vec<Form>,
     pub(crate) equalities: Vec<Form>,
     /// The known bits of the new symbols that stand for packed values, and their types.
@@ -109,8 +110,9 @@ impl State {
         }
     }
 
-    /// An upper bound of two states, in which all symbols from `first_own` on are new. The only
-    /// change to the operands is that some of their values get symbols.
+    /// Joins this state with `other`, or widens if `widening` is given. In the result, new symbols
+    /// replace all symbols from `first_own` on. The only change to the operands is that some of
+    /// their values get symbols.
     pub(crate) fn generalise(
         &mut self,
         context: &Context,
@@ -162,7 +164,8 @@ impl State {
         }
     }
 
-    /// The value of a cell, from whichever facts give one.
+    /// The value of type `ty` at `offset` in `contents`, from a cell or else from segments, zeros
+    /// or a table. `None` if nothing is known.
     pub(crate) fn peek(
         &mut self,
         context: &Context,
@@ -178,7 +181,8 @@ impl State {
         Some(self.instance(context, &hull, ty))
     }
 
-    /// A segment with the grid of `wanted`, and with its constant end if the facts reach that far.
+    /// The segment of `contents` on the grid of `wanted`, if any. If `wanted` has a constant end
+    /// and other facts cover all elements up to there, builds a segment with that end.
     pub(crate) fn peek_segment(
         &self,
         context: &Context,
@@ -225,7 +229,8 @@ impl Join<'_> {
         base < self.first_own && self.sides.iter().all(|side| side.referents.get(base).is_some())
     }
 
-    /// The joined state, still without its referents and constraints.
+    /// Joins the variables, the memory and the views of both sides. The returned state still lacks
+    /// its referents and constraints.
     fn locations(&mut self) -> State {
         let scopes = (0..self.sides[0].scopes.len()).map(|depth| self.scope(depth)).collect();
         let (memory, views) = (self.memory(), self.views());
@@ -433,7 +438,8 @@ impl Join<'_> {
         }
     }
 
-    /// A value of which the given ones are instances; at least one is given.
+    /// Joins the values that a variable or cell has on the two sides. `None` means that a side
+    /// lacks the value; at least one side must have it.
     fn value(&mut self, values: [Option<Value>; 2]) -> Value {
         if let [Some(a), Some(b)] = values
             && a == b

@@ -15,7 +15,8 @@ use crate::constraints::Constraints;
 use crate::form::{Form, Symbol};
 use crate::state::State;
 
-/// `X` and `Y` stand for variables, and `K` for a small constant.
+/// Templates of the C statements in random test programs. `X` and `Y` stand for variables, and `K`
+/// for a small constant.
 const STATEMENTS: [&str; 16] = [
     "X = input();",
     "X = input() & 15;",

@@ -44,7 +44,7 @@ struct Membership<'s> {
     constraints: Constraints,
     /// The equations that do not yet have a unique solution.
     open: Vec<Equation>,
-    /// The object of each base; `None` for a null pointer.
+    /// The concrete object that each symbolic base stands for; `None` for a null pointer.
     bases: FxHashMap<Symbol, Option<Instance>>,
     /// The abstract objects, each paired with a concrete object that it must describe.
     described: Vec<(Object, Instance)>,
@@ -198,7 +198,8 @@ impl Membership<'_> {
         })
     }
 
-    /// Whether an abstract object has the declaration or the allocation edge of an instance.
+    /// Whether the abstract `object` and the concrete object `instance` come from the same
+    /// declaration or allocation edge.
     fn may_be(&self, object: Object, instance: Instance) -> bool {
         match self.execution.creator(instance) {
             Creator::Declaration(id) => id.index() == object.index(),
@@ -247,7 +248,8 @@ impl Membership<'_> {
         }
     }
 
-    /// Adds an equation; returns whether it may have a solution.
+    /// Adds the equation `form == number` modulo `2^bits`. Returns `false` if it is found to have
+    /// no solution.
     fn equate(&mut self, form: Form, number: i128, bits: u32) -> bool {
         if let Some(constant) = form.as_constant() {
             return (constant - number).trailing_zeros() >= bits;
@@ -324,7 +326,8 @@ impl Membership<'_> {
         self.solve()
     }
 
-    /// Tests the facts about an object other than its cells.
+    /// Tests that the concrete object `instance` satisfies the string facts and the segments of the
+    /// abstract `object`.
     fn arrays(&self, object: Object, instance: Instance) -> Result<(), Mismatch> {
         let Some(contents) = self.contents(object) else { return Ok(()) };
         self.strings(&contents, instance)

@@ -17,15 +17,16 @@ use crate::value::{Base, Flags, Hull, Object, Pointee, Targets, Value};
 
 /// The most views of a state.
 const MAX_VIEWS: usize = 12;
-/// The most facts that one read combines.
+/// The maximum number of cells, segments and zero patterns whose values one read joins.
 const MAX_FACTS: usize = 4096;
 
-/// The objects that a valid access may have, and its offset in them.
+/// The objects that a valid access may touch, and its offset in them.
 pub(crate) struct Access {
     pub(crate) targets: Targets,
     pub(crate) offset: Form,
     pub(crate) range: Interval,
-    /// The object, if the access certainly has this one live object.
+    /// The accessed object, if it is certainly one particular live object, so that a strong update
+    /// is possible.
     pub(crate) only: Option<Object>,
 }
 
@@ -90,7 +91,9 @@ impl State {
         Access { targets, offset, range, only: self.only_object(context, pointer) }
     }
 
-    /// Records a use for the summary of the current function.
+    /// Adds a read or write of `places` in `object` to the footprint of the function being
+    /// summarised. The whole object counts as used unless there is one place and `contents` has no
+    /// segment or terminator.
     pub(crate) fn note_use(
         &self,
         context: &Context,
@@ -218,7 +221,8 @@ impl State {
         self.any_number(context, ty)
     }
 
-    /// The value at a valid pointer.
+    /// Reads a value of type `ty` at `pointer`, which must be valid, and remembers the value for
+    /// later reads. `is_pointer` says whether the value is read as a pointer.
     pub(crate) fn load(
         &mut self,
         context: &Context,
@@ -379,8 +383,8 @@ impl State {
         }
     }
 
-    /// Prepares a write through a pointer to any object. The views are left for
-    /// [`State::forget_views`] to judge.
+    /// Forgets all memory that a write through an unknown pointer may change, except for the views,
+    /// which [`State::forget_views`] handles.
     pub(crate) fn forget_objects(&mut self, context: &Context) {
         let views = Arc::clone(&self.views);
         self.clobber(context, Damage::Pointer);
@@ -533,7 +537,8 @@ impl State {
         }
     }
 
-    /// Adapts the segments to a write of values in a hull, or of arbitrary bytes.
+    /// Updates the segments of `contents` for a write to one of `places`. `values` covers what is
+    /// written; `None` stands for arbitrary bytes.
     pub(crate) fn update_segments(
         &self,
         context: &Context,
@@ -599,12 +604,13 @@ impl State {
     }
 }
 
-/// Whether all values of a form are congruent to the start of a grid.
+/// Whether `form` always equals `grid.start` modulo `grid.stride`.
 pub(crate) fn is_on_grid(form: &Form, grid: Grid) -> bool {
     form.shifted((-grid.start).into()).divided(grid.stride.into()).is_some()
 }
 
-/// Whether a hull has all numbers of the size of an element.
+/// Whether `values` allows every number that an element of `grid` can hold, and so gives no
+/// information.
 pub(crate) fn is_trivial(values: &Hull, grid: Grid) -> bool {
     values.pointer.is_none()
         && values.stride == 1

@@ -57,7 +57,9 @@ impl State {
         }
     }
 
-    /// A pointer to a new object, which becomes the `recent` one of its site.
+    /// Allocates `size` bytes as `recent`, the abstract object for the latest allocation of a site,
+    /// and returns a pointer to it. The previous allocation joins the site's older objects.
+    /// `referenced` has the objects whose addresses the new bytes may hold.
     pub(crate) fn allocate(
         &mut self,
         context: &Context,
@@ -99,7 +101,8 @@ impl State {
         Value::pointer(base, Form::ZERO, context.word)
     }
 
-    /// The facts without symbols that hold for each of two objects.
+    /// Merges the contents `a` and `b` into those of an abstract object that stands for both. Keeps
+    /// only the facts without symbols that hold for each.
     pub(crate) fn folded(&self, context: &Context, a: &Contents, b: &Contents) -> Contents {
         let referenced = a.referenced.union(&b.referenced);
         let mut result =
@@ -126,7 +129,8 @@ impl State {
         segments.chain(cells).collect()
     }
 
-    /// Changes the description of all pointers that may have one of some objects.
+    /// Applies `update` to the pointee of every pointer in the state that may point into one of
+    /// `targets`.
     pub(crate) fn update_pointees(
         &mut self,
         context: &Context,
@@ -202,7 +206,8 @@ impl State {
         }
     }
 
-    /// Ends the lifetime of the allocated object of a pointer, if it has one.
+    /// Ends the lifetime of the allocated object that `pointer` points to, if any. `how` is
+    /// `OUT_OF_SCOPE` for a stack allocation, and `FREED` otherwise.
     pub(crate) fn release(&mut self, context: &Context, pointer: Value, how: Flags) {
         let Access { targets, only, .. } = self.access(context, &pointer);
         let is_on_stack = how == Flags::OUT_OF_SCOPE;
@@ -231,7 +236,8 @@ impl State {
         }
     }
 
-    /// Ends the lifetimes of the objects that this activation has allocated into a slot.
+    /// Ends the lifetimes of the stack objects that the current call has allocated into the
+    /// variable `slot`.
     pub(crate) fn end_slot(&mut self, context: &Context, slot: VarId) {
         let recent =
             |&edge| context.recent(Site { edge, calls: Vec::new(), owner: None }, Kind::Stack);
@@ -256,7 +262,8 @@ impl State {
         self.end_lifetimes(context, &ended, Flags::OUT_OF_SCOPE);
     }
 
-    /// Forgets `bytes` bytes at a valid pointer, which may now hold the addresses of some objects.
+    /// Forgets `bytes` bytes at the valid `pointer`, which may afterwards hold the addresses of the
+    /// objects `referenced`. With `keeps_zeros`, known zero bytes and the terminator stay.
     pub(crate) fn forget(
         &mut self,
         context: &Context,

@@ -12,11 +12,13 @@ use crate::state::State;
 use crate::tables::Role;
 use crate::value::{Base, Flags, Object, Value};
 
-/// A fact that partitions states. A pointer that is not null counts as 1.
+/// One component of the key by which states are kept apart. A pointer that is not null counts as
+/// the value 1.
 #[derive(Hash)]
 pub(crate) enum Feature {
     Variable(VarId, i128),
-    /// The value of the selector at a position.
+    /// The index of a selector cell in `MemoryDomain::selectors`, and the constant that the cell
+    /// holds.
     Selector(usize, i128),
     /// The end of a string has just been found.
     EndOfString,
@@ -28,7 +30,8 @@ fn non_null(state: &State, pointer: &Value) -> Option<i128> {
 }
 
 impl MemoryDomain {
-    /// The constants of the selector cells. A condition counts as 0 or 1.
+    /// The partitioning features of the selector cells that `is_wanted` accepts and that hold a
+    /// constant in `state`. A condition counts as 0 or 1.
     fn modes(&self, state: &State, is_wanted: impl Fn(Object, Places) -> bool) -> Vec<Feature> {
         let mode = |(index, &Selector { object, places, is_condition }): (usize, &Selector)| {
             if !is_wanted(object, places) {

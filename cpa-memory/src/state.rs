@@ -103,7 +103,7 @@ impl View {
             && Value::pointer(self.base, self.offset, self.value.ty).is_older(first)
     }
 
-    /// Whether the bytes have the same place and value in both.
+    /// Whether the two views are equal apart from `is_pending`.
     pub(crate) fn is_same(&self, other: &Self) -> bool {
         *self == Self { is_pending: self.is_pending, ..*other }
     }
@@ -127,8 +127,8 @@ impl Operation {
     }
 }
 
-/// What has happened since the entry of the function that is being summarised, and concerns the
-/// pointers of its callers.
+/// The allocations, releases and unknown writes since the entry of the function that is being
+/// summarised. Callers update their pointers and memory accordingly.
 #[derive(Clone, PartialEq, Default, Debug)]
 pub(crate) struct Effects {
     /// The most recent objects of allocation sites that may have allocated again since the function
@@ -140,7 +140,9 @@ pub(crate) struct Effects {
     pub(crate) damage: Damage,
 }
 
-/// The concrete states that agree with all facts for some solution of the constraints.
+/// An abstract state of the memory domain: symbolic values of variables and memory, with linear
+/// constraints over the symbols. Stands for the concrete states that agree with these values for
+/// some solution of the constraints.
 #[derive(Clone, Debug)]
 pub struct State {
     /// The global variables, and then the live ones of each active function. An absent variable is
@@ -156,7 +158,8 @@ pub struct State {
     pub(crate) operations: Arc<Vec<Operation>>,
     /// The objects whose address a number may be (the model PNVI-ae of ISO/IEC TS 6010).
     pub(crate) exposed: Targets,
-    /// Whether code has run that was not analysed, so that whatever is absent may be anything.
+    /// Whether unanalysed code has run, so that variables and objects which the state does not list
+    /// may exist and hold anything.
     pub(crate) is_open: bool,
     /// What unanalysed code may change at any time, because it runs in another thread or as a
     /// handler.
@@ -184,7 +187,7 @@ impl State {
         }
     }
 
-    /// Any state with so many scopes, after any effects.
+    /// The state that includes all states with `scopes` variable scopes, after any effects.
     pub(crate) fn top(context: &Context, scopes: usize) -> Self {
         let mut state = Self { scopes: vec![Map::default(); scopes], ..Self::initial() };
         state.clobber(context, Damage::All);
@@ -210,7 +213,7 @@ impl State {
         0
     }
 
-    /// Gives a variable a value. One that the program never reads is in no state.
+    /// Sets `var` to `value`. Does nothing if the program never reads `var`.
     pub(crate) fn assign(&mut self, context: &Context, var: VarId, value: Value) {
         if !context.tables.is_read[var.index()] {
             return;
@@ -230,7 +233,8 @@ impl State {
         value
     }
 
-    /// The value of a variable that the state does not list.
+    /// A fresh value for a `var` that the state does not list: arbitrary if unanalysed code has
+    /// run, and otherwise uninitialised.
     pub(crate) fn absent_value(&mut self, context: &Context, var: VarId) -> Value {
         if self.is_open {
             self.foreign_value(context, var)
@@ -258,7 +262,8 @@ impl State {
         self.any_number(context, ty)
     }
 
-    /// Any value of an interval.
+    /// A fresh symbol that may have any value in `range`, or a constant if `range` has only one
+    /// value.
     pub(crate) fn unknown(&mut self, context: &Context, range: Interval) -> Form {
         if let Some(value) = range.as_constant().filter(|value| value.abs() < 1 << 70) {
             return Form::constant(value);
@@ -272,7 +277,8 @@ impl State {
         Value::number(self.unknown(context, Interval::of_type(ty)), ty)
     }
 
-    /// A pointer with any offset into an object of any size.
+    /// A fresh pointer with the targets and flags of `pointee`, an arbitrary offset and an
+    /// arbitrary object size.
     pub(crate) fn any_pointer(&mut self, context: &Context, pointee: Pointee, ty: IntTy) -> Value {
         if !pointee.has_objects() {
             return Value::pointer(self.new_base(context, pointee, Form::ZERO), Form::ZERO, ty);
@@ -326,7 +332,8 @@ impl State {
         }
     }
 
-    /// A form that is congruent to a value. For a pointer that is any address.
+    /// Converts `value` to a form that equals it modulo `2^bits`. A pointer gives an arbitrary
+    /// number, and its objects become exposed.
     pub(crate) fn as_number(&mut self, context: &Context, value: Value) -> Form {
         if value.base == Base::None {
             return value.form;
@@ -335,7 +342,7 @@ impl State {
         self.any_number(context, value.ty).form
     }
 
-    /// The least hull of a value that is found.
+    /// Over-approximates `value` by a hull, using the bounds that the constraints give.
     pub(crate) fn hull(&self, context: &Context, value: &Value) -> Hull {
         let value = self.resolved(context, *value);
         let bounds = self.constraints.bounds(&value.form);
@@ -357,7 +364,7 @@ impl State {
         hull
     }
 
-    /// Any value of a hull.
+    /// A value of type `ty`, over fresh symbols, that stands for an arbitrary member of `hull`.
     pub(crate) fn instance(&mut self, context: &Context, hull: &Hull, ty: IntTy) -> Value {
         let form_type = IntTy { signed: ty.signed || hull.pointer.is_some(), ..ty };
         let Interval { low, high } = hull.range;

@@ -20,7 +20,8 @@ use crate::memory::Access;
 use crate::state::{Map, State};
 use crate::value::{Base, Flags, Object, Pointee, Targets, Value};
 
-/// What a function does in all the states that a general one includes.
+/// The effect of a function for all calls that a general entry state includes: that entry state,
+/// the exit states and the footprint.
 #[derive(Debug)]
 pub struct Summary {
     pub(crate) entry: State,
@@ -143,8 +144,8 @@ impl Summary {
         state.is_open = true;
     }
 
-    /// The exit states in terms of `caller`. `values` is the substitution under which the summary's
-    /// entry state includes the caller's state.
+    /// The summary's exit states in terms of `caller`, with `None` for each that is infeasible
+    /// there. `values` is the substitution under which the summary's entry state includes `caller`.
     pub(crate) fn apply(
         &self,
         context: &Context,
@@ -183,7 +184,7 @@ impl Summary {
     }
 }
 
-/// The facts about the bytes of an object that a function accesses one by one.
+/// Restricts `contents` to the cells and zeros in the byte ranges that `used` marks as accessed.
 fn accessed_part(contents: &Contents, used: Option<&Use>) -> Contents {
     let ranges = used.map_or(&[][..], |used| &used.accessed.0);
     let is_accessed = |cell: &&Cell| {
@@ -260,7 +261,7 @@ impl Dependences {
     }
 }
 
-/// The transfer of an exit state to a caller.
+/// The working data for applying one exit state of a summary to the state of a caller.
 struct Expansion<'s> {
     context: &'s Context,
     summary: &'s Summary,
@@ -312,7 +313,8 @@ impl Expansion<'_> {
         Ok(())
     }
 
-    /// Updates what the caller's pointers may point to.
+    /// Applies the callee's allocations, releases and unknown writes to the caller's state, and
+    /// narrows the caller's pointers. Fails if a pointer has no possible value left.
     fn effects(&mut self) -> Result<(), Infeasible> {
         let (state, effects) = (&mut self.state, &self.exit.effects);
         state.clobber(self.context, effects.damage);

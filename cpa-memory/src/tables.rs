@@ -16,7 +16,8 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::contents::Contents;
 use crate::value::Object;
 
-/// A variable that is tested for equality with this many constants is the subject of a `switch`.
+/// The number of constants with which a variable must be compared for equality to count as the
+/// subject of a `switch`.
 const MIN_CASES: usize = 3;
 
 /// How the constant values of a variable partition states.
@@ -35,7 +36,8 @@ pub(crate) enum Role {
     Selector,
 }
 
-/// What a function and its callees may do.
+/// The kinds of side effects that a function and its callees may have, such as writing memory or
+/// global variables.
 #[derive(Clone, Copy, PartialEq, Default, Debug)]
 pub(crate) struct Writes {
     pub(crate) globals: bool,
@@ -75,7 +77,8 @@ pub(crate) struct Tables {
     pub(crate) has_handlers: bool,
     /// Whether a stream is closed anywhere.
     pub(crate) closes_streams: bool,
-    /// The calls of `fwrite` and the like.
+    /// The source spans of the calls that write bytes to where they may be read again, such as
+    /// `fwrite`.
     outputs: Vec<Span>,
     pub(crate) interference: Interference,
 }
@@ -153,7 +156,8 @@ impl Tables {
         self.startup.contains(edge.index())
     }
 
-    /// Whether an operation belongs to a call that sends bytes to where they may be read again.
+    /// Whether the span `at` lies within a call that writes bytes to where they may be read again,
+    /// such as `fwrite`.
     pub(crate) fn is_output(&self, at: Span) -> bool {
         let contains =
             |call: &Span| call.file == at.file && call.start <= at.start && at.end <= call.end;
@@ -296,6 +300,7 @@ fn is_choice_of_constants(module: &Module, mut id: ExprId) -> bool {
     }
 }
 
+/// Finds the stack slots of recursive functions that hold at most one live object per activation.
 /// See [`Tables::reentrant_slots`].
 fn reentrant_slots(module: &Module, slots: &StackSlots, calls: &CallGraph) -> FxHashSet<VarId> {
     let leaving = std::cell::LazyCell::new(|| module.graph.leaving());

@@ -18,15 +18,16 @@ use crate::join::{Generalised, Join};
 use crate::state::State;
 use crate::value::Base;
 
-/// The most ways in which one form is restated.
+/// The maximum number of ways in which a form of one operand of a join is expressed over the
+/// symbols of the joined state.
 const MAX_VARIANTS: usize = 4;
-/// The most terms of a template.
+/// The maximum number of terms of a template, a linear form for which a join seeks an upper bound.
 const MAX_TERMS: usize = 4;
 /// The difference of two values becomes a template only if at most this many other values lie
 /// between the two.
 const MAX_DISTANCE: usize = 4;
 
-/// How a join is accelerated when it is repeated.
+/// The options and hints that turn a join into a widening.
 pub(crate) struct Widening<'a> {
     /// Forms over the symbols of the first side that the program has compared with zero.
     pub(crate) comparisons: &'a [Form],
@@ -54,7 +55,8 @@ struct Template {
     is_guess: bool,
 }
 
-/// Templates without constants, whose coefficients are coprime.
+/// The linear forms for which a join seeks upper bounds. Each form has coprime coefficients and no
+/// constant.
 #[derive(Default)]
 struct Templates(IndexMap<Form, Template, FxBuildHasher>);
 
@@ -83,7 +85,7 @@ impl Templates {
 struct Thresholds(FxHashMap<Form, Vec<i128>>);
 
 impl Thresholds {
-    /// Adds the bound of `form <= 0`.
+    /// Adds the upper bound that `form <= 0` states as a threshold for the linear part of `form`.
     fn add(&mut self, form: &Form) {
         let form = form.normalised();
         self.0.entry(form.linear()).or_default().push(-form.constant);
@@ -224,7 +226,8 @@ impl Join<'_> {
         comparisons
     }
 
-    /// Whether a template is the value of a variable or cell, which must be known to fit its type.
+    /// Whether `template` has the same symbols, judged by their Bloom filter, as the joined value
+    /// of some variable or cell. Such a value must be known to fit its type.
     fn is_value(&self, template: &Form) -> bool {
         self.generalised.iter().any(|value| value.form.signature() == template.signature())
     }
@@ -262,7 +265,8 @@ impl Join<'_> {
         found
     }
 
-    /// The relations that both sides have. The others, and all restated ones, become templates.
+    /// Returns the linear inequalities that both sides of the join have. Adds the other
+    /// inequalities, and all that are restated over the joined state's symbols, to `templates`.
     fn common_relations(
         &self,
         result: &Constraints,
@@ -356,7 +360,8 @@ impl Join<'_> {
         thresholds
     }
 
-    /// An upper bound of a template on both sides. It need not be tight if it is at least `limit`.
+    /// An upper bound of `form` that holds on both sides of the join; a widening raises a growing
+    /// bound to one of `thresholds`. The bound need not be tight if it is at least `limit`.
     fn bound(&self, form: &Form, template: Template, limit: i128, thresholds: &Thresholds) -> i128 {
         let instances = [0, 1].map(|side| self.instances[side].apply(form));
         let upper = |side: usize, goal: i128| match (template.known[side], &instances[side]) {

@@ -54,7 +54,8 @@ impl State {
         ]
     }
 
-    /// The offset of a zero byte in each of two objects, if it is the same in both.
+    /// The offset of the terminator, if `targets` has exactly two objects and both have a
+    /// terminator at that offset.
     fn common_terminator(&self, context: &Context, targets: &Targets) -> Option<Form> {
         let &[one, other] = targets.objects() else { return None };
         let terminator = |object| self.memory.get(object).filter(|it| !it.is_many)?.terminator;

@@ -17,12 +17,13 @@ use crate::state::State;
 use crate::tables::Role;
 use crate::value::{Base, Flags, Object, Targets, Value};
 
-/// The most calls that tell the objects of one allocation edge apart.
+/// The maximum number of enclosing calls, such as those of `malloc` wrappers, that distinguish the
+/// abstract objects of one allocation edge.
 const MAX_WRAPPERS: usize = 4;
 /// The most cells that partition states.
 const MAX_SELECTORS: usize = 6;
 
-/// The transfer along one edge.
+/// The context and environment with which the transfer function of one edge is applied to states.
 pub(crate) struct Transfer<'a, 'e> {
     pub(crate) context: &'a Context,
     pub(crate) env: &'a mut Env<'e>,
@@ -98,7 +99,9 @@ impl Transfer<'_, '_> {
         self.context.tables.is_output(self.context.module().graph.edges[self.edge.index()].span)
     }
 
-    /// The value of an address in the executions in which an access there is valid.
+    /// Evaluates `addr`, raises alarms if an access of `bytes` bytes there may be invalid, and
+    /// returns the pointer narrowed to valid accesses. Accesses by static initialisers are not
+    /// checked.
     fn checked(
         &mut self,
         state: &mut State,
@@ -116,7 +119,8 @@ impl Transfer<'_, '_> {
         state.check_access(self.context, pointer, Form::constant(bytes.into()), write, self.env)
     }
 
-    /// Notes that the program defines the global object of a pointer, if an initialiser writes it.
+    /// Handles a write through `pointer` by a static initialiser: adds the written object to
+    /// `state`, and records if the object is one of the constants. Does nothing on other edges.
     fn note_write(&mut self, state: &mut State, pointer: &Value) {
         if !self.is_startup() {
             return;
@@ -222,7 +226,9 @@ impl Transfer<'_, '_> {
         Ok(())
     }
 
-    /// Notes that a cell may be worth partitioning by, if it holds a constant that is then tested.
+    /// Suggests to later passes that states be partitioned by the cell at `pointer`, which is
+    /// loaded into `var`. This applies to a constant `value` that selects a `switch` case, or a
+    /// non-constant one that is tested for zero.
     fn note_selector(&self, state: &State, var: VarId, pointer: &Value, value: &Value) {
         let is_condition = match self.context.tables.roles[var.index()] {
             Role::Subject | Role::Selector if value.as_constant().is_some() => false,
@@ -251,7 +257,8 @@ impl Transfer<'_, '_> {
         }
     }
 
-    /// The value of a havoc.
+    /// A fresh value for a havoc of `var`. Depending on `origin` and the type, the value is
+    /// uninitialised, any number, or possibly an address.
     fn arbitrary(&self, state: &mut State, var: VarId, origin: &HavocOrigin) -> Value {
         let ty = self.context.module().vars[var.index()].ty;
         let may_be_address = match origin {

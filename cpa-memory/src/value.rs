@@ -87,7 +87,8 @@ impl Targets {
         if self.is_all { other.clone() } else { self.filter(|object| other.contains(object)) }
     }
 
-    /// Removes some of the listed objects.
+    /// The set without the listed objects that `keep` rejects. The set of all objects stays
+    /// unchanged.
     pub(crate) fn filter(&self, keep: impl Fn(Object) -> bool) -> Self {
         if self.objects().iter().all(|&object| keep(object)) {
             return self.clone();
@@ -135,7 +136,8 @@ impl Pointee {
     pub(crate) const ANY: Self =
         Self { targets: Targets::ALL, flags: Flags::all().difference(Flags::NUMBER) };
 
-    /// Whether the pointer's origin is not known.
+    /// Whether the analysis does not know where the pointer comes from: it may be made from a
+    /// number, or may both point anywhere and be uninitialised.
     pub(crate) fn is_unknown(&self) -> bool {
         self.flags.contains(Flags::NUMBER)
             || self.targets.is_all && self.flags.contains(Flags::INVALID)
@@ -293,7 +295,8 @@ impl Hull {
         Self { pointer, ..*side }
     }
 
-    /// A join whose repetition terminates.
+    /// Widens this hull to include `other`: growing bounds jump to fixed thresholds, so that
+    /// repeated widening terminates.
     pub(crate) fn widen(&self, other: &Self) -> Self {
         let mut joined = self.join(other);
         if self.pointer.is_some() != joined.pointer.is_some() {

@@ -6,7 +6,7 @@ use std::hint::black_box;
 use cpa_octagon::{Octagon, Signed};
 use criterion::{BatchSize, BenchmarkId, Criterion};
 
-/// Reproducible numbers.
+/// A pseudo-random number generator with a given seed.
 struct Random(u64);
 
 impl Random {
@@ -20,7 +20,8 @@ impl Random {
     }
 }
 
-/// All variables are bounded, so all entries are finite; the point 0 is inside.
+/// A random octagon with `dims` dimensions that contains the origin. All variables are bounded, so
+/// all matrix entries are finite.
 fn octagon(dims: usize, seed: u64) -> Octagon {
     let mut random = Random(seed);
     let mut octagon = Octagon::top(dims);

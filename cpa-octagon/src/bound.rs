@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Upper bounds in a difference-bound matrix: integers or floats, rounded upwards.
 
-/// An upper bound. Arithmetic never rounds down.
+/// The numeric type of the entries of an octagon's matrix. The entries are upper bounds, so
+/// arithmetic never rounds down.
 pub trait Bound: Copy + PartialOrd + std::fmt::Debug {
-    /// No bound.
+    /// Positive infinity, the entry for an absent constraint.
     const INF: Self;
     /// Zero.
     const ZERO: Self;

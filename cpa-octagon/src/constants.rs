@@ -12,7 +12,7 @@ use std::sync::Arc;
 use cfa::{RegionId, VarId};
 use rustc_hash::FxBuildHasher;
 
-/// Something that has a value.
+/// A variable or memory cell that may have a known constant value.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) enum Lvalue {
     Var(VarId),
@@ -51,7 +51,8 @@ impl Constants {
         }
     }
 
-    /// Forgets the cells that a write to `written`, or to an unknown address, may change.
+    /// Forgets the cells of the region `target` that overlap the addresses `written`, or all its
+    /// cells if `written` is `None`.
     pub(crate) fn overwrite(&mut self, target: RegionId, written: Option<std::ops::Range<i128>>) {
         self.forget(|lvalue| match lvalue {
             Lvalue::Cell { region, address, bytes } if region == target => written
@@ -61,12 +62,13 @@ impl Constants {
         });
     }
 
-    /// Whether all constants of `other` are among these.
+    /// Whether every lvalue of `other` has the same constant here, so that this map is at least as
+    /// precise.
     pub(crate) fn includes(&self, other: &Self) -> bool {
         other.0.iter().all(|(&lvalue, &value)| self.get(lvalue) == Some(value))
     }
 
-    /// A hash of the lvalues.
+    /// A hash of which lvalues are constant, regardless of their values.
     pub(crate) fn shape(&self) -> u64 {
         FxBuildHasher.hash_one(Vec::from_iter(self.0.keys()))
     }

@@ -34,7 +34,7 @@ pub struct OctagonOptions {
     pub refineable: bool,
 }
 
-/// The Octagon CPA.
+/// The CPA that tracks numerical constraints between variables, by default as an octagon.
 #[derive(Debug)]
 pub struct OctagonCpa {
     transfer: Rc<Transfer>,

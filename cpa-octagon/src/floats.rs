@@ -27,7 +27,7 @@ pub(crate) struct Floats {
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(crate) struct FloatValue {
     pub(crate) interval: FloatInterval,
-    /// The signed dimension that equals the value.
+    /// The octagon dimension, possibly negated, that equals the value exactly, if there is one.
     pub(crate) exact: Option<Signed>,
 }
 
@@ -137,7 +137,8 @@ impl Floats {
         !self.octagon.is_empty()
     }
 
-    /// Projects both operands onto the variables that have the same class in both.
+    /// Copies of both operands with only the variables that are finite in both, NaN in both, or the
+    /// same infinity in both.
     fn common(&self, other: &Floats) -> (Floats, Floats) {
         let (mut one, mut two) = (self.clone(), other.clone());
         let differs = |var: VarId| {

@@ -12,7 +12,7 @@ use crate::floats::FloatValue;
 use crate::linear::{Linear, MAX_COEFFICIENT};
 use crate::state::OctagonState;
 
-/// The abstract value of an expression.
+/// The abstract value of an expression: a linear form for an integer, or a floating-point value.
 #[derive(Clone, PartialEq)]
 pub(crate) enum Value {
     Int(Linear),
@@ -28,7 +28,7 @@ impl Value {
     }
 }
 
-/// Evaluates expressions in one state.
+/// Evaluates expressions in one state to linear forms over the state's dimensions.
 #[derive(Clone, Copy)]
 pub(crate) struct Lineariser<'a> {
     pub(crate) program: &'a Program,
@@ -66,7 +66,8 @@ impl Lineariser<'_> {
         })
     }
 
-    /// A floating-point operator that keeps the relation to a dimension, if it is one.
+    /// Applies the operator of `expr` to `value` if the result is exactly `value` or its negation:
+    /// a promotion to `double`, a negation, or an absolute value of known sign. `None` otherwise.
     fn exact_float(self, expr: &Expr, value: FloatValue) -> Option<FloatValue> {
         if let ExprKind::FloatToFloat(FloatTy::F32, _) = expr.kind {
             return Some(FloatValue { interval: value.interval.convert(), ..value });

@@ -14,7 +14,7 @@ use crate::bound::{Bound, LIMIT};
 /// A dimension with a sign: `+x` or `-x`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Signed {
-    /// The dimension.
+    /// The index of the variable `x` in the octagon.
     pub dim: usize,
     /// Whether the dimension is negated.
     pub negative: bool,
@@ -63,7 +63,7 @@ fn position(i: usize, j: usize) -> usize {
 }
 
 impl<E: Bound> Octagon<E> {
-    /// All points. O(n²).
+    /// The unconstrained octagon with `dims` dimensions. O(n²).
     pub fn top(dims: usize) -> Self {
         let mut octagon = Self { dims, entries: vec![E::INF; 2 * dims * (dims + 1)], empty: false };
         for i in 0..2 * dims {
@@ -86,7 +86,8 @@ impl<E: Bound> Octagon<E> {
         *entry = entry.lesser(bound);
     }
 
-    /// Row i of the whole matrix.
+    /// Replaces the contents of `buffer` by row `i` of the full matrix, including the entries that
+    /// are not stored.
     fn fill_row(&self, i: usize, buffer: &mut Vec<E>) {
         buffer.clear();
         buffer.extend((0..2 * self.dims).map(|j| self.at(i, j)));
@@ -368,7 +369,7 @@ impl Octagon<i64> {
     }
 }
 
-/// Converts `bound` to a matrix entry, within the limits of integer bounds.
+/// Converts `bound` to a matrix entry: infinity from 2^60 upwards, and at least -2^60.
 fn clamp(bound: i128) -> i64 {
     let least = i128::from(-LIMIT);
     if bound >= i128::from(LIMIT) { i64::INF } else { bound.max(least) as i64 }
@@ -385,7 +386,8 @@ mod tests {
     const DIMS: usize = 3;
     const SIDE: i64 = 4;
 
-    /// The points of the box in which everything is compared.
+    /// All integer points with coordinates in `-SIDE..=SIDE`, on which the tests compare octagons
+    /// with exact sets.
     fn points() -> impl Iterator<Item = [i64; DIMS]> {
         let side = -SIDE..=SIDE;
         side.clone().flat_map(move |x| {

@@ -12,7 +12,7 @@ use crate::cpa::OctagonCpa;
 use crate::state::OctagonState;
 use crate::transfer::{Tracked, Transfer};
 
-/// The reducer of the octagon analysis.
+/// The reduce and expand operators that BAM needs for the Octagon CPA.
 #[derive(Debug)]
 pub struct OctagonReducer {
     transfer: Rc<Transfer>,

@@ -14,10 +14,12 @@ use steps::Steps;
 use crate::cpa::OctagonCpa;
 use crate::transfer::{Tracked, Transfer};
 
-/// The most simultaneous states on a path.
+/// The number of case splits at one step of a path beyond which the refiner gives up refuting the
+/// path.
 const MAX_STATES: usize = 256;
 
-/// Refutes paths with octagons.
+/// A CEGAR refiner that shows an abstract counterexample to be infeasible with octagons, and adds
+/// the variables needed to the precision.
 pub struct OctagonRefiner {
     transfer: Rc<Transfer>,
     handle: Handle<OctagonCpa>,
@@ -47,7 +49,8 @@ impl OctagonRefiner {
         )
     }
 
-    /// The index of the first infeasible step.
+    /// Executes `steps` abstractly with the variables `tracked`, and returns the index of the first
+    /// infeasible step. `None` if there is none, or if the path splits into too many states.
     fn refuted(&self, cx: &Cx, steps: &[Step], tracked: &Tracked) -> Result<Option<usize>, Stop> {
         let mut states = vec![self.transfer.top()];
         for (index, &step) in steps.iter().enumerate() {

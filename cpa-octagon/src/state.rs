@@ -12,7 +12,8 @@ use crate::domain::{DomainKind, Element};
 use crate::floats::Floats;
 use crate::linear::Linear;
 
-/// An abstract state.
+/// A state of the octagon analysis: numerical constraints over integer and floating-point
+/// variables, and known constants of variables and memory cells.
 #[derive(Clone, Debug)]
 pub struct OctagonState {
     /// The variable of each dimension, ascending.
@@ -47,7 +48,7 @@ impl fmt::Display for OctagonState {
 }
 
 impl OctagonState {
-    /// All concrete states, in a domain.
+    /// The unconstrained state in the numerical domain `kind`.
     pub fn top(kind: DomainKind) -> Self {
         Self {
             vars: Arc::new([]),
@@ -79,7 +80,7 @@ impl OctagonState {
         self.octagon.interval(form, &self.types(program))
     }
 
-    /// The dimension of a variable.
+    /// The index of the dimension that tracks `var`, if there is one.
     pub fn dim(&self, var: VarId) -> Option<usize> {
         self.vars.binary_search(&var).ok()
     }
@@ -203,7 +204,8 @@ impl OctagonState {
         found
     }
 
-    /// Copy-on-write access to the element.
+    /// Copy-on-write access to the integer constraints. Discards the saved result of the last
+    /// widening.
     pub(crate) fn change(&mut self) -> &mut Element {
         self.widened = None;
         Arc::make_mut(&mut self.octagon)
@@ -232,7 +234,7 @@ impl OctagonState {
         }
     }
 
-    /// Forgets variables.
+    /// Removes all information about the variables for which `gone` holds.
     pub(crate) fn forget(&mut self, gone: &dyn Fn(VarId) -> bool) {
         self.constants.forget(|lvalue| matches!(lvalue, Lvalue::Var(var) if gone(var)));
         if !self.floats.is_top() {
@@ -247,7 +249,7 @@ impl OctagonState {
         }
     }
 
-    /// A sufficient condition for inclusion.
+    /// Whether this state is provably included in `greater`. The answer `false` is inconclusive.
     pub(crate) fn leq(&self, greater: &Self, program: &Program) -> bool {
         if self.octagon.is_empty() {
             return true;
@@ -289,7 +291,7 @@ impl OctagonState {
         Self { octagon: Arc::new(one.octagon.meet(&two.octagon)), widened: None, ..one }
     }
 
-    /// An upper bound.
+    /// A state that includes both `self` and `other`.
     pub(crate) fn join(&self, other: &Self, program: &Program) -> Self {
         let (one, two) = self.common(other, program);
         if self.octagon.is_empty() || other.octagon.is_empty() {
@@ -317,8 +319,8 @@ impl OctagonState {
 /// Widening thresholds in ascending order.
 #[derive(Clone, PartialEq, Debug, Default)]
 pub struct Thresholds {
-    /// Bounds of integers.
+    /// The widening thresholds for integer variables.
     pub integers: Vec<i64>,
-    /// Bounds of floating-point numbers.
+    /// The widening thresholds for floating-point variables.
     pub floats: Vec<f64>,
 }

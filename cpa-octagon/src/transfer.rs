@@ -21,7 +21,7 @@ use crate::linear::Linear;
 use crate::linearisation::{Lineariser, Value};
 use crate::state::{OctagonState, Thresholds};
 
-/// The variables that are tracked; none means all.
+/// The set of variables that are tracked, or `None` if all are.
 pub type Tracked = Option<Rc<BTreeSet<VarId>>>;
 
 /// The transfer relation, shared by the analysis, its reducer and its refiner.
@@ -36,7 +36,8 @@ pub struct Transfer {
 }
 
 impl Transfer {
-    /// Prepares a program.
+    /// Creates the transfer relation for `program`, with octagons for integers and without tracking
+    /// floating-point variables.
     pub fn new(program: Arc<Program>) -> Self {
         let load = |edge: &cfa::Edge| match edge.op {
             Op::Load { var, region, .. } => Some((region, var)),
@@ -62,7 +63,7 @@ impl Transfer {
         Self { kind, ..self }
     }
 
-    /// All concrete states.
+    /// The unconstrained state in the selected numerical domain.
     pub fn top(&self) -> OctagonState {
         OctagonState::top(self.kind)
     }

@@ -24,7 +24,8 @@ fn manager(computation: Computation) -> Manager {
     manager
 }
 
-/// The block sets each lock under an independent condition.
+/// Benchmarks Cartesian, Boolean and combined abstraction of a block that sets each of several
+/// locks under an independent condition.
 fn main() {
     let mut criterion = Criterion::default().configure_from_args();
     let mut group = criterion.benchmark_group("abstraction");

@@ -15,7 +15,8 @@ use smt_itp::{BlockDag, CutHint, DagEdge, Hints};
 use crate::cpa::{PredicateCpa, PredicateState};
 use crate::manager::Manager;
 
-/// A block as a DAG of statements, with the CFA steps they encode.
+/// The code between two abstraction states as a DAG of statements, with the CFA steps that the
+/// statements encode.
 pub(crate) struct Block {
     pub(crate) dag: BlockDag,
     /// For each DAG edge, its step if the edge is the first statement of that step.
@@ -47,7 +48,8 @@ impl<'a> ArgView<'a> {
         manager.formula_term(self.state(node).formula())
     }
 
-    /// Numbers the contexts of consecutive abstraction states. The numbers are valid for the whole run.
+    /// For each of `nodes`, consecutive abstraction states of one path, a number that identifies
+    /// its location and call stack throughout the run.
     pub(crate) fn contexts(self, manager: &mut Manager, nodes: &[ArgId]) -> Vec<u32> {
         let Some(&last) = nodes.last() else { return Vec::new() };
         let (path, mut calls, mut numbers) = (self.arg.path_to(last), Vec::new(), Vec::new());
@@ -66,7 +68,8 @@ impl<'a> ArgView<'a> {
         numbers
     }
 
-    /// The hints for a path that is cut at consecutive abstraction states.
+    /// The hints for interpolation at each abstraction state in `cuts`: its context, whether it is
+    /// at a loop head, and its tracked predicates.
     pub(crate) fn hints(self, manager: &mut Manager, cuts: &[ArgId]) -> Hints {
         let contexts = self.contexts(manager, cuts);
         let hint = |(&node, location): (&ArgId, u32)| CutHint {

@@ -40,10 +40,11 @@ enum Literal {
     Hard,
 }
 
-/// The value of a slot across all models of the block.
+/// The truth value of a slot (an instantiated predicate, up to negation) across all models of the
+/// block.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum SlotValue {
-    /// The slot is in the backbone.
+    /// The slot has this truth value in all models, and so is in the backbone.
     Always(bool),
     /// Both values occur.
     Varies,
@@ -54,8 +55,8 @@ enum SlotValue {
 /// A predicate is ignored after this many unknown answers to queries about it alone.
 const MAX_TIMEOUTS: u32 = 2;
 
-/// The CPU time for a nonlinear query whose answer is dispensable. Rewriting refutes such a formula
-/// quickly or not at all, and a model can take any time.
+/// The step limit of a nonlinear query whose answer is dispensable. Rewriting refutes such a
+/// formula quickly or not at all, and finding a model can take arbitrarily long.
 const NONLINEAR_STEPS: Steps = Steps::mega(150);
 
 /// The capacity of each block's model cache.
@@ -73,9 +74,10 @@ enum Answer {
 
 /// The state of one abstraction computation.
 struct AllSatQuery {
-    /// Evaluates the abstraction at the start of the block.
+    /// Evaluates, under a model, the abstraction formula at the start of the block.
     start: Evaluator,
-    /// Evaluates the slots.
+    /// Evaluates, under a model, the slots: the distinct predicates instantiated at the end of the
+    /// block.
     slots: Evaluator,
     /// All instances in the query, the block's formula included.
     instances: Vec<(SymId, u32)>,
@@ -87,7 +89,8 @@ struct AllSatQuery {
 }
 
 impl AllSatQuery {
-    /// Updates the backbone candidates with the models from index `next`; returns the next index.
+    /// Marks a slot in `known` as varying if a model in `found[next..]` contradicts its value.
+    /// Returns the number of models found, from which the next call continues.
     fn compare(&self, known: &mut [SlotValue], next: usize) -> usize {
         for values in &self.found[next..] {
             for (known, &value) in known.iter_mut().zip(values) {
@@ -112,7 +115,8 @@ impl AllSatQuery {
     }
 }
 
-/// The predicates that share each slot.
+/// For each slot, the numbers of the predicates whose instances equal the slot's formula or its
+/// negation.
 fn numbers_of_slots(values: &[(u32, TermId)], literals: &[Literal], slots: usize) -> Vec<Vec<u32>> {
     let mut numbers = vec![Vec::new(); slots];
     for (&(number, _), literal) in values.iter().zip(literals) {
@@ -209,7 +213,9 @@ impl Manager {
         Ok(result.map(|region| self.formula_of_region(region)))
     }
 
-    /// Computes an abstraction. The caller must push and pop a solver scope.
+    /// Computes the predicate abstraction of `block`, the conjunction of the formula `start` and
+    /// the path condition `pc`. `values` has the number and the instance of each predicate. `None`
+    /// if the block is infeasible. The caller must push and pop a solver scope.
     fn compute(
         &mut self,
         cx: &mut Cx,
@@ -284,7 +290,8 @@ impl Manager {
         Ok(Some(result))
     }
 
-    /// Returns the literals of the predicates, and the slots.
+    /// Classifies each instantiated predicate in `values` as constant, too hard, or a possibly
+    /// negated slot. Returns these literals and the distinct formulas of the slots.
     fn literals(&self, values: &[(u32, TermId)]) -> (Vec<Literal>, Vec<TermId>) {
         let mut literals = Vec::with_capacity(values.len());
         let mut slots: IndexSet<TermId> = IndexSet::new();

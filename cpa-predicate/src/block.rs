@@ -12,7 +12,8 @@ use cfa::Program;
 use cfa::ids::NodeId;
 use cpa_core::Step;
 
-/// When a block ends.
+/// Selects where a block of adjustable-block encoding ends, that is, where an abstraction is
+/// computed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct BlockOptions {
     /// Abstract at loop heads.
@@ -24,11 +25,11 @@ pub struct BlockOptions {
     /// The block length in edges from which `from_threshold`, `loops_from_threshold` and
     /// `functions_from_threshold` apply; 0 disables these options.
     pub threshold: u32,
-    /// Abstract everywhere from the threshold on.
+    /// Whether a block ends at any location once it has `threshold` edges.
     pub from_threshold: bool,
-    /// Abstract at loop heads from the threshold on.
+    /// Whether a block ends at a loop head once it has `threshold` edges.
     pub loops_from_threshold: bool,
-    /// Abstract after function calls and returns from the threshold on.
+    /// Whether a block ends after a call or return once it has `threshold` edges.
     pub functions_from_threshold: bool,
     /// Abstract at targets, so that infeasible blocks produce no target state.
     pub at_targets: bool,

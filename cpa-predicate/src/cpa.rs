@@ -43,14 +43,14 @@ pub struct PredicateState {
     length: u32,
     /// Whether the state is the start of a block.
     abstraction: bool,
-    /// The length at which satisfiability was checked last.
+    /// The block length, in edges, at which the path formula was last checked for satisfiability.
     checked: u32,
-    /// Iterations of loops inside the block.
+    /// The number of visits of each enclosing loop head since the start of the block.
     counts: Iterations,
     /// The predicates that the abstraction formula was computed with. The precision of the node may
     /// have grown since.
     tracked: Rc<[PredId]>,
-    /// The active functions.
+    /// The call stack, with the recursion depth of each activation.
     calls: Activations,
 }
 
@@ -65,7 +65,7 @@ impl PredicateState {
         self.formula
     }
 
-    /// Replaces the abstraction formula.
+    /// A copy of this state with `formula` as its abstraction formula.
     #[must_use]
     pub(crate) fn with_formula(&self, formula: Formula) -> Self {
         Self { formula, ..self.clone() }
@@ -81,7 +81,7 @@ impl PredicateState {
         &self.tracked
     }
 
-    /// The active functions.
+    /// The call stack, with the recursion depth of each activation.
     pub(crate) fn calls(&self) -> &Activations {
         &self.calls
     }
@@ -115,7 +115,8 @@ impl PredicateState {
         Self { path, length: self.length + 1, abstraction: false, calls, ..self.clone() }
     }
 
-    /// Lifts a state of a BAM block into a whole-program path.
+    /// A copy of this state of a BAM block, with the predicates `tracked` and the call stack
+    /// `calls` that it has in a whole-program path.
     pub(crate) fn unfolded(&self, tracked: Rc<[PredId]>, calls: Activations) -> Self {
         Self { tracked, calls, ..self.clone() }
     }
@@ -391,7 +392,8 @@ impl Cpa for PredicateCpa {
     }
 }
 
-/// The predicates of the precision and the shared ones.
+/// The predicates to track at `node` after `step`: those of `precision`, the shared ones, and those
+/// that BAM adds at block entries and returns.
 fn tracked(
     manager: &mut Manager,
     precision: &Precision,

@@ -31,7 +31,8 @@ const MAX_STATEMENTS: u32 = 400;
 const ALLOWANCE: Steps = Steps::mega(100);
 const PARTS: u32 = 3;
 
-/// The forced-covering operator fcover^IMPACT.
+/// The forced-covering operator fcover^IMPACT, which strengthens a state and its ancestors by
+/// interpolants so that an existing state covers it.
 pub struct ImpactCovering {
     manager: Rc<RefCell<Manager>>,
     handle: Handle<PredicateCpa>,
@@ -49,8 +50,8 @@ impl ImpactCovering {
         Self { manager, handle, portfolio, budget: Budget::new(ALLOWANCE, PARTS) }
     }
 
-    /// Strengthens `path` so that its last state implies `goal`. Requires that [`holds`] has proved
-    /// this.
+    /// Computes stronger states for `path` such that the last implies `goal`, which [`holds`] must
+    /// have proved. `None` if interpolation fails or a state turns out to be unreachable.
     fn strengthened(
         &self,
         cx: &mut Cx,
@@ -109,7 +110,8 @@ impl ForcedCovering for ImpactCovering {
 }
 
 impl ImpactCovering {
-    /// The start index of the longest suffix within [`MAX_STATEMENTS`].
+    /// The index at which the longest suffix of `path` with at most [`MAX_STATEMENTS`] statements
+    /// starts.
     fn earliest(view: ArgView<'_>, path: &[ArgId]) -> usize {
         let mut statements = 0;
         for (position, &node) in path.iter().enumerate().skip(1).rev() {
@@ -121,7 +123,8 @@ impl ImpactCovering {
         0
     }
 
-    /// The first candidate that can be made to cover the node.
+    /// Finds one of `candidates` that covers `node` once the path to `node` is strengthened.
+    /// Returns that candidate and the strengthened states.
     fn search(
         &self,
         cx: &mut Cx,

@@ -19,7 +19,7 @@ use crate::stats::Times;
 pub enum Formula {
     /// A Boolean combination of predicates, as a decision diagram.
     Region(RegionId),
-    /// A term.
+    /// An SMT term over the program variables.
     Term(TermId),
 }
 
@@ -29,7 +29,7 @@ pub enum Representation {
     /// As decision diagrams.
     #[default]
     Bdd,
-    /// As terms.
+    /// As SMT terms.
     Smt,
 }
 
@@ -64,7 +64,7 @@ impl Manager {
         }
     }
 
-    /// A region in the representation of this run.
+    /// Converts the BDD `region` to an abstraction formula in the configured representation.
     pub(crate) fn formula_of_region(&mut self, region: RegionId) -> Formula {
         match self.settings.representation {
             Representation::Bdd => Formula::Region(region),
@@ -161,7 +161,7 @@ impl Manager {
         Ok(satisfiable == Some(false))
     }
 
-    /// A term as a region over its atoms, which become predicates.
+    /// Converts the Boolean `term` to a BDD over its atoms, which are registered as predicates.
     fn region_of(&mut self, term: TermId) -> Result<RegionId, Stop> {
         if let Some(&known) = self.term_regions.get(&term) {
             return Ok(known);

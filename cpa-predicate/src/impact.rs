@@ -81,7 +81,8 @@ impl EndStates {
         self.states.iter().any(is_false)
     }
 
-    /// Records the values of the symbols under `model`.
+    /// Adds a concrete end state, in which each symbol of `values` has the value of its term under
+    /// `model`.
     fn add(&mut self, terms: &Terms, values: &[(SymId, TermId)], model: &smt::solver::Model<'_>) {
         let roots: Vec<TermId> = values.iter().map(|&(_, value)| value).collect();
         if let Some(found) = model.values(terms, &roots) {

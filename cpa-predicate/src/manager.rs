@@ -62,7 +62,8 @@ impl Default for Settings {
     }
 }
 
-/// A block formula with the number and instance of each predicate.
+/// The key of the abstraction cache: a block's formula, with the number and the instance of each
+/// predicate.
 pub(crate) type BlockKey = (TermId, Vec<(u32, TermId)>);
 
 fn abstraction_solver(encoder: &Encoder) -> Z3Config {
@@ -72,11 +73,12 @@ fn abstraction_solver(encoder: &Encoder) -> Z3Config {
 /// Opens a sink for the SMT-LIB script of a named kind of query.
 pub type Scripts = Rc<dyn Fn(&str) -> Box<dyn FnMut(&str)>>;
 
-/// The shared state of one predicate analysis.
+/// The terms, predicates, BDDs, solvers and caches that the components of one predicate analysis
+/// share.
 pub struct Manager {
     /// All terms of the run.
     pub terms: Terms,
-    /// The encoder of the program.
+    /// Translates the operations of the program to SMT.
     pub encoder: Encoder,
     /// The predicates found so far.
     pub predicates: Predicates,
@@ -100,7 +102,8 @@ pub struct Manager {
     pub(crate) implications: Implications,
     /// Predicates tracked in addition to each state's precision; see [`crate::Sharing`].
     pub(crate) shared: Precision,
-    /// The contexts of the cuts of abstract paths.
+    /// The pairs of a location and a call stack at which abstract paths have been cut. The index of
+    /// a pair is its number.
     pub(crate) contexts: IndexSet<Context>,
     region_terms: FxHashMap<RegionId, TermId>,
     pub(crate) term_regions: FxHashMap<TermId, RegionId>,
@@ -208,7 +211,7 @@ impl Manager {
         Ok(path)
     }
 
-    /// A region as a term over the program variables.
+    /// Converts the BDD `region` to an SMT term over the program variables.
     pub(crate) fn region_term(&mut self, region: RegionId) -> TermId {
         if let Some(&known) = self.region_terms.get(&region) {
             return known;
@@ -247,8 +250,9 @@ impl Manager {
         self.count_unknown(cx, answer)
     }
 
-    /// Counts an unknown answer. If an interruption caused it, stops instead, so that a resumed
-    /// run does not continue with a needlessly weak result.
+    /// Returns the solver's `answer`, and counts it if it is unknown (`None`). If an interruption
+    /// caused that, stops instead, so that a resumed run does not continue with a needlessly weak
+    /// result.
     pub(crate) fn count_unknown(
         &mut self,
         cx: &Cx,

@@ -23,7 +23,7 @@ pub struct Predicates {
 }
 
 impl Predicates {
-    /// The predicate with the given atom.
+    /// The id of the predicate `atom`, which is added if it is new.
     pub fn intern(&mut self, atom: TermId) -> PredId {
         let (index, _) = self.atoms.insert_full(atom);
         PredId(u32::try_from(index).expect("fewer than 2^32 predicates"))
@@ -54,9 +54,9 @@ pub enum Sharing {
     Path,
     /// The predicate is tracked at the location of its discovery, on all paths.
     Location,
-    /// Everywhere in the function.
+    /// The predicate is tracked at all locations of the function in which it was discovered.
     Function,
-    /// Everywhere.
+    /// The predicate is tracked at all locations of the program.
     Global,
 }
 

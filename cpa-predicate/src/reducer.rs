@@ -266,7 +266,7 @@ fn add_footprint(manager: &mut Manager, step: Step, memory: &mut Footprint) -> R
     Ok(())
 }
 
-/// The reducer of the Predicate CPA.
+/// The reduce and expand operators that BAM needs for the Predicate CPA.
 pub struct PredicateReducer {
     manager: Rc<RefCell<Manager>>,
     predicates: Rc<BlockPredicates>,
@@ -409,7 +409,8 @@ impl Reducer for PredicateReducer {
 }
 
 impl Manager {
-    /// Existentially quantifies the predicates that fail `keep`.
+    /// Existentially quantifies, in the BDD `region`, the predicates that `keep` rejects. `cache`
+    /// memoises the results for subdiagrams.
     fn project(
         &mut self,
         region: RegionId,

@@ -73,7 +73,8 @@ impl Default for RefinerOptions {
     }
 }
 
-/// A refined precision with its pivot candidates.
+/// A refined precision, with the ARG nodes from which the exploration could restart (the pivot
+/// candidates).
 struct RefinedPrecision {
     precision: Precision,
     /// The first abstraction state of the path that gets predicates.
@@ -169,7 +170,8 @@ impl PredicateRefiner {
         Some(self.counterexample(manager, &blocks, &witness))
     }
 
-    /// An execution of consecutive blocks, if one is found quickly.
+    /// A counterexample that executes `blocks` in order, if the solver finds one within
+    /// `ATTEMPT_STEPS`.
     fn confirm(&self, cx: &Cx, manager: &mut Manager, blocks: &[&Block]) -> Option<Counterexample> {
         let query = PathQuery { blocks: blocks.iter().map(|block| block.dag.clone()).collect() };
         let limits = limits(cx).at_most(ATTEMPT_STEPS);
@@ -211,7 +213,8 @@ impl PredicateRefiner {
         chosen.into_iter().map(|atom| manager.predicates.intern(atom)).collect()
     }
 
-    /// The most atoms into which an interpolant of a sequence is split.
+    /// The number of atoms up to which an interpolant of `sequence` is split into its atoms. A
+    /// larger interpolant becomes one predicate.
     fn most_atoms(&self, manager: &Manager, sequence: &Sequence) -> usize {
         if !self.options.split_atoms {
             0
@@ -265,7 +268,8 @@ impl PredicateRefiner {
             .fold(precision, |all, other| all.union(other))
     }
 
-    /// Tracks the predicates of the interpolants.
+    /// Extends the precision of the last of `cuts` by the predicates of each cut's interpolant, and
+    /// finds the pivot candidates. An interpolant with more than `most_atoms` atoms is not split.
     fn track(
         &self,
         manager: &mut Manager,
@@ -306,7 +310,8 @@ impl PredicateRefiner {
         RefinedPrecision { precision, first, first_new }
     }
 
-    /// Adds predicates to those that all later abstractions track.
+    /// Adds the predicates `found` at `cuts` to those that all later abstractions track. Does
+    /// nothing with `Sharing::Path`, unless the strategy is `Both`.
     fn share(&self, manager: &mut Manager, arg: &Arg, cuts: &[ArgId], found: &[Vec<PredId>]) {
         if self.options.sharing == Sharing::Path && self.options.strategy != Strategy::Both {
             return;

@@ -33,7 +33,7 @@ pub struct Statistics {
     pub enumerations: u64,
     /// Queries that the solver could not answer; the result was over-approximated.
     pub unanswered: u64,
-    /// Implication checks between regions.
+    /// The number of implication checks between abstraction formulas.
     pub coverage_checks: u64,
     /// States strengthened by refinement or forced covering.
     pub strengthened: u64,
@@ -41,7 +41,7 @@ pub struct Statistics {
     pub forced_attempts: u64,
     /// Successful forced coverings.
     pub forced: u64,
-    /// Longest path in a block.
+    /// The length in edges of the longest path in any block.
     pub max_block: u32,
     /// Sum of the longest paths of all blocks.
     pub total_block: u64,
@@ -85,7 +85,7 @@ impl Statistics {
         self.blocks += 1;
     }
 
-    /// Labels and values, in a fixed order.
+    /// The counters and times as labelled lines for the statistics output, in a fixed order.
     pub fn report(&self) -> cpa_core::Statistics {
         let end = |reason| self.block_ends.get(&reason).copied().unwrap_or(0);
         let average = |sum: u64, count: u64| sum as f64 / count.max(1) as f64;

@@ -22,7 +22,8 @@ use crate::manager::limits;
 const SHARE: u32 = 3;
 /// The most statements of an unwound path.
 const MAX_STATEMENTS: usize = 50_000;
-/// The CPU time for the first query; it doubles when it does not suffice.
+/// The initial step limit of a query about an unwound path. The limit doubles whenever it does not
+/// suffice.
 const FIRST_STEPS: Steps = Steps::mega(100);
 
 /// The progress of the search for a feasible counterexample with more loop iterations.
@@ -45,8 +46,9 @@ impl Unwinder {
         Unwinder { tried: FxHashMap::default(), budget: Budget::new(Steps::ZERO, SHARE) }
     }
 
-    /// A feasible unwinding of the last cycle of a path, as positions in `blocks`, with its witness.
-    /// `contexts` has the context after each block.
+    /// Repeats the last cycle of the path `blocks` until the path is feasible. Returns the longer
+    /// path as indices into `blocks`, with a satisfying execution, or `None` if none is found
+    /// within the budget. `contexts` identifies the location and call stack after each block.
     pub(crate) fn search(
         &mut self,
         cx: &Cx,
@@ -83,7 +85,8 @@ impl Unwinder {
     }
 }
 
-/// The positions of the last blocks that lead from a context back to it.
+/// The indices of the blocks that form the last cycle of a path, if any. `contexts` identifies the
+/// location and call stack after each block.
 fn last_cycle(contexts: &[u32]) -> Option<Range<usize>> {
     (0..contexts.len()).rev().find_map(|last| {
         let before = contexts[..last].iter().rposition(|other| *other == contexts[last])?;

@@ -9,7 +9,7 @@ use crate::range::Range;
 
 /// The maximum number of disjuncts of a case split.
 const CASES: usize = 8;
-/// Conditions with a larger tree size are not split.
+/// The maximum expression-tree size of a condition that is split into cases.
 const SMALL: u32 = 64;
 
 /// A conjunction of literals.

@@ -9,10 +9,12 @@ use cfa::{AllocKind, Op, Program, RegionId, Roots, Scope};
 use crate::eval::{Place, place};
 use crate::memory_graph::{Graph, Object, ObjectId, ObjectKind, Pointer, Value};
 
-/// The distance between the shadows of an object, in bytes.
+/// The distance in bytes between the shadow regions of an object. The shadow state of region `r` is
+/// stored in the object itself, from offset `r * SHADOW_STRIDE` on.
 const SHADOW_STRIDE: u64 = 1 << 40;
 
-/// Resolves an access to a shadow region; `None` if it is the shadow of no object.
+/// The object and offset at which the graph stores the shadow state of `addr` in `region`. `None`
+/// if `addr` belongs to no object; an error if the address cannot be resolved.
 pub(crate) fn shadow_place(
     program: &Program,
     graph: &Graph,

@@ -10,10 +10,13 @@ use std::fmt;
 use crate::memory_graph::{Cell, End, Graph, Object, ObjectId, Value};
 use crate::range::Range;
 
-/// The data of one node: size and interval by offset. Other fields are unconstrained.
+/// The integer data of one list node: for each field offset, the field's size in bytes and its
+/// range. Other fields are unconstrained.
 pub(crate) type Letter = BTreeMap<u64, (u64, Range)>;
 
-/// A strictly 2-testable language over indices into `letters`. Every letter occurs in some word.
+/// The possible sequences of node data (letters) in a list segment, as a strictly 2-testable
+/// language: the allowed first letters, last letters and adjacent pairs, by index into `letters`.
+/// Every letter occurs in some word.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Language {
     /// The alphabet, sorted and without duplicates.
@@ -31,7 +34,8 @@ impl Language {
         Self { letters: vec![letter], first: only.clone(), last: only, pairs }
     }
 
-    /// Replaces the alphabet, merging equal letters.
+    /// A copy of the language in which letter `i` is replaced by `letters[i]`. Letters that become
+    /// equal are merged.
     fn with_letters(&self, letters: &[Letter]) -> Self {
         let sorted: BTreeSet<&Letter> = letters.iter().collect();
         let indices: BTreeMap<&Letter, usize> =
@@ -125,7 +129,8 @@ impl Language {
         })
     }
 
-    /// The letters allowed at one end.
+    /// The indices of the letters that the first or the last node of the segment may have, as `end`
+    /// selects.
     pub(crate) fn at(&self, end: End) -> impl Iterator<Item = usize> {
         let letters = match end {
             End::First | End::Own => &self.first,
@@ -182,7 +187,7 @@ impl Language {
         self.letters.iter().flatten().map(|(&offset, &(bytes, _))| (offset, bytes)).collect()
     }
 
-    /// Language inclusion. Sound but incomplete.
+    /// Whether this language provably includes `lesser`. The answer `false` is inconclusive.
     pub(crate) fn include(&self, lesser: &Language) -> bool {
         let includes = |greater: &Letter, letter: &Letter| {
             greater.iter().all(|(offset, (bytes, range))| {
@@ -225,7 +230,8 @@ impl fmt::Display for Language {
 }
 
 impl Graph {
-    /// The content language of an object, ignoring the offsets in `excluded`.
+    /// The possible sequences of node data in `object`, a list segment or a single node, without
+    /// the fields at the offsets `excluded`.
     pub(crate) fn language(&self, object: &Object, excluded: &BTreeSet<u64>) -> Language {
         let of_cells = |each: bool| -> Letter {
             let cells = object

@@ -94,7 +94,8 @@ impl fmt::Display for ShapeState {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct Level {
     fold: Limits,
-    /// The number of distinct constants per lvalue before widening.
+    /// The number of distinct constants that a variable or field may have at a loop head before its
+    /// value is widened.
     numbers: usize,
     /// The number of heap objects above which summary nodes are introduced.
     max_exact: usize,
@@ -105,7 +106,7 @@ struct Level {
 enum Site {
     Var(VarId),
     Fixed(cfa::ObjectId, u64),
-    /// Object size and field offset.
+    /// A field of heap objects, identified by the size of the object and the offset of the field.
     Heap(u64, u64),
 }
 
@@ -119,7 +120,8 @@ pub struct ShapeCpa {
     thresholds: Vec<i128>,
     /// Widening thresholds for difference constraints.
     distances: Vec<i128>,
-    /// The constants seen so far.
+    /// The constants that each variable or field has had at each loop head, which determine when
+    /// widening starts.
     seen: BTreeMap<(NodeId, Site), BTreeSet<i128>>,
     /// How many states there were at each loop head.
     states: BTreeMap<NodeId, usize>,
@@ -141,8 +143,9 @@ impl ShapeCpa {
         }
     }
 
-    /// Delayed widening with thresholds, within the first type that fits. `None` if nothing
-    /// changes.
+    /// Widens `range`, the value of `site` at the loop `head`, to thresholds within the first of
+    /// `types` that fits. The first few distinct constants stay exact. `None` if the range is
+    /// unchanged.
     fn widened(
         &mut self,
         head: NodeId,

@@ -10,7 +10,8 @@ use std::rc::Rc;
 use crate::memory_graph::{Cell, Graph, Object, ObjectId, ObjectKind, Symbol, Value};
 use crate::range::{Range, types};
 
-/// The limit on the number of constraints of each kind.
+/// The number of difference constraints, and separately of disequalities, from which a graph learns
+/// no more.
 const MAX_CONSTRAINTS: usize = 64;
 
 impl Graph {
@@ -166,7 +167,8 @@ impl Graph {
         self.order.keys().chain(&self.unequal).flat_map(|&(left, right)| [left, right]).collect()
     }
 
-    /// Instantiates the constraints on per-node symbols for a materialised node.
+    /// Copies the constraints on a segment's per-node symbols to a node that is split off the
+    /// segment. `copies` maps those symbols to the symbols of the node.
     pub(crate) fn instantiate_constraints(&mut self, copies: &BTreeMap<Symbol, Symbol>) {
         let copied: Vec<((Symbol, Symbol), i128)> = self
             .order
@@ -304,14 +306,17 @@ impl Graph {
         }
     }
 
-    /// A fresh unconstrained symbol of the same type as `value`.
+    /// A fresh symbol for any integer of `bytes` bytes: unsigned if `value` fits the unsigned type,
+    /// and signed otherwise.
     fn any_like(&mut self, value: Value, bytes: u64) -> Value {
         let [signed, unsigned] = types(bytes).map(Range::of);
         let fits = self.numbers(value).is_some_and(|numbers| unsigned.includes(&numbers));
         self.unknown(if fits { unsigned } else { signed })
     }
 
-    /// The per-node symbol of a field, created if needed; `None` if the nodes share a value.
+    /// The symbol that stands for the field at offset `at` in each node of `segment`. If the field
+    /// has no cell, creates a symbol that covers both `values`. `None` if the nodes share one value
+    /// or no symbol can be made.
     fn of_each_node(
         &mut self,
         segment: ObjectId,
@@ -355,7 +360,7 @@ mod tests {
 
     use super::*;
 
-    /// Two variables with numbers from 0 to 9.
+    /// A graph with two variables in `0..=9`, and their symbols.
     fn two() -> (Graph, [Symbol; 2]) {
         let mut graph = Graph::default();
         let digits = Range::between(0, 9).expect("a range");

@@ -35,7 +35,7 @@ struct Mapping<'a> {
     greater: &'a Graph,
     lesser: &'a Graph,
     objects: BTreeMap<ObjectId, ObjectId>,
-    /// The inverse of the object mapping.
+    /// For each matched object of the lesser graph, the object of the greater graph that covers it.
     taken: BTreeMap<ObjectId, ObjectId>,
     symbols: BTreeMap<Symbol, Value>,
     /// Pairs of objects whose cells have not been compared.
@@ -54,7 +54,8 @@ impl<'a> Mapping<'a> {
         }
     }
 
-    /// Extends the mapping so that `greater` over-approximates `lesser`.
+    /// Extends the mapping so that the value `greater` over-approximates `lesser`. Returns whether
+    /// that is possible.
     fn value(&mut self, greater: Value, lesser: Value) -> bool {
         match (greater, lesser) {
             (Value::Int(greater), Value::Int(lesser)) => greater == lesser,
@@ -101,7 +102,8 @@ impl<'a> Mapping<'a> {
         true
     }
 
-    /// Matches the contents of all mapped objects, transitively.
+    /// Matches the contents of all mapped objects, transitively. Returns whether each object of the
+    /// greater graph covers its counterpart.
     fn contents(&mut self) -> bool {
         while let Some((greater, lesser)) = self.open.pop() {
             let (Some(one), Some(other)) =
@@ -122,7 +124,8 @@ impl<'a> Mapping<'a> {
         true
     }
 
-    /// Checks the relational constraints under the symbol mapping.
+    /// Whether the lesser graph entails the difference constraints and disequalities of the greater
+    /// graph, under the mapping of symbols.
     fn order(&self) -> bool {
         self.greater.order.iter().all(|((left, right), by)| {
             match (self.symbols.get(left), self.symbols.get(right)) {
@@ -160,7 +163,7 @@ impl<'a> Mapping<'a> {
         })
     }
 
-    /// Checks inclusion of content languages.
+    /// Whether the sequences of node data that `greater` allows include those of `lesser`.
     fn language(&self, greater: &Object, lesser: &Object) -> bool {
         let Some(language) = &greater.language else { return true };
         // Make zero-filled fields explicit.
@@ -173,7 +176,8 @@ impl<'a> Mapping<'a> {
         language.include(&self.lesser.language(&lesser, &BTreeSet::new()))
     }
 
-    /// Checks inclusion of value sets.
+    /// Whether the value set of each field of `greater` includes the values that this field may
+    /// have in `lesser`.
     fn value_sets(&mut self, greater: &Object, lesser: ObjectId) -> bool {
         greater.value_sets.iter().all(|(&offset, value_set)| {
             let other = if greater.is_segment() {

@@ -41,7 +41,8 @@ impl Computed {
     }
 }
 
-/// Evaluates in a graph. Reading an unconstrained variable binds it to a fresh symbol.
+/// Evaluates expressions in a symbolic memory graph. Reading an unconstrained variable binds it to
+/// a fresh symbol.
 pub(crate) struct Eval<'a> {
     pub(crate) program: &'a Program,
     pub(crate) sizes: &'a [u32],
@@ -111,12 +112,14 @@ impl Evaluator for Eval<'_> {
 }
 
 impl Eval<'_> {
-    /// The value of an expression.
+    /// Evaluates the expression `id`. An inexact result stays a range or an offset from a symbol,
+    /// and gets no symbol of its own.
     pub(crate) fn eval(&mut self, id: ExprId) -> Computed {
         self.evaluate(&self.program.exprs, id)
     }
 
-    /// The value of an expression, with a symbol if it is not known.
+    /// Evaluates the expression `id` to a value that the graph can store. An inexact result gets a
+    /// fresh symbol.
     pub(crate) fn value(&mut self, id: ExprId) -> Value {
         match self.eval(id) {
             Computed::Value(value) => value,
@@ -137,7 +140,7 @@ impl Eval<'_> {
         (self.graph.range(symbol).bounds() + Interval::new(low, high)).into()
     }
 
-    /// The value of a variable.
+    /// The value of `var`. An unconstrained variable is first bound to a fresh symbol.
     pub(crate) fn var(&mut self, var: VarId) -> Value {
         if let Some(value) = self.graph.vars.get(&var) {
             return *value;
@@ -185,7 +188,8 @@ impl Eval<'_> {
         self.has_pointer_width(expr.ty).then_some(Address { offset, number, ..address })
     }
 
-    /// A binary operator; `None` if it may overflow or is undefined.
+    /// The abstract value of `left op right`; `None` if it may overflow, is undefined, or is
+    /// unsupported pointer arithmetic.
     fn binary(&self, op: BinOp, ty: IntTy, left: &Computed, right: &Computed) -> Option<Computed> {
         if is_pointer(left) || is_pointer(right) {
             let (&Computed::Value(left), &Computed::Value(right)) = (left, right) else {
@@ -306,7 +310,8 @@ impl Eval<'_> {
         }
     }
 
-    /// The order of addresses in one object.
+    /// The truth of `left op right` if both pointers lie within the same object or list node;
+    /// otherwise `None`.
     fn ordered(&self, op: CmpOp, left: Pointer, right: Pointer) -> Option<bool> {
         let same = left.object == right.object && left.end == right.end;
         (same && self.is_inside(left) && self.is_inside(right))
@@ -332,7 +337,9 @@ fn declared_place(program: &Program, address: Address, bytes: u64) -> Option<Pla
     fits.then_some(Place { object: ObjectId::Fixed(address.object), offset })
 }
 
-/// Resolves an access; `None` if it hits no live object and so affects no other access.
+/// The object and offset of an access of `bytes` bytes at `addr`. `None` if the access hits no live
+/// object and so affects no other access. An error if the address is unknown or may be out of
+/// bounds.
 pub(crate) fn place(
     program: &Program,
     graph: &Graph,

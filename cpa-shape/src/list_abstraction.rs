@@ -14,7 +14,7 @@ use crate::memory_graph::{
 };
 use crate::nested_objects::{NestedJoin, Parts};
 
-/// An incoming pointer.
+/// A pointer to an object, recorded with the field in which the pointer is stored.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Reference {
     /// The source object and offset.
@@ -22,7 +22,7 @@ pub(crate) struct Reference {
     end: End,
 }
 
-/// How much the data of folded nodes may differ.
+/// How much the data of list nodes may differ for them to be folded into one segment.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum DataTolerance {
     /// The data of folded nodes may differ only as far as an existing content language allows.
@@ -56,7 +56,8 @@ struct Tolerance {
 }
 
 impl Graph {
-    /// Folds with increasing tolerance until the graph is small enough.
+    /// Folds neighbouring list nodes into segments, tolerating ever greater differences between
+    /// them, until the number of heap objects is within `limits` or no tolerance is left.
     pub(crate) fn fold(&mut self, limits: Limits) {
         let passes = [
             (0, DataTolerance::Alike, false),
@@ -93,7 +94,8 @@ impl Graph {
         true
     }
 
-    /// The target specifier of an object's last node.
+    /// The `End` with which a pointer refers to the last node of the object `id`: `Last` for a
+    /// segment, and `First` otherwise.
     fn last(&self, id: ObjectId) -> End {
         match self.object(id).kind {
             ObjectKind::Segment(_) => End::Last,
@@ -102,7 +104,7 @@ impl Graph {
     }
 }
 
-/// The search for neighbours that can be folded.
+/// The search for two neighbouring list nodes or segments that can be folded into one segment.
 pub(crate) struct Folding<'a> {
     pub(crate) graph: &'a Graph,
     differ: Tolerance,
@@ -115,7 +117,7 @@ pub(crate) struct Folding<'a> {
     keys: Vec<Value>,
 }
 
-/// Two neighbours and their replacement.
+/// Two neighbouring list nodes or segments, and the segment that replaces them.
 struct Folded {
     ids: [ObjectId; 2],
     /// The list segment that replaces the two neighbours, without the per-node data, which is in
@@ -182,7 +184,9 @@ impl<'a> Folding<'a> {
             })
     }
 
-    /// The link layout of two neighbours connected through the field `next`.
+    /// The layout of the list that links `first` to `second`, with the back pointer if there is
+    /// one. `next` has the offset of the link field and the offset that it points to. `None` if the
+    /// objects do not fit one layout.
     fn link(&self, first: ObjectId, second: ObjectId, next: (u64, i64)) -> Option<Link> {
         let last = self.graph.last(first);
         let back = |prev: Option<(u64, i64)>| {
@@ -261,7 +265,8 @@ impl<'a> Folding<'a> {
                 .all(|reference| own(second, reference) || proper(reference) && is_end(reference))
     }
 
-    /// Whether two values relate differently to a search key.
+    /// Whether `one` and `other` differ in being known equal, or known unequal, to one of the
+    /// search `keys`.
     fn searched(&self, one: Option<Value>, other: Option<Value>) -> bool {
         let is = |value: Option<Value>, key| {
             value.map_or((false, false), |value| (value == key, self.graph.differ(value, key)))

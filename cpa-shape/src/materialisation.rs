@@ -6,8 +6,9 @@ use std::collections::BTreeMap;
 use crate::memory_graph::{Cell, End, Graph, Link, Object, ObjectId, ObjectKind, Pointer, Value};
 
 impl Graph {
-    /// Makes the target of `value` concrete, splitting on segment length and on the letter at that
-    /// end. Returns each graph with the value in it.
+    /// If `value` points to a list segment or summary node, splits off its target as a concrete
+    /// object, with a case for each possible length and node data. Returns each resulting graph
+    /// with the updated `value`.
     pub(crate) fn materialise(self, value: Value) -> Vec<(Graph, Value)> {
         let Value::Pointer(pointer) = value else { return vec![(self, value)] };
         let of_node = |object| Value::Pointer(Pointer { object, end: End::First, ..pointer });
@@ -45,7 +46,7 @@ impl Graph {
         cases
     }
 
-    /// The case of length one: turns the segment into a concrete object.
+    /// Assumes that `segment` has exactly one node, and turns it into a concrete object.
     pub(crate) fn materialise_singleton(&mut self, segment: ObjectId) {
         let parts = self.parts(segment);
         let (object, copies) = self.instantiate_node(segment);
@@ -57,7 +58,8 @@ impl Graph {
         self.redirect(segment, End::Last, segment, End::First);
     }
 
-    /// The case of length two or more: splits off the node at `end`.
+    /// Assumes that `segment` has at least two nodes, splits off the node at `end` as a concrete
+    /// object, and returns that node.
     fn materialise_end(&mut self, segment: ObjectId, link: Link, end: End) -> ObjectId {
         let (node, copies) = self.instantiate_node(segment);
         let node = self.allocate(Object { kind: ObjectKind::Single, ..node });
@@ -125,7 +127,8 @@ impl Graph {
         object
     }
 
-    /// Retargets all pointers to one end of an object.
+    /// Redirects all pointers to the end `end` of the object `from` to the end `new` of the object
+    /// `to`.
     pub(crate) fn redirect(&mut self, from: ObjectId, end: End, to: ObjectId, new: End) {
         self.replace(|value| match value {
             Value::Pointer(pointer) if pointer.object == from && pointer.end == end => {

@@ -30,7 +30,8 @@ pub(crate) struct Symbol(pub(crate) u32);
 pub(crate) enum End {
     First,
     Last,
-    /// Within a segment or its nested objects: the enclosing node.
+    /// In a field of a segment or of its nested objects: the pointer refers to the very node to
+    /// which the field belongs.
     Own,
 }
 
@@ -43,11 +44,12 @@ pub(crate) struct Pointer {
     pub(crate) offset: i64,
 }
 
-/// An address relative to a declared object. Unlike a [`Pointer`], it also has a number.
+/// An address relative to a declared object. Unlike a [`Pointer`], the address also has a known
+/// numeric value.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) struct Address {
     pub(crate) object: cfa::ObjectId,
-    /// In bytes; may be out of bounds.
+    /// The offset in bytes from the start of the object; may be out of bounds.
     pub(crate) offset: i64,
     /// The numeric value of the address in the program.
     pub(crate) number: i128,
@@ -81,7 +83,7 @@ impl Link {
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) enum ObjectKind {
-    /// One object.
+    /// Exactly one live, concrete object.
     Single,
     /// A freed object; it has only the cells of its shadow.
     Dead,
@@ -96,12 +98,13 @@ pub(crate) enum ObjectKind {
 pub(crate) struct Cell {
     pub(crate) bytes: u64,
     pub(crate) value: Value,
-    /// In a segment or nested object: each node has its own value in the interval of the symbol,
-    /// which occurs in no other cell.
+    /// Whether each node of a segment or nested object has its own value from the interval of the
+    /// cell's symbol, instead of one shared value. Such a symbol occurs in no other cell.
     pub(crate) each: bool,
 }
 
-/// A concrete or abstract heap object.
+/// A node of the memory graph: a declared or allocated object, a list segment, or a summary of many
+/// objects.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Object {
     pub(crate) kind: ObjectKind,
@@ -116,7 +119,7 @@ pub(crate) struct Object {
     pub(crate) value_sets: BTreeMap<u64, ValueSet>,
     /// Zero-filled half-open byte ranges; sorted, and disjoint from each other and from all fields.
     pub(crate) zeros: Vec<(u64, u64)>,
-    /// The content language of a segment, if it is more precise than the cells.
+    /// The possible sequences of data in the nodes of a segment. `None` if the cells say as much.
     pub(crate) language: Option<Language>,
 }
 
@@ -230,9 +233,9 @@ impl Object {
 /// A symbolic memory graph.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Graph {
-    /// Absent variables are unconstrained.
+    /// The value of each variable. Absent variables are unconstrained.
     pub(crate) vars: BTreeMap<VarId, Value>,
-    /// Absent fixed-address objects are unconstrained.
+    /// The objects by id. An absent declared object has unconstrained contents.
     pub(crate) objects: BTreeMap<ObjectId, Rc<Object>>,
     /// The interval of each symbol.
     pub(crate) symbols: BTreeMap<Symbol, Rc<Range>>,
@@ -262,7 +265,7 @@ impl Graph {
         Value::Unknown(symbol)
     }
 
-    /// A new object.
+    /// Adds `object` to the graph as a heap object, and returns its fresh id.
     pub(crate) fn allocate(&mut self, object: Object) -> ObjectId {
         let id = ObjectId::Heap(self.number());
         self.objects.insert(id, Rc::new(object));
@@ -293,7 +296,8 @@ impl Graph {
         }
     }
 
-    /// Maps all values of the graph.
+    /// Applies `change` to the values of all variables and cells, and to the pointers in value
+    /// sets.
     pub(crate) fn replace(&mut self, mut change: impl FnMut(Value) -> Value) {
         for value in self.vars.values_mut() {
             *value = change(*value);
@@ -302,7 +306,7 @@ impl Graph {
         self.replace_in(ids, change);
     }
 
-    /// Maps the values in the given objects.
+    /// Applies `change` to the cell values and the value-set pointers of the objects `ids`.
     pub(crate) fn replace_in(
         &mut self,
         ids: Vec<ObjectId>,
@@ -394,7 +398,8 @@ impl Graph {
     }
 }
 
-/// The object that a value points to or into.
+/// The object of a `Value::Pointer`. `None` for all other values, including the address of a
+/// declared object.
 pub(crate) fn target(value: &Value) -> Option<ObjectId> {
     match value {
         Value::Pointer(pointer) => Some(pointer.object),

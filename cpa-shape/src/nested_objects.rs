@@ -11,7 +11,8 @@ use crate::range::Range;
 use crate::summary_nodes::{ValueSet, hull};
 
 impl Graph {
-    /// The owner that private sub-objects of `id` must have; `None` if `id` is concrete.
+    /// The `owner` that objects private to `id` must have: `id` itself if it is a segment or a
+    /// nested object, and otherwise `None`.
     fn owner_of_parts(&self, id: ObjectId) -> Option<ObjectId> {
         let object = self.object(id);
         (object.is_segment() || object.owner.is_some()).then_some(id)
@@ -33,7 +34,8 @@ impl Graph {
         found.split_off(1)
     }
 
-    /// Gives a materialised node its own copies of the segment's nested objects.
+    /// Gives `node`, which is being split off `segment`, its own copies of the segment's nested
+    /// objects. Returns the ids of the copies.
     pub(crate) fn copy_parts(&mut self, segment: ObjectId, node: &mut Object) -> Vec<ObjectId> {
         let parts = self.parts(segment);
         if parts.is_empty() {
@@ -66,7 +68,8 @@ impl Graph {
     }
 }
 
-/// Joins the private sub-heaps of two neighbours into nested objects.
+/// While two list neighbours are folded, joins the objects that only they point to into nested
+/// objects, of which each node of the segment has its own copy.
 pub(crate) struct NestedJoin<'a> {
     folding: &'a Folding<'a>,
     numbers: DataTolerance,
@@ -102,7 +105,8 @@ impl<'a> NestedJoin<'a> {
         }
     }
 
-    /// Joins two pointers to private sub-heaps of the same shape. Rolls back on failure.
+    /// Joins `pointers`, which lead from `owners` to private sub-heaps of the same shape, into a
+    /// pointer to a nested object. On failure, returns `None` and undoes all changes.
     pub(crate) fn pointer(
         &mut self,
         owners: [ObjectId; 2],
@@ -150,7 +154,8 @@ impl<'a> NestedJoin<'a> {
         (one.offset == other.offset).then_some(Pointer { end, ..one })
     }
 
-    /// Whether a pointer refers to its enclosing node.
+    /// Whether `pointer`, found in neighbour `side` (0 or 1), points back to the list node to which
+    /// it belongs.
     fn is_own(&self, side: usize, pointer: Pointer) -> bool {
         let is_segment = self.folding.graph.object(pointer.object).is_segment();
         pointer.object == self.neighbours[side] && (pointer.end == End::Own || !is_segment)
@@ -230,7 +235,8 @@ impl<'a> NestedJoin<'a> {
         Some(pointer)
     }
 
-    /// Whether `id` is private to each node of `owner`.
+    /// Whether `id` is a live heap object or segment that only `owner` and `id` itself point to,
+    /// and that the nodes of `owner` do not share.
     fn is_private_to(&self, id: ObjectId, owner: ObjectId) -> bool {
         let graph = self.folding.graph;
         let object = graph.object(id);
@@ -249,7 +255,8 @@ impl<'a> NestedJoin<'a> {
             && object.owner == graph.owner_of_parts(owner)
     }
 
-    /// Joins two objects of the same shape.
+    /// Joins the objects `ids` into one nested object of `owner`. `None` if their sizes, allocation
+    /// sites or contents do not match.
     fn part(&mut self, owner: ObjectId, ids: [ObjectId; 2]) -> Option<Part> {
         let graph = self.folding.graph;
         let [mut one, mut other] = ids.map(|id| graph.object(id).clone());

@@ -6,10 +6,11 @@ use std::fmt;
 use cfa::{CmpOp, IntTy};
 use numeric::Interval;
 
-/// The most holes that an intersection keeps.
+/// The maximum number of excluded interior values (holes) that the intersection of two ranges
+/// keeps.
 const MAX_HOLES: usize = 4;
 
-/// The signed and the unsigned type of a size.
+/// The signed and the unsigned integer type of `bytes` bytes, in this order.
 pub(crate) fn types(bytes: u64) -> [IntTy; 2] {
     [true, false].map(|signed| IntTy { bits: 8 * bytes as u32, signed })
 }
@@ -100,7 +101,7 @@ impl Range {
         self.bounds.into()
     }
 
-    /// An upper bound of both.
+    /// A range that includes both `self` and `other`.
     pub(crate) fn hull(&self, other: &Self) -> Self {
         let mut holes = self.all_holes(other);
         holes.retain(|&hole| !self.contains(hole) && !other.contains(hole));

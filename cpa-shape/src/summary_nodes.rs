@@ -36,7 +36,7 @@ impl ValueSet {
         pointers.chain(self.addresses.iter().copied().map(Value::Address))
     }
 
-    /// The join.
+    /// A value set that includes both `self` and `other`.
     pub(crate) fn or(mut self, other: ValueSet) -> ValueSet {
         self.numbers = hull(self.numbers, other.numbers);
         self.pointers.extend(other.pointers);
@@ -44,12 +44,12 @@ impl ValueSet {
         self
     }
 
-    /// Whether the set is top.
+    /// Whether the set allows every bit pattern of its field, and so gives no information.
     pub(crate) fn is_top(&self) -> bool {
         self.numbers.as_ref().is_some_and(|numbers| numbers.is_any(self.bytes))
     }
 
-    /// Maps the pointers.
+    /// Applies `change` to each pointer in the set, and drops the results that are not pointers.
     pub(crate) fn change(&mut self, mut change: impl FnMut(Value) -> Value) {
         let pointers = self.pointers.iter().map(|&pointer| change(Value::Pointer(pointer)));
         self.pointers = pointers

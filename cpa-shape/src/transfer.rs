@@ -17,7 +17,8 @@ use crate::memory_graph::{
 };
 use crate::range::Range;
 
-/// A symbolic index with at most this many values is enumerated.
+/// The maximum number of values of a symbol in an address for which an access is split into one
+/// case per value.
 const CASES: i128 = 16;
 
 /// The maximum number of cases from Boolean operands of one operation.
@@ -109,7 +110,7 @@ impl Transfer {
         graphs
     }
 
-    /// The Boolean expression under any casts.
+    /// The expression `value` without its outer casts, if that is a comparison, `!`, `&&` or `||`.
     fn condition(&self, value: ExprId) -> Option<ExprId> {
         match self.program.exprs.get(value).kind {
             ExprKind::Cast(arg) => self.condition(arg),
@@ -184,7 +185,8 @@ impl Transfer {
         Ok(done)
     }
 
-    /// A symbol in the address that can be enumerated, with its values.
+    /// If `addr` has no definite value, a symbol in it with at most `CASES` possible values, and
+    /// those values.
     fn index(&self, graph: &mut Graph, addr: ExprId) -> Option<(Symbol, Vec<i128>)> {
         if let Computed::Value(Value::Int(_) | Value::Pointer(_) | Value::Address(_)) =
             self.eval(graph).eval(addr)
@@ -322,7 +324,8 @@ impl Transfer {
         }
     }
 
-    /// The value of bytes in the type of a variable.
+    /// Reads `bytes` bytes at `place` as a value of the type of `var`. Unknown contents give a
+    /// fresh symbol. Does not assign `var`.
     fn load(&self, graph: &mut Graph, place: Place, var: VarId, bytes: u64) -> Value {
         let ty = self.program.var(var).ty;
         self.add_fixed_object(graph, place.object);

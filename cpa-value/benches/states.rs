@@ -16,7 +16,8 @@ use cpa_core::{
 use cpa_value::{Precision, ValueCpa, ValueRefiner, ValueTracker, ValueTransfer};
 use criterion::{BenchmarkId, Criterion};
 
-/// A loop that increments one of `counters` variables per iteration; `others` stay constant.
+/// The source of a C program whose loop increments one of `counters` variables per iteration.
+/// `others` further variables stay constant.
 fn counters(counters: usize, others: usize) -> String {
     let mut text = String::from("int input(void); void reach_error(void);\nint main(void) {\n");
     for at in 0..counters + others {
@@ -29,7 +30,7 @@ fn counters(counters: usize, others: usize) -> String {
     text + "    if (x0 > 7) reach_error(); }\n}\n"
 }
 
-/// A chain of branches that are irrelevant to the error.
+/// The source of a C program with `branches` branches that are irrelevant to its unreachable error.
 fn path(branches: usize) -> String {
     let mut text =
         String::from("void reach_error(void);\nint main(void) {\n  int guard = 1, n = 0, k = 3;\n");

@@ -8,7 +8,8 @@ use std::sync::Arc;
 
 use cfa::{MachineModel, Options, Program, Source};
 
-/// A program with the usual declarations.
+/// Compiles `text` for LP64, after declarations of `reach_error`, `abort`, `malloc` and the input
+/// functions.
 fn program(text: &str) -> Arc<Program> {
     let head = "extern void reach_error(void); extern void abort(void); extern void *malloc(unsigned long);\n\
         extern int __VERIFIER_nondet_int(void); extern unsigned char __VERIFIER_nondet_uchar(void);\n\

@@ -18,10 +18,11 @@ use crate::precision::{SlotSet, Tracked};
 use crate::state::ValueState;
 use crate::transfer::ValueTransfer;
 
-/// The step budget for minimisation, per path.
+/// The number of path steps that may be re-executed to minimise the sets of tracked lvalues, for
+/// one counterexample.
 const EFFORT: usize = 3_000_000;
 
-/// The most infeasible prefixes per path.
+/// The maximum number of infeasible prefixes of one path for which a refutation is computed.
 const PREFIXES: usize = 12;
 
 /// Checks the budget at every 64th step.
@@ -34,7 +35,7 @@ pub(crate) struct PathStates {
     /// The states before each step, and the last one. Steps whose assumption contradicts do not
     /// change the state.
     pub(crate) states: Vec<ValueState>,
-    /// The steps that contradict the values, ascending.
+    /// The indices of the steps whose assumptions contradict the known values, in ascending order.
     pub(crate) contradictions: Vec<usize>,
 }
 
@@ -47,7 +48,8 @@ pub(crate) struct Refutation {
     pub(crate) needed: Vec<Vec<Slot>>,
 }
 
-/// Executes a path, skipping infeasible steps, until the given number of them is found.
+/// Executes `steps` with explicit values for the `tracked` lvalues. Skips infeasible steps, and
+/// stops after `contradictions` of them.
 pub(crate) fn run(
     cx: &Cx,
     transfer: &ValueTransfer,
@@ -131,7 +133,8 @@ fn contradicts(
     Ok(false)
 }
 
-/// Drops lvalues, the most costly first, while the steps stay infeasible.
+/// Removes lvalues from `slots`, the most costly first, as long as the steps `relevant` stay
+/// infeasible. Each attempt is deducted from the budget `effort`.
 fn minimise(
     cx: &Cx,
     transfer: &ValueTransfer,
@@ -159,7 +162,8 @@ fn minimise(
 struct Slice {
     /// The known relevant lvalues at each position up to the contradiction.
     needed: Vec<Vec<Slot>>,
-    /// The steps, ascending; the last one is the contradiction.
+    /// The path indices of the steps in the slice, in ascending order. The last is the
+    /// contradicting step.
     relevant: Vec<usize>,
 }
 
@@ -353,7 +357,8 @@ impl Slicer<'_> {
         }
     }
 
-    /// Kills the cells that an assumption defines. Returns whether one was relevant.
+    /// Removes from the relevant lvalues the cells that get their values from the assumption `cond`
+    /// at `edge`, and marks what their addresses read. Returns whether a cell was removed.
     fn assumed_cells(&mut self, state: &ValueState, edge: EdgeId, cond: ExprId) -> bool {
         let origins = self.transfer.origins.of(edge);
         let read = self.transfer.program.exprs.vars(cond);
@@ -369,7 +374,8 @@ impl Slicer<'_> {
         relevant
     }
 
-    /// Marks the known variables of an address, and the cells that the others were loaded from.
+    /// Marks as relevant the known variables of an address, and the cells from which its other
+    /// variables were loaded.
     // Each recursion goes to an earlier load.
     fn read_again(&mut self, state: &ValueState, origins: &[Origin], addr: ExprId) {
         self.read(state, addr);
@@ -385,7 +391,8 @@ impl Slicer<'_> {
         }
     }
 
-    /// Steps backwards over a store.
+    /// Updates the relevant lvalues backwards over a store of `value` to `cell`: replaces the slots
+    /// in `touched` that the store defines by the sources of their values.
     fn stored(&mut self, state: &ValueState, cell: Cell, touched: &[Slot], value: ExprId) {
         let written = self.transfer.lvalues.borrow_mut().cell(cell);
         for &slot in touched {

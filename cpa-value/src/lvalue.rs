@@ -7,7 +7,7 @@ use std::fmt;
 use cfa::{IntTy, Program, RegionId, VarId};
 use rustc_hash::FxHashMap;
 
-/// The number of an lvalue.
+/// The dense index of a variable, memory cell or other lvalue in `Lvalues`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Slot(pub(crate) u32);
 
@@ -41,7 +41,7 @@ impl Cell {
     }
 }
 
-/// Something that can be tracked.
+/// A part of the program state whose value the explicit-value analysis can track.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Lvalue {
     /// A variable.
@@ -54,7 +54,8 @@ pub enum Lvalue {
     Cell(Cell),
 }
 
-/// Numbers variables first, then regions and the heap pointer, then cells on demand.
+/// The table that gives each lvalue its slot number: variables first, then the zeroed blocks of
+/// each region and the heap pointer, then cells on demand.
 #[derive(Debug)]
 pub(crate) struct Lvalues {
     vars: u32,
@@ -64,7 +65,7 @@ pub(crate) struct Lvalues {
     starts: BTreeMap<(RegionId, u64), Vec<Slot>>,
 }
 
-/// A numbered cell.
+/// A cell that has a slot, with the cells that overlap it.
 #[derive(Debug)]
 struct InternedCell {
     cell: Cell,
@@ -121,7 +122,7 @@ impl Lvalues {
         &self.cells[self.index(slot)]
     }
 
-    /// Interns a cell.
+    /// The slot of `cell`, which is assigned on first use.
     pub(crate) fn cell(&mut self, cell: Cell) -> Slot {
         if let Some(&slot) = self.slots.get(&cell) {
             return slot;
@@ -140,7 +141,7 @@ impl Lvalues {
         slot
     }
 
-    /// The bytes of a numbered cell.
+    /// The region, address and size of the cell with this `slot`.
     pub(crate) fn cell_of(&self, slot: Slot) -> Cell {
         self.known(slot).cell
     }

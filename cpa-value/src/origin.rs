@@ -11,10 +11,12 @@ use std::collections::BTreeSet;
 use cfa::{EdgeId, ExprId, ExprKind, Op, Program, RegionId, VarId};
 use rustc_hash::FxHashMap;
 
-/// The most steps searched backwards from an assumption.
+/// The maximum number of edges searched backwards from an assumption for the loads of its
+/// variables.
 const STEPS: usize = 64;
 
-/// The equality `var == *addr`.
+/// The fact that `var` was loaded from `addr` and still equals `*addr`, so that a test of `var`
+/// also tells the value in memory.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Origin {
     pub(crate) var: VarId,
@@ -22,7 +24,7 @@ pub(crate) struct Origin {
     pub(crate) region: RegionId,
 }
 
-/// The origins at each assumption.
+/// For each assume edge, the equalities `var == *addr` that hold before it.
 #[derive(Debug)]
 pub(crate) struct Origins(FxHashMap<EdgeId, Vec<Origin>>);
 
@@ -40,13 +42,15 @@ impl Origins {
         Origins(all)
     }
 
-    /// The equalities before an assumption; empty unless its condition reads one of the variables.
+    /// The equalities `var == *addr` that hold before the assumption `edge`; empty unless its
+    /// condition reads one of their variables.
     pub(crate) fn of(&self, edge: EdgeId) -> &[Origin] {
         self.0.get(&edge).map_or(&[], Vec::as_slice)
     }
 }
 
-/// Walks backwards from an assumption while the predecessor is unique.
+/// Finds the equalities `var == *addr` that hold before the assumption `edge`, by walking backwards
+/// while the predecessor is unique.
 fn before(program: &Program, edge: EdgeId) -> Vec<Origin> {
     let mut found = Vec::new();
     // The variables assigned between the current location and the assumption.

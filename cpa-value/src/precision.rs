@@ -9,12 +9,13 @@ use fixedbitset::FixedBitSet;
 
 use crate::lvalue::Slot;
 
-/// A set of slots.
+/// A set of lvalues, as a bit set of their slot numbers.
 #[derive(Clone, Eq, Debug, Default)]
 pub struct SlotSet(FixedBitSet);
 
 impl PartialEq for SlotSet {
-    /// Ignores the capacity, unlike the equality of bit sets.
+    /// Whether both sets have the same slots. Ignores the capacity, unlike the equality of bit
+    /// sets.
     fn eq(&self, other: &Self) -> bool {
         self.0.is_subset(&other.0) && other.0.is_subset(&self.0)
     }
@@ -49,7 +50,7 @@ impl FromIterator<Slot> for SlotSet {
 /// The lvalues that the analysis tracks.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Precision {
-    /// Everything.
+    /// All variables and all memory are tracked.
     Full,
     /// One fixed set of lvalues is tracked at all locations.
     Everywhere(Rc<SlotSet>),
@@ -58,7 +59,7 @@ pub enum Precision {
 /// The lvalues that a step tracks.
 #[derive(Clone, Copy, Debug)]
 pub enum Tracked<'a> {
-    /// Everything.
+    /// All variables and all memory are tracked.
     All,
     /// The given lvalues.
     Set(&'a SlotSet),

@@ -9,14 +9,16 @@ use std::rc::Rc;
 
 const BITS: u32 = 4;
 
-/// A bitmap of the 16 possible children, and those present.
+/// A node of the radix tree: a bitmap of which of its 16 children are present, and those children
+/// or values.
 #[derive(Clone, Debug)]
 enum Node {
     Leaf(u16, Rc<[u64]>),
     Inner(u16, Rc<[Node]>),
 }
 
-/// The map. Equal maps have equal hashes, whatever the order of changes was.
+/// A persistent map from `u32` to `u64`, stored as a radix tree. Equal maps have equal hashes,
+/// whatever the order of changes was.
 #[derive(Clone, Debug)]
 pub(crate) struct RadixMap {
     root: Node,
@@ -48,7 +50,8 @@ fn entry_hash(key: u32, value: u64) -> u64 {
     mix(mix(u64::from(key)) ^ value)
 }
 
-/// Whether child `digit` is present, and its position among the present ones.
+/// The index of child `digit` among the children in the bitmap `present`: `Ok` if the child exists,
+/// and otherwise `Err` with the index at which to insert it.
 fn position(present: u16, digit: u32) -> Result<usize, usize> {
     let index = (present & ((1 << digit) - 1)).count_ones() as usize;
     if present >> digit & 1 == 1 { Ok(index) } else { Err(index) }
@@ -86,7 +89,7 @@ impl Node {
         }
     }
 
-    /// The path to a single entry.
+    /// A subtree at `level` whose only entry maps `key` to `value`.
     fn single(key: u32, value: u64, level: u32) -> Node {
         let present = 1 << digit(key, level);
         if level == 0 {
@@ -116,7 +119,7 @@ impl Node {
         }
     }
 
-    /// Requires that the key is present.
+    /// A copy of this subtree at `level` without `key`, which must be present.
     fn remove(&self, key: u32, level: u32) -> Node {
         let digit = digit(key, level);
         match self {

@@ -14,7 +14,7 @@ use crate::precision::Precision;
 use crate::state::ValueState;
 use crate::transfer::ValueTransfer;
 
-/// The reducer of the explicit-value analysis.
+/// The reduce and expand operators that BAM needs for the explicit-value analysis.
 #[derive(Debug)]
 pub struct ValueReducer {
     transfer: Rc<ValueTransfer>,

@@ -42,7 +42,8 @@ pub struct RefinerStatistics {
 pub trait Tracker {
     /// Whether the node lacks the value of a slot that a refutation needs there.
     fn lacks(&self, arg: &Arg, node: ArgId, slot: Slot) -> bool;
-    /// The refined precisions. `slots` are all lvalues of the refutation.
+    /// The precisions of the ARG node `target`, extended to track `slots`, which are all lvalues of
+    /// a refutation.
     fn track(&self, arg: &Arg, target: ArgId, slots: &SlotSet) -> Vec<ComponentPrecision>;
 }
 
@@ -53,7 +54,7 @@ pub struct ValueTracker {
 }
 
 impl ValueTracker {
-    /// Tracks in the component with the given handle.
+    /// Creates a tracker that refines the `ValueCpa` with the given `handle`.
     pub fn new(handle: Handle<ValueCpa>, transfer: Rc<ValueTransfer>) -> Self {
         Self { handle, transfer }
     }
@@ -95,7 +96,7 @@ impl ValueRefiner {
         self
     }
 
-    /// A live view of the counters.
+    /// A shared handle to the refiner's statistics, which reflects later updates.
     pub fn statistics(&self) -> Rc<Cell<RefinerStatistics>> {
         Rc::clone(&self.statistics)
     }
@@ -154,7 +155,7 @@ impl Refiner for ValueRefiner {
     }
 }
 
-/// The variables that are computed from themselves.
+/// The variables with an assignment that reads the variable itself, such as `i = i + 1`.
 fn counters(transfer: &ValueTransfer) -> FxHashSet<Slot> {
     let program = transfer.program();
     let mut counters = FxHashSet::default();

@@ -22,7 +22,8 @@ struct Zeros {
     end: u64,
 }
 
-/// A partial assignment. Its cells and zeroed blocks never overlap.
+/// A state of the explicit-value analysis: the known values of variables and cells, and the zeroed
+/// blocks of memory. Cells and zeroed blocks never overlap.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct ValueState {
     /// Values as bits, without sign extension, or [`NON_ZERO`].
@@ -130,7 +131,8 @@ impl ValueState {
         self.map.hash()
     }
 
-    /// The content hash of this state, restricted to the keys of `example`.
+    /// A hash of this state's values for the lvalues that `example` knows. `None` if this state
+    /// lacks one of them.
     pub(crate) fn project(&self, example: &ValueState) -> Option<u64> {
         self.map.hash_of_keys(&example.map)
     }
@@ -217,7 +219,8 @@ impl ValueState {
         self.cut_zeros(region, start, end);
     }
 
-    /// Zeroes a block.
+    /// Zeroes `range`, given as a region, a start and an end. The bytes become unknown instead
+    /// unless the region's zeroed blocks are `tracked`.
     pub(crate) fn zero(
         &mut self,
         lvalues: &mut Lvalues,
@@ -283,7 +286,8 @@ impl ValueState {
         self.add_zeros(other.zeros.iter().copied().filter(new).collect());
     }
 
-    /// Removes partly overwritten cells and keeps their other bytes individually.
+    /// Forgets `cells`, which a write to `start..end` overlaps. Their bytes outside that range stay
+    /// known as one-byte cells, if these are `tracked`.
     fn split(
         &mut self,
         lvalues: &mut Lvalues,
@@ -333,7 +337,7 @@ fn means_non_zero(entry: u64, ty: IntTy) -> bool {
     entry == NON_ZERO && ty.bits < 64
 }
 
-/// The bits of a value in the range of a type.
+/// The bit pattern of `value` at the width of `ty`, without sign extension.
 pub(crate) fn bits(value: i128, ty: IntTy) -> u64 {
     IntTy { signed: false, ..ty }.wrap(value) as u64
 }

@@ -32,10 +32,10 @@ pub struct ValueTransfer {
     pub(crate) origins: Origins,
     /// The local variables of each function.
     locals: Vec<Vec<VarId>>,
-    /// The bytes of the local objects of each function.
+    /// For each function, the region, start address and end address of each of its local objects.
     objects: Vec<Vec<(RegionId, u64, u64)>>,
     recursive: BTreeSet<FuncId>,
-    /// See [`Self::tracking_non_zero`].
+    /// Whether states remember assumptions `x != 0`. See [`Self::tracking_non_zero`].
     pub(crate) tracks_non_zero: bool,
 }
 
@@ -43,7 +43,7 @@ pub struct ValueTransfer {
 pub(crate) type Activations = Vec<(EdgeId, ValueState)>;
 
 impl ValueTransfer {
-    /// Prepares a program.
+    /// Creates the transfer relation for `program`, and computes the tables that it needs.
     pub fn new(program: Arc<Program>) -> Self {
         let mut objects = vec![Vec::new(); program.funcs.len()];
         for object in &program.objects {
@@ -104,7 +104,8 @@ impl ValueTransfer {
         self.eval_with(expr, |var, ty| state.var(var, ty))
     }
 
-    /// Evaluates in intervals, so that types alone can decide comparisons such as `x % 4 < 4`.
+    /// The value of `expr`, if the known variables that `value` gives determine it. Evaluates in
+    /// intervals, so that types alone can decide comparisons such as `x % 4 < 4`.
     fn eval_with(
         &self,
         expr: ExprId,

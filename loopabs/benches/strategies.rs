@@ -9,7 +9,8 @@ use cfa::{Options, Property, Source};
 use criterion::{BenchmarkId, Criterion};
 use loopabs::{Augmented, Emitter, Loops, Purpose, Strategy};
 
-/// Alternates a loop with a closed form, a branching loop, and a loop nest that writes an array.
+/// Generates a C program with `loops` functions, which cycle through three kinds of loop: one with
+/// a closed form, a branching one, and a nest that writes an array.
 fn program(loops: usize) -> String {
     let mut text = String::from("extern int input(void); void reach_error(void); int a[100];\n");
     for at in 0..loops {

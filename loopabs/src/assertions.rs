@@ -12,13 +12,16 @@ use cfa::{ExprId, ExprKind, Exprs, FuncId, NodeId, Op, VarId};
 
 use crate::context::Site;
 
-/// The limit on the edges that are followed.
+/// The maximum number of edges that the search for the assertions at the start of a loop body
+/// follows.
 const MAX_STEPS: usize = 500;
 
 /// The values of the parameters of a called function.
 type Arguments = BTreeMap<VarId, ExprId>;
 
-/// The conditions of the leading assertions, in the order of evaluation, and their store.
+/// The conditions of the assertions with which the loop body begins, in the order of evaluation,
+/// and the expression store that holds them. For `while (c) { assert(x > 0); x--; }`, the result is
+/// `x > 0`.
 pub(crate) fn leading_assertions(site: &Site<'_>) -> (Exprs, Vec<ExprId>) {
     let mut walk = Walk { site, exprs: Exprs::new(), found: Vec::new(), steps: 0 };
     walk.follow(site.graph.body, None, &Arguments::new());
@@ -33,7 +36,9 @@ struct Walk<'s> {
 }
 
 impl<'s> Walk<'s> {
-    /// Collects assertions from `node` on. Returns `None` if anything else comes before `exit`.
+    /// Collects the asserted conditions on the path from `node` to `exit`, passing over skips and
+    /// into calls. `args` gives the values of the current function's parameters. Returns `None` if
+    /// any other operation comes first; the conditions found so far are kept.
     fn follow(&mut self, mut node: NodeId, exit: Option<NodeId>, args: &Arguments) -> Option<()> {
         while Some(node) != exit {
             self.steps += 1;
@@ -62,7 +67,8 @@ impl<'s> Walk<'s> {
         Some(())
     }
 
-    /// Follows a call with the given values, which may mention the parameters of the caller.
+    /// Collects the assertions in a call of `callee` with the arguments `values`. `outer` gives the
+    /// values of the caller's parameters. Returns `None` unless the callee does nothing but assert.
     fn call(&mut self, callee: FuncId, values: &[ExprId], outer: &Arguments) -> Option<()> {
         let func = self.site.program.func(callee);
         if callee == self.site.statement.func {

@@ -17,7 +17,8 @@ use crate::strategy::memory::Claim;
 /// An index into [`Augmented::choices`].
 pub type ChoiceId = usize;
 
-/// A location where one of several strategies is chosen.
+/// A branch in front of a loop at which the analysis chooses between the summaries of several
+/// strategies and the loop itself.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Choice {
     /// The loop, as an index into [`cfa::LoopSites::sites`] of the original program.
@@ -41,12 +42,14 @@ pub struct Augmented {
     /// The choices; none if each loop has a single strategy.
     pub choices: Vec<Choice>,
     pub(crate) tags: BTreeMap<EdgeId, Tag>,
-    /// The guesses, by the locations at which their assertions have failed.
+    /// Maps the location that is reached when the assertion of a guessed invariant fails to that
+    /// guess.
     pub(crate) guesses: BTreeMap<NodeId, Guess>,
 }
 
 impl Augmented {
-    /// Offers at each loop those of `strategies` that apply, and the loop itself.
+    /// Rewrites `program` so that each loop is preceded by a choice between the loop itself and the
+    /// summaries of those `strategies` that apply to it.
     pub fn new(program: &Program, loops: &Loops, strategies: &BTreeSet<Strategy>) -> Self {
         graft(program, loops, |site| {
             let offered =

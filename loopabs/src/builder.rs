@@ -20,7 +20,8 @@ pub(crate) fn arithmetic(ty: IntTy) -> IntTy {
     IntTy { bits: ty.bits.max(32), signed: false }
 }
 
-/// Owns the expressions and names of a summary under construction.
+/// Builds the expressions of a loop summary, and records the C names of the variables that they
+/// use.
 pub(crate) struct Builder<'s> {
     pub(crate) site: &'s Site<'s>,
     exprs: RefCell<Exprs>,
@@ -58,14 +59,16 @@ impl<'s> Builder<'s> {
         self.term(|exprs| exprs.import(&self.site.program.exprs, id, &|var| var))
     }
 
-    /// An integer variable of the program. Fails if it is not in scope at the loop.
+    /// A term that reads the program's variable `var`. Fails unless the variable is an integer that
+    /// is in scope at the loop.
     pub(crate) fn var(&self, var: VarId) -> Result<Term<'_>, String> {
         let text = self.site.integer(var)?.to_owned();
         self.names.borrow_mut().insert(var, Name { text, pointer: false });
         Ok(self.term(|exprs| exprs.var(var, self.site.program.var(var).ty)))
     }
 
-    /// An expression of another store, if C can express it at the loop.
+    /// Copies the expression `id` from the store `from` into the summary; `None` if it cannot be
+    /// written in C with the names in scope at the loop.
     pub(crate) fn import(&self, from: &Exprs, id: ExprId) -> Option<Term<'_>> {
         let named = from.vars(id).into_iter().map(|var| Some((var, self.site.name(var)?)));
         let names: BTreeMap<VarId, Name> = named.collect::<Option<_>>()?;
@@ -137,7 +140,7 @@ impl Term<'_> {
         Term { id: build(&mut self.exprs.borrow_mut()), ..self }
     }
 
-    /// Another expression of the same summary.
+    /// Wraps `id`, an expression in the same store as `self`, as a term.
     pub(crate) fn at(self, id: ExprId) -> Self {
         Term { id, ..self }
     }
@@ -171,7 +174,7 @@ impl Term<'_> {
         self.replace(&|part| if let ExprKind::Var(var) = part.kind() { value(var) } else { None })
     }
 
-    /// Replaces the outermost parts for which there is an image.
+    /// Replaces each outermost subterm for which `image` returns a term by that term.
     pub(crate) fn replace(self, image: &impl Fn(Self) -> Option<Self>) -> Self {
         if let Some(image) = image(self) {
             return image;

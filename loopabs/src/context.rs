@@ -9,7 +9,8 @@ use cpa_core::Invariants;
 use crate::effects::{Effects, Facts};
 use crate::emit::File;
 
-/// A loop statement whose subgraph has a single entry and can be copied.
+/// A loop statement with all that strategies need in order to summarise it: its subgraph, its
+/// effects and the known invariants. The subgraph has a single entry and can be copied.
 pub(crate) struct Site<'p> {
     pub(crate) program: &'p Program,
     pub(crate) facts: &'p Facts<'p>,
@@ -39,7 +40,8 @@ impl<'p> Site<'p> {
         Ok(site)
     }
 
-    /// Like [`Site::new`], for a strategy that itself accounts for the state that checks read.
+    /// Like [`Site::new`], but also accepts a loop that changes shadow state. This is for a
+    /// strategy that accounts for shadow state itself.
     pub(crate) fn of_statement(
         facts: &'p Facts<'p>,
         statement: &'p LoopSite,

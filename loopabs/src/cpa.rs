@@ -21,7 +21,8 @@ use crate::graft::Role;
 use crate::order::Order;
 use crate::strategy::Strategy;
 
-/// After this many local exclusions a strategy is excluded on all paths.
+/// Once refinements have excluded a strategy at one choice this many times, each for a part of the
+/// ARG, the strategy is excluded there on all paths.
 const GLOBAL_THRESHOLD: u32 = 4;
 
 /// The state of the strategy analysis. At a branch between the strategies for a loop, the state
@@ -40,14 +41,15 @@ impl fmt::Display for StrategyState {
     }
 }
 
-/// The strategies that are excluded at choices.
+/// The precision of the strategy CPA: the pairs of a choice and a strategy that refinement has
+/// excluded.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct StrategyPrecision {
     excluded: Rc<BTreeSet<(ChoiceId, Strategy)>>,
 }
 
 impl StrategyPrecision {
-    /// This precision without a strategy at a choice.
+    /// A copy of this precision in which `strategy` is also excluded at `choice`.
     pub(crate) fn without(&self, choice: ChoiceId, strategy: Strategy) -> Self {
         let mut excluded = (*self.excluded).clone();
         excluded.insert((choice, strategy));
@@ -76,7 +78,8 @@ impl Exclusions {
     }
 }
 
-/// The strategy analysis.
+/// The CPA that decides which summary of a loop is explored at each choice: the most abstract one
+/// that refinement has not excluded.
 pub struct StrategyCpa {
     augmented: Arc<Augmented>,
     order: Order,
@@ -94,8 +97,9 @@ impl StrategyCpa {
         Rc::clone(&self.exclusions)
     }
 
-    /// The function `select` of Beyer, Lingsch Rosenfeld and Spiessl (2022) at `choice`, for the
-    /// strategies from the position `from` on.
+    /// The most abstract strategies at `choice`, from the position `from` on, that are allowed and
+    /// not excluded; the base strategy if there is none. This is the function `select` of Beyer,
+    /// Lingsch Rosenfeld and Spiessl (2022).
     fn select(
         &self,
         choice: ChoiceId,

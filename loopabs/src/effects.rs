@@ -173,8 +173,9 @@ impl<'p> Facts<'p> {
         }
     }
 
-    /// The CFA omits the state of the C library, such as `errno`, unless the program reads it.
-    /// Missing code may read it too, and an interposed allocator sees the library's allocations.
+    /// Marks calls of the C library as having unknown effects if code outside the CFA may observe
+    /// them. The CFA omits the library's state, such as `errno`, unless the program reads it. But
+    /// missing code may read it too, and the program's own `malloc` sees the library's allocations.
     fn add_library_effects(&mut self) {
         let program = self.program;
         let own =
@@ -199,7 +200,8 @@ impl<'p> Facts<'p> {
         }
     }
 
-    /// An assumption that the CFA makes about a construct in a statement or in some functions.
+    /// The text of an assumption on which the lowering of some construct in `statement` or in
+    /// `funcs` relies, such as a volatile access; `None` if there is none.
     pub(crate) fn assumption(&self, statement: Span, funcs: &BTreeSet<FuncId>) -> Option<&'p str> {
         let mut spans = funcs.iter().map(|func| self.program.func(*func).span).chain([statement]);
         spans.find_map(|span| {
@@ -219,7 +221,7 @@ impl<'p> Facts<'p> {
         operation(self.program, self.purpose, edge)
     }
 
-    /// The reflexive transitive closure of some functions in the call graph.
+    /// The `roots` and all functions that they call, directly or indirectly.
     pub(crate) fn reachable(&self, roots: impl IntoIterator<Item = FuncId>) -> BTreeSet<FuncId> {
         self.mod_ref.call_graph().reachable(roots)
     }

@@ -20,16 +20,19 @@ use crate::modified::Storage;
 use crate::strategy::Strategy;
 use crate::summary::{Fidelity, Guard, Stmt, Summary};
 
-/// Choices in nested loops multiply. None are added once the graph has grown by this factor and
-/// has more than `MIN_EDGE_LIMIT` edges.
+/// The growth factor of the graph at which no further choices between strategies are added,
+/// provided that the graph has more than `MIN_EDGE_LIMIT` edges. A limit is needed because choices
+/// in nested loops multiply.
 const MAX_GROWTH: usize = 20;
 const MIN_EDGE_LIMIT: usize = 1 << 13;
 
-/// The provenance of an edge.
+/// Where an edge of the rewritten program comes from: its role, and the over-approximating summary
+/// that contains it, if any.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Tag {
     pub(crate) role: Role,
-    /// See [`Augmented::approximation`].
+    /// The loop and the strategy of the outermost over-approximating summary that contains the
+    /// edge; see [`Augmented::approximation`].
     pub(crate) approximation: Option<(usize, Strategy)>,
 }
 
@@ -48,7 +51,8 @@ pub(crate) enum Role {
     Violation,
 }
 
-/// Rewrites the program; `plan` lists the applicable strategies to offer at each loop.
+/// Builds a copy of `program` with loop summaries inserted into the CFA. For each loop index,
+/// `plan` lists the applicable strategies to offer; several strategies become a choice.
 pub(crate) fn graft(
     program: &Program,
     loops: &Loops,
@@ -120,7 +124,7 @@ struct Context<'p> {
     replacement: usize,
     statement: &'p LoopSite,
     graph: &'p LoopGraph,
-    /// The instance that contains the loop.
+    /// The index of the `Instance`, a copy of code, that contains the loop.
     parent: usize,
     approximation: Option<(usize, Strategy)>,
 }
@@ -145,7 +149,9 @@ struct Grafter<'p> {
 }
 
 impl<'p> Grafter<'p> {
-    /// The location of the result that an original location denotes in an instance.
+    /// Returns the copy of the location `original` in an instance, creating it and queueing its
+    /// edges if it is new. A location outside the instance's loop is looked up in the enclosing
+    /// instance.
     fn resolve(&mut self, instance: usize, original: NodeId) -> NodeId {
         let Instance { within, nodes } = &mut self.instances[instance];
         if let Some(known) = nodes.get(&original) {
@@ -160,8 +166,9 @@ impl<'p> Grafter<'p> {
         copy
     }
 
-    /// Continues from `from` in a new instance of the loop's subgraph at `entry`. The instance ends
-    /// where it leaves the loop, at `exit`, and at the location that `stop` binds.
+    /// Starts a new copy of the loop's subgraph at the original location `entry`, and adds a jump
+    /// to it from `from`. In the copy, the loop's exit becomes `exit`. `stop` may pair another
+    /// original location, at which copying ends, with the new location that replaces it.
     fn instantiate(
         &mut self,
         cx: Context<'p>,
@@ -177,7 +184,8 @@ impl<'p> Grafter<'p> {
         self.jump(cx, from, entry);
     }
 
-    /// Lowers the planned alternatives of a loop, starting at `at`.
+    /// Adds the CFA edges for the summary of each strategy in `plan`, starting at `at`, with
+    /// branches that choose among them if there are several.
     fn replace(&mut self, cx: Context<'p>, plan: &Choice, mut at: NodeId) {
         let choice = self.choices.len();
         if plan.strategies.len() > 1 {
@@ -275,7 +283,8 @@ impl<'p> Grafter<'p> {
         }
     }
 
-    /// Evaluates a guard; returns the locations where it is true and where it is false.
+    /// Adds the edges that evaluate a summary's condition from `at` on. Returns the new locations
+    /// where it is true and where it is false.
     fn branch(
         &mut self,
         cx: Context<'p>,

@@ -23,7 +23,7 @@ pub enum Purpose {
     Emission,
 }
 
-/// Who answers for the invariants that an emitted summary assumes.
+/// Whether an emitted summary asserts the invariants that it assumes, or takes them as proved.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Obligations {
     /// The summary asserts that the invariants hold initially and after an iteration.
@@ -132,7 +132,8 @@ impl Loops {
         strategy == Strategy::Base || self.template(site, strategy).is_some()
     }
 
-    /// The summary of a loop under a strategy.
+    /// The summary of the loop with the index `site` under `strategy`, or the reason why the
+    /// strategy does not apply.
     ///
     /// # Errors
     ///

@@ -28,7 +28,8 @@ pub(crate) enum Storage {
 }
 
 impl Site<'_> {
-    /// The modified set, or why it cannot be expressed.
+    /// The variables and memory that the loop may write and that outlive an iteration, which a
+    /// summary must havoc. Fails with the reason if they cannot all be havocked by name.
     pub(crate) fn modified(&self) -> Result<Vec<Modified>, String> {
         if let Some(what) = &self.effects.unknown {
             return Err(format!("the loop contains {what}"));
@@ -175,7 +176,9 @@ fn parts(owner: &Visible) -> Result<&[Part], String> {
     owner.parts.as_deref().ok_or_else(reason)
 }
 
-/// The lvalues that overlap some writes, each given as an offset in bytes and a width in bits.
+/// The scalar lvalues of the variable `owner` that overlap `writes`, each of which is an offset in
+/// bytes and a width in bits. Fails if one of them is a pointer, or if the variable cannot be
+/// divided into lvalues.
 fn overlapping(owner: &Visible, writes: &[(u64, u32)]) -> Result<Vec<Part>, String> {
     let is_written = |part: &&Part| {
         writes.iter().any(|(offset, bits)| {

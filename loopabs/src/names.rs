@@ -74,7 +74,8 @@ impl<'p> Site<'p> {
             .map(|part| Name { text: part.text.clone(), pointer: part.ty == ScalarType::Pointer })
     }
 
-    /// The name of an integer variable.
+    /// The C lvalue that denotes `var` at the loop, such as `i` or `s.count`. Fails unless it is in
+    /// scope and has an integer type.
     pub(crate) fn integer(&self, var: VarId) -> Result<&'p str, String> {
         match self.lvalue(var) {
             Some(Part { text, ty: ScalarType::Int(_), .. }) => Ok(text),

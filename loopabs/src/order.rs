@@ -7,7 +7,8 @@ use std::collections::BTreeSet;
 
 use crate::strategy::Strategy;
 
-/// A strict partial order.
+/// A strict partial order on strategies, in which the more precise strategy is the lesser. The
+/// analysis tries the most abstract strategies first.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Order {
     less: BTreeSet<(Strategy, Strategy)>,

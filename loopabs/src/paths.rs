@@ -15,14 +15,15 @@ use cfa::{
 use crate::context::Site;
 use crate::updates::{Env, LinearForm, linear_in};
 
-/// Limits on the number of paths and on the locations visited to find them.
+/// The maximum number of paths through a loop body that are collected.
 const MAX_PATHS: usize = 8;
 const MAX_STEPS: usize = 8000;
 
 /// A condition on the values at the beginning of an iteration.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Cond {
-    /// A comparison of values of a type, which have at least its width.
+    /// A comparison of two linear forms as values of the given type. Both forms have at least the
+    /// width of that type.
     Cmp(CmpOp, LinearForm, LinearForm, IntTy),
     Not(Rc<Cond>),
     And(Rc<Cond>, Rc<Cond>),
@@ -31,18 +32,22 @@ pub(crate) enum Cond {
     Unknown,
 }
 
-/// A path through the body.
+/// One path through an iteration of a loop, with its condition and its effect on the variables,
+/// both in terms of the values at the loop head.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Path {
     /// The path condition: an iteration takes the path if and only if it holds at the head.
     pub(crate) guards: Vec<(Rc<Cond>, bool)>,
-    /// The values at the end.
+    /// The values of the assigned variables at the end of the path, as linear forms over the values
+    /// at the loop head.
     pub(crate) end: Env,
-    /// Variables that hold truth values.
+    /// The variables that hold the result of a comparison or logical operator, each with that
+    /// condition.
     truths: BTreeMap<VarId, Rc<Cond>>,
 }
 
-/// The paths that only assign to variables, as far as the limits allow.
+/// Enumerates the paths through one iteration of the loop whose only effects are assignments to
+/// variables. The search is limited, so the list may be incomplete.
 pub(crate) fn paths(site: &Site<'_>) -> Vec<Path> {
     let (head, func) = (site.graph.head, site.statement.func);
     let mut search = Search { site, head, steps: 0, visited: Vec::new(), found: Vec::new() };
@@ -185,7 +190,8 @@ impl Path {
         self.assign_from(program, &before, var, value);
     }
 
-    /// Assigns the value of an expression in the state that another path ends in.
+    /// Sets `var` in this path to `value`, which is evaluated in the state at the end of the path
+    /// `before`.
     fn assign_from(&mut self, program: &Program, before: &Path, var: VarId, value: ExprId) {
         let bits = program.var(var).ty.bits;
         let sum = linear_in(program, &before.end, value, bits);
@@ -204,7 +210,8 @@ impl Path {
         self.truths.extend(truth.map(|truth| (to, truth)));
     }
 
-    /// Whether an expression is not 0.
+    /// Translates "`expr` is non-zero at the end of this path" to a condition on the values at the
+    /// loop head. Nonlinear parts become `Cond::Unknown`.
     fn cond(&self, program: &Program, expr: ExprId) -> Rc<Cond> {
         let exprs = &program.exprs;
         let zero = |expr: ExprId| exprs.as_const(expr) == Some(0);
@@ -236,7 +243,8 @@ impl Path {
         }
     }
 
-    /// The comparison of `left` with `right`, or with 0 if `right` is `None`.
+    /// Translates `left op right` at the end of this path to a condition on the values at the loop
+    /// head; a missing `right` is 0. Returns `None` if a side is not linear.
     fn cmp(
         &self,
         program: &Program,

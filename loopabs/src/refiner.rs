@@ -16,7 +16,9 @@ use crate::augment::{Augmented, ChoiceId};
 use crate::cpa::{Exclusions, StrategyCpa};
 use crate::strategy::Strategy;
 
-/// Wraps the refiner of an analysis with strategy refinement.
+/// A refiner that wraps the refiner of an analysis. If the wrapped refiner finds a path feasible
+/// that uses an over-approximating loop summary, the path counts as spurious, and the strategy of
+/// the first such summary is excluded there.
 pub struct StrategyRefiner {
     wrapped: Box<dyn Refiner>,
     augmented: Arc<Augmented>,
@@ -26,7 +28,8 @@ pub struct StrategyRefiner {
 }
 
 impl StrategyRefiner {
-    /// Runs `wrapped` first. The handle must refer to `cpa`.
+    /// Creates a refiner that runs `wrapped` before it refines the strategies. `handle` must refer
+    /// to `cpa`.
     pub fn new(
         wrapped: Box<dyn Refiner>,
         augmented: Arc<Augmented>,
@@ -36,7 +39,8 @@ impl StrategyRefiner {
         Self { wrapped, augmented, handle, exclusions: cpa.exclusions(), answered: false }
     }
 
-    /// Finds the first step of a path that enters an over-approximating summary.
+    /// Finds the first step of a path that enters an over-approximating summary. Returns the step's
+    /// index, with the choice and the strategy that it takes.
     fn first_abstract(&self, steps: &[Step]) -> Option<(usize, ChoiceId, Strategy)> {
         steps.iter().enumerate().find_map(|(at, step)| {
             let (choice, strategy) = self.augmented.entered(step.edge())?;

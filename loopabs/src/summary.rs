@@ -44,7 +44,8 @@ pub(crate) enum Stmt {
     Comment(&'static str),
 }
 
-/// A branch condition.
+/// A condition that a statement of a summary tests, assumes or asserts. It is unrelated to the
+/// guards of checks.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Guard {
     /// The condition of the loop, with its side effects.
@@ -67,7 +68,7 @@ pub struct Summary {
 }
 
 impl Summary {
-    /// The loop itself.
+    /// The exact summary that just executes the original loop.
     pub(crate) fn identity() -> Self {
         Self {
             fidelity: Fidelity::Exact,

@@ -63,14 +63,16 @@ pub(crate) fn residue(value: i128, bits: u32) -> i128 {
     IntTy { bits, signed: false }.wrap(value)
 }
 
-/// A symbolic store over the values at the loop head; missing variables are unchanged.
+/// Maps variables to their values as linear forms over the values at the loop head. A missing
+/// variable is unchanged, and `None` stands for a value that is not known to be linear.
 pub(crate) type Env = BTreeMap<VarId, Option<LinearForm>>;
 
 /// The effect of one complete iteration on the variables.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Updates {
     end: Env,
-    /// The values at each location.
+    /// The values of the variables at each location of the loop, in terms of the values at the
+    /// head.
     at: BTreeMap<NodeId, Env>,
 }
 
@@ -132,12 +134,14 @@ impl Updates {
         Self { end: end.unwrap_or_default(), at }
     }
 
-    /// An iteration that ends with these values.
+    /// The effect of an iteration along a single path, given the values `end` of the variables
+    /// after that path.
     pub(crate) fn of_path(end: Env) -> Self {
         Self { end, at: BTreeMap::new() }
     }
 
-    /// The value of a variable after one iteration.
+    /// The value of a variable after one iteration, as a linear form over the values at the loop
+    /// head; `None` if it has no such form.
     pub(crate) fn after(&self, program: &Program, var: VarId) -> Option<LinearForm> {
         value(program, &self.end, var)
     }
@@ -196,7 +200,8 @@ impl Updates {
     }
 }
 
-/// The value of a variable.
+/// The value of `var` in `env`, which is the variable itself if it is unchanged; `None` if the
+/// value is not linear.
 pub(crate) fn value(program: &Program, env: &Env, var: VarId) -> Option<LinearForm> {
     env.get(&var).cloned().unwrap_or_else(|| Some(LinearForm::var(var, program.var(var).ty.bits)))
 }
@@ -220,7 +225,8 @@ pub(crate) fn linear_in(
     linear(program, env, expr).filter(|sum| sum.bits >= bits).map(|sum| sum.narrowed(bits))
 }
 
-/// An expression as a linear form; `None` if it is nonlinear.
+/// Evaluates an expression in `env` to a linear form over the values at the loop head; `None` if it
+/// is nonlinear or may contain an address.
 pub(crate) fn linear(program: &Program, env: &Env, expr: ExprId) -> Option<LinearForm> {
     let (bits, module) = (program.exprs.ty(expr).bits, &program.checked.module);
     match program.exprs.get(expr).kind {

@@ -9,7 +9,8 @@ use cpa_core::{CancelToken, Check, Verdict};
 use criterion::{BenchmarkId, Criterion, Throughput};
 use verifier::{Config, Verifier};
 
-/// Each block has five checks: two subscripts, a sum, a difference and a division.
+/// Generates a safe C program with about `checks` checks. Each of its statements has five: two
+/// subscripts, a sum, a difference and a division.
 fn source(checks: usize) -> Source {
     let block = |k| format!("i = input(); if (0 <= i && i < 16) a[i] = a[15 - i] / (i + {k});\n");
     let body: String = (1..=checks / 5).map(block).collect();

@@ -52,8 +52,9 @@ fn contains(outer: Span, inner: Span) -> bool {
     outer.file == inner.file && outer.start <= inner.start && inner.end <= outer.end
 }
 
-/// The check at the operation that has failed, or else at the innermost call that leads to it. Of the checks
-/// with the same span, one that `is_proved` is taken only if no other fits.
+/// Finds the check to which the `failure` of a concrete run is attributed: one at the failing
+/// operation, or else at the innermost call that leads to it. Among checks with the same span, one
+/// that `is_proved` is taken only if no other fits.
 pub(crate) fn check_of<'c>(
     checks: &'c [Check],
     failure: &Failure,

@@ -33,11 +33,13 @@ const LEAST_DEAD_CODE_STEPS: Steps = Steps::mega(200);
 /// causes, the least is reported.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Cause {
-    /// A violation may cut off just the values that lead to the code.
+    /// A violated check ends executions in the analysis, and these may be exactly the executions
+    /// that would reach the code.
     Violation,
     /// An unsupported call may keep a pointer, as `fmemopen` does, and write through it at any time.
     Unsupported,
-    /// The effects of a function are left out.
+    /// A call is skipped because of `--undefined-functions skip`, so the analysis lacks its
+    /// effects.
     Skipped,
     /// A check may fail. What follows it is not blocked, but only proved instead of unreachable.
     Undecided,
@@ -135,8 +137,9 @@ impl<'a> Run<'a> {
         doubtful
     }
 
-    /// Blocks proofs for the last time. If there is time, a search then looks for executions that get
-    /// to the checks which a violation may cut off, and so restores their proofs.
+    /// Makes the final decision on which proved checks are reported as blocked. If there is time,
+    /// searches for executions that reach the checks which a violation may cut off, and restores
+    /// the proofs of those that are reached.
     pub(crate) fn block_at_the_end(&mut self, cx: &Cx) -> Result<(), Error> {
         let doubtful = self.block(&BTreeSet::new());
         if doubtful.is_empty()
@@ -200,7 +203,8 @@ impl<'a> Run<'a> {
         Ok(())
     }
 
-    /// For each set of locations, a proof that no execution gets there, or an execution that does.
+    /// Runs a reachability search for each set of locations in `goals`. Each outcome is a proof
+    /// that none of the locations is reachable, an execution that reaches one, or unknown.
     fn search_goals(&self, cx: &Cx, goals: Vec<Vec<NodeId>>) -> Result<Vec<Outcome>, Error> {
         let verifier = Verifier {
             self_check: None,
@@ -376,7 +380,8 @@ fn dead_returns<'c>(
     found
 }
 
-/// The points that follow an assertion if it holds, and the dead exits of the loop around it.
+/// The points at which execution would continue if the assertion `check` held: its successors and,
+/// if they are all unreachable, the exits of the enclosing loop.
 fn past_assertion(
     checked: &CheckedModule,
     reachable: &Reachable,
@@ -404,7 +409,7 @@ fn past_assertion(
     found
 }
 
-/// The exits of the loops after which no execution goes on.
+/// For each loop that no execution leaves according to abstract interpretation, its exit points.
 struct DeadExits<'m> {
     flow: &'m FlowGraph,
     by_head: BTreeMap<PointId, BTreeSet<PointId>>,

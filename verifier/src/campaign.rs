@@ -43,7 +43,8 @@ const PATIENCE_PART: u32 = 2;
 const LAST_PATIENCE: Steps = Steps::mega(300);
 /// A program without input is run only if the other analyses have not decided it in these steps.
 const DELAY_WITHOUT_INPUT: Steps = Steps::giga(2);
-/// The program is compiled anew when the checks to aim at have become fewer by this percentage.
+/// The percentage by which the number of checks that the campaign aims at must shrink before the
+/// program is recompiled with fewer guards.
 const REFOCUS_PERCENTAGE: usize = 10;
 
 /// How a run searches for test cases.
@@ -65,13 +66,14 @@ pub struct CampaignResults {
     pub unlisted: Vec<Arc<Finding>>,
     /// The checks that have both a proof and a test case within the bounds of that proof.
     pub contradicted: BTreeSet<CheckId>,
-    /// Whether the program looks at its test case.
+    /// Whether the program may read any part of a test case, such as arguments, standard input or
+    /// files.
     pub takes_input: bool,
     /// The samples, coverage and corpus of the campaign; `None` if the campaign has not started.
     pub report: Option<Arc<Report>>,
 }
 
-/// The campaign of a run.
+/// The state of fuzzing within a verification run: the campaign, once started, and its results.
 #[derive(Default)]
 pub(crate) struct Tests {
     /// The campaign; `None` until its first turn, and if the program cannot be started.
@@ -84,7 +86,8 @@ pub(crate) struct Tests {
 }
 
 impl<'a> Run<'a> {
-    /// Starts the campaign if the user has given test cases.
+    /// Prepares the campaign. If the user has given samples, starts the campaign and runs them,
+    /// without fuzzing yet.
     pub(crate) fn run_samples(&mut self, cx: &Cx) {
         let Some(testing) = &self.verifier.testing else { return };
         self.campaign.results.takes_input = testing.plan.takes_input();
@@ -104,7 +107,8 @@ impl<'a> Run<'a> {
         self.catch_up(cx, |others| others.mul_f64(SHARE_WITHOUT_SAMPLES) + HEAD_START);
     }
 
-    /// Gives the campaign the rest of a share that is too short for the other searches.
+    /// Spends the remaining steps of `cx` on fuzzing. Used when they are too few to set up a search
+    /// by the portfolio.
     pub(crate) fn fuzz_in_place_of_search(&mut self, cx: &Cx) {
         let steps = cx.left_of_share().unwrap_or(Steps::MAX);
         self.take_turn(cx, Some(steps / PATIENCE_PART));
@@ -153,8 +157,8 @@ impl<'a> Run<'a> {
         !self.is_refuted() && self.decisions.checks.iter().any(|check| self.lacks_test_case(check))
     }
 
-    /// Whether a test case for a check would tell the user more. For a program with input, a command says more
-    /// than a path does.
+    /// Whether the campaign should still aim at `check`. That holds if the check is unknown, or if
+    /// it is violated in a program with input and no test case shows its full effect yet.
     fn lacks_test_case(&self, check: &Check) -> bool {
         match self.decisions.outcomes[&check.id].verdict() {
             Verdict::True => false,
@@ -242,7 +246,9 @@ impl<'a> Run<'a> {
         campaign.focus(&|span, fault| skipped.contains(&(span, fault)), spans);
     }
 
-    /// Reports the check of a finding as violated, unless it has a violation that says more.
+    /// Attributes the fuzzer's `finding` to a check and reports that check as violated, unless it
+    /// already has a more informative violation. A fault that was not selected for checking is
+    /// ignored.
     fn accept(&mut self, finding: Finding) {
         let (finding, checked) = (Arc::new(finding), self.decisions.checked);
         let is_checked = match finding.failure.kind {
@@ -291,7 +297,8 @@ impl<'a> Run<'a> {
             && bound.is_none_or(|bound| finding.case.input.len() <= bound)
     }
 
-    /// Whether a pass has excluded a failure in code that it finds reachable.
+    /// Whether abstract interpretation contradicts the `failure` of a test case: `check` forbids
+    /// exactly this failure, and was proved although its operation is reachable.
     fn is_excluded(&self, check: &Check, failure: &Failure) -> bool {
         let Some(reachable) = self.reachable() else { return false };
         // In a program with signal handlers, the argument of a call may have a check of its own. The
@@ -302,7 +309,9 @@ impl<'a> Run<'a> {
             && !related.flat_map(|other| &other.targets).any(|&target| reachable.reaches(target))
     }
 
-    /// Ends the campaign, and compares its findings with the passes that have ended after them.
+    /// Ends the campaign and returns its results, noting each finding that contradicts a proof by
+    /// abstract interpretation. Fails if an unmutated sample contradicts a proof and no unchecked
+    /// operation can explain that.
     ///
     /// # Errors
     /// If a sample contradicts a proof that rests on no unchecked operation.

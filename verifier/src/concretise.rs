@@ -20,7 +20,8 @@ use serde::{Deserialize, Serialize};
 const MAX_BYTES: usize = 1 << 30;
 /// Backward jumps and calls between two budget checks.
 const BATCH: u64 = 1 << 16;
-/// The number of batches for a counterexample that is probably spurious, and for an exact one.
+/// The maximum number of batches for replaying a counterexample that is probably spurious.
+/// `LONG_RUN` applies to an exact one.
 const SHORT_RUN: u64 = 1 << 6;
 const LONG_RUN: u64 = 1 << 15;
 
@@ -72,8 +73,10 @@ impl Concretisation<'_> {
         run.filter(|run| replay(self.to, run, run.end(self.to)).is_ok())
     }
 
-    /// Feeds each input of the counterexample to an edge of the original with the same source. The
-    /// result has yet to be replayed.
+    /// Executes the original program on the inputs of the counterexample. The two functions map the
+    /// input edges of either program to a common key, such as the called function; the values of
+    /// each key are supplied in order. Returns the execution if it reaches a target; it has yet to
+    /// be replayed.
     fn execute<S: Ord>(
         &self,
         cx: &Cx,
@@ -124,7 +127,8 @@ impl SavedRun {
         Self { values, memory: run.memory.clone() }
     }
 
-    /// What an edge that reads an input has in common with its counterpart in another version.
+    /// A key for the input that `edge` reads, which stays the same when other code is edited: the
+    /// function name, the source text and the assigned variable.
     fn source(program: &Program, edge: EdgeId) -> Name {
         let edge = program.edge(edge);
         let variable = edge.op.written().map(|var| program.var(var)).filter(|var| !var.temporary);
@@ -148,7 +152,9 @@ impl SavedRun {
 }
 
 impl<S: Ord, F: Fn(EdgeId) -> Option<S>> TestVector<S, F> {
-    /// The execution with these inputs, if it ends at a target. It gets more time if it is to be `exact`.
+    /// Executes the program `to` on these inputs, and returns the execution if it reaches one of
+    /// `targets`. `exact` selects the longer limit, for inputs that are expected to reproduce a
+    /// violation.
     fn execute(
         mut self,
         cx: &Cx,
@@ -173,7 +179,9 @@ impl<S: Ord, F: Fn(EdgeId) -> Option<S>> TestVector<S, F> {
     }
 }
 
-/// The source of an input: a function or an uninitialised variable.
+/// A key that matches the input of `edge` across transformed programs: `(true, name)` for a
+/// function or an external event, and `(false, name)` for an uninitialised variable. `None` for
+/// other edges.
 fn source(program: &Program, edge: EdgeId) -> Option<(bool, String)> {
     match &program.edge(edge).op {
         Op::Havoc {
@@ -190,12 +198,13 @@ fn source(program: &Program, edge: EdgeId) -> Option<(bool, String)> {
     }
 }
 
-/// A unique name without its number.
+/// Removes the suffix `#N` that makes a variable name unique.
 fn base_name(name: &str) -> String {
     name.split('#').next().unwrap_or("").to_owned()
 }
 
-/// Translates an address within a static object.
+/// Translates `addr`, within a static object of `from`, to the same offset in the object of `to`
+/// that has the same name and size.
 fn relocate(from: &Program, to: &Program, addr: u64) -> Option<u64> {
     let (object, offset) = from.object_at(addr.into())?;
     let object = from.object(object);

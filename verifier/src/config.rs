@@ -50,7 +50,8 @@ impl Config {
         config.apply_toml(text).map(|_| config)
     }
 
-    /// A preset that is not a portfolio.
+    /// The configuration of the preset `name`. Fails if the preset is a portfolio rather than a
+    /// single analysis.
     pub(crate) fn single_analysis(name: &str) -> Result<Self, Error> {
         let config = Self::preset(name)?;
         require(!config.is_portfolio(), "a nested preset must be a single analysis")?;

@@ -27,8 +27,9 @@ pub(crate) struct Decisions<'a> {
     settled: BTreeSet<CheckId>,
     /// The targets that were proved unreachable.
     pub(crate) proved_targets: BTreeSet<PointId>,
-    /// The interfering constructs, then the unwinding bounds, and then the other unsupported
-    /// constructs in or after loops with contracts, that are not proved unreachable.
+    /// The checks that keep dependent proofs from being reported until they are proved themselves.
+    /// In order: unsupported constructs with lasting effects, such as starting a thread; unwinding
+    /// bounds; and other unsupported constructs in or after loops with contracts.
     obstacles: Vec<Check>,
     /// For each point, the index of the first of the `obstacles` that the point depends on. Empty
     /// if there are no obstacles.
@@ -93,7 +94,8 @@ impl<'a> Decisions<'a> {
             && points.any(|&point| interference.is_callable(self.checked.flow.func(point)))
     }
 
-    /// Records an outcome as it is.
+    /// Stores `outcome` for each of `checks` and notifies the observer, without settling the checks
+    /// or considering obstacles.
     pub(crate) fn report(&mut self, checks: &[&Check], outcome: &Outcome) {
         if !checks.is_empty() {
             self.observer.decided(checks, outcome);
@@ -122,7 +124,9 @@ impl<'a> Decisions<'a> {
         self.report(&[check], violation);
     }
 
-    /// Records that the targets of `checks` are unreachable.
+    /// Settles `checks`, whose targets are unreachable, and reports `proof` for those that depend
+    /// on no remaining obstacle. If an obstacle is among `checks`, proofs that were withheld are
+    /// reconsidered.
     pub(crate) fn proved(&mut self, checks: &[&Check], proof: &Outcome) {
         self.settled.extend(checks.iter().map(|check| check.id));
         self.proved_targets.extend(checks.iter().flat_map(|check| &check.targets));
@@ -193,12 +197,15 @@ pub(crate) fn is_bound(check: &Check) -> bool {
     check.kind == CheckKind::Fault(Fault::UnwindingBound)
 }
 
-/// Whether a check is that of a construct for whose later effects the memory domain allows.
+/// Whether `check` belongs to an unsupported construct that lets functions of the program run at
+/// any later time, such as the installation of a handler, and whose interference the memory domain
+/// takes into account.
 fn is_start(check: &Check) -> bool {
     matches!(&check.kind, CheckKind::Unsupported(construct) if Interference::is_start(construct))
 }
 
-/// The checks of the interfering constructs, followed by those of the unwinding bounds.
+/// The checks that may invalidate proofs of later code if they are reachable: unsupported
+/// constructs with lasting effects, such as starting a thread, followed by unwinding bounds.
 fn obstacles(checked: &CheckedModule) -> Vec<Check> {
     if !checked.options.faults.contains(&Fault::UnwindingBound)
         && !checked.unsupported.iter().any(|(construct, ..)| construct.may_interfere())
@@ -271,7 +278,8 @@ fn dependent(checked: &CheckedModule, obstacles: &[Check]) -> Vec<Option<usize>>
     found
 }
 
-/// Adds the assumptions of the front end, which apply whichever engine has answered.
+/// Attaches to `outcome` the descriptions of the front end's assumptions, for the report. They
+/// apply whichever engine has answered; a proof also gets the assumptions about allocation.
 pub(crate) fn under_assumptions(checked: &CheckedModule, outcome: Outcome) -> Outcome {
     let mut assumptions = checked.assumptions.clone();
     if *outcome.verdict() == Verdict::True {

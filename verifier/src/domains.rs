@@ -43,7 +43,8 @@ pub(crate) const DOMAINS: &[Domain] = &[
     Domain { name: "memory", install: |_, _| Err(RUNS_ALONE), interpret: Some(memory::interpret) },
 ];
 
-/// An abstract domain. Other crates can put their own directly into [`Config::domains`].
+/// A registry entry for an abstract domain: its name in options and the functions that build
+/// analyses with it. Other crates can put their own directly into [`Config::domains`].
 #[derive(Clone, Copy, Debug)]
 pub struct Domain {
     /// The unique name of the domain.
@@ -65,7 +66,8 @@ impl Domain {
         Self { name: D::NAME, install: install::<D>, interpret: Some(interpret::<D>) }
     }
 
-    /// A domain that implements [`cpa_core::Cpa`] itself, as one with a precision must.
+    /// Registers a domain that implements [`cpa_core::Cpa`] directly, as a domain with a precision
+    /// must. Such a domain cannot run in the abstract interpreter.
     pub(crate) const fn of_cpa(name: &'static str, install: Install) -> Self {
         Self { name, install, interpret: None }
     }
@@ -119,13 +121,15 @@ pub struct Facts {
     pub conjuncts: Vec<ExprId>,
 }
 
-/// Adds the facts of one component of a state.
+/// A function that translates one domain's component of a composite state to variable values and
+/// conditions, for exporting invariants.
 pub type Exporter = Box<dyn Fn(&State, &mut Exprs, &mut Facts)>;
 
 /// Computes the statistics of one domain.
 pub type Reporter = Box<dyn Fn(&Arg) -> Statistics>;
 
-/// An analysis under construction.
+/// A composite CPA under construction, to which each configured domain adds its component,
+/// refiners, invariant exporters and statistics.
 pub struct Assembly {
     /// The product of the domains so far, starting with locations and call stacks.
     pub composite: Composite,
@@ -136,9 +140,10 @@ pub struct Assembly {
     pub refiners: Vec<Box<dyn Refiner>>,
     /// A domain that merges by join or widening must set [`Remerge::Keep`].
     pub remerge: Remerge,
-    /// The sources of the invariants of a proof.
+    /// The functions that translate abstract states to expressions, from which the invariants of a
+    /// proof are built.
     pub exporters: Vec<Exporter>,
-    /// The sources of statistics.
+    /// The functions that compute each domain's statistics from the ARG.
     pub reporters: Vec<Reporter>,
     pub(crate) forced_covering: Option<Box<dyn ForcedCovering>>,
     pub(crate) octagon: Option<Handle<OctagonCpa>>,

@@ -23,7 +23,8 @@ use crate::config::Technique;
 use crate::error::require;
 use crate::{Error, Task};
 
-/// The engine for a task.
+/// Builds the engine that the configuration of `task` selects, such as BMC or CEGAR. Fails if
+/// options are incompatible.
 ///
 /// # Errors
 /// If the options contradict each other or name an unknown preset.

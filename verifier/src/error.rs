@@ -7,7 +7,7 @@ pub enum Error {
     /// An option, preset or schedule does not exist.
     #[error("there is no {category} '{name}'; did you mean '{closest}'?")]
     UnknownName {
-        /// What was looked up.
+        /// The kind of name that was looked up, such as "option" or "preset".
         category: &'static str,
         /// The name as given.
         name: String,
@@ -17,7 +17,7 @@ pub enum Error {
     /// A value cannot be parsed.
     #[error("invalid value '{value}' for '{key}'; expected {expected}")]
     InvalidValue {
-        /// The option.
+        /// The key of the option whose value is invalid.
         key: String,
         /// The value as given.
         value: String,
@@ -27,7 +27,7 @@ pub enum Error {
     /// An option was set that the configuration does not read.
     #[error("the option '{key}' has no effect in this configuration; it applies to {scope}")]
     WithoutEffect {
-        /// The option.
+        /// The key of the option that has no effect.
         key: String,
         /// The configurations that read it, as a noun phrase.
         scope: String,
@@ -71,7 +71,7 @@ impl Error {
         Error::UnknownName { category, name: name.into(), closest: closest.unwrap_or_default() }
     }
 
-    /// Adds where the error occurred.
+    /// Wraps the error with `context`, the name of the file, stage or option in which it occurred.
     #[must_use]
     pub fn within(self, context: impl ToString) -> Self {
         Error::In(context.to_string(), Box::new(self))

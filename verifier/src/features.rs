@@ -28,7 +28,7 @@ choice! {
         Allocation = "allocation",
         /// Uses floating-point arithmetic.
         Floats = "floats",
-        /// Multiplies variables or divides by one.
+        /// Multiplies two non-constant values, or divides by a non-constant value.
         Nonlinear = "nonlinear",
         /// Is checked for run-time errors.
         Guards = "guards",
@@ -95,7 +95,8 @@ pub(crate) fn features(program: &Program) -> BTreeSet<Feature> {
     found
 }
 
-/// Whether inlining multiplies the number of edges of `functions`, none of which is recursive.
+/// Whether inlining all calls would yield more than `INLINING_FACTOR` times the edges of
+/// `functions`. None of the functions may be recursive.
 fn grows_by_inlining(program: &Program, functions: &BTreeSet<FuncId>) -> bool {
     let (mut edges, mut callees) = (vec![0u64; program.funcs.len()], BTreeMap::<_, Vec<_>>::new());
     for edge in &program.edges {

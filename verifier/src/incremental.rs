@@ -24,12 +24,14 @@ use steps::Steps;
 use crate::concretise::SavedRun;
 use crate::{Alarm, Config};
 
-/// A run does not resume if more functions were edited or added, as by the change of a structure.
+/// The maximum number of edited or added functions with which a run still resumes from a cached
+/// record. A changed structure type, for example, may affect more.
 const MAX_EDITED_FUNCTIONS: usize = 8;
 /// The most counterexamples in a record. Each costs a compilation of the program for the interpreter.
 const MAX_VIOLATIONS: usize = 16;
 
-/// The limits of a run.
+/// The CPU time limit and the step limit of a run, saved to detect whether a later run may get
+/// further.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 struct Limits {
     cpu_time: Duration,
@@ -99,7 +101,8 @@ fn is_users(checked: &CheckedModule, func: FuncId) -> bool {
     function.body.is_some() && checked.is_users(function.span)
 }
 
-/// What a run that resumes knows about its checks.
+/// What a run that resumes from a cached record expects of its checks: which will stay open, and
+/// which earlier violations to retry.
 #[derive(Default)]
 pub(crate) struct Expectations {
     /// The checks that were open in the recorded run, and the new checks in edited functions that
@@ -107,7 +110,8 @@ pub(crate) struct Expectations {
     pub(crate) open: BTreeSet<CheckId>,
     /// The targets of the `open` checks that lie outside edited functions.
     pub(crate) ignored: BTreeSet<PointId>,
-    /// The number of passes that had ended. They are repeated before any search.
+    /// The number of passes that the recorded run completed. The resumed run repeats them before
+    /// any search.
     pub(crate) passes: usize,
     /// The inputs of the earlier violations that no stage has tried yet.
     violations: Mutex<Vec<SavedRun>>,

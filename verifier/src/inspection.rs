@@ -23,11 +23,13 @@ const KEPT_RUNS: usize = 64;
 const RUN_LENGTH: u64 = 1 << 12;
 /// The step budget for finding the fuzzer runs of the self-check.
 const FUZZING_STEPS: Steps = Steps::giga(1);
-/// The passes that describe a line: those over the whole program, up to the one with modes.
+/// The numbers of the passes whose states `--state-at` shows: the whole-program passes, up to the
+/// one with modes.
 const DESCRIBING_PASSES: RangeInclusive<usize> = 2..=4;
 
 impl Verifier {
-    /// A value for [`Verifier::self_check`], with runs that the fuzzer finds.
+    /// Creates the value for [`Verifier::self_check`], by fuzzing `program` briefly to collect
+    /// concrete runs whose states each pass must include.
     pub fn prepare_self_check(
         &self,
         program: &Arc<Program>,

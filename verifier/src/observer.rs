@@ -25,7 +25,7 @@ pub enum Activity {
     Search,
 }
 
-/// Some steps of one stage.
+/// A progress record for the observer: the steps that a stage has taken since its previous record.
 #[derive(Clone, Copy, Debug)]
 pub struct Work<'a> {
     /// The name of the stage.
@@ -45,8 +45,9 @@ pub trait Observer: Send + Sync {
     /// Checks have an outcome, which is final unless it is unknown. Called on the caller's thread.
     fn decided(&self, _checks: &[&Check], _outcome: &Outcome) {}
 
-    /// Abstract interpretation has these values for [`Verification::dead`], [`Verification::alarms`] and
-    /// [`Verification::facts`] so far. Called on the caller's thread.
+    /// Reports the current values of [`Verification::dead`], [`Verification::alarms`] and
+    /// [`Verification::facts`] while abstract interpretation proceeds. Called on the caller's
+    /// thread.
     ///
     /// [`Verification::dead`]: crate::Verification::dead
     /// [`Verification::alarms`]: crate::Verification::alarms

@@ -45,8 +45,10 @@ impl Run<'_> {
         Ok(self.decisions.open().filter(is_obstructed).map(|check| check.id).collect())
     }
 
-    /// If an unsupported construct is known to be reachable, reports and removes the `checks` of which
-    /// no search can find a violation. Returns their outcome.
+    /// If an unsupported construct is known to be reachable, removes from `checks` the limitations
+    /// and the checks that can fail only after such a construct, since no search could show them
+    /// violated. Reports them as unknown and returns that outcome; `None` if no such construct is
+    /// known.
     pub(crate) fn drop_obstructed(
         &mut self,
         cx: &Cx,

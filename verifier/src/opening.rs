@@ -28,7 +28,8 @@ use crate::{Activity, Alarm, AlarmCause, Error, SearchReport};
 
 /// The steps within which a run that resumes may repeat the passes of the earlier one.
 const REPETITION_STEPS: Steps = Steps::giga(60);
-/// The steps for the checks that an earlier run has left open.
+/// The step budget of the short search that a resumed run gives to the checks which the cached run
+/// left open.
 const SET_ASIDE_STEPS: Steps = Steps::giga(1);
 /// The work that it takes to slice a program and to start all stages on it.
 struct SetUp {
@@ -39,10 +40,12 @@ struct SetUp {
 
 /// The cost of setting up a search for few open checks, whose slice may be small.
 const SET_UP_FOR_FEW: SetUp = SetUp { small_program: 100_000, steps_per_edge: Steps::new(30_000) };
-/// From so many open checks on, the slice is most of the program, which each stage has to take in.
+/// The number of open checks above which a search is assumed to be expensive to set up, because
+/// their slice is most of the program.
 const MANY_CHECKS: usize = 500;
 const SET_UP_FOR_MANY: SetUp = SetUp { small_program: 40_000, steps_per_edge: Steps::new(100_000) };
-/// With shadow state, a program has about so many edges for each operation of its module.
+/// The estimated number of program edges per operation of the module if flattening adds shadow
+/// state.
 const EDGES_PER_OPERATION: usize = 2;
 /// A search of a large program is expected to prove no more checks than this.
 const FEW_CHECKS: usize = 16;
@@ -55,7 +58,8 @@ pub(crate) struct Passes<'a> {
     /// The number of passes that the opening consists of; 0 once it is over. Later passes only prove
     /// targets, and do not decide which code counts as dead.
     pub(crate) awaited: usize,
-    /// While the passes of an earlier run are repeated, the number of their results.
+    /// The number of pass results that a resumed run must reproduce; `None` unless it is currently
+    /// repeating the passes of the cached run.
     repeated: Option<usize>,
     /// The result of the latest pass of the opening.
     pub(crate) latest: Option<Arc<PassResult>>,
@@ -141,7 +145,8 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Searches the pending checks with all stages or, if they cannot be set up within the share, with one.
+    /// Searches the pending checks with the whole portfolio. If the steps left in `cx` are too few
+    /// to set that up, uses the campaign or the fallback stage of `opening` instead.
     pub(crate) fn search_pending(&mut self, cx: &Cx, opening: &Opening) -> Result<(), Error> {
         if self.is_finished() {
             Ok(())
@@ -164,7 +169,8 @@ impl Run<'_> {
         checked.flow.size() * if has_shadows { EDGES_PER_OPERATION } else { 1 }
     }
 
-    /// The most steps of a turn, for the size of the program.
+    /// The step budget of an opening `turn`: its `steps`, or its `if_large` budget scaled by the
+    /// size of the program if that is more.
     fn steps_of(&self, turn: &Turn) -> Steps {
         let large = SET_UP_FOR_MANY.small_program;
         let part = self.estimated_edges().min(large) as f64 / large as f64;
@@ -176,8 +182,8 @@ impl Run<'_> {
         self.facts.results::<PassResult>().last().map_or(0, |result| result.passes)
     }
 
-    /// In a run that resumes, lets as many passes end as have in the earlier run. They are fast, and leave
-    /// little to search.
+    /// In a run that resumes from the cache, runs as many passes as the cached run completed,
+    /// before any search. Resumed passes are fast, and leave little to search.
     fn repeat_passes(&mut self, cx: &Cx, opening: &Opening) -> Result<(), Error> {
         let Some(expectations) = self.expectations().filter(|it| it.passes > 0) else {
             return Ok(());
@@ -201,7 +207,8 @@ impl Run<'_> {
         !self.searches.is_empty() && self.pending().is_empty() || self.is_refuted()
     }
 
-    /// Reports the checks that a new pass has proved, and describes the others.
+    /// Processes the newest pass result of the opening, if it is unread: reports the checks that it
+    /// proves, records the alarms of the others, and updates which checks are dead or blocked.
     pub(crate) fn read_passes(&mut self) {
         let read = self.passes.latest.as_ref().map_or(0, |result| result.passes);
         let is_wanted =

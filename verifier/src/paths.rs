@@ -4,7 +4,8 @@
 use cfa::builder::Adjacency;
 use cfa::{CheckedModule, LinkKind, PointId};
 
-/// The paths of a module.
+/// Answers which points of a module's flow graph can follow given points, along interprocedural
+/// paths and regardless of variable values.
 pub(crate) struct Paths<'m> {
     checked: &'m CheckedModule,
     /// The points to which the exit of each function returns.
@@ -44,7 +45,8 @@ impl<'m> Paths<'m> {
         }
     }
 
-    /// Follows the paths from all `starts`, in time that is linear in the size of the module.
+    /// Labels each point with the label of the first of `starts` from which a path leads there.
+    /// Takes time linear in the size of the module.
     pub(crate) fn following<T: Copy>(
         &self,
         starts: impl IntoIterator<Item = (PointId, T)>,

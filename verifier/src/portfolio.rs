@@ -75,7 +75,7 @@ enum Coverage {
     /// The proof covers only some targets. An unsupported construct may still affect a check that
     /// has no targets.
     Targets,
-    /// All that is left of the problem.
+    /// The proof covers the whole remaining problem, including the checks that have no targets.
     Program,
 }
 
@@ -85,16 +85,19 @@ pub(crate) struct Runner {
     stage: Stage,
     /// The thread of the stage, from its first time slice until its last event.
     coroutine: Option<Coroutine>,
-    /// The facts of the stage's coroutine.
+    /// The stage's own store of facts, which the scheduler synchronises with the shared store
+    /// between quanta.
     facts: Facts,
-    /// See [`cpa_core::Engine::is_incremental`].
+    /// Whether the stage's engine can drop a violated target and continue without a restart; see
+    /// [`cpa_core::Engine::is_incremental`].
     is_incremental: bool,
     /// The growth of the process in bytes while the stage's coroutine ran.
     memory: u64,
     report: StageReport,
     /// Why the scheduler has cancelled the stage, if it has.
     dropped: Option<Stop>,
-    /// The problem of the resident stage, which is not that of the portfolio.
+    /// The program and checks on which the resident stage works, which differ from those of the
+    /// current search. `None` for other stages.
     own_problem: Option<Problem>,
 }
 
@@ -104,7 +107,8 @@ impl Runner {
         Self { stage, report, ..Self::default() }
     }
 
-    /// Takes the stage out of its portfolio, which keeps the report with `stop` as the reason.
+    /// Moves the stage with its thread out of this runner, for use in a later search. The report
+    /// stays behind, with an unknown outcome whose reason is `stop`.
     fn take(&mut self, stop: Stop) -> Self {
         let mut taken = std::mem::replace(self, Self::new(self.stage.clone()));
         std::mem::swap(&mut taken.report, &mut self.report);
@@ -141,7 +145,7 @@ pub(crate) struct Portfolio<'a, 'd> {
     errors: Vec<Error>,
     /// The resident bytes at the last observation.
     memory: u64,
-    /// The number of closed targets when proofs were last collected.
+    /// The number of targets that were no longer open when proofs were last collected.
     closed: usize,
     collected: Collected,
     /// Whether the only stage is the [fallback]. Such a portfolio does not end in favour of a
@@ -233,7 +237,8 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         self.result.log.push((self.run.meter.start.elapsed(), text));
     }
 
-    /// Gives a stage its turn. It may have run the quantum already.
+    /// Grants the stage `index` its next quantum of steps, and starts its thread if necessary. The
+    /// stage may already have run that quantum ahead on a spare core.
     fn start_quantum(&mut self, cx: &Cx, index: usize) -> Result<(), Error> {
         let account = &mut self.accounts[index];
         if !account.is_in_slice() {
@@ -326,8 +331,8 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         }
     }
 
-    /// Returns the memory of stages that have ended. Near the memory limit, drops the largest stage
-    /// unless it is the last.
+    /// Releases the memory of ended stages to the operating system. Near the memory limit, cancels
+    /// the stage that uses the most memory, unless it is the only one left.
     fn relieve_memory_pressure(&mut self) {
         let was_freeing = !self.retired.is_empty();
         self.retired.retain(|thread| !thread.is_finished());
@@ -484,7 +489,8 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         }
     }
 
-    /// Ends a stage without a report. It frees its memory beside the running stages.
+    /// Ends the stage `index` without waiting for its report. Its thread frees its memory in the
+    /// background.
     fn retire(&mut self, index: usize) {
         self.accounts[index].end();
         self.runners[index].memory = 0;
@@ -599,7 +605,8 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         }
     }
 
-    /// Ends a cancelled stage, and takes all from its report but the outcome.
+    /// Ends the cancelled stage `index`, keeping the statistics of its `report` but replacing the
+    /// outcome by "cancelled".
     fn keep_statistics(&mut self, index: usize, report: Option<StageReport>) {
         let name = self.runners[index].stage.name.clone();
         let outcome = Some(Outcome::unknown(Reason::Stopped(Stop::Cancelled)));
@@ -623,7 +630,8 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         self.log("Stopping analysis".into());
     }
 
-    /// The most informative reason: an unsupported construct, a limit, or that of the last stage.
+    /// The UNKNOWN outcome of a search without a verdict. Its reason is, in order of preference, an
+    /// unsupported construct, a reached limit, or the reason of the last stage.
     fn unknown(&self, cx: &Cx) -> Outcome {
         let program = self.problem.program();
         let outcomes = self.runners.iter().filter_map(|runner| runner.report.outcome.as_ref());

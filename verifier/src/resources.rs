@@ -76,7 +76,8 @@ pub fn context(config: &Config) -> Cx {
     Cx::new(Box::new(meter.attach()), cancel)
 }
 
-/// The limits and the consumption of one run.
+/// The time, step and memory limits of one verification run, with the CPU time that all its threads
+/// have used.
 pub(crate) struct Meter {
     cpu_limit: Option<Duration>,
     wall_limit: Option<Duration>,
@@ -108,7 +109,8 @@ impl Meter {
         })
     }
 
-    /// Charges the calling thread to this run until the returned budget is dropped.
+    /// Counts the CPU time of the calling thread towards this run until the returned budget is
+    /// dropped.
     pub(crate) fn attach(self: &Arc<Self>) -> RunBudget {
         let charged = AtomicU64::new(thread_time().as_nanos() as u64);
         let account = Arc::new(ThreadAccount { clock: ThreadClock::of_this_thread(), charged });
@@ -132,7 +134,8 @@ impl Meter {
             || self.wall_limit.is_some_and(|limit| self.start.elapsed() >= limit)
     }
 
-    /// Charges all threads, including those that are inside a long solver call.
+    /// Reads the CPU clocks of all attached threads and adds their new time to the run. This
+    /// includes threads that are inside a long solver call.
     pub(crate) fn poll(&self) {
         let mut threads = self.threads.lock().expect("no holder panics");
         threads.retain(|account| account.strong_count() > 0);

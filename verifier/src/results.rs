@@ -100,7 +100,8 @@ impl Verification {
     }
 }
 
-/// What a run expects from more time. No verdict depends on it.
+/// An estimate of whether a longer time limit would decide more checks, used for advice to the
+/// user. No verdict depends on it.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Outlook {
     /// Whether so many checks of so large a program are open that no search is expected to prove them.
@@ -121,9 +122,10 @@ pub struct Outlook {
 pub struct SearchReport {
     /// The targets of the checks that were searched jointly, in the program. A pass over the module has none.
     pub targets: BTreeSet<NodeId>,
-    /// The checks whose targets were reached, each with the name of the stage that found the way.
+    /// The checks whose targets were reached, each with the name of the stage that found the
+    /// execution.
     pub reached: BTreeMap<CheckId, String>,
-    /// The outcome of the checks that were open last.
+    /// The common outcome of the checks that were still open when the search ended.
     pub outcome: Outcome,
     /// The name of the stage that found the verdict of `outcome`.
     pub found_by: Option<String>,

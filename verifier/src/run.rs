@@ -49,16 +49,17 @@ pub struct Verifier {
     /// How long to wait for cancelled stages after a verdict before detaching their threads. By
     /// default (`None`) all threads are joined; set it only in a process that is about to exit.
     pub shutdown_grace: Option<Duration>,
-    /// Watches each run.
+    /// Receives the progress and the intermediate results of each run.
     pub observer: Arc<dyn Observer>,
     /// Tests each pass of abstract interpretation over its program; see [`Verifier::prepare_self_check`].
     pub self_check: Option<Arc<SelfCheck>>,
     /// The functions whose effects are left out. A check in dead code that may follow a call of one
     /// is blocked instead of unreachable, which does not change the verdict.
     pub skipped_functions: Vec<String>,
-    /// Lets the run on its program and checks resume from an earlier one, or prepare later ones.
+    /// The state for `--cache`, with which the run resumes from an earlier record or prepares a new
+    /// one. The state must have been created for the same program and checks.
     pub incremental: Option<Arc<IncrementalRun>>,
-    /// Lets the run also search for test cases.
+    /// The settings of the fuzzing campaign; `None` if the program is not run on test cases.
     pub testing: Option<Arc<Testing>>,
 }
 
@@ -97,7 +98,8 @@ impl Verifier {
         self.verify_with(&cx, &meter, loaded, checks, &Facts::default())
     }
 
-    /// The context and the accounts of a run that starts now, on this thread.
+    /// Starts measuring a new run on the calling thread. Returns its context and the meter that
+    /// tracks its limits.
     pub(crate) fn start(&self, cancel: &CancelToken) -> (Cx, Arc<Meter>) {
         let meter = Meter::new(&self.config);
         (Cx::new(Box::new(meter.attach()), cancel.clone()), meter)
@@ -150,7 +152,8 @@ impl Verifier {
         Ok(lines)
     }
 
-    /// The program of a module. The observer learns if it has to be built.
+    /// The flattened program of `loaded`, built on first use. The observer is notified if
+    /// flattening takes place.
     pub(crate) fn program_of<'l>(&self, loaded: &'l Loaded) -> &'l Arc<Program> {
         if loaded.built_program().is_none() {
             self.observer.begins(Activity::Flattening);
@@ -184,7 +187,8 @@ impl Run<'_> {
         self.conclude(cx)
     }
 
-    /// Collects the results.
+    /// Finishes the run: ends the campaign, determines the blocked and dead checks, tests a TRUE
+    /// verdict by concrete runs, and assembles the result.
     pub(crate) fn conclude(mut self, cx: &Cx) -> Result<Verification, Error> {
         let campaign = self.end_campaign()?;
         self.block_at_the_end(cx)?;
@@ -231,7 +235,8 @@ impl Run<'_> {
         Err(Error::Contradiction(checked.location(span).to_string()))
     }
 
-    /// Runs the stages. The resident one is left suspended.
+    /// Runs the whole schedule: the samples, the opening if it applies, the searches, the last
+    /// fuzzing turn, and the export of invariants. The resident stage is left suspended.
     pub(crate) fn follow_schedule(&mut self, cx: &Cx) -> Result<(), Error> {
         let features = run_features(self.decisions.checked, self.verifier.until);
         self.run_samples(cx);

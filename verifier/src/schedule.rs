@@ -43,7 +43,7 @@ pub struct Stage {
     /// Whether the stage gets only one regular time slice.
     #[serde(default)]
     pub once: bool,
-    /// The programs on which the stage runs.
+    /// The features that a program must have or lack for the stage to run.
     #[serde(default)]
     pub when: Conditions,
 }
@@ -132,15 +132,15 @@ impl fmt::Display for Stage {
     }
 }
 
-/// What precedes the last search: turns in which one stage of abstract interpretation runs alone,
-/// and early searches. It ends early once all its passes have ended.
+/// The first phase of a schedule, in which turns of abstract interpretation alternate with searches
+/// of limited length. The opening ends early once all its passes are complete.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Opening {
     /// The name of the stage of abstract interpretation. This stage keeps its state from turn to
     /// turn and from search to search.
     pub stage: String,
-    /// The programs that get the opening.
+    /// The features that a program must have or lack for the opening to apply.
     #[serde(default)]
     pub when: Conditions,
     /// The name of the stage that searches alone if the program is too large to set up all within a turn.
@@ -152,20 +152,22 @@ pub struct Opening {
     pub repeated: Vec<Turn>,
 }
 
-/// A part of an [`Opening`].
+/// One item of an [`Opening`]: either passes of abstract interpretation or a search by all stages,
+/// with a step limit.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Turn {
-    /// The stage runs alone until so many passes have ended. `None` is a search by all stages.
+    /// The total number of completed passes up to which abstract interpretation runs alone. `None`
+    /// makes the turn a search by all stages.
     pub passes: Option<usize>,
-    /// The most steps. Without a limit, the passes run until they have ended.
+    /// The step limit of the turn. Without a limit, the passes run until they are complete.
     #[serde(default, deserialize_with = "amount")]
     pub steps: Option<Steps>,
     /// The step limit on a large program. A smaller program gets a part of these steps in
     /// proportion to its size, if that part exceeds `steps`.
     #[serde(default, deserialize_with = "amount")]
     pub if_large: Option<Steps>,
-    /// The programs that get this turn.
+    /// The features that a program must have or lack for this turn to be taken.
     #[serde(default)]
     pub when: Conditions,
 }
@@ -261,7 +263,8 @@ impl Opening {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Schedule {
-    /// What precedes the last search.
+    /// The turns of abstract interpretation and short searches that precede the final search, if
+    /// any.
     pub opening: Option<Opening>,
     /// The stages, in the order in which they get a core.
     #[serde(rename = "stage")]

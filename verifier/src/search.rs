@@ -35,7 +35,8 @@ use crate::{Activity, DeadCode, Error, Outlook, PossibleViolation, SearchReport,
 /// one.
 const FIRST_EPOCH: Steps = Steps::giga(2);
 const EPOCH_FACTOR: u32 = 4;
-/// The first epoch if all stages decide checks one by one anyway, and would only lose their work.
+/// The steps of the first epoch if all stages decide checks one by one. The epoch is long, since
+/// restarting such stages would only lose their work.
 const FIRST_INCREMENTAL_EPOCH: Steps = Steps::giga(40);
 /// The fewest steps for the search of one of several groups.
 const MIN_SHARE: Steps = Steps::mega(250);
@@ -53,7 +54,8 @@ impl<'c> Group<'c> {
         Self { checks, spent: Steps::ZERO }
     }
 
-    /// Up to two non-empty groups.
+    /// Partitions `checks` into two groups, with those for which `is_later` holds in the second. An
+    /// empty group is omitted.
     fn split(checks: &[&'c Check], is_later: impl Fn(&Check) -> bool) -> VecDeque<Self> {
         let (later, first): (Vec<_>, Vec<_>) = checks.iter().partition(|check| is_later(check));
         [first, later].into_iter().filter(|checks| !checks.is_empty()).map(Self::new).collect()
@@ -154,7 +156,8 @@ impl<'a> Run<'a> {
         self.verifier.program_of(self.loaded)
     }
 
-    /// What abstract interpretation has left of the module.
+    /// The points and edges of the module that may be reachable according to the latest pass of the
+    /// opening; `None` before the first pass.
     pub(crate) fn reachable(&self) -> Option<&Reachable> {
         self.passes.latest.as_ref().map(|result| &result.reachable)
     }
@@ -284,8 +287,8 @@ impl<'a> Run<'a> {
         Ok(())
     }
 
-    /// Searches `checks` jointly, on a slice first, and removes those that are settled. An unknown
-    /// outcome is that of the rest.
+    /// Searches `checks` jointly, on a slice first, and removes the settled ones from the vector.
+    /// If the returned outcome is unknown, it applies to the checks that remain.
     fn search(
         &mut self,
         cx: &Cx,

@@ -22,13 +22,14 @@ use crate::{Config, Error, IncrementalRun, Observer};
 /// A reachability problem with the configuration of a single analysis.
 #[derive(Clone)]
 pub struct Task {
-    /// The program.
+    /// The flattened program to analyse, which may be a slice.
     pub program: Arc<Program>,
     /// The locations that must be unreachable.
     pub targets: BTreeSet<NodeId>,
-    /// The analysis. Limits and schedule are ignored.
+    /// The options that select and configure the analysis. Their limits and schedule are ignored.
     pub config: Config,
-    /// The input of the passes that have made the program. Without it there is no memory abstraction.
+    /// The module as it was lowered, before the transformation passes. The loop strategy "memory
+    /// abstraction" needs it, and is unavailable without it.
     pub lowered: Option<Arc<Lowered>>,
     pub(crate) observer: Arc<dyn Observer>,
     /// Remarks for the user, shared with nested tasks.
@@ -90,7 +91,7 @@ impl Task {
         self.prover(self.on_module().interpreter(analyser))
     }
 
-    /// An abstract interpreter as the engine for the targets.
+    /// Wraps `interpreter` in an engine that tries to prove the targets of this task unreachable.
     pub(crate) fn prover(&self, interpreter: AbstractInterpreter) -> Box<dyn Engine> {
         Box::new(interpreter.proving(&self.program, self.targets.clone()))
     }

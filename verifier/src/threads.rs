@@ -33,8 +33,8 @@ use crate::{
 const SCHEDULES: &str = "schedules";
 const THREAD_MODULAR: &str = "thread-modular";
 
-/// The steps of the first turn of the first epoch. The following constants give the later turns in
-/// order.
+/// The step budget of the first turn in the first epoch of verifying a program with threads. The
+/// following constants give the later turns in order.
 const FIRST_SEARCH: Steps = Steps::mega(200);
 const MODULAR_PASSES: Steps = Steps::giga(3);
 const SECOND_SEARCH: Steps = Steps::mega(1500);
@@ -48,7 +48,8 @@ const EPOCH_FACTOR: u32 = 4;
 /// The precision of the last thread-modular pass, which follows short counted loops iteration by iteration.
 const UNROLLING: Precision = Precision { unrolled: 33, unrolling_steps: 20_000, ..INLINING };
 
-/// What all proofs about threads assume.
+/// The text of the assumption about evaluation order that is reported with every proof about
+/// threads.
 const ORDER: &str = "a thread evaluates operands that do not change each other from left to right";
 
 /// The objects that the thread-modular pass has found to be shared, in a run with these facts.
@@ -56,7 +57,9 @@ pub fn shared_objects(facts: &Facts) -> Vec<SharedObject> {
     facts.results::<Vec<SharedObject>>().last().map(Arc::unwrap_or_clone).unwrap_or_default()
 }
 
-/// Says what holds for the accesses whose protection the thread-modular pass does not know.
+/// Adds a phrase for the report to each shared object that has accesses without a known protection:
+/// that all schedules order them if the program `is_race_free`, and otherwise that nothing is
+/// known.
 fn complete_protections(objects: &mut [SharedObject], is_race_free: bool) {
     let rest = if is_race_free {
         "an order that all schedules keep"
@@ -68,7 +71,9 @@ fn complete_protections(objects: &mut [SharedObject], is_race_free: bool) {
     }
 }
 
-/// Whether the analyses of threads apply. A contract says nothing about what other threads see meanwhile.
+/// Whether the analyses of threads are used for `loaded`: the module has threads and no function or
+/// loop contracts, and its program, if built, is exact. A contract says nothing about what other
+/// threads see meanwhile.
 pub(crate) fn applies(loaded: &Loaded) -> bool {
     let checked = loaded.checked();
     checked.module.has_threads()
@@ -91,7 +96,7 @@ struct ThreadRun<'a> {
     program: &'a Arc<Program>,
     checks: &'a [Check],
     explorer: Explorer<'a>,
-    /// Whether the explorer has nothing left to do.
+    /// Whether the exploration of thread schedules has nothing left to do.
     is_explored: bool,
     /// Whether the thread-modular passes have nothing left to do.
     is_interpreted: bool,
@@ -210,7 +215,9 @@ impl<'a> ThreadRun<'a> {
         }
     }
 
-    /// Records the proofs of an analysis, which may have reached the points that pass `is_reached`.
+    /// Records that `stage` has proved the checks `proved` under `assumptions`, which are text for
+    /// the report. A check none of whose tests `is_reached` is kept back as vacuous instead of
+    /// being settled.
     fn prove(
         &mut self,
         stage: &'static str,
@@ -423,7 +430,8 @@ impl<'a> ThreadRun<'a> {
         }
     }
 
-    /// Why a check is open, or the whole program if there is none.
+    /// The reason to report for the undecided `check`, or for the whole program if `check` is
+    /// `None`.
     fn reason(&self, cx: &Cx, check: Option<&Check>) -> Reason {
         let place = |span| self.program.location(span).to_string();
         let targets = targets(self.program, check.as_slice());

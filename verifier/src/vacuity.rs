@@ -18,12 +18,15 @@ use crate::{Config, Error, Until, Verifier};
 /// The most work for deciding whether a proof is vacuous.
 const VACUITY_STEPS: Steps = Steps::giga(2);
 
-/// What is established about the assumptions of a proof.
+/// The result of testing a proof for vacuity: whether its assumptions exclude all complete
+/// executions, and which assumptions can never hold.
 #[derive(Clone, Debug, Default)]
 pub struct Vacuity {
-    /// Whether the program has an end, which no execution reaches.
+    /// Whether the whole proof is vacuous: the program has an exit, but no execution that satisfies
+    /// the assumptions reaches it.
     pub is_total: bool,
-    /// The restrictions that some execution fails and none satisfies, in source order.
+    /// The assumptions and similar restrictions that some execution reaches and fails, and that
+    /// none satisfies, in source order.
     pub unsatisfiable: Vec<Condition>,
 }
 
@@ -148,7 +151,9 @@ impl Verifier {
         Ok(goals.iter().map(|goal| goal.span).zip(outcomes).collect())
     }
 
-    /// Whether each set of locations is unreachable. Each location must be that of a point of the module.
+    /// Searches for an execution that reaches each set of locations in `goals`. The outcome for a
+    /// set is a proof if it is unreachable, and has a counterexample if it is reached. Each
+    /// location must correspond to a point of the module.
     ///
     pub(crate) fn reach(
         &self,

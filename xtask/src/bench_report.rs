@@ -13,7 +13,8 @@ use crate::system;
 /// The output directory, relative to the target directory.
 const FOLDER: &str = "bench-report";
 const PAGE: &str = "page.md";
-/// Few samples and wide intervals, as criterion's option of this name.
+/// The option of `bench-report` that takes fewer samples, at the cost of wider confidence
+/// intervals, like criterion's option of the same name.
 const QUICK: &str = "--quick";
 
 /// A benchmark file.
@@ -39,7 +40,8 @@ struct Measurement {
     bytes: Option<f64>,
 }
 
-/// Runs the benchmarks of the named crates, of all if there are none, and writes the page.
+/// Runs `cargo xtask bench-report`: runs the benchmarks of the crates named in `arguments`, or of
+/// all crates, and writes a Markdown report. Returns the text to print.
 pub(crate) fn write(root: &Path, arguments: &[&str]) -> Result<String, String> {
     let (options, crates): (Vec<&str>, Vec<&str>) =
         arguments.iter().partition(|argument| argument.starts_with('-'));
@@ -103,7 +105,7 @@ fn suites(root: &Path) -> Result<Vec<Suite>, String> {
     }
 }
 
-/// The comment at the beginning of a file.
+/// The module documentation (`//!` lines) of the Rust source `text`, without the comment markers.
 fn about(text: &str) -> String {
     let lines = text.lines().filter_map(|line| line.strip_prefix("//!"));
     lines.map(str::trim).collect::<Vec<_>>().join("\n")
@@ -212,7 +214,8 @@ fn by_size(one: &str, other: &str) -> Ordering {
     }
 }
 
-/// Nanoseconds with three significant digits.
+/// Formats a time in the most suitable of the units ns, µs, ms and s, with three significant
+/// digits.
 fn time(nanoseconds: f64) -> String {
     let mut value = nanoseconds;
     for unit in ["ns", "µs", "ms"] {

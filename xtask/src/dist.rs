@@ -11,7 +11,8 @@ use crate::{licences, system};
 
 const TOOLS: [&str; 3] = ["cpa-verify", "cpa-loopabs", "cpa-bench"];
 
-/// Each shell with the file of its completions for `TOOL`.
+/// Each supported shell, with the path of its completion script in the archive. `TOOL` stands for
+/// the name of the program.
 const COMPLETIONS: [(&str, &str); 3] = [
     ("bash", "share/bash-completion/completions/TOOL"),
     ("zsh", "share/zsh/site-functions/_TOOL"),

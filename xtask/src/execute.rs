@@ -57,7 +57,8 @@ pub(crate) fn compare(root: &Path, set: &Path) -> Result<String, String> {
     }
 }
 
-/// Builds the tools and the interpreter, and resolves `path` in the profile directory.
+/// Builds the `cpa-*` tools and the example interpreter. Returns `path` within `target/release` if
+/// `optimised`, and otherwise within `target/debug`.
 pub(crate) fn built(root: &Path, path: &str, optimised: bool) -> Result<PathBuf, String> {
     // This selection resolves the same features as `cargo test --workspace`, and so shares its build.
     let mut command = system::cargo(root, "build --quiet --workspace --bin cpa-* --example run");
@@ -84,7 +85,8 @@ fn task(definition: &Path) -> Option<(PathBuf, bool)> {
     Some((definition.parent()?.join(input), is_64))
 }
 
-/// The interpreter's result; `None` if the program needs input or times out.
+/// Runs the C file `input` with the interpreter executable `runner`, and returns whether it reaches
+/// the error. `None` for any other outcome, such as a need for input or a timeout.
 fn interpreted(runner: &Path, input: &Path, is_64: bool) -> Option<RunResult> {
     let mut command = Command::new(runner);
     command.arg("--plain").args(is_64.then_some("--64")).arg(input);
@@ -96,7 +98,8 @@ fn interpreted(runner: &Path, input: &Path, is_64: bool) -> Option<RunResult> {
     }
 }
 
-/// The native result; `None` if the program fails to build or times out.
+/// Compiles the C file `input` with GCC and the extra `flags` in `scratch`, runs it, and returns
+/// whether it calls `reach_error`. `None` if it fails to build or times out.
 pub(crate) fn compiled(
     scratch: &Path,
     input: &Path,

@@ -70,7 +70,8 @@ fn exported_name(line: &str) -> Option<&str> {
 mod tests {
     use super::*;
 
-    /// Whether the export of `helper` by the library `a` is accepted beside another file.
+    /// Whether the lint for unused exports accepts a library that exports `helper`, when the only
+    /// other source file has this `path` and `text`.
     fn is_accepted(path: &str, text: &str) -> bool {
         let library =
             Source { path: "a/src/lib.rs".into(), text: "pub const fn helper() {}".into() };

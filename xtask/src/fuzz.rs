@@ -12,7 +12,8 @@ use crate::generate::program;
 use crate::system;
 
 const LIMIT: Duration = Duration::from_secs(60);
-/// The preset that must not give up.
+/// The verifier preset that must decide every generated program; UNKNOWN from it counts as a
+/// mismatch.
 const DECIDING: &str = "default";
 
 /// The binaries under test.
@@ -24,7 +25,7 @@ struct Tools {
     scratch: tempfile::TempDir,
 }
 
-/// Counts and mismatches of a campaign.
+/// The counts and mismatches of one run of `cargo xtask fuzz`.
 #[derive(Default)]
 struct Outcome {
     agreed: u32,
@@ -37,7 +38,9 @@ struct Outcome {
     different: Vec<String>,
 }
 
-/// Tests `count` programs with consecutive seeds from `first`.
+/// Runs `cargo xtask fuzz`: generates `count` C programs from the seeds starting at `first`, and
+/// compares GCC with the interpreter and the verifier's `presets`. Returns a summary, as an error
+/// if there are mismatches.
 pub(crate) fn compare(
     root: &Path,
     count: u64,
@@ -159,7 +162,8 @@ fn keep(seed: u64, text: &str) -> Result<(), String> {
 
 #[cfg(test)]
 mod tests {
-    /// Uses other seeds than a default run of `cargo xtask fuzz`.
+    /// The interpreter, GCC and the default preset agree on 24 random programs. The seeds differ
+    /// from those of a default run of `cargo xtask fuzz`.
     #[test]
     fn interpreter_gcc_and_verifier_agree() {
         match super::compare(&crate::root(), 24, 1_000_000, &["default"]) {

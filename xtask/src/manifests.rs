@@ -14,7 +14,7 @@ use crate::system;
 const Z3_BUILD_SCRIPT: &str = "scripts/z3-rpath.rs";
 const ARCHITECTURE: &str = "docs/ARCHITECTURE.md";
 
-/// The workspace.
+/// The crates of the Cargo workspace, as `cargo metadata` reports them.
 #[derive(Debug)]
 pub(crate) struct Workspace {
     pub(crate) crates: Vec<Crate>,
@@ -107,7 +107,8 @@ pub(crate) fn check(root: &Path, workspace: &Workspace) -> Result<Vec<Finding>, 
     Ok(findings)
 }
 
-/// Crates that transitively link Z3 need the build script that sets the rpath.
+/// Reports each crate that depends on Z3, directly or indirectly, but lacks the build script that
+/// sets the rpath.
 fn z3_users(workspace: &Workspace) -> Vec<Finding> {
     let by_name: BTreeMap<&str, &Crate> =
         workspace.crates.iter().map(|c| (c.name.as_str(), c)).collect();
@@ -132,7 +133,8 @@ fn z3_users(workspace: &Workspace) -> Vec<Finding> {
         .collect()
 }
 
-/// The table under "Dependencies" must list exactly the third-party crates in use.
+/// Reports the differences between the third-party crates in use and the table under "Dependencies"
+/// in `architecture`, the text of `docs/ARCHITECTURE.md`.
 fn reasons(workspace: &Workspace, architecture: &str) -> Vec<Finding> {
     let mut explained = BTreeMap::new();
     let mut inside = false;

@@ -70,7 +70,8 @@ fn table(header: &[&str], rows: impl IntoIterator<Item = Vec<String>>) -> String
     lines.join("\n")
 }
 
-/// A row for each task of `category`, and geometric means over the tasks that both tools solve.
+/// Renders a Markdown table that compares the time and memory of `cpa-verify` and CBMC on each task
+/// of `category`, followed by geometric means over the tasks that both solve.
 fn beside_cbmc(runs: &[Run], category: &str) -> String {
     let of = |tool| {
         runs.iter().filter(move |r| r.text("category") == category && r.text("config") == tool)
@@ -151,7 +152,7 @@ fn witnesses(runs: &[Run]) -> String {
     table(&["", "TRUE", "Inductive", "Proved again", "FALSE", "Confirmed", "Rejected"], rows)
 }
 
-/// A list of the runs whose verdict contradicts the label.
+/// A Markdown list of the runs whose verdict contradicts the task's expected verdict, or "None.".
 fn contradicted<'r>(runs: impl Iterator<Item = &'r Run>) -> String {
     let line = |run: &Run| format!("- `{}`, `{}`", run.text("task"), run.text("property"));
     let lines: Vec<_> = runs.filter(|run| run.text("status") == "wrong").map(line).collect();

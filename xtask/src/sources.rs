@@ -23,7 +23,7 @@ const IO_CRATES: &[&str] = &[
     "xtask",
 ];
 
-/// Names that are forbidden in all crates other than `IO_CRATES`.
+/// Names that indicate I/O, and are therefore forbidden in all crates other than `IO_CRATES`.
 const IO_NAMES: &[&str] = &[
     "print!",
     "println!",

@@ -33,7 +33,8 @@ fn packages_with_features(root: &Path, selection: &str) -> Result<BTreeSet<Strin
     Ok(tree.lines().map(|line| line.trim_end_matches(" (*)").to_owned()).collect())
 }
 
-/// Compares the switches `test` and `doctest` of a library or a program with its sources.
+/// Reports a library or binary `target` whose Cargo settings `test` and `doctest` do not match its
+/// sources: it has tests that are switched off, or would build an empty test binary.
 fn switches(root: &Path, target: &Value, files: &[Source]) -> Vec<Finding> {
     let is_library = target["kind"][0] == "lib";
     if !is_library && target["kind"][0] != "bin" {

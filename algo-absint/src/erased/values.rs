@@ -35,7 +35,7 @@ impl<T: Any + Clone + Send + Sync> Cloneable for T {
     }
 }
 
-/// A [`Domain::State`].
+/// A type-erased [`Domain::State`].
 pub(crate) struct State(Box<dyn Cloneable>);
 
 impl State {
@@ -85,7 +85,7 @@ impl Clone for State {
     }
 }
 
-/// A [`Candidates::Candidate`], and how often it has grown.
+/// A type-erased [`Candidates::Candidate`], with the counters that decide when widening starts.
 pub(crate) struct Candidate(pub(super) Box<dyn Any>);
 
 impl Candidate {
@@ -102,7 +102,7 @@ impl Candidate {
     }
 }
 
-/// A [`Candidates::Epoch`].
+/// A type-erased [`Candidates::Epoch`].
 pub(crate) struct Epoch(pub(super) Box<dyn Any>);
 
 impl Epoch {
@@ -111,7 +111,7 @@ impl Epoch {
     }
 }
 
-/// A [`Candidates::Instance`].
+/// A type-erased [`Candidates::Instance`].
 pub(crate) struct Instance(pub(super) Box<dyn Any>);
 
 impl Instance {
@@ -120,7 +120,7 @@ impl Instance {
     }
 }
 
-/// A [`Summaries::Summary`].
+/// A type-erased [`Summaries::Summary`].
 pub(crate) struct Summary(pub(super) Box<dyn Any + Send + Sync>);
 
 impl Summary {
@@ -133,7 +133,8 @@ impl Summary {
     }
 }
 
-/// A [`Modular::Arguments`]. A log joins arguments without the domain, so they carry that operation.
+/// A type-erased [`Modular::Arguments`]. The value carries its own join function, because a log
+/// joins arguments without access to the domain.
 pub(crate) struct Arguments {
     values: Box<dyn Cloneable>,
     add: fn(&mut Self, &Self, u32) -> bool,
@@ -157,7 +158,8 @@ impl Arguments {
         downcast_mut(&mut *self.values)
     }
 
-    /// See [`Modular::add_arguments`].
+    /// Enlarges these arguments to include `new`, and returns whether they grew. See
+    /// [`Modular::add_arguments`].
     pub(crate) fn add(&mut self, new: &Self, analyses: u32) -> bool {
         (self.add)(self, new, analyses)
     }

@@ -54,7 +54,8 @@ struct Comparison<'a, D: Interpretable> {
 }
 
 impl SelfCheck {
-    /// Records a defect at a location, unless there is an earlier one.
+    /// Records `why` at `node` as the failure of the self-check, unless one is recorded already.
+    /// Returns the recorded failure as an internal error.
     fn fail(&self, claims: &Claims<'_>, node: NodeId, why: &str) -> Stop {
         let place = claims.checked.location(claims.functions.span(node));
         Stop::Internal(self.failure.get_or_init(|| format!("{place}: {why}")).clone())
@@ -132,7 +133,8 @@ impl<D: Interpretable + Concretisation> Comparison<'_, D> {
         Ok(())
     }
 
-    /// Counts a visit. The first ones are all compared, and later ones at growing distances.
+    /// Counts a concrete visit of `node`, and returns whether to compare this visit with the
+    /// abstract states. Early visits are all compared, and later ones at growing distances.
     fn is_due(&mut self, node: NodeId) -> bool {
         let visits = &mut self.visits[node.index()];
         *visits += 1;
@@ -189,8 +191,8 @@ impl<D: Interpretable + Concretisation> Comparison<'_, D> {
         }
     }
 
-    /// Given an `edge` at which a concrete run fails, tests that the pass has left at least one
-    /// guard of the edge unproved.
+    /// Fails if the pass has proved all guards of `edge`, at which a concrete run has failed. Edges
+    /// without guards, and operations that `is_decisive` rejects, are accepted.
     fn require_alarm(&self, edge: usize) -> Result<(), Mismatch> {
         let op = &self.check.program.checked.module.graph.edges[edge].op;
         let obligations = self.claims.findings.obligations.iter();

@@ -20,7 +20,8 @@ const MIN_EDGES: usize = 200;
 /// The bytes that a concrete run may copy or fill, per edge of its edge limit.
 const BYTES_PER_EDGE: u64 = 8;
 
-/// One of the `proved` targets that a run reaches after all. The result depends only on the arguments.
+/// Tests proofs by a few short, deterministic concrete runs. Returns a target in `proved` that a
+/// run reaches, which shows that its proof is wrong.
 pub fn spot_check(checked: &CheckedModule, proved: &BTreeSet<PointId>) -> Option<PointId> {
     if proved.is_empty() {
         return None;
@@ -72,7 +73,8 @@ fn is_data(origin: &HavocOrigin) -> bool {
     }
 }
 
-/// The input at a position of a run. The first runs have only zeros or only ones.
+/// Chooses the value of `var`, the input at `position` in run number `run`, from some small and
+/// extreme values. Run 0 has only zeros, and run 1 only ones.
 fn input(var: &Var, run: usize, position: usize) -> i128 {
     let values = [0, 1, 2, 3, 5, 8, 10, 100, -1, var.ty.min(), var.ty.max()];
     let index = if run < 2 { run } else { FxBuildHasher.hash_one((run, position)) as usize };

@@ -18,7 +18,7 @@ use cpa_core::{CallstackCpa, Composite, Cx, Dfs, Exploration, LocationCpa, Remer
 use cpa_memory::MemoryDomain;
 use numeric::{Interval, ValueInterval};
 
-/// The values that a global variable has at any time.
+/// The key of a flow-insensitive unknown that covers all values of a global variable.
 #[derive(PartialEq, Eq, Hash)]
 struct ValuesOf(VarId);
 
@@ -41,7 +41,8 @@ impl Lattice for Values {
 
 type Bounded = BTreeMap<VarId, Interval>;
 
-/// Intervals for a program. With `SHARED`, global variables are unknowns, as for threads.
+/// A test domain of intervals over a flattened program. With `SHARED`, global variables are
+/// flow-insensitive unknowns, as for threads.
 struct Ranges<const SHARED: bool = false>(Cfg);
 
 impl<const SHARED: bool> Ranges<SHARED> {
@@ -65,7 +66,8 @@ impl<const SHARED: bool> Ranges<SHARED> {
         env.ask(&Bounds(expr)).and_then(|theirs| own.meet(theirs).non_empty()).unwrap_or(own)
     }
 
-    /// Bounds the variables that a comparison has as its operands.
+    /// Narrows the variables that are direct operands of `cond`, assuming that `cond` has the value
+    /// `truth`. Only `<`, `<=`, `>` and `>=` are handled.
     fn assume(&self, env: &mut Env<'_>, state: &mut Bounded, cond: ExprId, truth: bool) {
         let ExprKind::Cmp(op, left, right) = self.0.exprs().get(cond).kind else { return };
         let (op @ (CmpOp::Lt | CmpOp::Le), left, right) = op.holding(left, right, truth) else {
@@ -155,8 +157,8 @@ impl<const SHARED: bool> Passes for Ranges<SHARED> {
     }
 }
 
-/// The variables that are even, in a module or a program. It relies on others for values, and tells
-/// them that `x & 1` is 0.
+/// A test domain that tracks which variables of a module or program are even. The domain asks other
+/// domains for values, and tells them that `x & 1` is 0.
 struct Even(Cfg);
 
 impl Even {
@@ -237,7 +239,8 @@ impl Passes for Even {
     }
 }
 
-/// A program with `@` replaced, and its targets.
+/// Compiles `text` with `hole` in place of `@`. Returns the program and its targets for the default
+/// errors and for `categories`.
 fn load(text: &str, hole: &str, categories: &[Category]) -> (Arc<Program>, BTreeSet<cfa::NodeId>) {
     let text = format!(
         "void reach_error(void); int __VERIFIER_nondet_int(void); {}",
@@ -249,7 +252,8 @@ fn load(text: &str, hole: &str, categories: &[Category]) -> (Arc<Program>, BTree
     (program.into(), targets)
 }
 
-/// Whether the first passes prove a program for each text in place of `@`. All must be inductive.
+/// For each of the `holes` in place of `@` in `text`, whether the first six passes prove all
+/// targets unreachable. Panics if a pass fails the self-check.
 fn proves<D: Interpretable>(text: &str, holes: [&str; 2], categories: &[Category]) -> [bool; 2] {
     holes.map(|hole| {
         let ((program, targets), cx) = (load(text, hole, categories), Cx::unlimited());

@@ -8,7 +8,9 @@ use algo_absint::{Analyser, PRECISIONS, Precision};
 use cfa::{Category, Fault, MachineModel, Property};
 use cpa_core::{Budget, Cx, Unlimited, Workers};
 
-/// Tests two variants of a program: `@` in the code is replaced by `safe`, and then by `faulty`.
+/// Asserts that a program is proved with `safe` in place of `@`, and is not proved with `faulty`,
+/// under ILP32 and LP64. `body` runs in `main`, with an array `a` and a terminated string `s` of
+/// `n` elements each.
 fn check(functions: &str, body: &str, safe: &str, faulty: &str) {
     let text = format!(
         "{functions} int main(void) {{ int n = nondet_int(); __VERIFIER_assume(0 < n && n < 30000);
@@ -122,7 +124,7 @@ fn buffer_that_grows() {
     check("", body, "==", ">");
 }
 
-/// Makes a function too large to be inlined.
+/// C code with nested loops, which makes a function too costly to be inlined.
 const LOOPS: &str = "while (nondet_int()) while (nondet_int()) while (nondet_int())
     while (nondet_int()) while (nondet_int()) while (nondet_int()) {}";
 
@@ -213,7 +215,8 @@ fn quotient_of_a_guarded_float() {
     check(functions, "float x = nondet_float(); if (x > @) n = 1000 / x;", "0.001f", "0");
 }
 
-/// Each function of the second wave passes an object of its own to one of the third.
+/// The modular pass leaves the same lines open with three workers as with none. Each function of
+/// the second wave passes an object of its own to a function of the third.
 #[test]
 fn modular_pass_is_the_same_on_any_number_of_threads() {
     let pair = |at: usize| {

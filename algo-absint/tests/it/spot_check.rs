@@ -4,7 +4,8 @@
 use cfa::{Category, MachineModel, Property};
 use cpa_core::Check;
 
-/// Whether the runs refute a claim that all checks hold, for each text in place of `@`.
+/// For each of the `holes` in place of `@` in `body`, whether `spot_check` refutes the claim that
+/// all checks of `main` hold.
 fn refutes(body: &str, holes: [&str; 2]) -> [bool; 2] {
     holes.map(|hole| {
         let text = format!(

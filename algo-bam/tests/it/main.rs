@@ -215,7 +215,8 @@ fn recursion_without_bound() {
     }
 }
 
-/// The steps that control flow has from a location.
+/// The steps along the CFA edges that leave the location of ARG node `id`. A call edge gives the
+/// step into the callee.
 fn steps(program: &Program, setup: &Setup, arg: &Arg, id: ArgId) -> Vec<Step> {
     let location = arg.state(id).get(setup.location).node;
     let call = |edge: &cfa::EdgeId| matches!(program.edge(*edge).op, cfa::Op::Call { .. });

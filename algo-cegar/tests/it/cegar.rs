@@ -16,8 +16,8 @@ use expect_test::expect;
 
 use crate::support::*;
 
-/// Runs the path on all stores; a spurious one is cut below the entry, and one more variable is
-/// tracked each time.
+/// A refiner that executes the path from all valuations of the toy variables. It cuts a spurious
+/// path below the entry, and tracks one more variable each time.
 struct ToyRefiner {
     toys: Toys,
     known: Handle<KnownCpa>,
@@ -254,7 +254,7 @@ fn a_counterexample_must_pass_the_replay() {
     .assert_eq(&always(Refinement::Feasible(Counterexample::default())).to_string());
 }
 
-/// A step budget.
+/// A budget that permits the given number of calls of `check`, and then reports a timeout.
 struct Fuel(RefCell<u32>);
 
 impl Budget for Fuel {

@@ -80,7 +80,8 @@ fn pieces_of_an_object() {
     assert!(!proves(&text(1000)));
 }
 
-/// Sampling must supply command-line arguments.
+/// Proves a loop whose bound is parsed from `argv[1]`, and does not prove a false variant. The
+/// concrete runs from which invariants are guessed must supply command-line arguments for this.
 #[test]
 fn arguments_of_the_program() {
     let text = "int digit(char c) { return c >= '0' && c <= '9' ? c - '0' : 36; }

@@ -3,7 +3,8 @@
 
 use crate::proves;
 
-/// A ring buffer of `n` slots with an assertion after the loop.
+/// Generates a C program that updates the head `h`, tail `t` and count `c` of a ring buffer of `n`
+/// slots in a loop. The statement `claim` follows the loop.
 fn ring(claim: &str) -> String {
     format!(
         "int main(void) {{ int n = __VERIFIER_nondet_int(), h = 0, t = 0, c = 0; assume(n >= 1 && n <= 1000000);
@@ -24,7 +25,8 @@ fn ring_buffer_occupancy() {
     assert!(!proves(&ring("check(t < h || c == t - h);")));
 }
 
-/// One input swaps two counters; another exits the loop midway.
+/// Proves a disjunction about two variables that a loop swaps or keeps depending on an input, and
+/// does not prove that they keep their initial values.
 #[test]
 fn inputs_choose_between_steps() {
     let text = |claim: &str| {
@@ -38,7 +40,8 @@ fn inputs_choose_between_steps() {
     assert!(!proves(&text("a == 7 && b == 12")));
 }
 
-/// The samples miss the invariant, but relaxing the postcondition finds it.
+/// Proves that a clock's days, hours, minutes and seconds add up to `n` ticks, but not for a day of
+/// 25 hours. Sampled runs miss the invariant; relaxing the postcondition finds it.
 #[test]
 fn constant_relaxation() {
     let text = |end: u32| {

@@ -18,8 +18,9 @@ use crate::task;
 use crate::task::Task;
 use crate::tool::{Description, Tool};
 
-/// The jobs of the definition `text`, read from `path`: one configuration for each pair of run
-/// definition and task set. `tools` describes tools other than `cpa-verify`.
+/// Builds the jobs of the BenchExec benchmark definition `text`, which was read from `path`. Each
+/// pair of run definition and task set becomes a configuration. `tools` describes tools other than
+/// `cpa-verify`.
 pub(crate) fn workload(
     text: &str,
     path: &Path,
@@ -93,7 +94,8 @@ fn read_limits(root: Node) -> Result<LimitTexts> {
     })
 }
 
-/// Loads a `<tasks>` element, the last of `scopes`. The innermost property files apply.
+/// Loads the tasks of a `<tasks>` element. `scopes` lists the enclosing XML elements and then the
+/// element itself; the innermost property files apply. Paths are relative to `folder`.
 fn load_tasks(scopes @ [.., set]: [Node; 3], folder: &Path) -> Result<Vec<Task>> {
     let matches = |tag| texts(set, tag).map(|pattern| task::expand(folder, pattern)).flatten_ok();
     let included: Vec<_> = matches("include").chain(matches("includesfile")).try_collect()?;

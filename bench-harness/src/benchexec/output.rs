@@ -12,11 +12,12 @@ use crate::files::relative;
 use crate::matrix::{Column, Matrix};
 use crate::result::{Record, ResultFile, Status};
 
-/// The document type of the format.
+/// The XML declaration and document type with which a BenchExec result file begins.
 const HEADER: &str = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<!DOCTYPE result PUBLIC \"+//IDN sosy-lab.org//DTD BenchExec \
                       result 3.12//EN\" \"https://www.sosy-lab.org/benchexec/result-3.12.dtd\">\n";
 
-/// Writes the results of one column into the directory `target` and returns the file's path.
+/// Writes column `index` of `matrix` as a BenchExec result file into the directory `target`, and
+/// returns the file's path.
 pub(crate) fn write_results(
     matrix: &Matrix,
     index: usize,

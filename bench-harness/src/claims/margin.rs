@@ -14,7 +14,8 @@ const STANDARD_ERRORS: f64 = 2.0;
 /// Measurements that differ by at most this share of the larger one are tied.
 const TOLERANCE: f64 = 0.05;
 
-/// The least number of unanimous votes that exceed [`STANDARD_ERRORS`].
+/// The minimum number of tasks needed to decide a comparison. With fewer, even a unanimous vote
+/// does not exceed [`STANDARD_ERRORS`].
 pub(super) const MIN_TASKS: usize = 5;
 
 /// The two sides of a comparison.
@@ -26,7 +27,8 @@ pub(super) struct Sides {
     pub larger: f64,
 }
 
-/// What a comparison is about.
+/// The kind of number that a claim compares, which determines how each task votes for or against
+/// the claim.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Quantity {
     /// A number of tasks, such as those solved.
@@ -35,7 +37,7 @@ pub(super) enum Quantity {
     Measurement,
 }
 
-/// The result of a comparison.
+/// The outcome of a claimed comparison, with the numbers of tasks for and against it.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Tally {
     pub outcome: Outcome,
@@ -56,7 +58,9 @@ impl Quantity {
         }
     }
 
-    /// Decides a comparison from its values on the whole sample and on each task.
+    /// Decides a claimed comparison from its values on the whole sample (`total`) and on each task.
+    /// The outcome is inconclusive unless there are enough tasks, their votes have a clear margin,
+    /// and `total` points the same way.
     pub(super) fn tally(self, total: Sides, tasks: impl Iterator<Item = Sides>) -> Tally {
         let votes: Vec<f64> = tasks.map(|sides| self.vote(sides)).collect();
         let sum: f64 = votes.iter().sum();
@@ -83,7 +87,8 @@ mod tests {
 
     use super::*;
 
-    /// The outcome for groups of tasks, each given as its size and the two values.
+    /// Decides a comparison for groups of identical tasks. Each group is
+    /// `(number of tasks, supposedly smaller value, supposedly larger value)`.
     fn outcome(quantity: Quantity, groups: &[(usize, f64, f64)]) -> Outcome {
         let tasks = || {
             groups.iter().flat_map(|&(n, smaller, larger)| repeat_n(Sides { smaller, larger }, n))

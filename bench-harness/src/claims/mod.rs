@@ -32,7 +32,8 @@ pub struct Claim {
     pub check: Vec<Check>,
 }
 
-/// A predicate on the tasks that all configurations named in it have run.
+/// One testable part of a claim: a predicate on benchmark results, with filters that select tasks.
+/// Only tasks that all named configurations have run count.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Check {
     /// Only tasks whose CATEGORY/NAME contains one of the texts.
@@ -72,8 +73,9 @@ enum Predicate {
     Order { what: String, columns: Vec<String> },
     /// The column maximises the aggregate, among all columns or the named ones.
     Greatest { what: String, column: String, among: Option<Vec<String>> },
-    /// The aggregate correlates with the sweep parameter: Kendall's tau is at least 0.3 in the
-    /// given direction, and so is the difference between the ends of the sweep.
+    /// The aggregate `what` rises (if `up`) or falls with the parameter of the sweep `series`.
+    /// Kendall's tau must be at least 0.3 in that direction, and the ends of the sweep must differ
+    /// in the same direction.
     Trend { what: String, series: String, up: bool },
     /// Growth of a metric with the size in the task name: bounds on the factor by which it grows
     /// from each size to the next, per unit of size, and optionally linearity.
@@ -99,9 +101,11 @@ enum Predicate {
     Value { what: String, column: String, from: Option<f64>, to: Option<f64> },
     /// Every selected task has the result `is` in the configuration `column`.
     Result { column: String, is: Expectation },
-    /// The other columns solve tasks that the first does not, each within the given CPU time.
+    /// At least `at_least` tasks are unsolved in the first column but solved in another, within
+    /// `within_s` CPU seconds if that is given.
     Gains { columns: Vec<String>, at_least: usize, within_s: Option<f64> },
-    /// The first pair of columns gains more tasks than any other.
+    /// The first pair of columns gains more tasks than any other pair. A pair gains a task if its
+    /// second column solves the task and its first does not.
     GainsMost { pairs: Vec<[String; 2]> },
 }
 
@@ -127,7 +131,7 @@ pub enum Outcome {
 }
 
 impl Outcome {
-    /// The outcome of a check that has no margin.
+    /// `Holds` or `Fails`, for a check that is decided exactly and needs no statistical margin.
     fn exactly(holds: bool) -> Self {
         if holds { Outcome::Holds } else { Outcome::Fails }
     }
@@ -143,7 +147,7 @@ impl Outcome {
     }
 }
 
-/// The result of one check.
+/// The result of evaluating one check of a published claim on the benchmark results.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
     /// Whether the check holds.
@@ -361,7 +365,8 @@ impl View<'_> {
         Ok(quantity.tally(sides(self)?, tasks))
     }
 
-    /// Whether an aggregate is smaller in one column than in the other.
+    /// Tests the claim that the aggregate `what` is less in the column `smaller` than in the column
+    /// `larger`.
     fn less(&self, what: &str, smaller: &str, larger: &str) -> Result<Tally> {
         self.compare(quantity(what)?, |view| {
             Ok(Sides { smaller: view.value(what, smaller)?, larger: view.value(what, larger)? })
@@ -584,7 +589,8 @@ impl View<'_> {
         Ok((Outcome::exactly(self.records(index).all(matches)), seen))
     }
 
-    /// The tasks that the first column does not solve but another does, as for [`list`].
+    /// Finds the tasks that the first column does not solve but another does, within `within_s` CPU
+    /// seconds if that is given. Returns their number and some of their names, like [`list`].
     fn gains(&self, columns: &[String], within_s: Option<f64>) -> Result<(usize, String)> {
         let columns: Vec<_> = columns.iter().map(|name| self.column(name)).try_collect()?;
         let (&first, others) = columns.split_first().context("no configuration is named")?;

@@ -24,7 +24,8 @@ fn matrix(records: Vec<Record>) -> Matrix {
     Matrix::new(&[ResultFile { name: "x".into(), folder: "".into(), records }])
 }
 
-/// `holds`, `fails`, `inconclusive` or `unmeasured`.
+/// Evaluates the `check`, given as TOML, on `matrix`. Returns `holds`, `fails`, `inconclusive` or
+/// `unmeasured`.
 fn outcome(matrix: &Matrix, check: &str) -> &'static str {
     let claim: Claim =
         toml::from_str(&format!("id = 'C0'\nsays = ''\n[[check]]\n{check}")).unwrap();
@@ -37,7 +38,7 @@ fn outcome(matrix: &Matrix, check: &str) -> &'static str {
     }
 }
 
-/// The records, each for `copies` tasks.
+/// Builds a matrix in which each record occurs `copies` times, under different task names.
 fn repeated(records: &[Record], copies: usize) -> Matrix {
     let copy = |(record, number): (&Record, usize)| Record {
         task: format!("{}{number}", record.task),

@@ -138,7 +138,8 @@ pub(crate) fn export(args: &ExportArgs) -> Result<()> {
     Ok(())
 }
 
-/// Writes a table.
+/// Executes `cpa-bench table`: renders the selected results as a table, to a file or standard
+/// output.
 pub(crate) fn table(args: &TableArgs) -> Result<()> {
     let (matrix, sources) = args.selection.load()?;
     let text = match args.format {
@@ -149,7 +150,7 @@ pub(crate) fn table(args: &TableArgs) -> Result<()> {
     args.selection.write(&text)
 }
 
-/// Writes a plot.
+/// Executes `cpa-bench plot`: draws the selected results as SVG or PNG.
 pub(crate) fn plot(args: &PlotArgs) -> Result<()> {
     let (PlotKind::Quantile { common, .. }
     | PlotKind::Scatter { common }
@@ -177,7 +178,7 @@ pub(crate) fn plot(args: &PlotArgs) -> Result<()> {
     }
 }
 
-/// Writes scores.
+/// Executes `cpa-bench score`: writes a table of SV-COMP scores by category.
 pub(crate) fn score(args: &ScoreArgs) -> Result<()> {
     let (matrix, _) = args.selection.load()?;
     args.selection.write(&table::scores(&matrix).render(args.format))

@@ -99,7 +99,8 @@ pub(crate) fn reproduce(mut args: ReproduceArgs) -> Result<u8> {
 }
 
 impl ReproduceArgs {
-    /// The invocation, without paths.
+    /// The `cpa-bench reproduce` command line to quote in the report, without machine-specific
+    /// paths.
     fn command(&self) -> String {
         let overrides = &self.common.overrides;
         let tasks = overrides.collection().map(|_| "--tasks SV-BENCHMARKS");

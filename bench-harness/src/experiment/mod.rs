@@ -22,7 +22,8 @@ use crate::tool::{Description, Tool};
 use crate::{files, result, task};
 use tasks::{Family, Group, sample_evenly};
 
-/// The tools that an experiment need not describe, besides `cpa-verify`.
+/// The built-in descriptions, in TOML, of tools other than `cpa-verify`. An experiment can use
+/// these tools without describing them.
 const KNOWN_TOOLS: &str = include_str!("../../../contrib/tools.toml");
 
 /// Placeholder for the task directory.
@@ -55,14 +56,15 @@ pub struct Experiment {
     full: FullLimits,
     /// Options that precede those of every run of `cpa-verify`.
     options: Vec<String>,
-    /// Further tools.
+    /// Descriptions of how to run tools and parse their output, by tool name. Reading the
+    /// experiment adds the built-in descriptions.
     tools: BTreeMap<String, Description>,
-    /// The configurations.
+    /// The `[[run]]` tables, each of which defines a configuration or a parameter sweep.
     run: Vec<Run>,
-    /// The tables.
+    /// The tables to include in the report of the experiment.
     #[serde(rename = "table")]
     pub tables: Vec<TableSpec>,
-    /// The figures.
+    /// The plots to include in the report of the experiment.
     #[serde(rename = "plot")]
     pub plots: Vec<PlotSpec>,
     /// The claims to check.
@@ -113,7 +115,7 @@ pub enum PlotKind {
     Parameter,
 }
 
-/// The limits with `--full`.
+/// The resource limits that replace an experiment's ordinary limits when `--full` is given.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct FullLimits {
@@ -121,7 +123,7 @@ struct FullLimits {
     memory: Option<String>,
 }
 
-/// What `--full` replaces in a run.
+/// The settings of a `[[run]]` table that replace its ordinary settings when `--full` is given.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct FullRun {
@@ -141,7 +143,8 @@ struct Abstraction {
     options: Vec<String>,
 }
 
-/// A configuration, or one for each value of a parameter.
+/// A `[[run]]` table of an experiment: one configuration of a tool, or a sweep with one
+/// configuration for each value of a parameter.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Run {
@@ -187,7 +190,7 @@ fn cpa_verify() -> String {
     "cpa-verify".into()
 }
 
-/// A file of `[tools.NAME]` alone.
+/// A TOML file that contains only tool descriptions (`[tools.NAME]`).
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct ToolFile {
@@ -233,7 +236,8 @@ impl Experiment {
         self.run.iter().flat_map(|run| run.labels(full)).collect()
     }
 
-    /// Whether other programs stand in for the tasks of SV-Benchmarks.
+    /// Whether the experiment asks for tasks of SV-Benchmarks but no task directory was given, so
+    /// that its other programs are used instead.
     pub(crate) fn lacks_collection(&self, overrides: &Overrides) -> bool {
         !self.collection.is_empty() && overrides.collection().is_none()
     }
@@ -294,7 +298,8 @@ impl Experiment {
         Ok(sample_evenly(tasks, overrides.sample))
     }
 
-    /// The tasks of `tasks` and `generate`.
+    /// Loads the tasks that the experiment lists in `tasks`, and those that `generate` creates from
+    /// templates in the directory `generated`.
     fn listed_tasks(&self, overrides: &Overrides, generated: &Path) -> Result<Vec<Task>> {
         let mut files = Vec::new();
         for pattern in &self.tasks {

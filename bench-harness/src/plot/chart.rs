@@ -51,7 +51,7 @@ pub(crate) struct Chart {
     pub(super) x: Axis,
     pub(super) y: Axis,
     pub(super) series: Vec<(String, Vec<Point>)>,
-    /// Draw the diagonal instead of connecting the points.
+    /// Whether this is a scatter plot, which shows the diagonal and does not connect its points.
     pub(super) scatter: bool,
 }
 

@@ -97,7 +97,8 @@ impl PlotOptions {
         Chart { title, x, y, series, scatter: true }
     }
 
-    /// One line per task over the parameter of `config`. Fails if it has no parameter.
+    /// Plots the metric against the swept parameter of `config`, with one line for each task. Fails
+    /// if `config` is not a parameter sweep.
     pub(crate) fn parameter(&self, matrix: &Matrix, config: &str) -> Result<Chart> {
         let columns = matrix.series(config);
         let parameter = columns.first().and_then(|c| matrix.columns[c.1].first.parameter.as_ref());

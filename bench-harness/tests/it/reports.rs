@@ -11,7 +11,8 @@ use crate::{Bench, SAFE, UNSAFE, stderr, stdout};
 
 const UNKNOWN: &str = "echo 'Verification result: UNKNOWN, x'";
 
-/// `first.jsonl` and `second.jsonl`: two tools on three tasks.
+/// Creates a test directory with the result files `first.jsonl` and `second.jsonl`, which hold
+/// different results for the same three tasks.
 fn two_tools(name: &str) -> Bench {
     let bench = Bench::new(name);
     for (file, scripts) in
@@ -153,7 +154,8 @@ fn slower_is_a_regression_if_asked_for() {
     assert_eq!(code(&["compare", "--slower", "5", "first.jsonl", "slow.jsonl"]), Some(0));
 }
 
-/// Interacts with the page and records its observations in an attribute of the body.
+/// A script that operates the HTML report in a browser and records its observations in an attribute
+/// of the body.
 const DRIVER: &str = r##"
 const seen = {};
 const names = () => [...document.querySelectorAll("#rows tr")].map((row) => row.children[0].textContent).join(" ");

@@ -17,7 +17,8 @@ fn experiments() -> Vec<PathBuf> {
     files.filter(|path| path.extension().is_some_and(|suffix| suffix == "toml")).collect()
 }
 
-/// The text of the sources in folders `src` below a folder.
+/// Concatenates the Rust files in all `src` directories below `folder`. `inside` says whether
+/// `folder` is itself within such a directory.
 fn sources(folder: &Path, inside: bool) -> String {
     let mut text = String::new();
     for entry in fs::read_dir(folder).unwrap().map(|entry| entry.unwrap()) {
@@ -244,7 +245,9 @@ fn a_violation_in_an_abstracted_program_is_no_verdict() {
     .assert_eq(&bench.statuses().join("\n"));
 }
 
-/// CBMC 6.6 prints these lines with `--stop-on-fail`; see `findings/cbmc-bodyless-functions.sh`.
+/// CBMC's failure for a call without a body counts as unknown, unless the callee is `reach_error`.
+/// The fake tool prints the lines that CBMC 6.6 prints with `--stop-on-fail`; see
+/// `findings/cbmc-bodyless-functions.sh`.
 #[test]
 fn for_cbmc_a_bodyless_function_is_no_violation() {
     let bench = Bench::new("reproduce_cbmc");

@@ -81,7 +81,8 @@ impl Exprs {
         self.intern(ExprKind::Pointer(PointerExpr::Offset { base, index, scale: 1 }), ty)
     }
 
-    /// The operands of a pointer that is moved by a constant number of bytes.
+    /// The base pointer and the number of bytes, if `id` is a pointer plus a constant number of
+    /// bytes.
     fn as_displaced(&self, id: ExprId) -> Option<(ExprId, i128)> {
         match self.get(id).kind {
             ExprKind::Pointer(PointerExpr::Offset { base, index, scale: 1 }) => {
@@ -111,7 +112,8 @@ impl Exprs {
         self.intern(ExprKind::Pointer(PointerExpr::Distance(left, right)), ty)
     }
 
-    /// A pointer converted to an unsigned integer of the same width.
+    /// Builds the conversion of a pointer to an unsigned integer of the same width, as in
+    /// `(uintptr_t)p`, which exposes the pointer's object.
     pub fn expose(&mut self, pointer: ExprId) -> ExprId {
         match self.get(pointer).kind {
             ExprKind::Const(_) | ExprKind::Pointer(PointerExpr::Expose(_)) => pointer,

@@ -47,21 +47,24 @@ impl<'a> Types<'a> {
         self
     }
 
-    /// The type of a variable that `func` uses.
+    /// The type of `var`, or an error if the variable does not exist or is local to a function
+    /// other than `func`.
     fn variable(&self, var: VarId, func: FuncId) -> Result<IntTy, Problem> {
         let var = self.vars.get(var.index()).ok_or("a variable that does not exist")?;
         check_scope(var.scope, func)?;
         Ok(var.ty)
     }
 
-    /// The type of an expression that `func` uses.
+    /// The type of `expr`, or an error if the expression does not exist, is ill-typed, or reads a
+    /// local of a function other than `func`.
     fn operand(&self, expr: ExprId, func: FuncId) -> Result<IntTy, Problem> {
         let scope = *self.scopes.get(expr.index()).ok_or("an expression that does not exist")?;
         check_scope(scope?, func)?;
         Ok(self.exprs.ty(expr))
     }
 
-    /// Checks an operation of a function.
+    /// Type-checks an operation in `func`: its variables and operands must be in scope and have the
+    /// types that the operation requires, and a memory access must fit its region.
     pub(super) fn check(&self, op: &Op, func: FuncId) -> Result<(), Problem> {
         let pointer = self.pointer;
         let of_var = |var| self.variable(var, func);
@@ -168,7 +171,8 @@ impl<'a> Types<'a> {
         if is_right { Ok(()) } else { Err("an operation on objects with wrong operands") }
     }
 
-    /// Checks one expression, given the results for all before it. Returns its entry of `scopes`.
+    /// Type-checks one expression, given the results for all smaller ids. Returns the scope in
+    /// which it may be used: the function whose locals it reads, or else the global scope.
     fn check_expr(&self, id: ExprId) -> Result<Scope, Problem> {
         let exprs = self.exprs;
         let expr = exprs.get(id);

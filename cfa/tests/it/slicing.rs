@@ -229,7 +229,8 @@ impl Generator {
         self.text += "}\n";
     }
 
-    /// A statement; functions of smaller depth can be called.
+    /// Appends a random C statement to the program text. `depth` limits its nesting, and only
+    /// functions of smaller depth are called.
     fn statement(&mut self, depth: u32) {
         let (var, value) = (self.var(), self.value());
         let condition = self.condition();

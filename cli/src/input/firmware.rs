@@ -76,7 +76,9 @@ impl FirmwareArgs {
         self.image.as_ref()?.table.as_ref()
     }
 
-    /// The hardware, or why it does not fit the target.
+    /// Builds the description of the hardware (device memory, registers and interrupt handlers)
+    /// from the options and the vector `table`. Fails if the description does not fit the target or
+    /// the program.
     pub(super) fn resolve(
         &self,
         machine: MachineModel,

@@ -7,7 +7,8 @@ use clap::{Arg, ArgAction, ArgMatches, Command};
 /// Options of a compiler that our command line accepts and ignores, so that a build's flags can be passed.
 const IGNORED: &str = "-W -g* -c -pipe -nostdlib -nostartfiles -nodefaultlibs -static -pedantic* -w -MD -MMD -MP -xc --param=*";
 
-/// Our command line in the spelling of clap.
+/// Rewrites gcc-style arguments so that clap can parse them: drops the ignored compiler flags, and
+/// gives options such as `-std=c99` a second dash.
 pub(crate) fn respell(arguments: impl Iterator<Item = String>) -> Vec<String> {
     let (mut arguments, mut kept) = (arguments.peekable(), Vec::new());
     while let Some(argument) = arguments.next() {

@@ -55,7 +55,8 @@ const GCC_PRAGMAS: &str = "aarch64 arm dependency diagnostic ivdep novector opti
 const CLANG_PRAGMAS: &str = "deprecated diagnostic final fp loop max_tokens_here
     max_tokens_total optimize restrict_expansion system_header unsafe_buffer_usage";
 
-/// The notes on what is ignored in a preprocessed text, although it may matter.
+/// Notes for the user on the attributes and pragmas in `tokens` that the verifier ignores, although
+/// they may affect the program's behaviour.
 ///
 /// # Errors
 ///

@@ -14,8 +14,9 @@ struct OptionList {
     is_pragma: bool,
 }
 
-/// Fails at the first option in a preprocessed text that may change the result. `wraps` tells
-/// whether all files have `-fwrapv`, and `checks_overflow` whether signed overflow is an error.
+/// Rejects the first option of a `#pragma GCC optimize` or an `optimize` attribute that may change
+/// the verification result. `wraps` tells whether all files have `-fwrapv`, and `checks_overflow`
+/// whether signed overflow is an error.
 pub(super) fn validate(
     tokens: &[Token<'_>],
     wraps: bool,
@@ -56,7 +57,8 @@ pub(super) fn validate(
     Ok(())
 }
 
-/// An option without its prefix, as it is spelt on a command line.
+/// Converts an option of an `optimize` pragma or attribute to a command-line flag: `2` becomes
+/// `-O2`, and `wrapv` becomes `-fwrapv`.
 fn as_flag(name: &str) -> String {
     if name.starts_with('O') {
         format!("-{name}")

@@ -14,7 +14,7 @@ use cfa::{Architecture, Dialect, MachineModel};
 
 use super::Remarks;
 
-/// The beginnings of the options that may bring an instruction for fused multiply-add.
+/// The prefixes of the target options that may enable fused multiply-add instructions.
 const FUSING: [&str; 9] =
     ["fma", "xop", "avx512", "amx-avx512", "avx10", "arch=", "cpu=", "fpu=", "+"];
 
@@ -25,7 +25,9 @@ struct OptionList {
     options: String,
 }
 
-/// Adapts the machine to the options with which some function of a preprocessed text is compiled.
+/// Adapts `machine` to the `#pragma GCC target` directives and `target` attributes with which
+/// functions in `tokens` are compiled. An option of one function affects the model of the whole
+/// program.
 ///
 /// # Errors
 ///

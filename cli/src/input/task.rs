@@ -37,8 +37,9 @@ struct Options {
     witness_input_file: Option<String>,
 }
 
-/// Replaces a task definition by its files. Its data model and its first supported property apply
-/// unless the arguments choose others. Returns the witness of a validation task.
+/// If `paths` names an SV-COMP task definition (`.yml`), replaces it by the task's C files. The
+/// task's data model and first supported property are stored in `args` unless the user chose
+/// others. Returns the path of the witness if the task is a validation task.
 pub(crate) fn expand(
     paths: &mut Vec<PathBuf>,
     args: &mut InputArgs,

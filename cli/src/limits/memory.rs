@@ -43,7 +43,9 @@ pub(crate) fn default_memory_limit() -> Option<ByteSize> {
     available(Path::new("/")).map(|bytes| ByteSize(bytes / 100 * USABLE))
 }
 
-/// The bytes that can be allocated without swapping or being killed, by the files below `root`.
+/// The bytes that can be allocated without swapping or being killed: the minimum of the machine's
+/// available memory and what the cgroups allow. `root` is the root of the file system that holds
+/// `proc` and the cgroup files.
 fn available(root: &Path) -> Option<u64> {
     let machine = entry(&root.join("proc/meminfo"), "MemAvailable:").map(|size| size * KIB);
     let memberships = fs::read_to_string(root.join("proc/self/cgroup")).unwrap_or_default();

@@ -22,7 +22,8 @@ pub(crate) fn use_one_processor() {
     threads().for_each(|thread| _ = sched_setaffinity(Some(thread), &processor));
 }
 
-/// Gives the calling thread and the main thread precedence over all others.
+/// Confines the process to one processor, and gives all threads except the caller and the main
+/// thread the lowest priority.
 pub(crate) fn take_precedence() {
     use_one_processor();
     let others = threads().filter(|thread| ![gettid(), getpid()].contains(thread));

@@ -26,7 +26,7 @@ pub(super) enum Destination<'a> {
     File(&'a Path),
 }
 
-/// A validated text.
+/// The C code of a file with abstracted loops, after it has passed validation.
 pub(super) struct Emitted {
     pub(super) text: String,
     /// The emitted code in preprocessed form. The text that is written must preprocess to the same

@@ -13,7 +13,8 @@ use report::violation::{CALLER_ROLE, MAX_CALLERS, Violation};
 
 use crate::entry::Caller;
 
-/// The kind that is shown for a check. The run knows the fault where the check may only approximate it.
+/// The kind to report for a `check` that `finding` fails. The fault that the run observed takes
+/// precedence, since the kind of the check may only approximate it.
 pub(crate) fn kind(check: &Check, finding: &Finding) -> CheckKind {
     match finding.failure.kind {
         FailureKind::Fault(fault) => CheckKind::Fault(fault),
@@ -37,7 +38,7 @@ pub(crate) fn priority(finding: &Finding) -> Priority {
     }
 }
 
-/// The commands that show a finding.
+/// The shell commands with which the user can reproduce `finding`.
 pub(super) fn commands(finding: &Finding, caller: Caller) -> Vec<String> {
     match caller {
         Caller::Fuzzer => vec![finding.case.input_command("input"), "./fuzzer input".into()],
@@ -45,7 +46,8 @@ pub(super) fn commands(finding: &Finding, caller: Caller) -> Vec<String> {
     }
 }
 
-/// Explains the finding of a check.
+/// Builds the report of a `check` that the test case of `finding` fails: the message, the related
+/// locations and the reproducer.
 pub(crate) fn violation(
     checked: &CheckedModule,
     sources: &SourceMap<'_>,

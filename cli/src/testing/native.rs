@@ -28,7 +28,8 @@ use crate::confirm::{LIMIT, WorkDir, run, run_until};
 use crate::entry::{Caller, MARKER};
 use crate::results::Results;
 
-/// The options of the sanitizers, and the driver of a fuzz target.
+/// C code that is linked into each sanitizer build. The code sets the sanitizers' options and
+/// contains the driver of a fuzz target.
 const RUNTIME: &str = include_str!("runtime.c");
 /// The compiler flags of a sanitizer build. Without optimisation and builtins, the program makes
 /// exactly the calls in its source. Older sanitizer runtimes collide with position-independent
@@ -44,11 +45,13 @@ const LINKER_FLAGS: &str = "-no-pie -lm -Wl,--unresolved-symbols=ignore-all";
 /// The wall-time limit of a native run. The interpreter has taken at most about as long for the
 /// same test case.
 const RUN_LIMIT: Duration = Duration::from_secs(5);
-/// What a process reads besides its own files: its libraries, and what the sanitizers ask the system.
+/// The system paths that a sandboxed run may read besides its own folder: shared libraries and the
+/// files that the sanitizers need.
 const READABLE: [&str; 8] =
     ["/usr", "/lib", "/lib64", "/etc/ld.so.cache", "/proc", "/sys", "/dev/zero", "/dev/urandom"];
 
-/// The object files of a program.
+/// The program compiled with sanitizers, as object files in a temporary folder. `--confirm` links
+/// and runs them to reproduce failing test cases.
 pub(super) struct SanitizerBuild {
     folder: WorkDir,
     compiler: String,
@@ -123,7 +126,8 @@ impl SanitizerBuild {
         Ok(executable)
     }
 
-    /// Runs the test case of a finding. Returns what was observed, or why that is not the finding.
+    /// Runs the test case of `finding` on the sanitizer build. Returns a description of the failure
+    /// if the run reproduces it; the error says what happened instead.
     pub(super) fn confirm(
         &self,
         checked: &CheckedModule,
@@ -164,7 +168,8 @@ impl SanitizerBuild {
     }
 }
 
-/// The messages of a run without the reports of undefined behaviour in other lines than those of an operation.
+/// Removes from a run's standard error `messages` the UBSan reports that lie outside the source
+/// lines of `operation`.
 fn without_other_places(messages: &str, checked: &CheckedModule, operation: Span) -> String {
     let [first, last] =
         [operation, Span { start: operation.end, ..operation }].map(|span| checked.location(span));
@@ -212,7 +217,9 @@ fn run_confined(
     })
 }
 
-/// Lets this thread change only `folder`, and read only that and some other paths.
+/// Sandboxes the calling thread and its future children with Landlock: they may write only to
+/// `folder` and `/dev/null`, and additionally read `readable`. Returns how far the kernel enforces
+/// the rules.
 fn confine(folder: &Path, readable: &[&Path]) -> Result<RulesetStatus, RulesetError> {
     let abi = ABI::V6;
     let ruleset = Ruleset::default()

@@ -83,7 +83,8 @@ fn a_check_that_holds_only_up_to_the_bound_is_bounded_in_every_format() {
     assert!(page.contains(r#""bounded""#));
 }
 
-/// Forty checked lines in two functions, of which the fifteen in `far` follow a bounded loop.
+/// A C program with forty checked lines, for tests of long listings. The fifteen lines in the
+/// function `far` follow a loop that only an unwinding bound limits.
 fn many_lines() -> String {
     let (near, far) = ("  a[n & 7] = 1;\n".repeat(24), "  a[n & 3] = a[n & 1];\n".repeat(15));
     format!(
@@ -159,7 +160,9 @@ fn check_in_a_small_function_has_a_status_for_each_call() {
     assert_eq!(column(calls, "status"), json!(["proved", "proved", "unknown"]));
 }
 
-/// gcc evaluates the last argument first, so AddressSanitizer reports line 7.
+/// Of two uses after free in the arguments of one call, the first is violated and the second is
+/// blocked, not proved. The order is unspecified: gcc evaluates the last argument first, so
+/// AddressSanitizer reports line 7.
 #[test]
 fn an_open_check_blocks_those_of_later_operands() {
     let text = "#include <stdlib.h>\nint sum(int a, int b) { return a ^ b; }\nint input(void);\n\

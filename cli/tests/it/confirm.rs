@@ -83,7 +83,8 @@ fn the_number_of_arguments_is_not_negative() {
     assert!(lines.contains("\nConfirmed: "), "{lines}");
 }
 
-/// The order of evaluation is unspecified.
+/// Tests that a verdict does not rely on one order of evaluation where C leaves the order
+/// unspecified.
 #[test]
 fn verdicts_hold_for_all_orders_of_evaluation() {
     let given = |statements: &str, arguments: &[&str]| {
@@ -126,7 +127,8 @@ fn verdicts_hold_for_all_orders_of_evaluation() {
     assert!(lines.contains("Verification result: TRUE"), "{lines}");
 }
 
-/// The order of equal elements is unspecified, which matters only if they are distinguishable.
+/// Tests that a verdict does not rely on how `qsort` orders equal elements, or on which of them
+/// `bsearch` finds. The unspecified choice matters only if the elements are distinguishable.
 #[test]
 fn verdicts_hold_for_all_orders_of_equal_elements() {
     let with = |elements: &str, cond: &str| {
@@ -309,7 +311,9 @@ fn library_inputs_are_fed() {
     assert!(lines.contains("it depends on what is not modelled (result of 'getchar')"), "{lines}");
 }
 
-/// A harness reproduces what the system delivers, and the sanitizers see the error.
+/// Tests that `--confirm` reproduces errors that depend on `argv` or on library functions such as
+/// `getenv` and `stat`: the test harness supplies their results, and the sanitizers report the
+/// error.
 #[test]
 fn counterexamples_through_posix_are_confirmed() {
     for (name, text) in [

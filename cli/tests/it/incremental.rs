@@ -9,7 +9,8 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-/// Only the heap domain proves the access in `last`. Nothing decides the division in `unknown`.
+/// The C program of the tests of `--cache`. Only the heap domain proves the access in `last`, and
+/// nothing decides the division in `unknown`.
 const PROGRAM: &str = "#include \"sizes.h\"
 void *calloc(unsigned long, unsigned long);
 int nondet_int(void), getpgrp(void);
@@ -30,11 +31,12 @@ int main(void) {
 }
 ";
 
-/// The index in the second line is open because of the first.
+/// A C program whose index check in the second line stays open, because the first line stores an
+/// unmodelled value.
 const LOSS: &str = "int table[4], positions[4]; void set(int at) { positions[at & 3] = getpgrp(); }
 int unknown(void) { set(nondet_int()); return table[positions[nondet_int() & 3]]; }";
 
-/// Notes each call for `a.c` in the file `calls`.
+/// A compiler wrapper script that logs each invocation for `a.c` in the file `calls`.
 const COMPILER: &str =
     "#!/bin/sh\ncase \"$*\" in *' a.c '*) echo >> calls;; esac\nexec cc \"$@\"\n";
 

@@ -31,7 +31,8 @@ const TARGETS: [(&str, &[&str]); 14] = [
     ("clang", &["-m32"]),
 ];
 
-/// The records of one run of the verifier, few enough for an address space of 16 bits.
+/// The number of generated structures and unions per run of the verifier; few enough for a 16-bit
+/// address space.
 const BATCH: usize = 25;
 
 /// Integer types with their least widths.
@@ -53,7 +54,8 @@ struct Batch {
     aligns_fields: bool,
     types: String,
     numbers: Vec<String>,
-    /// The type and the bit-field that is all ones.
+    /// Pairs of a generated type and one of its bit-fields. For each pair, an object with only that
+    /// bit-field set to all ones reveals the field's position.
     fields: Vec<(String, String)>,
 }
 
@@ -131,7 +133,8 @@ impl Batch {
         self.fields.iter().map(|it| (&it.0, &it.1)).enumerate().map(object).collect()
     }
 
-    /// The bytes of each object, by the compiler.
+    /// Compiles the batch to assembly with `cc`, and returns the initial bytes of each object by
+    /// name.
     fn compiled(&self, cc: &str, flags: &[&str]) -> HashMap<String, Vec<u8>> {
         let array = |(at, value)| format!("char number{at}[1 + {value}] = {{ 1 }};\n");
         let arrays = String::from_iter(self.numbers.iter().enumerate().map(array));
@@ -166,8 +169,9 @@ impl Batch {
     }
 }
 
-/// The bytes after each label of assembly, in which `.word` has `word` bytes. A value of several bytes
-/// is all ones or all zeros, and a string is the first byte of a number.
+/// Parses the data directives of `assembly` into the bytes at each label. `word` is the size of
+/// `.word` in bytes. Assumes that a multi-byte value is all ones or all zeros, and that only the
+/// length of a string matters.
 fn data(assembly: &str, word: usize) -> HashMap<String, Vec<u8>> {
     let (mut all, mut label) = (HashMap::<String, Vec<u8>>::new(), String::new());
     for line in assembly.lines() {

@@ -187,7 +187,8 @@ fn a_leading_assertion_is_assumed_only_if_it_was_proved() {
     assert!(!emitted.contains("la_assert") && verdict.contains("FALSE"), "{emitted}");
 }
 
-/// Emits a program with the given options, edits it, and returns what `cpa-verify` prints for it.
+/// Runs `cpa-loopabs` with `options`, replaces `edit[0]` by `edit[1]` in the emitted program, and
+/// returns what `cpa-verify` prints for the result.
 fn verify_edited(source: &str, options: &[&str], checks: &str, edit: [&str; 2]) -> String {
     let folder = Folder::new(&format!("edited-{:?}", std::thread::current().id()));
     let (program, out) = (folder.file("p.c", source), folder.0.join("out.c"));
@@ -256,8 +257,9 @@ fn with_memory_abstraction(source: &str) -> [String; 2] {
     [fs::read_to_string(&out).unwrap_or_default(), String::from_utf8(output.stdout).unwrap()]
 }
 
-/// With a size that is no constant, `__CPROVER_havoc_slice` of CBMC 6.6.0 leaves the last array
-/// element unchanged (findings/cbmc-havoc-slice-variable-size.sh).
+/// Tests that emitted code calls `__CPROVER_havoc_slice` only with a constant size. With any other
+/// size, CBMC 6.6.0 leaves the last array element unchanged
+/// (findings/cbmc-havoc-slice-variable-size.sh).
 #[test]
 fn only_slices_of_constant_size_are_havocked_for_cbmc() {
     let source = "void reach_error(void); int a[1000];
@@ -293,7 +295,8 @@ fn memory_abstraction_emits_the_guesses_about_members_and_pointers() {
     }
 }
 
-/// CBMC 6.6.0 skips calls of `__VERIFIER_nondet_memory` (findings/cbmc-skips-nondet-memory.sh).
+/// Tests that `cpa-loopabs` warns with `--sv-comp`, and only then, that CBMC 6.6.0 skips calls of
+/// `__VERIFIER_nondet_memory` (findings/cbmc-skips-nondet-memory.sh).
 #[test]
 fn a_note_says_how_to_give_nondet_memory_to_cbmc() {
     let folder = Folder::new("nondet-memory");

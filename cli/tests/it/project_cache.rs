@@ -55,7 +55,8 @@ fn create(root: &Path) {
     fs::write(root.join("second/limit.h"), "#define LIMIT 0\n").unwrap();
 }
 
-/// The names of the proofs that are not found in the cache.
+/// Runs the project in `root` with the given `cache`. Returns the space-separated names of the
+/// proofs that missed the cache.
 fn run(root: &Path, cache: &Path) -> String {
     let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
     command.args(["--project", "p.toml", "--output-path", "out", "--cache"]).arg(cache);

@@ -38,7 +38,8 @@ fn reports_stand_alone() {
     assert!(!outside.contains("http:") && !outside.contains("https:") && !outside.contains("src="));
 }
 
-/// Visits all tabs, steps through the error trace, zooms, and follows a block to the source.
+/// JavaScript that exercises the HTML report: visits all tabs, steps through the error trace,
+/// zooms, and follows a block to the source.
 const USE: &str = "(() => {
   const tabs = [...document.querySelectorAll('#tabs button')];
   const sizes = tabs.map((tab) => { tab.click(); return document.querySelector('section.on').getBoundingClientRect().height > 20; });

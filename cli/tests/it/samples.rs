@@ -59,7 +59,8 @@ fn violations(result: &Value) -> Vec<&Value> {
         .collect()
 }
 
-/// Confirmation needs Landlock, which not every kernel has.
+/// Asserts that `--confirm` has reproduced the violation of `check`, unless the kernel lacks the
+/// Landlock sandbox that confirmation needs.
 fn assert_confirmed(check: &Value) {
     assert!(
         check["confirmed"] == true || check["confirmation"].to_string().contains("lacks Landlock"),
@@ -67,7 +68,8 @@ fn assert_confirmed(check: &Value) {
     );
 }
 
-/// A record has a length, 11 further bytes and their hash. Only a loop depends on the length.
+/// A C program that reads an input record made of a length, 11 further bytes and their hash. Only a
+/// loop depends on the length.
 const RECORD_WITH_CHECKSUM: &str = r#"#include <stdio.h>
 int main(void) {
   struct { unsigned char data[12]; unsigned hash; } record;

@@ -7,7 +7,8 @@ use crate::folder::Folder;
 
 const HEAD: &str = "extern void reach_error(void); extern unsigned __VERIFIER_nondet_uint(void); extern int getchar(void);\n";
 
-/// Standard output and the log of a run; the folder has the program `p.c`.
+/// Verifies the C code `text` with `options`. Returns the standard output, the log, and the
+/// temporary folder that holds the program as `p.c`.
 fn run(text: &str, options: &[&str]) -> (String, String, Folder) {
     let folder = Folder::with_program(&format!("{HEAD}{text}"));
     let common = ["--checks", "assertions", "--option", "limits.steps=60G", "--output-path", "out"];

@@ -4,7 +4,8 @@
 use std::path::Path;
 use std::process::Command;
 
-/// The name of a command if it is installed, as it must be on a build server.
+/// Returns `name` if that compiler is installed, and otherwise `None`, so that its tests are
+/// skipped. In CI, a missing compiler is a panic.
 pub(crate) fn compiler(name: &str) -> Option<String> {
     let is_installed = Command::new(name).arg("--version").output().is_ok();
     if !is_installed {
@@ -14,7 +15,8 @@ pub(crate) fn compiler(name: &str) -> Option<String> {
     is_installed.then(|| name.to_owned())
 }
 
-/// Standard output and standard error for a program.
+/// Runs `cpa-verify` with `arguments` on the C code `text`, and returns its standard output and
+/// standard error.
 pub(crate) fn verify(text: &str, arguments: &[&str]) -> String {
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("a.c"), text).unwrap();

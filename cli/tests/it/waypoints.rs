@@ -46,9 +46,12 @@ fn validate(waypoints: &[&str], options: &[&str]) -> String {
     validate_on(PROGRAM, waypoints, options)
 }
 
-/// What the validator prints for a witness without a hash, a specification and a version of its
-/// producer, with a stale list of files, a placeholder as data model and Windows paths. Each occurs
-/// in published witnesses of CPAchecker or Ultimate.
+/// Builds a violation witness from `waypoints`, validates it against `program`, and returns the
+/// output.
+///
+/// The metadata is deliberately sloppy, as in published witnesses of CPAchecker or Ultimate: no
+/// hash, specification or producer version, a stale list of files, a placeholder as data model, and
+/// Windows paths.
 fn validate_on(program: &str, waypoints: &[&str], options: &[&str]) -> String {
     let segments = waypoints.split_inclusive(|spec| spec.starts_with("follow"));
     let segment = |specs: &[&str]| json!({"segment": Vec::from_iter(specs.iter().map(|it| waypoint(program, it)))});

@@ -167,7 +167,8 @@ fn a_violation_is_followed() {
     );
 }
 
-/// A number that `scanf` reads is not what it returns.
+/// Tests that a violation witness has no `function_return` waypoint for a number that `scanf`
+/// stores through a pointer.
 #[test]
 fn scanned_values_are_not_return_values() {
     let folder = Folder::with_program(

@@ -63,7 +63,7 @@ const SHORT_MINIMISATION_STEPS: Steps = Steps::mega(20);
 /// The maximum number of bytes that are charged for copying a test case, since unchanged files are
 /// shared.
 const MAX_CHARGED_BYTES: usize = 1 << 20;
-/// The variables that a shell usually has.
+/// The names of the environment variables that a user's shell usually has set.
 const USUAL_VARIABLES: [&str; 10] =
     ["DISPLAY", "EDITOR", "HOME", "LANG", "LOGNAME", "PATH", "PWD", "SHELL", "TERM", "USER"];
 /// Concolic execution gets one in this many steps of the campaign.
@@ -85,7 +85,7 @@ const TURNS_PER_WEIGHING: u64 = 64;
 /// Where a test case comes from.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Origin {
-    /// The sample at a position.
+    /// The user's sample with this index.
     Sample(usize),
     /// The initial test case, which is kept whatever its run does.
     Start,
@@ -96,7 +96,8 @@ enum Origin {
     Mutant { work: u64 },
 }
 
-/// What tells failures apart: the operation, the kind, and whether the run has survived.
+/// The key by which failures are deduplicated: the span of the operation, the kind of failure, and
+/// whether the run continued after it.
 type Symptom = (Span, FailureKind, bool);
 
 fn symptom(failure: &Failure) -> Symptom {
@@ -232,7 +233,8 @@ impl Campaign {
         Ok(campaign)
     }
 
-    /// Leaves out the guards that `is_skipped` accepts from now on, and aims at the operations with `open` checks.
+    /// Recompiles the program for mutants without the guards for which `is_skipped` returns true,
+    /// and directs the search to `open`, the spans of the operations with open checks.
     pub fn focus(&mut self, is_skipped: &dyn Fn(Span, Fault) -> bool, open: FxHashSet<Span>) {
         let code = Code::new(Arc::clone(self.complete.machine().code().executable()), is_skipped);
         if let Ok(process) = new_process(&self.limits, code.into(), self.options) {
@@ -277,7 +279,8 @@ impl Campaign {
         std::mem::take(&mut self.findings)
     }
 
-    /// What has been done so far.
+    /// The campaign's results so far, other than its findings: the runs of the samples, the
+    /// coverage, the corpus and statistics.
     pub fn report(&self) -> Report {
         let obstacle = self.obstacles.iter().max_by_key(|&(_, runs)| runs);
         let is_covered = &self.guidance.is_covered;
@@ -327,7 +330,8 @@ impl Campaign {
         has_work
     }
 
-    /// Lets the solver explore the path of a seed.
+    /// Runs concolic execution on the seed `id`, and tries or queues the input changes that it
+    /// suggests.
     fn explore(&mut self, id: SeedId) {
         self.corpus[id].is_explored = true;
         self.record_comparisons(id);
@@ -617,7 +621,8 @@ impl Campaign {
         }
     }
 
-    /// Minimises the test case of a new failure, whose run took `work` instructions.
+    /// Minimises the test case of a new `finding`, and adds the finding to the campaign's results.
+    /// `work` is the number of instructions of the failing run.
     fn report_failure(&mut self, mut finding: Finding, work: u64) {
         let key = symptom(&finding.failure);
         let steps =

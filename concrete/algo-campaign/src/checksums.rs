@@ -16,7 +16,8 @@ use crate::corpus::Probe;
 /// often, and occur in any input.
 const LEAST_VALUE: u64 = 256;
 
-/// A test for equality that a seed passes, with a number that the seed may contain.
+/// A suspected checksum test: an equality comparison that succeeds in a seed's run, on a value that
+/// may be stored in the seed's input.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct Checksum {
     /// The block that a run enters if the operands differ.
@@ -25,7 +26,8 @@ pub(crate) struct Checksum {
 }
 
 impl Checksum {
-    /// The checksum that an instruction is about to accept, if the instruction may test one.
+    /// Recognises a possible checksum test at `step`: a branch on `==` or `!=` whose operands are
+    /// equal and at least `LEAST_VALUE`.
     pub(crate) fn accepted_at(step: &Step<'_>) -> Option<Self> {
         let (mismatch, [left, right]) = equality_test(step)?;
         (left == right && left >= LEAST_VALUE).then_some(Self { mismatch, value: left })

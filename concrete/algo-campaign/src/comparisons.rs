@@ -14,7 +14,8 @@ use test_case::{Bytes, Part, TestCase};
 use crate::checksums::Checksum;
 use crate::corpus::Probe;
 
-/// The most comparisons that one instruction contributes: of numbers, and of strings.
+/// The maximum number of numeric comparisons that are recorded per instruction in one run.
+/// `MAX_STRINGS_PER_SITE` applies to string comparisons.
 const MAX_NUMBERS_PER_SITE: u32 = 6;
 const MAX_STRINGS_PER_SITE: u32 = 128;
 /// The most candidates for checksums in one run.
@@ -23,7 +24,8 @@ const MAX_CHECKSUMS: usize = 64;
 const MAX_PLACES: usize = 3;
 /// Only so many bytes of each part are searched.
 const MAX_SEARCHED: usize = 1 << 14;
-/// An interval with at most so many further values is meant as a set of values, and a longer one as a bound.
+/// The maximum length of an interval whose test is treated as membership in a set of values, as in
+/// `'0' <= c && c <= '9'`. A test of a longer interval is treated as a bound.
 const SHORT_INTERVAL: u64 = 256;
 
 /// A candidate substitution in the input: an operand that was observed in a comparison, and the
@@ -42,7 +44,7 @@ pub(crate) struct Recorder {
     counts: FxHashMap<Pc, u32>,
     /// The passed tests for equality that may be checksums.
     pub(crate) checksums: IndexSet<Checksum, FxBuildHasher>,
-    /// Bounds and sizes.
+    /// Likely buffer sizes: the bounds and sizes that the run has used.
     pub(crate) sizes: IndexSet<u64, FxBuildHasher>,
     /// For each input, the position up to which the program has last asked for it.
     pub(crate) requests: Vec<(InputId, u64)>,

@@ -71,13 +71,14 @@ pub(crate) enum Probe {
         length: usize,
         bytes: Bytes,
     },
-    /// Overwrites single bytes.
+    /// Overwrites individual bytes with values that concolic execution has suggested.
     Bytes(Candidate),
     Case(TestCase),
 }
 
 impl Probe {
-    /// The change that pads a part to the length that the program has asked for, if it is shorter.
+    /// The change that pads `part` to the `wanted` length that the program tried to read. `None` if
+    /// the part is missing, is long enough, or would grow by more than 4096 bytes.
     pub(crate) fn padding(case: &TestCase, part: &Part, wanted: u64) -> Option<Self> {
         const MAX_PADDING: u64 = 1 << 12;
         let missing = wanted.saturating_sub(case.part(part)?.len() as u64);
@@ -136,7 +137,8 @@ pub(crate) struct Corpus {
     known: Vec<u32>,
 }
 
-/// What a run adds to the corpus.
+/// Whether a run has a new coverage feature, reaches a known feature more cheaply than the corpus,
+/// or does neither.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Novelty {
     None,
@@ -144,7 +146,8 @@ pub(crate) enum Novelty {
     New,
 }
 
-/// The cost of a run of a test case with so many bytes.
+/// The cost, in instructions, by which seeds with the same coverage are compared: the `work` of the
+/// run, plus a fixed overhead and a penalty for the test case's `size` in bytes.
 pub(crate) fn cost(work: u64, size: usize) -> u32 {
     u32::try_from(work + WORK_PER_RUN + WORK_PER_BYTE * size as u64).unwrap_or(u32::MAX)
 }
@@ -194,7 +197,8 @@ impl Corpus {
         self.seeds.len()
     }
 
-    /// Counts the features of a run, and tells what the run would add.
+    /// Increments the run count of each coverage feature in the block `counts` of a run. Returns
+    /// whether the run has a new feature, or a known one at a sufficiently lower `cost`.
     pub(crate) fn observe(&mut self, counts: &[u8], cost: u32) -> Novelty {
         let (mut is_new, mut is_cheaper) = (false, false);
         for_each_feature(counts, |position| {
@@ -210,7 +214,9 @@ impl Corpus {
         }
     }
 
-    /// Adds a seed, given the cost and the counts of its run, and the importance of the blocks.
+    /// Adds `seed`, and makes it the owner of each coverage feature in its block `counts` that is
+    /// new or that it reaches at a lower `cost`. The `importance` of those blocks determines its
+    /// scheduling weight.
     pub(crate) fn add(&mut self, seed: Seed, cost: u32, counts: &[u8], importance: &[f32]) {
         let (owner, mut merit) = (self.seeds.len() as u32 + 1, 0.0);
         let price = (u64::from(cost) * CHEAPER / 100) as u32;
@@ -228,7 +234,8 @@ impl Corpus {
         self.seeds.push(seed);
     }
 
-    /// Computes all weights anew.
+    /// Recomputes the scheduling weight of every seed from the coverage features for which it is
+    /// the cheapest, given the `importance` of each block.
     pub(crate) fn reweigh(&mut self, importance: &[f32]) {
         let mut merits = vec![0.0; self.seeds.len()];
         for position in self.known.iter().map(|&position| position as usize) {

@@ -5,13 +5,15 @@ use concrete_libc::{CommandOption, Observations};
 use indexmap::IndexSet;
 use test_case::Bytes;
 
-/// The longest literal that is a token, and the most tokens and sizes of one kind.
+/// The maximum length in bytes of a string literal that is used as a token. `MAX_ITEMS` limits the
+/// number of tokens and sizes of each kind.
 const MAX_LENGTH: usize = 32;
 const MAX_ITEMS: usize = 4096;
 /// The sizes that a part of a test case is grown to.
 const SIZES: std::ops::RangeInclusive<u64> = 4..=1 << 18;
 
-/// The prefixes of variables by which the real C library or a sanitizer would act differently.
+/// The name prefixes of environment variables that the fuzzer never sets, because they would change
+/// the behaviour of the real C library or of a sanitizer.
 const RESERVED_VARIABLES: [&str; 12] = [
     "LANG", "LC_", "LD_", "LOCPATH", "NLSPATH", "TZ", "GCONV_", "GLIBC_", "MALLOC_", "ASAN_",
     "UBSAN_", "LSAN_",
@@ -55,7 +57,8 @@ impl Dictionary {
         SIZES.contains(&size) && self.sizes.len() < MAX_ITEMS && self.sizes.insert(size as usize)
     }
 
-    /// Adds the options and the variables of a run. Returns those that are new.
+    /// Adds the command-line options that a run has declared and the unset environment variables
+    /// that it has looked up. Returns the new options and the new variable names.
     pub(crate) fn learn(
         &mut self,
         observations: &Observations,

@@ -68,7 +68,8 @@ impl Guidance {
         is_new
     }
 
-    /// The importance of each block.
+    /// A score for each basic block, from which seeds get their weights. A block scores higher if
+    /// it has an open check, or if it is close to an open check that no run has reached.
     pub(crate) fn importance(&self) -> Vec<f32> {
         let is_target = |&block: &usize| self.has_open_check[block] && !self.is_covered[block];
         let mut queue = VecDeque::from_iter((0..self.blocks.len()).filter(is_target));

@@ -49,7 +49,7 @@ pub(crate) struct Havoc<'a> {
     pub(crate) other: &'a [u8],
 }
 
-/// The changes, each with its relative frequency.
+/// A mutation operator, which changes a byte sequence at random.
 type Change = fn(&mut Havoc<'_>, &mut Vec<u8>);
 const CHANGES: [(u32, Change); 19] = [
     (4, |havoc, bytes| {
@@ -103,7 +103,7 @@ fn run_around(bytes: &[u8], position: usize, accepts: impl Fn(&u8) -> bool) -> R
 }
 
 impl Havoc<'_> {
-    /// Applies a few changes.
+    /// Applies one to six random mutation operators to `bytes`.
     pub(crate) fn mutate(&mut self, bytes: &mut Vec<u8>) {
         let (limit, total) =
             (bytes.len().max(MAX_LENGTH), CHANGES.iter().map(|(frequency, _)| frequency).sum());
@@ -136,7 +136,7 @@ impl Havoc<'_> {
         start..start + size
     }
 
-    /// A line with its end.
+    /// The range of a random line of `bytes`, including its newline.
     fn line(&mut self, bytes: &[u8]) -> Range<usize> {
         let line = run_around(bytes, self.random.random_range(0..bytes.len().max(1)), |&byte| {
             byte != b'\n'
@@ -285,7 +285,8 @@ impl Havoc<'_> {
         }
     }
 
-    /// Replaces a word by a token, or by another word. Names then recur.
+    /// Replaces a random word by a token, or by a word of this or the other seed. Copying words
+    /// makes names recur in the input.
     fn replace_word(&mut self, bytes: &mut Vec<u8>) {
         let new = match self.random.random_range(0..3) {
             0 => self.token(),

@@ -63,8 +63,9 @@ pub struct Plan {
     pub options: Options,
     /// The user's test cases.
     pub samples: Vec<TestCase>,
-    /// Reads the real entry at a path. A sample then gets the files that it opens but does not name, and each test
-    /// case the files of the system.
+    /// A function that reads a path of the host's file system. If set, a sample gets copies of the
+    /// files that it opens without naming them, and every test case gets the system files that it
+    /// opens.
     pub read_entry: Option<fn(&Path) -> Option<Entry>>,
     /// The corpus of an earlier campaign on some version of the program.
     pub earlier_corpus: Vec<TestCase>,

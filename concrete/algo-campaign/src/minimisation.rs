@@ -9,10 +9,11 @@ use test_case::{Bytes, EntryKind, Part, TestCase};
 /// The bytes that minimisation puts in place of irrelevant bytes, in the order of preference.
 const FILLERS: [u8; 2] = [b'a', 0];
 
-/// The longest name of a file that is kept if it does not matter.
+/// The maximum length of a file name or a long option that minimisation regards as readable and
+/// leaves unchanged.
 const READABLE_NAME: usize = 20;
 
-/// The answer about a smaller test case.
+/// Whether a smaller candidate for a test case still shows the failure, or minimisation must stop.
 pub(crate) enum Verdict {
     Kept,
     Lost,
@@ -133,7 +134,8 @@ impl<F: FnMut(&TestCase) -> Verdict> Minimiser<F> {
         }
     }
 
-    /// The current test case, the fixed bytes of a part, and its other bytes.
+    /// Returns a copy of the current test case, the prefix of `part` that minimisation must keep
+    /// (such as `--option=`), and the rest of `part`.
     fn split(&self, part: &Part) -> (TestCase, Vec<u8>, Vec<u8>) {
         let all = self.case.part(part).map_or(&[][..], |bytes| bytes);
         // A long option is easier to read in full, although glibc accepts any unique prefix of it, even the empty one.
@@ -151,7 +153,9 @@ impl<F: FnMut(&TestCase) -> Verdict> Minimiser<F> {
         (self.case.clone(), prefix.to_vec(), bytes.to_vec())
     }
 
-    /// Removes ever smaller chunks of some items, from the end. `build` makes the test case for the rest.
+    /// Delta debugging: tries to remove ever smaller chunks of `items`, starting at the end, and
+    /// keeps each removal that preserves the failure. `build` makes a test case from the remaining
+    /// items.
     fn reduce<T: Clone + PartialEq>(
         &mut self,
         mut items: Vec<T>,

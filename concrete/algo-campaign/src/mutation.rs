@@ -11,7 +11,8 @@ use crate::dictionary::Dictionary;
 use crate::havoc::Havoc;
 use crate::probes::{with_entry, with_option, with_variable};
 
-/// The most arguments and entries of a test case that is made here.
+/// The maximum number of command-line arguments of a mutant, unless its seed has more.
+/// `MAX_NEW_ENTRIES` limits the files that one mutation adds.
 const MAX_ARGUMENTS: usize = 300;
 const MAX_NEW_ENTRIES: usize = 300;
 /// The longest argument or variable. Linux permits 128 KiB.
@@ -140,7 +141,8 @@ impl Mutator<'_> {
         case
     }
 
-    /// The value of an option or a variable, or an operand.
+    /// Generates a random string without NUL bytes, for use as an operand or as the value of an
+    /// option or an environment variable.
     fn value(&mut self, case: &TestCase) -> Vec<u8> {
         let mut value = match self.random.random_range(0..8) {
             0 => vec![b'a'; self.havoc(&[]).size().min(MAX_STRING)],

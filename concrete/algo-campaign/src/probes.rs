@@ -24,7 +24,9 @@ pub(crate) struct Prober {
 }
 
 impl Prober {
-    /// The variants of a test case that its run suggests.
+    /// Variants of `case` that each supply one thing which its run asked for (a missing file, a new
+    /// option or environment variable), or make one library call fail. A call site is made to fail
+    /// only once overall, unless `is_sample`.
     pub(crate) fn variants(
         &mut self,
         case: &TestCase,

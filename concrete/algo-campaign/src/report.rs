@@ -15,9 +15,9 @@ pub struct Finding {
     pub failure: Failure,
     /// The first check that the run failed earlier and continued after, if any.
     pub earlier_failure: Option<Failure>,
-    /// The call that the test case lets fail.
+    /// The source span of the library call into which the test case injects a failure, if any.
     pub failed_call: Option<Span>,
-    /// The variables of a usual shell with which the run would not fail.
+    /// The commonly set environment variables that must be unset to reproduce the failure.
     pub unset_variables: Vec<Bytes>,
     /// The index of the sample that fails the check without any mutation, if there is one.
     pub sample: Option<usize>,

@@ -104,7 +104,8 @@ impl Candidate {
     }
 }
 
-/// Explores the neighbourhood of paths, and remembers what it has tried.
+/// The concolic executor: follows the runs of test cases, and solves for inputs that fail a check
+/// or enter a new block. Attempts are counted across runs, to limit repeated queries.
 #[derive(Default)]
 pub struct Explorer {
     attempts: FxHashMap<Aim, u32>,
@@ -115,7 +116,8 @@ pub struct Explorer {
 }
 
 impl Explorer {
-    /// The changes of `case` that may reach a target. The first `max_work` instructions of its run are followed.
+    /// Runs `case` concolically for at most `max_work` instructions. Returns changes of its bytes
+    /// that may fail an open check or enter an uncovered block, as `targets` defines them.
     pub fn explore(
         &mut self,
         process: &mut Process,

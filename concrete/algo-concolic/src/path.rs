@@ -8,7 +8,8 @@ use cfa_vm::{Counter, InputId};
 use rustc_hash::{FxHashMap, FxHashSet};
 use sat_circuit::{Answer, Circuit, Op, Solver, Word};
 
-/// A value that depends on more bytes of the input is taken as a constant.
+/// The maximum number of input bytes on which a symbolic value may depend. A value that depends on
+/// more is treated as a constant.
 const MAX_BYTES: usize = 12;
 /// Once the circuit has this many words, all further values are treated as constants.
 const MAX_WORDS: usize = 100_000;
@@ -94,7 +95,8 @@ pub(crate) struct Path {
 }
 
 impl Path {
-    /// The word of 8 bits for a byte of an input, which has a value in this run.
+    /// The 8-bit symbolic variable for the byte at `offset` of `input`, created on first use.
+    /// `value` is the byte's concrete value in this run.
     pub(crate) fn input(&mut self, input: InputId, offset: usize, value: u8) -> Symbol {
         let number = *self.numbers.entry((input, offset)).or_insert(self.variables.len());
         if number == self.variables.len() {
@@ -104,7 +106,9 @@ impl Path {
         Symbol { word: self.variables[number].word, variables: [number].into(), depth: 0 }
     }
 
-    /// A word that `build` computes from some operands. `None` if it is to be taken as a constant.
+    /// The symbolic value that `build` computes from `operands`. Returns `None`, so that the
+    /// concrete value is used, if the result is constant or exceeds a limit on input bytes, depth
+    /// or circuit size.
     pub(crate) fn derive<'s>(
         &mut self,
         operands: impl IntoIterator<Item = &'s Symbol>,
@@ -139,7 +143,7 @@ impl Path {
         Symbol { word: build(&mut self.circuit, symbol.word), ..symbol.clone() }
     }
 
-    /// Records that a bit is 1 on the path.
+    /// Appends the path condition that `bit` is 1.
     pub(crate) fn assume(&mut self, bit: Symbol) {
         for &variable in bit.variables.iter() {
             let known = &mut self.variables[variable].conditions;
@@ -182,7 +186,8 @@ impl Path {
         self.goal_counts.get(&aim).is_none_or(|&count| count < MAX_GOALS_PER_AIM)
     }
 
-    /// Records that an aim is reached if a bit is 1 here.
+    /// Adds the solver goal of making `bit` 1 under the path conditions so far, which would achieve
+    /// `aim`. Does nothing if `aim` has enough goals.
     pub(crate) fn aim_at(&mut self, aim: Aim, bit: Symbol) {
         if self.wants(aim) {
             *self.goal_counts.entry(aim).or_default() += 1;
@@ -190,8 +195,9 @@ impl Path {
         }
     }
 
-    /// The changes of bytes that reach a goal. Only the bytes of the goal may change, so the conditions on
-    /// the other bytes hold by themselves.
+    /// Asks `solver` for input bytes that satisfy `goal` and the path conditions before it; `None`
+    /// if it finds none. Only the bytes on which the goal depends may change, so conditions on
+    /// other bytes are omitted.
     pub(crate) fn solve(&mut self, solver: &mut Solver, goal: &Goal) -> Option<Vec<Change>> {
         let free = &goal.bit.variables;
         let related = free.iter().flat_map(|&variable| &self.variables[variable].conditions);

@@ -15,7 +15,8 @@ use crate::path::{Aim, Path, Symbol};
 /// The most bytes of one read or copy that are followed.
 const MAX_TRANSFER: usize = 4096;
 
-/// A value of 64 bits in this run, and what it is in terms of the input.
+/// A concolic value: its concrete 64 bits in this run and, if it depends on the input, its symbolic
+/// term.
 #[derive(Clone)]
 struct Value {
     bits: u64,
@@ -66,7 +67,7 @@ pub(crate) struct Shadow {
     /// The source of each input-dependent byte of memory, with the value that the byte had. The
     /// library writes without notice, so a different value reveals a stale entry.
     memory: FxHashMap<Address, (Source, u8)>,
-    /// The sizes of blocks, by their addresses.
+    /// The symbolic size of each allocated block whose size depends on the input, by start address.
     sizes: FxHashMap<Address, Symbol>,
     call: Option<LibraryCall>,
 }
@@ -223,7 +224,8 @@ impl Shadow {
         self.set(register, symbol);
     }
 
-    /// What `build` makes of the words of some values, unless they are all constants.
+    /// Builds a symbolic term by applying `build` to the words of `values`. `None` if no value
+    /// depends on the input, or if the result is constant or too complex.
     fn derive<const N: usize>(
         &mut self,
         values: [&Value; N],
@@ -458,7 +460,9 @@ impl Shadow {
         self.set(result, None);
     }
 
-    /// Records the size of a new block, which is the product of some arguments.
+    /// Records the symbolic size of the block that the current library call has allocated at
+    /// `address`. The size is the product of the arguments at the positions `factors`, as for
+    /// `calloc`.
     fn note_size(&mut self, address: Address, factors: &[usize]) {
         let argument =
             |&position: &usize| Some(self.call.as_ref()?.arguments.get(position)?.0.clone());

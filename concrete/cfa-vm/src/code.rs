@@ -19,7 +19,7 @@ cfa::entity!(/** The position of a name in [`Code::imports`]. */ LibraryFunction
 pub struct Code {
     pub(crate) executable: Arc<Executable>,
     pub(crate) instructions: Vec<Instruction>,
-    /// The source of each instruction.
+    /// The source span of each instruction.
     pub(crate) spans: Vec<Span>,
     /// The compiled form of each function of the module; `None` for a function without a body.
     pub(crate) functions: Vec<Option<Function>>,
@@ -48,7 +48,7 @@ pub(crate) struct Function {
     pub(crate) variables: FxHashMap<VarId, Register>,
 }
 
-/// A test for a fault.
+/// The fault that a `Require...` instruction tests for, with the operands for its error message.
 #[derive(Clone, Copy)]
 pub(crate) struct Guard {
     pub(crate) fault: Fault,
@@ -92,7 +92,8 @@ impl Switch {
     }
 }
 
-/// The instructions that follow the increment of a counter, up to the next branch or call.
+/// A basic block for coverage: the instructions from the increment of a coverage counter to the
+/// next branch or call.
 #[derive(Clone, Default)]
 pub struct Block {
     /// The source spans of the block's instructions.
@@ -102,7 +103,7 @@ pub struct Block {
 }
 
 impl Code {
-    /// The program.
+    /// The lowered program from which this code was compiled.
     pub fn executable(&self) -> &Arc<Executable> {
         &self.executable
     }
@@ -112,7 +113,7 @@ impl Code {
         &self.imports
     }
 
-    /// The source of an instruction.
+    /// The source span of the instruction at `pc`.
     pub fn span(&self, pc: Pc) -> Span {
         self.spans[pc.index()]
     }
@@ -131,7 +132,7 @@ impl Code {
         self.functions[function.index()].as_ref().expect("only functions with a body are entered")
     }
 
-    /// The block of each counter.
+    /// Computes the basic blocks of the program, indexed by coverage counter.
     pub fn blocks(&self) -> Vec<Block> {
         let mut blocks = vec![Block::default(); self.counters];
         let functions = self.functions.iter().flatten();

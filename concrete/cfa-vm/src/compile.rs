@@ -21,7 +21,8 @@ use crate::code::{Code, Function, LibraryFunction};
 use crate::instruction::{Counter, Global, Instruction, Pc, Register};
 use crate::memory::place_declared;
 
-/// The most values that are kept from one operation to the next.
+/// The maximum number of expression values that stay cached in registers from one CFA edge to the
+/// next.
 const MAX_KNOWN_VALUES: usize = 48;
 /// The most jumps to jumps that are skipped.
 const MAX_THREADED_JUMPS: usize = 8;
@@ -48,7 +49,7 @@ struct Compiler<'a> {
     variable_filters: Vec<u64>,
     imports: FxHashMap<FuncId, LibraryFunction>,
     code: Code,
-    /// The source of the instructions that are emitted.
+    /// The source span that newly emitted instructions get.
     span: Span,
     current: FunctionState,
 }
@@ -59,7 +60,8 @@ struct FunctionState {
     registers: u32,
     variables: FxHashMap<VarId, Register>,
     slots: FxHashMap<ObjectId, Register>,
-    /// The declared objects that certainly exist here.
+    /// The local objects that have certainly been created when execution reaches the current
+    /// instruction, and so need no further `Local` instruction.
     existing: Vec<ObjectId>,
     /// The registers for intermediate values; the first `used_temporaries` are taken.
     temporaries: Vec<Register>,
@@ -68,7 +70,7 @@ struct FunctionState {
     known: FxHashMap<ExprId, Register>,
     labels: Vec<LabelState>,
     node_labels: FxHashMap<NodeId, Label>,
-    /// The nodes to which jumps lead.
+    /// The worklist of CFA nodes that are jump targets and may not have been compiled yet.
     pending: Vec<NodeId>,
 }
 
@@ -238,7 +240,8 @@ impl Compiler<'_> {
         *self.code.globals.entry(var).or_insert(next)
     }
 
-    /// A register that is free until the known values are forgotten.
+    /// Allocates a register for an intermediate value. The register stays reserved until the cache
+    /// of expression values is cleared.
     fn temporary(&mut self) -> Register {
         if self.current.used_temporaries == self.current.temporaries.len() {
             let register = self.new_register();
@@ -287,7 +290,8 @@ impl Compiler<'_> {
         }
     }
 
-    /// The operand of a jump to a label.
+    /// Marks `label` as a jump target, and returns a placeholder position that `resolve_labels`
+    /// later replaces.
     fn target(&mut self, label: Label) -> Pc {
         self.current.labels[label.0].is_target = true;
         Pc::new(label.0)

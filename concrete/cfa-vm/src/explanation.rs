@@ -33,7 +33,8 @@ fn describe_arithmetic(fault: Fault, operation: &str, type_name: &str, bits: u32
 }
 
 impl Machine {
-    /// Records the failure of the guard at the current instruction.
+    /// Records the failure of the guard at the current instruction. Returns `Ok` if execution can
+    /// continue after the fault.
     pub(crate) fn fail_guard(&mut self, code: &Code) -> Result<(), Stop> {
         let guard = code.guards[&self.pc()];
         let detail = |machine: &Self| machine.describe_operands(guard).unwrap_or_default();
@@ -159,7 +160,8 @@ impl Machine {
         })
     }
 
-    /// The value of an expression without addresses in the innermost activation.
+    /// Evaluates `expr` in the innermost stack frame, for an error message. `None` if `expr` is too
+    /// deep, contains the address of a declared object, or cannot be evaluated.
     fn value(&self, expr: ExprId) -> Option<i128> {
         let (module, frame) = (&self.code.executable.module, self.frame());
         if !self.is_plain(expr, 0) {

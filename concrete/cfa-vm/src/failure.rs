@@ -7,7 +7,7 @@ use cfa::{Fault, Span};
 
 use crate::memory::InvalidAccess;
 
-/// Why a function does not return.
+/// Why the execution of an interpreted function or a library function ends without a normal return.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Stop {
     /// A check has failed after which no execution goes on. It is the last of the
@@ -21,7 +21,8 @@ pub enum Stop {
     Unsupported(Arc<str>),
     /// The execution has exceeded its limit for a resource.
     Exhausted(Resource),
-    /// The library has refused a call, which [`Machine::resume`](crate::Machine::resume) makes again.
+    /// The library has suspended the execution before one of its calls.
+    /// [`Machine::resume`](crate::Machine::resume) repeats that call.
     Paused,
     /// A long jump leaves the function.
     Jump,
@@ -30,7 +31,7 @@ pub enum Stop {
 }
 
 impl Stop {
-    /// The stop at a construct.
+    /// Creates `Stop::Unsupported` for the construct that a noun phrase names.
     pub fn unsupported(construct: impl Into<Arc<str>>) -> Self {
         Self::Unsupported(construct.into())
     }
@@ -41,9 +42,9 @@ impl Stop {
 pub enum Resource {
     /// The budget of instructions.
     Work,
-    /// Bytes or objects.
+    /// The limit on allocated bytes or on the number of objects.
     Memory,
-    /// Nested calls.
+    /// The limit on the depth of calls or on the size of a local object.
     Stack,
 }
 
@@ -57,8 +58,9 @@ pub enum FailureKind {
 }
 
 impl FailureKind {
-    /// Whether an execution goes on with the result of the machine, as under UBSan. That holds for
-    /// undefined behaviour which neither touches memory nor traps.
+    /// Whether execution continues after this failure with the result that the processor would
+    /// give, as under UBSan. Examples are signed overflow and out-of-bounds pointer arithmetic;
+    /// invalid accesses, traps and failed assertions end the run.
     pub fn is_survivable(self) -> bool {
         let Self::Fault(fault) = self else { return false };
         !fault.is_fatal()

@@ -50,12 +50,12 @@ impl Width {
         Self { unused_bits: (64 - ty.bits) as u8, is_signed: ty.signed }
     }
 
-    /// The type.
+    /// The integer type with this width and signedness.
     pub fn ty(self) -> IntTy {
         IntTy { bits: 64 - u32::from(self.unused_bits), signed: self.is_signed }
     }
 
-    /// The value of the type with the low bits of `value`.
+    /// Truncates `value` to this width, and sign- or zero-extends the result to 64 bits.
     #[inline(always)]
     pub(crate) fn wrap(self, value: u64) -> u64 {
         let shift = u32::from(self.unused_bits);
@@ -79,7 +79,8 @@ impl Width {
     }
 }
 
-/// The operands of `result = left OP (right + constant)`. One of the two summands is 0.
+/// The operands of `result = left OP (right + constant)`. The second operand is either a register
+/// or an immediate: `constant` is 0, or `right` is the zero register.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[expect(missing_docs, reason = "the formula names them")]
 pub struct Binary {
@@ -171,8 +172,8 @@ pub struct Arguments {
     pub(crate) count: u32,
 }
 
-/// An instruction. A branch increments `counter` if it goes on with the next instruction, and the counter
-/// after that if it jumps. A call increments its counter when it returns.
+/// An instruction of the register-based interpreter. For coverage, a branch increments `counter` if
+/// it falls through, and `counter + 1` if it jumps. A call increments its counter when it returns.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[expect(missing_docs, reason = "the comments of the variants explain their fields")]
 pub enum Instruction {
@@ -313,7 +314,8 @@ pub enum Instruction {
         left: Register,
         right: Register,
     },
-    /// Ends the run if the distance of two addresses is unlike that on a real machine.
+    /// Ends the run as unsupported if two addresses lie in different stack objects, whose distance
+    /// is much greater in the interpreter than on a real machine.
     RequireRealDistance {
         left: Register,
         right: Register,

@@ -21,7 +21,8 @@ const CALL_WORK: u64 = 6;
 /// The work of an operator that has no instruction of its own, in instructions.
 const APPLY_WORK: u64 = 6;
 
-/// The registers of an activation, and whatever follows them.
+/// A view of the register stack that starts at the current frame. The fixed length, which reaches
+/// beyond the frame, avoids bounds checks.
 struct Registers<'a>(&'a mut [u64; Register::LIMIT]);
 
 impl<'a> Registers<'a> {
@@ -52,7 +53,8 @@ impl<'a> Registers<'a> {
         self.apply(operands, |left, right| operands.width.wrap(operator(left, right)));
     }
 
-    /// The pointer that a place is derived from, and its address.
+    /// Evaluates `place` to the pointer `base + displacement`, which identifies the object, and the
+    /// full address including the scaled index.
     #[inline(always)]
     fn locate(&self, place: &Place) -> (Address, Address) {
         let pointer = self.get(place.base).wrapping_add(place.displacement);
@@ -154,7 +156,8 @@ impl Machine {
         }
     }
 
-    /// Lets a call of the innermost activation return a value. Returns the next instruction.
+    /// Completes the call instruction at `call`: stores `value` in its result register and
+    /// increments its coverage counter. Returns the position of the next instruction.
     #[inline(always)]
     fn finish_call(&mut self, code: &Code, call: Pc, value: u64) -> Pc {
         let (result, value, counter): (Register, u64, Counter) =
@@ -182,8 +185,9 @@ impl Machine {
         Ok(self.finish_call(code, call, value))
     }
 
-    /// The inner loop. Returns the first instruction that it has not executed, and whether that is only because
-    /// a poll is due.
+    /// The fast inner loop of the interpreter, which runs until an instruction needs the slow path,
+    /// such as a call or a failing check. Returns the first instruction not executed, and whether
+    /// the loop stopped only to poll the limits.
     #[inline(always)]
     fn run_quickly<const IS_TRACED: bool>(&mut self, code: &Code) -> (Pc, bool) {
         let (first, mut pc) = (self.frame().first_register, self.pc().index());

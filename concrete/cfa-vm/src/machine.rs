@@ -17,13 +17,15 @@ use crate::tracer::{Event, Tracer};
 /// The maximum number of active calls. `MAX_REGISTERS` limits the total number of their registers.
 const MAX_DEPTH: usize = 20_000;
 const MAX_REGISTERS: usize = 1 << 21;
-/// The most calls by the library that are active at once. Each uses the stack of the host.
+/// The maximum nesting of calls from the library into the program, such as callbacks of `qsort`.
+/// Each uses the stack of the host.
 const MAX_NESTING: usize = 200;
-/// A larger local would overflow the usual stack of 8 MiB.
+/// The maximum size of a local object in bytes. A larger one would overflow the usual stack of 8
+/// MiB.
 const MAX_LOCAL_SIZE: u64 = 8 << 20;
 /// The most calls that a failure lists.
 const MAX_CALLERS: usize = 16;
-/// The work between two polls, in instructions.
+/// The number of instructions between two checks of whether the execution should stop.
 const POLL_INTERVAL: u64 = 1 << 22;
 /// Copying so many bytes counts as much as an instruction.
 const BYTES_PER_INSTRUCTION: u64 = 24;
@@ -65,10 +67,11 @@ pub(crate) struct Local {
     slot: Register,
 }
 
-/// What a checkpoint copies.
+/// The execution state apart from memory and registers, such as the call stack, the global
+/// variables and the coverage counts. A checkpoint copies all of it.
 #[derive(Clone, Default)]
 pub(crate) struct State {
-    /// The values of the global variables that are no objects.
+    /// The values of the global variables that are kept outside addressable memory.
     pub(crate) globals: Vec<u64>,
     pub(crate) frames: Vec<Frame>,
     pub(crate) locals: Vec<Local>,
@@ -99,10 +102,11 @@ pub(crate) struct Jump {
     pub(crate) value: u64,
 }
 
-/// Executes the functions of a program.
+/// The virtual machine, which executes a compiled program on concrete values and records failed
+/// checks and coverage.
 pub struct Machine {
     pub(crate) code: Arc<Code>,
-    /// The objects.
+    /// The memory of the program: its static, stack and heap objects.
     pub memory: Memory,
     pub(crate) registers: Vec<u64>,
     pub(crate) state: State,
@@ -150,7 +154,7 @@ impl Machine {
         Ok(())
     }
 
-    /// The program.
+    /// The compiled program that the machine executes.
     pub fn code(&self) -> &Arc<Code> {
         &self.code
     }
@@ -303,7 +307,8 @@ impl Machine {
         }
     }
 
-    /// What `setjmp` stores for the current call of the library.
+    /// The three words that the current call of `setjmp` stores in its `jmp_buf`: the stack depth,
+    /// the serial number of the frame, and the position of the call.
     pub fn jump_target(&self) -> [u64; 3] {
         [self.state.frames.len() as u64, self.frame().serial, self.pc().index() as u64]
     }
@@ -334,7 +339,7 @@ impl Machine {
             .chain(self.state.frames.iter().rev().filter_map(|frame| frame.call))
     }
 
-    /// The source of the instruction at which the machine is, or has stopped.
+    /// The source span of the current instruction, or of the one at which execution stopped.
     pub fn span(&self) -> Option<Span> {
         self.state.pc.map(|pc| self.code.span(pc))
     }
@@ -434,7 +439,8 @@ impl Machine {
         self.should_stop = Box::new(should_stop);
     }
 
-    /// Decides whether the execution goes on.
+    /// Fails if the work limit is exceeded or `should_stop` returns true. Otherwise schedules the
+    /// next poll.
     #[cold]
     pub(crate) fn poll(&mut self) -> Result<(), Stop> {
         if self.state.work > self.work_limit || (self.should_stop)() {
@@ -444,24 +450,25 @@ impl Machine {
         Ok(())
     }
 
-    /// Sets or removes the observer.
+    /// Sets or removes the tracer, which observes each instruction and library event.
     pub fn set_tracer(&mut self, tracer: Option<Rc<RefCell<dyn Tracer>>>) {
         self.tracer = tracer;
     }
 
-    /// Whether there is an observer.
+    /// Whether a tracer is installed.
     pub fn is_traced(&self) -> bool {
         self.tracer.is_some()
     }
 
-    /// Tells the observer, if there is one, what the library does.
+    /// Passes an `event` of the library to the tracer, if one is installed.
     pub fn notify(&self, event: Event<'_>) {
         if let Some(tracer) = &self.tracer {
             tracer.borrow_mut().event(event);
         }
     }
 
-    /// Saves the state, which must be that before a call or after a pause.
+    /// Saves the state for `roll_back`. Requires that no function is running, or that the execution
+    /// is paused.
     pub fn checkpoint(&mut self) -> Checkpoint {
         let memory = self.memory.checkpoint();
         self.settle_work();

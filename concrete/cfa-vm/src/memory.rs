@@ -28,7 +28,8 @@ pub type Address = u64;
 const WINDOW_BITS: u32 = 27;
 const WINDOW: u64 = 1 << WINDOW_BITS;
 const MAX_WINDOWS: usize = 1 << 20;
-/// The most bytes of one object that have storage, and of all objects.
+/// The maximum number of bytes of one object that are backed by host memory. `MAX_TOTAL_BYTES`
+/// limits the sum over all objects.
 const MAX_STORED_BYTES: u64 = 64 << 20;
 const MAX_TOTAL_BYTES: usize = 512 << 20;
 /// How many dead stack objects keep their address ranges before a range is reused.
@@ -38,12 +39,14 @@ const HEAP_QUARANTINE: usize = 1 << 17;
 /// A dead object keeps a buffer of up to this many bytes for the next object that reuses its
 /// address range.
 const MAX_KEPT_BUFFER: usize = 1024;
-/// The bytes of storage with which an object starts, unless it is smaller.
+/// The number of leading bytes of a new object that are backed by host memory at once. The rest is
+/// backed on demand.
 const INITIAL_BYTES: u64 = 256;
 
 /// The uninitialised bytes of locals, as with gcc's `-ftrivial-auto-var-init=pattern`.
 pub(crate) const STACK_PATTERN: u8 = 0xfe;
-/// AddressSanitizer fills so many bytes of a new block with this pattern. The others are 0 here.
+/// The byte with which the start of an uninitialised heap block is filled, as by AddressSanitizer.
+/// The rest of the block is 0 here.
 const HEAP_PATTERN: u8 = 0xbe;
 const HEAP_PATTERN_BYTES: u64 = 4096;
 
@@ -80,14 +83,15 @@ pub enum Contents {
 
 #[derive(Clone, Default)]
 pub(crate) struct Object {
-    /// The prefix that has storage; empty if the object is dead.
+    /// The leading bytes of the object, extended on demand; all later bytes equal `padding`. Empty
+    /// if the object is dead.
     bytes: Vec<u8>,
     pub(crate) address: Address,
     /// Whether the object is writable and need not be saved to the undo log first.
     is_ready_for_writes: bool,
     is_constant: bool,
     pub(crate) is_live: bool,
-    /// The value of the bytes without storage.
+    /// The value of all bytes of the object beyond the stored prefix `bytes`.
     padding: u8,
     pub(crate) size: u64,
     pub(crate) kind: Kind,
@@ -116,7 +120,8 @@ pub(crate) struct MemoryCheckpoint {
     stored_bytes: usize,
 }
 
-/// All objects.
+/// The memory of the interpreted program: its static, stack and heap objects, with checked accesses
+/// and rollback to checkpoints.
 pub struct Memory {
     /// The objects, indexed by their window of the address space. The entries from `windows` on are
     /// unused, and only keep their buffers.
@@ -133,7 +138,8 @@ pub struct Memory {
     pub(crate) site: Option<Pc>,
     /// The bytes that have been filled or copied in bulk since this was last reset.
     pub(crate) moved_bytes: u64,
-    /// The member arrays that the current call of the library has been given.
+    /// The address ranges of the array members of structures that the current library call has as
+    /// arguments, as in `strcpy(s.name, t)`.
     pub(crate) members: Vec<Range<Address>>,
     /// The first access of the current library call that has overrun a watched member array but
     /// stayed within the object.
@@ -184,7 +190,8 @@ impl Memory {
     /// The size in bytes of the largest object. Only the start of so large an object can be accessed.
     pub const MAX_OBJECT_SIZE: u64 = 16 << 30;
 
-    /// The objects with static storage duration. They are all writable until they are [sealed](Self::seal).
+    /// Creates a memory that holds the program's objects with static storage duration. All are
+    /// writable until they are [sealed](Self::seal).
     pub(crate) fn new(code: &Code) -> Self {
         let Executable { module, symbols, .. } = &*code.executable;
         let mut objects = vec![Object::default(); FIRST_WINDOW];
@@ -241,7 +248,8 @@ impl Memory {
         (object.is_constant, object.is_ready_for_writes) = (true, false);
     }
 
-    /// Reads from the object of `pointer`, if that needs no more than a check of bounds.
+    /// The fast path of a load: the `N` bytes at `address` in the object of `pointer`. `None` if
+    /// they are not within the object's stored bytes, so that the slow path must decide.
     #[inline(always)]
     pub(crate) fn load_quickly<const N: usize>(
         &self,
@@ -327,7 +335,9 @@ impl Memory {
         window_of(left) != window_of(right) && is_local(left) && is_local(right)
     }
 
-    /// Checks an access through a pointer. Returns the window and the offset.
+    /// Checks that `size` bytes at `address` lie in the live object of `pointer`, and that the
+    /// object is writable if `is_write`. Returns the object's window and the offset within the
+    /// object.
     pub(crate) fn check(
         &self,
         pointer: Address,
@@ -372,7 +382,8 @@ impl Memory {
         }
     }
 
-    /// An object that is about to change.
+    /// Returns the object in `window` for modification, after saving it to the undo log if a
+    /// checkpoint needs that.
     fn object_mut(&mut self, window: usize) -> &mut Object {
         let object = &mut self.objects[window];
         if window < self.old_windows && !object.is_ready_for_writes {
@@ -383,7 +394,8 @@ impl Memory {
         object
     }
 
-    /// Gives storage to the first `length` bytes of an object.
+    /// Ensures that at least the first `length` bytes of the object in `window` are backed by host
+    /// memory. Fails if a memory limit is exceeded.
     fn store_prefix(&mut self, window: usize, length: u64) -> Result<(), Stop> {
         let object = &mut self.objects[window];
         let old_length = object.bytes.len();
@@ -426,8 +438,9 @@ impl Memory {
         Ok(&mut self.objects[window].bytes[offset as usize..][..size as usize])
     }
 
-    /// Takes the member arrays that the arguments of the current call of the library point into. The library
-    /// must then call [`Machine::check_members`](crate::Machine::check_members).
+    /// Starts watching for overruns of `members`, the address ranges of the structure member arrays
+    /// that are passed to the current library call, and empties that vector. The library must then
+    /// call [`Machine::check_members`](crate::Machine::check_members).
     pub fn watch_members(&mut self, members: &mut Vec<Range<Address>>) {
         self.members.append(members);
     }
@@ -448,7 +461,8 @@ impl Memory {
         }
     }
 
-    /// The bytes at an address. An empty range is valid anywhere.
+    /// Reads `size` bytes at `address`, or fails if the access is invalid. An empty range is valid
+    /// anywhere.
     ///
     /// # Errors
     /// If the access is invalid, or memory is exhausted. So it is with all accesses below.
@@ -471,7 +485,7 @@ impl Memory {
         self.range_mut(address, address, size)
     }
 
-    /// Stores bytes.
+    /// Writes `bytes` at `address`, or fails if the access is invalid.
     pub fn write(&mut self, address: Address, bytes: &[u8]) -> Result<(), Stop> {
         self.bytes_mut(address, bytes.len() as u64)?.copy_from_slice(bytes);
         Ok(())
@@ -594,7 +608,9 @@ impl Memory {
         Ok(object.address)
     }
 
-    /// The first of the windows for a new object.
+    /// Reserves windows for a new object of `size` bytes, and returns the first. The window of a
+    /// dead object is reused once it leaves the quarantine of the stack (if `is_local`) or of the
+    /// heap.
     fn free_window(&mut self, size: u64, is_local: bool) -> Result<usize, Stop> {
         let (quarantine, length) = match is_local {
             true => (&mut self.dead_locals, STACK_QUARANTINE),
@@ -648,7 +664,8 @@ impl Memory {
         }
     }
 
-    /// Starts to record changes.
+    /// Returns a checkpoint of the current state, and logs later changes so that `roll_back` can
+    /// undo them.
     pub(crate) fn checkpoint(&mut self) -> MemoryCheckpoint {
         for object in &mut self.objects[..self.windows] {
             object.is_ready_for_writes = false;

@@ -8,8 +8,9 @@ use cfa::{Expr, ExprId, ExprKind, Exprs, FloatOp, FloatTy, IntTy, floats};
 
 use crate::interpreter::number;
 
-/// The result of the operator of an expression; `None` if the result depends on the compiler. `is_static`
-/// says whether the expression belongs to a static initialiser.
+/// Applies the top-level operator of the expression `id` to the operand values in `registers`;
+/// `None` if the result depends on the compiler. `is_static` says whether the expression belongs to
+/// a static initialiser.
 pub(crate) fn apply(
     exprs: &Exprs,
     id: ExprId,

@@ -9,24 +9,24 @@ cfa::entity!(/** A sequence of bytes that a test case gives to the program; the 
 
 /// Watches an execution.
 pub trait Tracer {
-    /// An instruction is about to be executed.
+    /// Called before each instruction is executed.
     fn step(&mut self, step: &Step<'_>);
 
-    /// The library has done something within the call of the last step.
+    /// Called when the library function that the last instruction invoked reports an `event`.
     fn event(&mut self, event: Event<'_>);
 }
 
 /// The state before an instruction.
 pub struct Step<'a> {
-    /// The program.
+    /// The compiled program that is running.
     pub code: &'a Code,
     /// The position of the instruction.
     pub pc: Pc,
-    /// The instruction.
+    /// The instruction that is about to be executed.
     pub instruction: &'a Instruction,
     /// The number of active calls.
     pub depth: usize,
-    /// The objects.
+    /// The program's memory before the instruction.
     pub memory: &'a Memory,
     pub(crate) registers: &'a [u64],
 }
@@ -37,7 +37,7 @@ impl Step<'_> {
         self.registers[register.index()]
     }
 
-    /// The pointer that a place is derived from.
+    /// The pointer `base + displacement` of `place`, which identifies the accessed object.
     pub fn pointer(&self, place: Place) -> Address {
         self.value(place.base).wrapping_add(place.displacement)
     }
@@ -49,36 +49,37 @@ impl Step<'_> {
     }
 }
 
-/// What the library does with data.
+/// A data operation inside a library function, such as a read of input or a comparison. The library
+/// reports these to the tracer, which otherwise sees only the program's instructions.
 #[derive(Clone, Copy)]
 pub enum Event<'a> {
     /// The library compares two sequences of bytes, or looks for the second in the first.
     Compared([&'a [u8]; 2]),
     /// The library has stored bytes of an input in memory.
     Read {
-        /// The input.
+        /// The part of the test case from which the bytes were read.
         input: InputId,
         /// The position of the first byte in the input.
         offset: usize,
-        /// The bytes.
+        /// The bytes that were read.
         bytes: &'a [u8],
         /// The address at which the bytes were stored.
         to: Address,
     },
     /// The library call returns the byte at `offset` in an input.
     ReturnsByte {
-        /// The input.
+        /// The part of the test case from which the byte was read.
         input: InputId,
-        /// The position of the byte.
+        /// The position of the byte in the input.
         offset: usize,
-        /// The byte.
+        /// The value of the returned byte.
         byte: u8,
     },
     /// The program has asked for the bytes of an input up to `end`. The input may be shorter.
     Requested {
-        /// The input.
+        /// The part of the test case that the program tried to read.
         input: InputId,
-        /// The position after the last byte.
+        /// The position in the input after the last requested byte.
         end: u64,
     },
     /// The library has copied bytes.
@@ -93,7 +94,7 @@ pub enum Event<'a> {
     /// The library has allocated an object whose size in bytes is the product of some arguments of
     /// the call.
     Allocated {
-        /// The object.
+        /// The start address of the new object.
         address: Address,
         /// The size of the object in bytes.
         size: u64,

@@ -15,7 +15,8 @@ pub(crate) struct Errno(pub(crate) i32);
 pub(crate) enum Error {
     /// The function sets `errno` and returns its error value.
     Errno(Errno),
-    /// The function does not return.
+    /// The function does not return to its caller, for example because of a failed check, `exit` or
+    /// `longjmp`.
     Stop(Stop),
 }
 
@@ -31,7 +32,8 @@ impl From<Stop> for Error {
     }
 }
 
-/// The result of a function.
+/// The result of a simulated library function: by default its return value as 64 bits, or else an
+/// `errno` or a stop of the run.
 pub(crate) type Outcome<T = u64> = Result<T, Error>;
 
 /// Fails with a value of `errno`.
@@ -48,7 +50,8 @@ pub(crate) fn unsupported<T>(what: &str) -> Outcome<T> {
 /// -1 as a result.
 pub(crate) const MINUS_ONE: u64 = u64::MAX;
 
-/// A call of the library.
+/// The context in which a simulated library function runs: its arguments, the machine and the state
+/// of the library.
 pub(crate) struct Call<'a> {
     pub(crate) machine: &'a mut Machine,
     pub(crate) libc: &'a mut Libc,
@@ -56,7 +59,7 @@ pub(crate) struct Call<'a> {
 }
 
 impl Call<'_> {
-    /// A pointer or a number of 64 bits. A missing argument is 0.
+    /// The raw 64 bits of the argument at `position`, counted from 0. A missing argument is 0.
     pub(crate) fn argument(&self, position: usize) -> u64 {
         self.arguments.get(position).copied().unwrap_or(0)
     }
@@ -159,7 +162,8 @@ impl Call<'_> {
         Ok(address)
     }
 
-    /// The one object of the library that `what` describes. It is created at its first use.
+    /// The address of the library's static buffer that the description `what` identifies, such as
+    /// the result of `asctime`. The buffer is created with `size` zero bytes at its first use.
     pub(crate) fn static_object(&mut self, what: &'static str, size: u64) -> Result<Address, Stop> {
         if let Some(&(_, address)) = self.libc.statics.iter().find(|(own, _)| *own == what) {
             return Ok(address);

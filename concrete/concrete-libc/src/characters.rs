@@ -14,7 +14,8 @@ const CLASSES: &str = "the pointer to the table of classes";
 const LOWER_CASE: &str = "the pointer to the table of `tolower`";
 const UPPER_CASE: &str = "the pointer to the table of `toupper`";
 
-/// The bits of the classes in glibc's table, on a little-endian machine.
+/// The bit for `isupper` in glibc's table of character classes, on a little-endian machine. The
+/// constants that follow are the bits of the other classes.
 const UPPER: u16 = 0x100;
 const LOWER: u16 = 0x200;
 const ALPHA: u16 = 0x400;
@@ -109,7 +110,8 @@ fn classes(character: i32) -> u16 {
     tests.into_iter().filter(|&(_, holds)| holds).map(|(bit, _)| bit).sum()
 }
 
-/// The entry of a table of conversions. Of the negative characters, only `EOF` stays negative.
+/// The entry for `character` in the `tolower` or `toupper` table that `conversion` defines. `EOF`
+/// maps to itself, and other negative values are treated as unsigned bytes.
 fn converted(character: i32, conversion: fn(&u8) -> u8) -> i32 {
     if character == -1 { -1 } else { conversion(&(character as u8)).into() }
 }
@@ -134,7 +136,8 @@ pub(crate) fn convert_wide(character: u64, conversion: fn(&u8) -> u8) -> u64 {
     u8::try_from(character).map_or(character, |byte| conversion(&byte).into())
 }
 
-/// The descriptor for the name in the first argument; 0 if the name is unknown.
+/// Implements `wctype` and `wctrans`: the position in `names`, counted from 1, of the string in the
+/// first argument; 0 if the name is unknown.
 fn descriptor_of(call: &mut Call<'_>, names: &[&CStr]) -> Outcome {
     let wanted = call.string(call.argument(0))?;
     let position = names.iter().position(|name| name.to_bytes() == wanted);

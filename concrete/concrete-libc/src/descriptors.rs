@@ -27,14 +27,15 @@ pub(crate) mod flags {
     pub(crate) const NO_FOLLOW: i32 = 0o400_000;
 }
 
-/// Where a `struct termios` has the speed.
+/// The byte offset of `c_cflag` in `struct termios`. That member holds the baud rate.
 const CONTROL_FLAGS: u64 = 8;
 const SPEED_BITS: u64 = 0o10_017;
 const MAX_DESCRIPTORS: usize = 1024;
 /// The largest file that a process may write, in bytes.
 const MAX_FILE_SIZE: usize = 64 << 20;
 pub(crate) const PAGE_SIZE: u64 = 4096;
-/// `AT_FDCWD`.
+/// `AT_FDCWD`: the pseudo-descriptor that stands for the working directory in `openat` and similar
+/// functions.
 pub(crate) const WORKING_DIRECTORY: i32 = -100;
 const MAPPING: Kind = Kind::Library("a mapping");
 
@@ -88,7 +89,8 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     }),
 ];
 
-/// What `open` creates, and `dup` shares.
+/// An open file description in the sense of POSIX: a file with a position and flags. Descriptors
+/// made by `dup` share one.
 #[derive(Clone)]
 pub(crate) struct OpenFile {
     pub(crate) node: NodeId,
@@ -102,7 +104,8 @@ pub(crate) struct OpenFile {
 #[derive(Clone, Default)]
 pub(crate) struct Descriptors {
     files: Vec<OpenFile>,
-    /// For each descriptor, the position of its file.
+    /// For each file descriptor, the index of its open file in `files`; `None` if the descriptor is
+    /// closed.
     table: Vec<Option<usize>>,
     /// The device behind standard output at the start.
     pub(crate) standard_output: Option<NodeId>,
@@ -171,7 +174,8 @@ pub(crate) struct Unread<'a> {
 }
 
 impl Libc {
-    /// Resolves a name from the directory of a descriptor on.
+    /// Resolves `name` to an absolute path as `openat` does, relative to the descriptor
+    /// `directory`. A symbolic link in the last component is followed only if `follows_link`.
     pub(crate) fn resolve_at(
         &mut self,
         directory: i32,
@@ -186,7 +190,8 @@ impl Libc {
         self.resolve(&start, name, follows_link)
     }
 
-    /// `openat`.
+    /// Implements `openat` on the simulated file system, and returns the new descriptor. `mode`
+    /// holds the `O_*` flags, and `permissions` apply to a newly created file.
     pub(crate) fn open(
         &mut self,
         directory: i32,
@@ -271,7 +276,7 @@ impl Libc {
         Ok(())
     }
 
-    /// `lseek`.
+    /// Implements `lseek`, where `origin` is `whence`. Returns the new position.
     pub(crate) fn seek(&mut self, descriptor: i32, offset: i64, origin: i32) -> Result<u64, Errno> {
         let &mut OpenFile { node, position, .. } = self.descriptors.file(descriptor)?;
         let start = match origin {
@@ -322,14 +327,16 @@ impl Call<'_> {
     }
 }
 
-/// `open` or `openat`, whose name is the argument at a position.
+/// Implements `open` and `openat`. The path is the argument at `position`, followed by the flags
+/// and the permissions; a relative path starts at the descriptor `directory`.
 fn open(call: &mut Call<'_>, directory: i32, position: usize) -> Outcome {
     let name = call.path_argument(position)?;
     let (mode, permissions) = (call.int(position + 1), call.argument(position + 2) as u32);
     Ok(call.libc.open(directory, &name, mode, permissions)? as u64)
 }
 
-/// Transfers bytes at the offset in the last argument, and keeps the position.
+/// Implements `pread` and `pwrite`: runs `transfer` at the file offset in the fourth argument, and
+/// then restores the file position.
 fn at_offset<'a>(
     call: &mut Call<'a>,
     transfer: fn(&mut Call<'a>, i32, Address, u64) -> Outcome,

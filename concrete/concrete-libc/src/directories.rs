@@ -14,12 +14,12 @@ use crate::host;
 use crate::library::{Definition, function};
 use crate::paths::inode_of;
 
-/// The layout of `struct dirent`.
+/// The size of `struct dirent` in bytes.
 const ENTRY_SIZE: u64 = 280;
 const LENGTH_OFFSET: u64 = 16;
 const TYPE_OFFSET: u64 = 18;
 const NAME_OFFSET: u64 = 19;
-/// The work for one name, in instructions.
+/// The work that is charged for each name in a directory listing, in instructions.
 const ENTRY_WORK: u64 = 150;
 
 pub(crate) const FUNCTIONS: &[Definition] = &[

@@ -74,7 +74,8 @@ impl Call<'_> {
         Ok(None)
     }
 
-    /// Gives a variable another string, or removes it.
+    /// Replaces the entry of the environment variable `name` by the `NAME=VALUE` string at `new`,
+    /// or appends that string if the variable is unset. `None` removes the variable.
     fn replace_variable(&mut self, name: &[u8], new: Option<Address>) -> Outcome {
         let (old, mut strings) = (self.find_variable(name)?, self.variables()?);
         let position = strings.iter().position(|&string| Some(string) == old);
@@ -110,7 +111,8 @@ fn setenv(call: &mut Call<'_>) -> Outcome {
     call.replace_variable(&name, Some(string))
 }
 
-/// A `struct lconv` has 10 strings, of which only the decimal point is not empty, and 14 numbers.
+/// Implements `localeconv` for the locale "C". Of the 10 strings of the `struct lconv`, only the
+/// decimal point is not empty; its 14 numbers are `CHAR_MAX`.
 fn localeconv(call: &mut Call<'_>) -> Outcome {
     let (address, mut strings) =
         (call.static_object("the result of `localeconv`", 96)?, [call.constant_string(b"")?; 10]);

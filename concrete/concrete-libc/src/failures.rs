@@ -9,7 +9,8 @@ use crate::library::{Definition, definition};
 use crate::observations::CallSite;
 use crate::streams::ERROR_INDICATOR;
 
-/// Whether a function fails for lack of memory.
+/// Whether the library function `symbol` is an allocator, in the sense that its injected failure is
+/// `ENOMEM`.
 pub fn is_allocation(symbol: &str) -> bool {
     definition(symbol)
         .is_some_and(|definition| definition.injected_error == Some(Errno(libc::ENOMEM)))
@@ -61,7 +62,8 @@ impl Call<'_> {
     }
 }
 
-/// What lets a call fail in a real build for x86-64 with glibc.
+/// A C wrapper and a linker flag that reproduce an injected library failure, such as of the third
+/// `malloc`, in a native build for x86-64 with glibc.
 pub struct FailureShim {
     /// A C file that is linked with the program.
     pub source: String,

@@ -45,7 +45,8 @@ pub struct RealFiles {
     pub has_working_directory: bool,
 }
 
-/// A file, whatever its names are.
+/// Identifies a file, directory, link or device of the simulated file system independently of its
+/// paths, like an inode number.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct NodeId(pub(crate) usize);
 
@@ -104,7 +105,8 @@ impl Node {
 #[derive(Clone)]
 pub(crate) struct FileSystem {
     pub(crate) nodes: Vec<Node>,
-    /// The paths that have been looked up or changed; `None` if there is nothing any more.
+    /// The node at each path that has been looked up or changed; `None` if the entry has been
+    /// removed.
     paths: BTreeMap<Path, Option<NodeId>>,
     /// The working directory; `None` until the process changes the directory.
     working_directory: Option<Path>,
@@ -146,7 +148,8 @@ impl FileSystem {
     }
 }
 
-/// The path of an entry of the test case; the empty one for its directory itself.
+/// Makes the absolute `path` relative to `HOME`, the directory of the test case. The result is
+/// empty for `HOME` itself, and `None` for a path outside it.
 fn relative(path: &[u8]) -> Option<&[u8]> {
     match path.strip_prefix(HOME)? {
         [] => Some(&[]),
@@ -154,7 +157,8 @@ fn relative(path: &[u8]) -> Option<&[u8]> {
     }
 }
 
-/// Whether the contents of a directory are the same wherever the test case runs.
+/// Whether `path` is within the test case's directory or strictly below the temporary directory, so
+/// that its contents do not depend on the host.
 pub(crate) fn is_own_directory(path: &[u8]) -> bool {
     relative(path).is_some()
         || path.strip_prefix(TEMPORARY).is_some_and(|rest| rest.starts_with(b"/"))
@@ -220,8 +224,8 @@ impl Libc {
         }
     }
 
-    /// Resolves a name from a directory on. The last component need not exist; a link there is followed
-    /// only if that is asked for.
+    /// Resolves `name`, relative to `directory`, to an absolute path. The last component need not
+    /// exist; a symbolic link there is followed only if `follows_link`.
     pub(crate) fn resolve(
         &mut self,
         directory: &[u8],
@@ -273,7 +277,9 @@ impl Libc {
         Ok(path)
     }
 
-    /// The node at a path where the process expects an entry of some kind.
+    /// Looks up the node at `path`. If there is none, fails with `ENOENT` and records that an entry
+    /// of the `expected` kind is missing, so that the fuzzer can create it. The kind of an existing
+    /// node is not checked.
     pub(crate) fn existing(&mut self, path: &[u8], expected: EntryKind) -> Result<NodeId, Errno> {
         self.lookup(path).ok_or_else(|| {
             self.note_missing(path, expected);
@@ -354,7 +360,8 @@ impl Libc {
         Rc::make_mut(bytes)
     }
 
-    /// Empties a file without looking at it.
+    /// Truncates a file to length 0, without recording its old contents as an input that the run
+    /// has read.
     pub(crate) fn clear(&mut self, id: NodeId) {
         self.files.node(id).data = Data::Written(Rc::default());
     }

@@ -78,7 +78,8 @@ impl Call<'_> {
         Ok(self.machine.memory.allocate(size, align, Kind::Heap, contents)?)
     }
 
-    /// A block that a function of the library hands to the program, which is to free it.
+    /// Allocates an uninitialised heap block that a library function hands to the program, which is
+    /// to free it. Unsupported if the program defines its own `malloc`.
     pub(crate) fn allocate(&mut self, size: u64) -> Outcome {
         if self.machine.code().executable().symbols.definitions.contains_key("malloc") {
             return unsupported("an allocation by the library in a program that defines 'malloc'");
@@ -93,7 +94,8 @@ impl Call<'_> {
         Ok(block)
     }
 
-    /// Moves a block, as AddressSanitizer always does.
+    /// Implements `realloc`. The block always moves, as under AddressSanitizer. If `old` is not
+    /// null, a `size` of 0 frees it and returns null.
     pub(crate) fn reallocate(&mut self, old: Address, size: u64) -> Outcome {
         if old == 0 {
             return self.allocate(size);

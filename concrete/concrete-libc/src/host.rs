@@ -58,7 +58,8 @@ pub(crate) fn signal_message(signal: i32) -> Vec<u8> {
     unsafe { CStr::from_ptr(libc::strsignal(signal)) }.to_bytes().to_vec()
 }
 
-/// The text of `nl_langinfo`.
+/// The host's result of `nl_langinfo(item)`; `None` unless `item` is one of the supported textual
+/// items.
 pub(crate) fn language_item(item: i32) -> Option<Vec<u8>> {
     let is_text = [libc::CODESET, libc::RADIXCHAR, libc::THOUSEP, libc::YESEXPR, libc::NOEXPR]
         .contains(&item)
@@ -83,7 +84,8 @@ pub(crate) fn print_double(flags: &[u8], precision: i32, conversion: u8, value: 
     buffer
 }
 
-/// The number at the start of a text.
+/// The result of parsing a floating-point number at the start of a text, both as a `double` and as
+/// a `float`.
 pub(crate) struct Real {
     pub(crate) double: f64,
     pub(crate) float: f32,
@@ -183,7 +185,8 @@ pub(crate) fn calendar_time(seconds: i64) -> Option<CalendarTime> {
     (!result.is_null()).then(|| of_tm(&tm))
 }
 
-/// The seconds since 1970 of a time in UTC, which is normalised.
+/// Converts the UTC `time` to seconds since 1970, and normalises its members in place, as `timegm`
+/// does.
 pub(crate) fn seconds_of(time: &mut CalendarTime) -> i64 {
     let mut tm = to_tm(*time, c"UTC");
     // SAFETY: the pointer is valid during the call.

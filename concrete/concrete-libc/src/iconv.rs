@@ -11,7 +11,8 @@ use crate::host::Converter;
 use crate::library::{Definition, function};
 
 const DESCRIPTOR: &str = "a descriptor of `iconv`";
-/// The encodings beside those of ISO 8859, in upper case and without punctuation.
+/// The names of the stateless encodings that `iconv` supports besides ISO 8859, in upper case and
+/// without punctuation.
 const ENCODINGS: &str = "ASCII USASCII ANSIX341968 UTF8 UTF16LE UTF16BE UTF32LE UTF32BE UCS2 UCS2LE \
     UCS2BE UCS4 UCS4LE UCS4BE WCHART LATIN1 LATIN2 KOI8R CP437 CP850 CP1250 CP1251 CP1252 \
     WINDOWS1250 WINDOWS1251 WINDOWS1252";

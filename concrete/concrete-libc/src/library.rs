@@ -44,7 +44,7 @@ pub(crate) enum Parameters {
     Int,
 }
 
-/// A function of the library.
+/// The Rust implementation of a C library function, with its names and its behaviour on errors.
 #[derive(Clone, Copy)]
 pub(crate) struct Definition {
     /// The names of the function, separated by spaces.
@@ -64,7 +64,8 @@ pub(crate) struct Definition {
     pub(crate) failing_stream: Option<usize>,
 }
 
-/// A function that returns -1 for an error, if it has errors.
+/// Defines the library function with the space-separated `names` and the implementation `run`. By
+/// default it returns -1 when it sets `errno`, and no failure can be injected.
 pub(crate) const fn function(names: &'static str, run: fn(&mut Call<'_>) -> Outcome) -> Definition {
     Definition {
         names,
@@ -89,7 +90,8 @@ impl Definition {
         Self { is_tolerant: true, ..self }
     }
 
-    /// Spares a frequent function the checks of bounds that its own accesses would repeat.
+    /// Declares that the implementation always accesses all memory that its specification names, so
+    /// that the bounds need not also be checked before the call.
     pub(crate) const fn accessing_all(self) -> Self {
         Self { accesses_all: true, ..self }
     }
@@ -212,7 +214,7 @@ pub(crate) struct Libc {
     pub(crate) pause_before: Option<u64>,
     /// How often the program has called each import that may fail.
     pub(crate) occurrences: Vec<u32>,
-    /// The objects that the library keeps, by what they are for.
+    /// The library's static buffers, each with the description that identifies it.
     pub(crate) statics: Vec<(&'static str, Address)>,
     pub(crate) errno: Address,
     /// The value of `environ`, unless the program declares that variable.

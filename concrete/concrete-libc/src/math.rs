@@ -68,7 +68,9 @@ pub(crate) const FUNCTIONS: &[Definition] = table! {
     function("ctzl ctzll", |call| Ok(call.argument(0).trailing_zeros().into())),
 };
 
-/// Returns the result of a function of `count` numbers, and sets `errno` if it is an error (C17 7.12.1).
+/// Finishes a call of the mathematical function `name`, which has `count` floating-point arguments.
+/// Sets `errno` if `result` indicates a domain or range error (C17 7.12.1), and returns the bits of
+/// `result`.
 fn double(call: &mut Call<'_>, name: &str, count: usize, result: f64) -> Outcome {
     call.machine.charge(WORK);
     let is_never_zero = matches!(name, "exp" | "exp2" | "erfc" | "tgamma" | "pow" | "ldexp")

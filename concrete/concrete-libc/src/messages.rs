@@ -36,7 +36,8 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     function("openlog closelog setlogmask", |_| Ok(0)),
 ];
 
-/// Evaluates the format string in the argument at `position`, unless that argument is null.
+/// Simulates the printing of a diagnostic: formats the string in the argument at `position` so that
+/// its accesses are checked, and discards the text. A null format is allowed.
 fn report(call: &mut Call<'_>, position: usize, values: Values) -> Outcome {
     if call.argument(position) != 0 {
         call.format(position, values)?;

@@ -81,9 +81,9 @@ fn encode(call: &mut Call<'_>) -> Outcome {
     Ok(1)
 }
 
-/// A direction in which strings are converted.
+/// A direction of string conversion: from multibyte to wide characters, or the reverse.
 struct Direction {
-    /// The sizes of a character, in bytes.
+    /// The size in bytes of one character before the conversion.
     source_size: u64,
     target_size: u64,
     convert_character: fn(u64) -> Outcome,
@@ -95,8 +95,9 @@ const NARROWING: Direction =
     Direction { source_size: WIDE_SIZE, target_size: 1, convert_character: narrow };
 
 impl Direction {
-    /// Converts at most `limit` characters into the first argument, which is null or has `room` for so many.
-    /// Moves `source` to the first character that is left; after the terminator, `source` is null.
+    /// Converts at most `limit` characters from `source` into the call's first argument, which is
+    /// either null or a buffer of `room` characters. Advances `source`, or sets it to null after
+    /// the terminator. Returns the number of characters without the terminator.
     fn convert(&self, call: &mut Call<'_>, source: &mut Address, limit: u64, room: u64) -> Outcome {
         let target = call.argument(0);
         let limit = if target == 0 { limit } else { limit.min(room) };
@@ -123,7 +124,8 @@ impl Direction {
         result
     }
 
-    /// Converts from the source that the second argument points to, and stores where the conversion stops.
+    /// Converts a string as `mbsrtowcs` and `wcsrtombs` do: the second argument points to the
+    /// source pointer, which is updated unless the destination is null.
     fn resume(&self, call: &mut Call<'_>, limit: u64, room: u64) -> Outcome {
         let [target, source_pointer] = call.arguments();
         let mut source = call.load(source_pointer, 8)?;

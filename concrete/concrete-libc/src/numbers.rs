@@ -131,7 +131,9 @@ fn candidate(call: &mut Call<'_>) -> Outcome<(Address, Vec<u8>)> {
     Ok((start, memory.scan(start, room, is_end)?.to_vec()))
 }
 
-/// Stores where a number of `length` bytes at `start` ends.
+/// Sets the `endptr` of `strtol` or `strtod`, unless `end_pointer` is null, to the end of the
+/// number of `length` bytes at `start`; for length 0, to the start of the string. Also checks that
+/// the byte after the number is readable.
 fn finish(call: &mut Call<'_>, end_pointer: Address, start: Address, length: usize) -> Outcome<()> {
     call.load(start + length as u64, 1)?;
     let end = if length == 0 { call.argument(0) } else { start + length as u64 };
@@ -152,7 +154,8 @@ fn integer(call: &mut Call<'_>, end_pointer: Address, base: i32, is_signed: bool
     })
 }
 
-/// The bits of the `double` at the start of the first argument, or of the `float`.
+/// Implements `strtod`, or `strtof` if `is_float`, on the first argument. Returns the bits of the
+/// number.
 fn real(call: &mut Call<'_>, end_pointer: Address, is_float: bool) -> Outcome {
     let (start, text) = candidate(call)?;
     call.machine.charge(100 + 4 * text.len() as u64);

@@ -7,13 +7,16 @@ use cfa::Span;
 use cfa_vm::InputId;
 use test_case::{Bytes, EntryKind, FailingCall, Part};
 
-/// The most things of one kind that are recorded.
+/// The maximum length of each list of details in the observations of a run, such as the missing
+/// paths.
 const MAX_ITEMS: usize = 256;
 
-/// The record of one run.
+/// What one run has asked of its environment, such as inputs, missing files and options, and what
+/// it has printed. The fuzzer derives new test cases from this.
 #[derive(Clone, Default)]
 pub struct Observations {
-    /// The parts whose bytes or sizes the process has got. An [`InputId`] is a position in this list.
+    /// The parts of the test case whose contents or size the run has obtained. An [`InputId`] is an
+    /// index into this list.
     pub inputs: Vec<Part>,
     /// The number of calls of the library before the first that has looked at the contents of a file.
     pub(crate) calls_before_contents: Option<u64>,
@@ -34,7 +37,7 @@ pub struct Observations {
     /// The first call that could have failed, for each calling context.
     pub fallible_calls: Vec<(CallSite, FailingCall)>,
     pub(crate) call_sites: BTreeSet<CallSite>,
-    /// The call that the test case has let fail.
+    /// The source span of the call into which a failure was injected, if any.
     pub failed_call: Option<Span>,
 }
 
@@ -45,7 +48,7 @@ pub struct CallSite(pub(crate) [Span; 3]);
 /// An option that a program accepts.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct CommandOption {
-    /// Such as `-o` or `--output`.
+    /// The spelling of the option with its dashes, such as `-o` or `--output`.
     pub name: Bytes,
     /// Whether a value may follow.
     pub takes_value: bool,

@@ -35,7 +35,8 @@ pub(crate) struct Scanner {
     index: u64,
     /// The next letter in a group such as `-abc`; 0 if no group has begun.
     next_letter: Address,
-    /// The operands that have been skipped, and that move behind the options after them.
+    /// The indices in `argv` of the non-option arguments that `getopt` has skipped, and will move
+    /// behind the options that follow them.
     operands: Range<u64>,
 }
 
@@ -61,7 +62,7 @@ struct Parser<'c, 'a> {
     scanner: Scanner,
     count: u64,
     vector: Address,
-    /// The string of options without the character that selects an order.
+    /// The `optstring` of `getopt`, without a leading `+` or `-`.
     letters: Vec<u8>,
 }
 
@@ -175,7 +176,8 @@ impl Parser<'_, '_> {
         self.short_option()
     }
 
-    /// Reports an option that is unknown, or that lacks its value.
+    /// Sets `optopt` to `code`, and returns the result of `getopt` for a bad option: `':'` if the
+    /// option `lacks_value` and the option string starts with a colon, and otherwise `'?'`.
     fn reject(&mut self, code: u64, lacks_value: bool) -> Outcome {
         self.call.set_variable("optopt", 4, code)?;
         Ok(if lacks_value && self.letters.starts_with(b":") { b':' } else { b'?' }.into())

@@ -126,7 +126,8 @@ impl Call<'_> {
         Ok(name)
     }
 
-    /// The existing entry that an argument names.
+    /// Looks up the path in the argument at `position`, relative to the descriptor `directory`.
+    /// Returns the absolute path and its node, or fails if nothing exists there.
     fn named_node(
         &mut self,
         directory: i32,
@@ -190,7 +191,8 @@ fn access(call: &mut Call<'_>, directory: i32, position: usize) -> Outcome {
     }
 }
 
-/// Removes an entry. `must_be_directory` is `None` if it may be anything.
+/// Implements `unlink`, `rmdir` and `remove` for the path in the argument at `position`.
+/// `must_be_directory` says whether the entry must or must not be a directory; `None` allows both.
 fn remove(
     call: &mut Call<'_>,
     directory: i32,
@@ -215,7 +217,8 @@ fn create(call: &mut Call<'_>, position: usize, node: Node) -> Outcome {
     Ok(0)
 }
 
-/// The entry that the first argument names, and the path that the second gives it.
+/// Resolves the two path arguments of a call such as `rename`. Returns the source path, its node
+/// and the destination path; fails unless both paths are writable.
 fn source_and_target(call: &mut Call<'_>) -> Outcome<(Path, NodeId, Path)> {
     let (source, node) = call.named_node(WORKING_DIRECTORY, 0, false)?;
     let name = call.path_argument(1)?;
@@ -264,7 +267,8 @@ fn readlink(call: &mut Call<'_>) -> Outcome {
     Ok(length as u64)
 }
 
-/// A path as a process sees it.
+/// Converts an internal absolute path, in which the root is empty, to the usual form, in which the
+/// root is `/`.
 fn text_of(path: &[u8]) -> &[u8] {
     if path.is_empty() { b"/" } else { path }
 }

@@ -18,20 +18,21 @@ use crate::library::{Definition, function};
 /// expression.
 const REGEX_SIZE: u64 = 64;
 const GROUP_COUNT_OFFSET: u64 = 48;
-/// `REG_STARTEND`.
+/// The flag `REG_STARTEND` of `regexec`, which limits the match to a range of the text.
 const WITHIN_RANGE: i32 = 4;
-/// `FNM_EXTMATCH`.
+/// The flag `FNM_EXTMATCH` of `fnmatch`, which enables extended patterns such as `+(a|b)`.
 const EXTENDED_GLOBS: i32 = 32;
 
-/// The limits of a pattern: its length with all repetitions written out, and its operators that may
-/// match the empty string.
+/// The maximum length of a supported regular expression once all its repetitions are written out.
+/// The constants that follow limit its operators that may match the empty string.
 const MAX_EXPANDED_LENGTH: u64 = 2_000;
 const MAX_ANCHORS: usize = 6;
 const MAX_REPEATED_GROUPS: usize = 3;
-/// The longest text for any pattern, and for one with a back-reference.
+/// The maximum length of a text that is matched against a pattern. The next constant applies to
+/// patterns with a back-reference.
 const MAX_TEXT: usize = 4_096;
 const MAX_TEXT_WITH_BACK_REFERENCE: usize = 80;
-/// The most expressions that are kept from run to run.
+/// The maximum number of compiled regular expressions that are cached between runs.
 const MAX_CACHED: usize = 256;
 
 pub(crate) const FUNCTIONS: &[Definition] = &[
@@ -42,7 +43,7 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     function("fnmatch", fnmatch),
 ];
 
-/// A compiled expression.
+/// A compiled regular expression.
 struct Pattern {
     regex: Regex,
     shape: Shape,

@@ -42,7 +42,8 @@ pub(crate) enum Values {
     List,
 }
 
-/// Takes the values for the format that is the argument at some position.
+/// A cursor over the variadic arguments of a `printf` or `scanf` function, which follow the format
+/// either directly or in a `va_list`.
 pub(crate) struct ValueReader {
     values: Values,
     format_position: usize,
@@ -134,7 +135,7 @@ pub(crate) enum Length {
     Short,
     Int,
     Long,
-    /// `L`.
+    /// The length modifier `L`, for `long double`.
     LongDouble,
 }
 
@@ -164,7 +165,7 @@ impl Length {
     }
 }
 
-/// What follows a `%`.
+/// A parsed conversion specification of `printf`, such as `%-8.3ld`.
 struct Conversion {
     position: Option<usize>,
     flags: Vec<u8>,
@@ -284,7 +285,8 @@ impl Conversion {
 }
 
 impl Call<'_> {
-    /// The text for the format that is the argument at a position.
+    /// Formats the `printf` format string in the argument at `position` with the call's `values`,
+    /// and returns the resulting text.
     pub(crate) fn format(&mut self, position: usize, values: Values) -> Outcome<Vec<u8>> {
         let (format, mut values) =
             (self.string_argument(position)?, ValueReader::new(values, position));
@@ -309,7 +311,8 @@ impl Call<'_> {
         Ok(text)
     }
 
-    /// The field of a conversion after `printed` bytes.
+    /// Formats the value of one `conversion`, without padding. `printed` is the length of the
+    /// output so far, for `%n`.
     fn convert(
         &mut self,
         conversion: &Conversion,

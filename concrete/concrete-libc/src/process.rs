@@ -77,14 +77,15 @@ struct Snapshot {
     libc: Libc,
 }
 
-/// A state within a run.
+/// A snapshot from the middle of a run, from which similar test cases can resume.
 struct Paused {
     snapshot: Snapshot,
     /// The number of instructions that the run took to reach this state.
     work: u64,
 }
 
-/// Runs a program again and again.
+/// A simulated process, made of the interpreter and the C library. The process runs one test case
+/// after another, each from a restored snapshot.
 pub struct Process {
     machine: Machine,
     libc: Libc,
@@ -151,7 +152,8 @@ impl Process {
         self.is_observed = is_observed;
     }
 
-    /// Sets or removes the observer of the following runs.
+    /// Sets or removes the tracer, which sees each instruction and library event of the following
+    /// runs.
     pub fn trace(&mut self, tracer: Option<Rc<RefCell<dyn Tracer>>>) {
         self.machine.set_tracer(tracer);
     }
@@ -237,7 +239,8 @@ impl Process {
         self.machine.limit_work(self.skipped_work.saturating_add(max_work));
     }
 
-    /// Runs the constructors and the entry function.
+    /// Resets the process, and runs the constructors and the entry function on `case`. If
+    /// `pause_before` is given, the run pauses before the library call with that number.
     fn start(
         &mut self,
         case: &Rc<TestCase>,
@@ -318,7 +321,8 @@ fn differ_only_in_contents(one: &TestCase, other: &TestCase) -> bool {
 }
 
 impl Call<'_> {
-    /// Creates what each process has from its start.
+    /// Creates the initial state of the C library, such as `errno`, the standard streams, the
+    /// `<ctype.h>` tables and the variables of `getopt`.
     fn initialise(&mut self) -> Result<(), Stop> {
         self.libc.errno = self.create("`errno`", 4)?;
         self.open_standard_streams()?;
@@ -335,7 +339,8 @@ impl Call<'_> {
         Ok(())
     }
 
-    /// Returns `argc`, `argv` and `envp`.
+    /// Copies the arguments and the environment of the test case into the program's memory. Returns
+    /// `argc`, `argv` and `envp`.
     fn create_arguments(&mut self) -> Result<[u64; 3], Stop> {
         let case = Rc::clone(&self.libc.case);
         if let Some(input) = self.libc.descriptors.node_of(0) {
@@ -358,7 +363,8 @@ impl Call<'_> {
         Ok([case.arguments.len() as u64, vector, environment])
     }
 
-    /// Creates a null-terminated array of strings.
+    /// Creates a null-terminated array of `strings`, such as `argv`, and records each string except
+    /// the program name as the input `part(index)`. `what` describes the array in messages.
     fn create_vector(
         &mut self,
         what: &'static str,

@@ -37,7 +37,9 @@ impl Import {
         Some(Self { definition, requirements })
     }
 
-    /// Checks the arguments, and runs the function.
+    /// Checks the arguments against the function's specification entry, and runs the function. A
+    /// false `requires` clause ends the run unless the function is tolerant; other violations are
+    /// recorded as survived if the function itself does not fail.
     #[inline]
     pub(crate) fn call(&self, call: &mut Call<'_>) -> Outcome {
         let Definition { run, parameters, is_tolerant, .. } = *self.definition;
@@ -67,7 +69,8 @@ fn entry_of(symbol: &str) -> Option<&'static Entry> {
     c_spec::library::entry(alias.map_or(symbol, |alias| &alias.target))
 }
 
-/// A clause that constrains the arguments.
+/// A precondition on the arguments of a library function, derived from its specification entry and
+/// checked at each call.
 enum Requirement {
     /// The argument at a position is not null.
     NonNull(usize),
@@ -77,7 +80,7 @@ enum Requirement {
         is_written: bool,
     },
     Disjoint(&'static Place, &'static Place),
-    /// A condition, with its text.
+    /// A `requires` condition that must hold, with its source text for the error message.
     Condition(&'static Expr, &'static str),
     /// The first case whose condition holds applies.
     Cases {
@@ -213,7 +216,8 @@ impl Checker<'_, '_> {
         (common > 0).then_some(Violation::Overlap(common))
     }
 
-    /// The number of bytes that a place has at least.
+    /// The minimum number of bytes that must be accessible at `place` in the current call; `None`
+    /// if that number cannot be evaluated.
     #[inline(always)]
     fn least_size(&mut self, place: &Place, is_written: bool) -> Option<u64> {
         let elements = match &place.extent {

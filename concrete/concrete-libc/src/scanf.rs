@@ -11,7 +11,7 @@ use crate::numbers::Integer;
 use crate::printf::{Length, ValueReader, Values, take_number, take_position};
 use crate::streams::{END_INDICATOR, Standard};
 
-/// The work of a call, in instructions.
+/// The fixed work that is charged for a call of a `scanf` function, in instructions.
 const WORK: u64 = 100;
 
 pub(crate) const FUNCTIONS: &[Definition] = &[
@@ -44,7 +44,7 @@ enum Failure {
 #[derive(Default)]
 struct Scan {
     assignments: Vec<Assignment>,
-    /// The result of the function, unless it is `EOF`.
+    /// The number of assigned conversions, which `scanf` returns unless it returns `EOF`.
     converted: u64,
     consumed: usize,
     /// Whether the scan has tried to read past the end of the text.
@@ -78,7 +78,7 @@ impl Scan {
         &rest[..length]
     }
 
-    /// What is left of the text, unless that is nothing.
+    /// The unconsumed part of `text`. Fails with `EndOfInput` if that part is empty.
     fn rest<'t>(&mut self, text: &'t [u8]) -> Result<&'t [u8], Failure> {
         self.has_seen_end |= self.consumed == text.len();
         Some(&text[self.consumed..]).filter(|rest| !rest.is_empty()).ok_or(Failure::EndOfInput)

@@ -57,7 +57,8 @@ struct Action {
     flags: u64,
 }
 
-/// What a process has said about signals.
+/// The signal state of the simulated process, such as the installed handlers and the mask of
+/// blocked signals.
 #[derive(Clone, Default)]
 pub(crate) struct Signals {
     actions: Vec<Action>,

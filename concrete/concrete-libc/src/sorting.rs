@@ -38,7 +38,8 @@ impl Call<'_> {
         Ok(self.machine.memory.write(array, &sorted)?)
     }
 
-    /// The addresses of some elements in their order. Unlike a sort of Rust, it accepts any comparator.
+    /// Sorts the addresses `elements` by calling the program's `comparator` on them. Unlike Rust's
+    /// sorts, this one tolerates a comparator that is not a total order.
     fn merge_sort(
         &mut self,
         elements: &[Address],

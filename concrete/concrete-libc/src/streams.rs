@@ -25,7 +25,8 @@ const EOF: u64 = MINUS_ONE;
 /// The size of the first buffer of `getline`.
 const FIRST_LINE_BUFFER: u64 = 120;
 
-/// The positions of the standard streams.
+/// Selects a standard stream. The discriminant is its index in the order `stdin`, `stdout`,
+/// `stderr`.
 #[derive(Clone, Copy)]
 pub(crate) enum Standard {
     Input,
@@ -221,7 +222,7 @@ impl Call<'_> {
         Ok(self.store(address, 4, flags & !indicator)?)
     }
 
-    /// The stream that a pointer must point to.
+    /// The open stream for the `FILE *` value `address`. If there is none, the call fails a check.
     #[inline]
     pub(crate) fn stream(&mut self, address: Address) -> Outcome<&mut Stream> {
         match self.libc.streams.open.iter().position(|stream| stream.address == address) {
@@ -278,7 +279,8 @@ impl Call<'_> {
         Ok(byte.into())
     }
 
-    /// What `inspect` makes of the bytes that a stream still has.
+    /// Applies `inspect` to the unread bytes of the stream at `address`, including those pushed
+    /// back by `ungetc`, without consuming them.
     pub(crate) fn peek<T>(
         &mut self,
         address: Address,
@@ -315,7 +317,8 @@ impl Call<'_> {
         Ok(count + self.noting_error(address, result)?)
     }
 
-    /// The length of the next line with its delimiter, but at most `limit`. Notes if it reaches the end.
+    /// The length of the stream's next line including its `delimiter`, but at most `limit`.
+    /// Consumes nothing, but sets the end-of-file indicator if the stream ends first.
     fn line_length(&mut self, address: Address, delimiter: u8, limit: usize) -> Outcome {
         let (length, is_at_end) = self.peek(address, |bytes| {
             match bytes.iter().take(limit).position(|&byte| byte == delimiter) {
@@ -330,7 +333,7 @@ impl Call<'_> {
         Ok(length as u64)
     }
 
-    /// Moves the stream that is the first argument.
+    /// Implements `fseek` on the stream in the first argument, where `origin` is `whence`.
     fn seek(&mut self, mut offset: i64, origin: i32) -> Outcome {
         let stream = self.stream(self.argument(0))?;
         if origin == libc::SEEK_CUR {

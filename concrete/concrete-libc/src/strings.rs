@@ -10,7 +10,8 @@ use crate::library::{Definition, function};
 
 /// The most bytes of each operand of a comparison that the tracer is told.
 const MAX_COMPARED: usize = 64;
-/// The limit of a function that has no limit.
+/// The length limit that stands for "no limit", so that functions such as `strcmp` and `strncmp`
+/// can share code.
 pub(crate) const UNBOUNDED: u64 = u64::MAX;
 
 pub(crate) const FUNCTIONS: &[Definition] = &[
@@ -257,7 +258,8 @@ fn find_character(call: &mut Call<'_>) -> Outcome {
     Ok(address + before as u64)
 }
 
-/// `stpncpy`.
+/// Implements `stpncpy`: copies at most `n` characters and pads with zeros. Returns the address
+/// after the last copied character.
 fn copy_padded(call: &mut Call<'_>) -> Outcome {
     let [to, from, size] = call.arguments();
     let length = call.length(from, size)?;
@@ -297,7 +299,8 @@ fn duplicate(call: &mut Call<'_>, limit: u64) -> Outcome {
     Ok(block)
 }
 
-/// Compares two strings up to their first difference.
+/// Implements the `strcmp` family: compares at most `limit` bytes of the first two arguments, after
+/// mapping each byte by `fold`. Returns the difference of the first unequal bytes, or 0.
 fn compare(call: &mut Call<'_>, limit: u64, fold: impl Fn(u8) -> u8) -> Outcome {
     let [left, right] = call.arguments();
     call.report_comparison([left, right], limit, true);
@@ -316,7 +319,9 @@ fn compare(call: &mut Call<'_>, limit: u64, fold: impl Fn(u8) -> u8) -> Outcome 
     Ok(0)
 }
 
-/// The next token or a null pointer, and where the search goes on.
+/// One step of `strtok` from `start`, with the delimiters in the second argument. Terminates the
+/// token in place, and returns its address (null if there is none) and the address at which to
+/// continue.
 fn next_token(call: &mut Call<'_>, start: Address) -> Outcome<(Address, Address)> {
     let token = start + call.span(start, call.argument(1), true)?;
     let end = token + call.span(token, call.argument(1), false)?;

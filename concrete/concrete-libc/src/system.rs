@@ -8,7 +8,7 @@ use crate::descriptors::PAGE_SIZE;
 use crate::file_system::HOME;
 use crate::library::{Definition, function};
 
-/// The number of the user, and of the user's group.
+/// The user ID and group ID of the simulated process.
 pub(crate) const USER_ID: u64 = 1000;
 pub(crate) const PROCESS_ID: u64 = 4242;
 const USER_NAME: &[u8] = b"user";

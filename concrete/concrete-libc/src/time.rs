@@ -18,12 +18,12 @@ const SECOND: u64 = 1_000_000_000;
 const LATEST_START: i64 = 1 << 33;
 const MAX_SLEEP: u64 = 60 * SECOND;
 const TICK: u64 = 1_000_000;
-/// The layout of `struct tm`.
+/// The size of `struct tm` in bytes.
 const CALENDAR_TIME_SIZE: u64 = 56;
 const OFFSET_FROM_UTC: u64 = 40;
 /// The longest text of `strftime`, in bytes.
 const MAX_TEXT: u64 = 1 << 16;
-/// The work of a conversion, in instructions.
+/// The work that is charged for converting a time, as by `gmtime`, in instructions.
 const WORK: u64 = 100;
 
 pub(crate) const FUNCTIONS: &[Definition] = &[
@@ -84,13 +84,14 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     .null_on_error(),
 ];
 
-/// The nanoseconds since the start of the process.
+/// Advances the simulated clock by one tick, and returns the nanoseconds since the start of the
+/// process.
 fn elapsed(call: &mut Call<'_>) -> u64 {
     call.libc.clock += TICK;
     call.libc.clock
 }
 
-/// The nanoseconds since 1970.
+/// Advances the simulated clock by one tick, and returns its time in nanoseconds since 1970.
 fn now(call: &mut Call<'_>) -> u64 {
     let TestCase { input_modified, directory_modified, .. } = *call.libc.case;
     let start = input_modified.max(directory_modified).clamp(START_TIME, LATEST_START);

@@ -10,7 +10,7 @@ use crate::host;
 use crate::library::{Definition, Parameters, function};
 use crate::strings::UNBOUNDED;
 
-/// `wchar_t`, and its size in bytes.
+/// The type `wchar_t` of the simulated library. `WIDE_SIZE` is its size in bytes.
 type Wide = i32;
 pub(crate) const WIDE_SIZE: u64 = 4;
 /// The work of reading one character, in instructions.
@@ -127,7 +127,8 @@ fn copy_string(call: &mut Call<'_>, position: u64, limit: u64) -> Outcome {
     copy_and_pad(call, to, length, length + 1)
 }
 
-/// `wcpncpy`.
+/// Implements `wcpncpy`: copies at most `n` wide characters and pads with zeros. Returns the
+/// address after the last copied character.
 fn copy_padded(call: &mut Call<'_>) -> Outcome {
     let [to, from, count] = call.arguments();
     let length = call.wide_length(from, count)?;
@@ -226,7 +227,8 @@ fn wcstok(call: &mut Call<'_>) -> Outcome {
     Ok(if end == token { 0 } else { token })
 }
 
-/// In the locale "C", each printable character has one column.
+/// Implements `wcswidth` for the locale "C", in which each printable character takes one column.
+/// Returns -1 if a character is not printable.
 fn wcswidth(call: &mut Call<'_>) -> Outcome {
     let [text, limit] = call.arguments();
     let printable =

@@ -12,7 +12,8 @@ use miniz_oxide::{DataFormat, MZFlush};
 use crate::call::{Call, Outcome, unsupported};
 use crate::library::{Definition, function};
 
-/// The layout of `z_stream`. The numbers of available and of all bytes follow each pointer.
+/// The byte offset of `next_in` in zlib's `z_stream`. Each buffer pointer is followed by its counts
+/// of available and total bytes.
 const NEXT_IN: u64 = 0;
 const NEXT_OUT: u64 = 24;
 const AVAILABLE: u64 = 8;
@@ -58,7 +59,7 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     function("inflateEnd", end),
 ];
 
-/// A stream that decompresses.
+/// The library's state for one zlib `z_stream` that has been initialised for decompression.
 #[derive(Clone)]
 pub(crate) struct Inflation {
     stream: Address,
@@ -69,7 +70,8 @@ pub(crate) struct Inflation {
     blocks: Vec<Address>,
 }
 
-/// The bytes of a checksum; `None` for a null pointer, which asks for the initial value.
+/// The buffer over which a call such as `crc32(value, buffer, size)` computes its checksum; `None`
+/// for a null pointer, which asks for the initial value.
 fn checked_bytes<'c>(call: &'c mut Call<'_>) -> Outcome<Option<&'c [u8]>> {
     let (pointer, size) = (call.argument(1), call.argument(2) as u32);
     if pointer == 0 { Ok(None) } else { Ok(Some(call.machine.memory.read(pointer, size.into())?)) }
@@ -83,7 +85,8 @@ fn format(window_bits: i32) -> Outcome<DataFormat> {
     }
 }
 
-/// The position of the stream that the first argument points to, if that has been initialised.
+/// The index in `inflations` of the `z_stream` in the first argument; `None` if the pointer is null
+/// or the stream is not initialised.
 fn find(call: &mut Call<'_>) -> Outcome<Option<usize>> {
     let stream = call.argument(0);
     if stream == 0 || call.load(stream + STATE, 8)? == 0 {
@@ -177,7 +180,8 @@ fn inflate(call: &mut Call<'_>) -> Outcome {
     Ok(i64::from(status) as u64)
 }
 
-/// Moves the pointer at an address over some bytes, and updates the two counts after it.
+/// Advances the member `next_in` or `next_out` of a `z_stream`, located at `pointer`, by `bytes`,
+/// and updates the matching `avail_*` and `total_*` members.
 fn advance(call: &mut Call<'_>, pointer: Address, bytes: u64) -> Outcome<()> {
     for (offset, size, change) in
         [(0, 8, bytes), (AVAILABLE, 4, bytes.wrapping_neg()), (TOTAL, 8, bytes)]

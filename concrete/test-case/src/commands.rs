@@ -8,14 +8,17 @@ use crate::{Bytes, Entry, EntryKind, TestCase};
 
 /// A run of at least this many equal bytes is written by a shell command of its own.
 const LONG_RUN: usize = 48;
-/// Longer commands are left out.
+/// The maximum length of a shell command that creates files or directories. A longer command is
+/// replaced by a comment.
 const MAX_COMMAND: usize = 600;
-/// The most commands that create entries.
+/// The maximum number of shell commands that create files and directories. More are replaced by a
+/// single comment.
 const MAX_ENTRY_COMMANDS: usize = 10;
 
 impl TestCase {
-    /// The commands that create the files, and then the one that runs the program without some variables. Contents that are too
-    /// long to be typed are replaced by a comment that starts with `#`.
+    /// The shell commands that reproduce the test case: they create the files, and then run the
+    /// program with the environment variables `unset_variables` removed. Contents that are too long
+    /// to be typed are replaced by a `#` comment.
     pub fn commands(&self, unset_variables: &[Bytes]) -> Vec<String> {
         let mut commands = self.entry_commands();
         if commands.len() > MAX_ENTRY_COMMANDS {
@@ -136,7 +139,7 @@ fn escaped(bytes: &[u8]) -> String {
     text
 }
 
-/// One word of a command.
+/// Quotes `bytes` as a single shell word. A long run of one byte becomes a command substitution.
 pub(crate) fn word(bytes: &[u8]) -> String {
     let quoted = |piece: &Piece<'_>| match *piece {
         Piece::Literal(bytes) => literal(bytes),

@@ -10,7 +10,7 @@
 
 use crate::Bytes;
 
-/// A line that is no token.
+/// The error for a line of a fuzzer dictionary that cannot be parsed as a token.
 #[derive(Debug, thiserror::Error)]
 #[error("expected name=\"value\" or \"value\", with the escapes \\\\, \\\" and \\xAB")]
 pub struct MalformedLine {
@@ -18,7 +18,7 @@ pub struct MalformedLine {
     pub line: usize,
 }
 
-/// The tokens of a dictionary.
+/// Parses a dictionary file in the format of libFuzzer and AFL++ into its tokens.
 ///
 /// # Errors
 /// At the first line that is neither a token nor empty nor a comment.
@@ -47,7 +47,7 @@ fn token(line: &[u8]) -> Option<Bytes> {
     }
 }
 
-/// A dictionary with some tokens.
+/// Formats `tokens` as a dictionary file for libFuzzer and AFL++.
 pub fn print(tokens: &[Bytes]) -> String {
     let escape = |&byte: &u8| match byte {
         b'\\' | b'"' => format!("\\{}", char::from(byte)),

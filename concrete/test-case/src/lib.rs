@@ -39,7 +39,8 @@ pub use sample::{SampleError, read_entry};
 /// otherwise. It is in November 2023, in seconds since 1970.
 pub const START_TIME: i64 = 1_700_000_000;
 
-/// One real environment of a process. Clones share their contents.
+/// All inputs of one run of a program: arguments, environment variables, standard input, files, and
+/// at most one failing library call. Clones share their contents.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct TestCase {
     /// The strings of `argv`; the first is the name of the program. None has a null byte.
@@ -121,7 +122,7 @@ impl Entry {
 }
 
 impl Default for TestCase {
-    /// A program that is started without anything.
+    /// The test case `./program`, without arguments, environment variables, input or files.
     fn default() -> Self {
         Self {
             arguments: vec![b"./program"[..].into()],
@@ -149,7 +150,8 @@ impl TestCase {
         }
     }
 
-    /// A copy with other bytes in one of its parts. A string ends before its first null byte.
+    /// A copy of the test case in which `part` holds `bytes`. An argument or an environment
+    /// variable is cut off at the first null byte.
     #[must_use]
     pub fn with_part(&self, part: &Part, bytes: &[u8]) -> Self {
         let string = || Bytes::from(bytes.split(|&byte| byte == 0).next().unwrap_or_default());

@@ -13,7 +13,8 @@ use std::{fs, io};
 
 use crate::{Bytes, Entry, EntryKind, TestCase};
 
-/// The most bytes and the most entries that a sample may name.
+/// The maximum total size of the files that a sample command may name. `MAX_ENTRIES` limits their
+/// number.
 const MAX_BYTES: u64 = 256 << 20;
 const MAX_ENTRIES: usize = 50_000;
 
@@ -121,7 +122,8 @@ struct Loader<'a> {
 }
 
 impl Loader<'_> {
-    /// Copies what a word names, if anything. Returns the word that names the copy.
+    /// If the command-line `word`, or its part after `=`, names a real file or directory, copies
+    /// that into the test case. Returns the word, adjusted to the path of the copy if necessary.
     fn load_named(&mut self, word: &str) -> Result<Bytes, SampleError> {
         let value_start = word.find('=').map(|at| at + 1);
         let is_data = |name: &str| {

@@ -17,7 +17,8 @@ pub trait Interpretable: Passes + Summaries + Modular + 'static {}
 
 impl<D: Passes + Summaries + Modular + 'static> Interpretable for D {}
 
-/// How much a domain is to distinguish. Each level has all that the earlier ones have.
+/// How precise a domain is to be in a pass. Each level makes all the distinctions of the earlier
+/// ones.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Detail {
     /// Convergence comes first: no guesses, and few thresholds.
@@ -30,7 +31,7 @@ pub enum Detail {
     Conditions,
 }
 
-/// What a domain is told about a pass.
+/// The precision settings that the abstract interpreter gives a domain at the start of a pass.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Setting {
     /// How much the domain is to distinguish.
@@ -41,7 +42,8 @@ pub struct Setting {
     pub is_modular: bool,
 }
 
-/// A domain over several passes, each of which analyses the program anew, and its results.
+/// The life cycle of a domain in the abstract interpreter: its creation, the start of each pass
+/// over the program, and the queries for the validity and results of a pass.
 pub trait Passes: Domain + Sized {
     /// Creates the domain for `cfg`, which is either `program` or its module; `None` if the domain
     /// does not analyse that representation.
@@ -75,7 +77,8 @@ pub trait Passes: Domain + Sized {
         false
     }
 
-    /// The domain itself, if each pass is to be one fixpoint over its units.
+    /// The domain's interface to its analysis units, if a pass is to compute one fixpoint over
+    /// those units; `None` for a domain without units.
     fn units(&mut self) -> Option<&mut dyn Units<Self::State>> {
         None
     }
@@ -91,7 +94,8 @@ pub trait Passes: Domain + Sized {
     }
 }
 
-/// How far the search for an invariant has got.
+/// The iteration count of a fixpoint computation for one candidate invariant, and the delay before
+/// widening begins.
 #[derive(Clone, Copy, Debug)]
 pub struct Round {
     /// How often the candidate has grown by a state that follows from it.
@@ -100,7 +104,8 @@ pub struct Round {
     pub delay: u32,
 }
 
-/// Candidate invariants of loop heads, and of the entries and exits of functions.
+/// The operations by which the abstract interpreter grows an abstract state, the *candidate*, into
+/// an invariant of a loop head or of the entry or exit of a function.
 ///
 /// Methods that take a state as `&mut` may change its representation, but do not change its
 /// meaning.
@@ -118,7 +123,8 @@ pub trait Candidates: Domain {
     /// The current point in time, which separates the existing symbols from those created later.
     fn epoch(&self) -> Self::Epoch;
 
-    /// A candidate that includes a first state.
+    /// Creates a candidate invariant that includes `seed`, the first state to arrive. Symbols
+    /// created after `epoch` may take new values in each iteration or call.
     fn candidate(&mut self, seed: Self::State, epoch: Self::Epoch) -> Self::Candidate;
 
     /// The state of a candidate.
@@ -127,8 +133,9 @@ pub trait Candidates: Domain {
     /// Whether a candidate includes a state.
     fn includes(&mut self, candidate: &Self::Candidate, state: &mut Self::State) -> bool;
 
-    /// Makes a candidate include a state, by a widening or else by a join. Widenings in ever later
-    /// rounds must stabilise.
+    /// Makes `candidate` include `state`, by a widening if `widens` is set and otherwise by a join.
+    /// Returns the values of the candidate's symbols with which it includes the state. Widenings in
+    /// ever later rounds must stabilise.
     fn extend(
         &mut self,
         candidate: &mut Self::Candidate,
@@ -151,11 +158,13 @@ pub trait Candidates: Domain {
         false
     }
 
-    /// Starts an iteration of a loop. It ends with [`end_iteration`](Self::end_iteration) or
-    /// [`cases`](Self::cases), and others may be nested in it.
+    /// Notifies the domain that the analysis of one loop iteration starts. The iteration ends with
+    /// [`end_iteration`](Self::end_iteration) or [`cases`](Self::cases), and others may be nested
+    /// in it.
     fn begin_iteration(&mut self) {}
 
-    /// Ends an iteration from a candidate, which may learn from it.
+    /// Notifies the domain that a loop iteration which started from `candidate` has been analysed.
+    /// The domain may store in the candidate what it has observed in the iteration.
     fn end_iteration(&mut self, _candidate: &mut Self::Candidate) {}
 
     /// Ends a trial iteration from the entry state of a loop. Returns states that cover `entry`,
@@ -191,7 +200,7 @@ pub trait Candidates: Domain {
 /// is sound.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Default, Debug)]
 pub struct CallKey {
-    /// The objects of the arguments.
+    /// A hash of the objects to which the arguments point.
     pub objects: PartitionKey,
     /// A hash of the constants among the arguments and in state machines. This part of the key is
     /// given up first.
@@ -218,7 +227,8 @@ pub trait Summaries: Candidates {
     /// includes.
     type Summary: Send + Sync + 'static;
 
-    /// Called first with each entry state. The last of [`Env::calls`] is its call.
+    /// Notifies the domain of a call of `func` with the state `entry`, before the call is analysed
+    /// in any way. The last of [`Env::calls`] is the call edge.
     fn begin_call(&mut self, _env: &mut Env<'_>, _func: FuncId, _entry: &Self::State) {}
 
     /// Whether [`skip`](Self::skip) is more precise than an analysis of the function.
@@ -243,7 +253,8 @@ pub trait Summaries: Candidates {
         CallKey::default()
     }
 
-    /// Starts to record what a function uses.
+    /// Begins the computation of a summary: the domain starts to record the footprint of the
+    /// function that is analysed next.
     fn begin_summary(&mut self) {}
 
     /// The state from which a function's body is analysed. The symbols created since `epoch` are
@@ -270,7 +281,8 @@ pub trait Summaries: Candidates {
     /// recursive calls.
     fn reopen(&mut self, _entry: &mut Self::Candidate) {}
 
-    /// Makes a state within the function hold for all calls that the summary will cover.
+    /// Generalises `state`, which was found inside the body of the function, so that it holds for
+    /// all calls that `summary` will cover.
     fn restrict(&self, _summary: &Self::Summary, _state: &mut Self::State) {}
 
     /// Ends the recording of what a function uses. The final summary is given unless the analysis
@@ -292,8 +304,10 @@ pub trait Summaries: Candidates {
         entry: &mut Self::State,
     ) -> Option<Self::Instance>;
 
-    /// Each exit state of a summary for one call, or `None` if it is infeasible there. `covered` is
-    /// what [`covers`](Self::covers) or [`extend`](Candidates::extend) has left of `entry`.
+    /// Applies a summary to a call with the state `entry`. Returns the caller's state for each exit
+    /// state of the summary, or `None` for an exit that is infeasible in this call. `covered` and
+    /// `instance` are the state and the symbol values that [`covers`](Self::covers) or
+    /// [`extend`](Candidates::extend) has produced from `entry`.
     fn apply(
         &mut self,
         func: FuncId,
@@ -308,7 +322,8 @@ pub trait Summaries: Candidates {
         self.covers(summary, &mut entry.clone()).is_some()
     }
 
-    /// For the self-check: whether all that differs between two states is recorded as written.
+    /// For the self-check: whether everything that differs between the `entry` and `exit` states of
+    /// a function is recorded as written by the function.
     fn respects_frame(&self, _entry: &Self::State, _exit: &Self::State) -> bool {
         true
     }
@@ -343,7 +358,7 @@ pub trait Modular: Domain {
     /// A set of values for the parameters of a function.
     type Arguments: Clone + Send + Sync + 'static;
 
-    /// The arguments in an entry state.
+    /// The values that the parameters of `func` may have in the state `entry`.
     fn arguments(&self, func: FuncId, entry: &Self::State) -> Self::Arguments;
 
     /// The set of all possible arguments of `func`.
@@ -353,7 +368,8 @@ pub trait Modular: Domain {
     /// whether `known` has grown, which may happen only finitely often as `analyses` rises.
     fn add_arguments(known: &mut Self::Arguments, new: &Self::Arguments, analyses: u32) -> bool;
 
-    /// An entry state with some arguments and any memory.
+    /// The state from which `func` is analysed without its callers: the parameters have values from
+    /// `arguments`, and memory is arbitrary.
     fn root(&mut self, func: FuncId, arguments: &Self::Arguments) -> Self::State;
 
     /// The functions that are to be analysed for all arguments, since they may run without a call.

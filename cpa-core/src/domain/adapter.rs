@@ -11,8 +11,9 @@ use cfa_analysis::Blocks;
 use super::{Cfg, Domain, Env, Globals, Level, Simple};
 use crate::{Cpa, Cx, Merge, Reducer, Site, Stop};
 
-/// A domain under the CPA algorithm, which runs on a program. By default states are never merged,
-/// which terminates in a finite lattice. Flow-insensitive unknowns may have any value.
+/// Wraps an abstract domain as a CPA, so that the CPA algorithm can run it on a program. By default
+/// states are never merged, which terminates in a finite lattice. Flow-insensitive unknowns may
+/// have any value.
 pub struct DomainCpa<D> {
     domain: Rc<RefCell<D>>,
     widens: bool,

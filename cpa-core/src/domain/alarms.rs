@@ -9,7 +9,8 @@ pub trait Alarms {
     /// Whether the module has a guard for the fault here.
     fn is_guarded(&self, fault: Fault) -> bool;
 
-    /// Reports that the fault may occur.
+    /// Reports that `fault` may occur at the current edge. `cause` says why it is not excluded, and
+    /// `known` gives the values that explain the alarm to the user.
     fn raise(&mut self, fault: Fault, cause: Cause, known: Known);
 
     /// Reports that the fault may occur, together with the edge whose store gave an operand its
@@ -90,7 +91,8 @@ pub enum Loss {
     Unknown,
 }
 
-/// The values at a check that may fail.
+/// What the analysis knows about the operands of a check that may fail, such as the ranges of an
+/// index and a length. Reports use it to explain the alarm.
 #[derive(Clone, Copy, Debug)]
 pub enum Known {
     /// No values are known that would explain the alarm.

@@ -9,7 +9,8 @@ use cfa::{
     Edge, EdgeId, ExprId, Exprs, FuncId, Function, NodeId, ObjectOp, Op, Program, Var, VarId,
 };
 
-/// The code that a domain analyses. Each case numbers its nodes and edges in its own way.
+/// The code that a domain analyses: a module or a flattened program. The two number their nodes and
+/// edges differently.
 #[derive(Clone, Debug)]
 pub enum Cfg {
     /// Pointers are objects and offsets, and checks are operations.

@@ -29,7 +29,8 @@ impl Lattice for bool {
     }
 }
 
-/// The name of a fact about all executions at all times. An analysis must use finitely many.
+/// The key of a flow-insensitive unknown, whose one value holds in all executions at all times. An
+/// analysis must use finitely many.
 pub trait Unknown: Eq + Hash + Send + Sync + 'static {
     /// The lattice of the unknown's values.
     type Value: Lattice;
@@ -56,7 +57,8 @@ pub struct Globals {
 }
 
 impl Globals {
-    /// For an analysis that does not see all code, or does not repeat itself: nothing is known.
+    /// Creates a store in which every unknown may have any value. This is for an analysis that does
+    /// not see all code, or is not repeated when an unknown grows.
     pub fn untracked() -> Self {
         Self { is_untracked: true, ..Self::default() }
     }
@@ -82,7 +84,8 @@ impl Globals {
         Some(entry.value.clone())
     }
 
-    /// Makes an unknown include a value.
+    /// Joins `value` into an unknown, and widens if the unknown keeps growing after reads. If the
+    /// unknown grows after it was read in this round, the round must be repeated.
     pub fn extend<U: Unknown>(&mut self, unknown: U, value: &U::Value) {
         let round = self.round;
         let entry = self.entry(unknown);

@@ -17,7 +17,8 @@ use crate::PartitionKey;
 #[derive(Debug)]
 pub struct Product<A, B>(pub A, pub B);
 
-/// The successors in one component, whose questions go to the other and to enclosing products.
+/// Computes the successors of `state` along `step` in one component of a product. The component's
+/// queries are answered by `other` from its state `known`, and by the enclosing products.
 fn post_asking<D: Domain, O: Domain>(
     env: &mut Env<'_>,
     (domain, state): (&mut D, D::State),

@@ -7,12 +7,14 @@ use std::any::Any;
 use cfa::ExprId;
 use numeric::Interval;
 
-/// A kind of question about a state.
+/// A kind of question that one domain of a product can ask the others about a state, such as the
+/// bounds of an expression.
 pub trait Query: Any {
     /// The answer to the query: a fact that holds in all concrete states of the abstract state.
     type Answer: Any;
 
-    /// What follows from two answers.
+    /// Combines the answers of two domains, both of which hold, into one; for example, by
+    /// intersecting intervals.
     fn meet(one: Self::Answer, other: Self::Answer) -> Self::Answer;
 }
 

@@ -8,7 +8,7 @@ use fixedbitset::FixedBitSet;
 
 use super::Unit;
 
-/// One analysis of a unit.
+/// Identifies one of the repeated analyses of a unit, by the unit and a sequence number.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Analysis {
     unit: Unit,
@@ -59,7 +59,8 @@ impl Schedule {
         self.stale.grow(self.counts.len());
     }
 
-    /// Starts an analysis of a unit, and returns the unit whose analysis that suspends.
+    /// Makes `unit` the current unit and no longer stale. Returns the previous current unit, whose
+    /// analysis is suspended.
     pub fn begin(&mut self, unit: Unit) -> Unit {
         self.stale.remove(unit.index());
         self.counts[unit.index()] += 1;

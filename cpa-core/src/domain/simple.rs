@@ -8,8 +8,8 @@ use super::{Candidates, Domain, Env, Modular, Round, Summaries};
 /// A domain whose states have no symbols of their own, such as signs, intervals or octagons. Its
 /// candidates are states, and its summaries are pairs of an entry state and exit states.
 ///
-/// By default a summary is about the callers' variables too, and so serves few calls. Override both
-/// methods or neither.
+/// By default a summary is about the callers' variables too, and so serves few calls. To change
+/// that, override both `reduce` and `expand`.
 pub trait Simple: Domain {
     /// Whether there are finitely many states, so that the CPA algorithm need not widen.
     const IS_FINITE: bool = false;

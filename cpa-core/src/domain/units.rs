@@ -31,7 +31,9 @@ impl Unit {
     }
 }
 
-/// The unknowns of a domain with the states `S`. The analyses of units may be nested.
+/// The interface through which the abstract interpreter computes a fixpoint over analysis units.
+/// The domain keeps the entry and exit states, of type `S`, of each unit, and tracks which units
+/// are stale. The analyses of units may be nested.
 pub trait Units<S> {
     /// Whether a function should be inlined even if it is large, so that the objects that it allocates
     /// for different callers are told apart.
@@ -54,8 +56,8 @@ pub trait Units<S> {
     /// [`call`](Self::call).
     fn returns(&mut self, unit: Unit, entry: S) -> Vec<S>;
 
-    /// After a pass, what holds of objects whenever they are not being changed: each condition in C, with
-    /// a place that it concerns.
+    /// The data invariants that a finished pass has found, which hold of objects whenever they are
+    /// not being changed. Each is a condition in C syntax, with a source span that it concerns.
     fn invariants(&self, checked: &CheckedModule) -> Vec<(Span, String)>;
 
     /// How often the domain has begun to track a new kind of fact. States from before that lack it.
@@ -73,7 +75,8 @@ pub trait Units<S> {
     /// Ends a round, in which each stale unit was analysed. That may make further ones stale.
     fn end_round(&mut self);
 
-    /// Starts an analysis of a unit. Returns its function, unless it is [`Unit::START`], and its state.
+    /// Starts an analysis of a unit. Returns the function to analyse, which is `None` for
+    /// [`Unit::START`], and the entry state.
     fn begin(&mut self, unit: Unit) -> (Option<FuncId>, S);
 
     /// Ends the innermost analysis with the states in which its function returns.
@@ -95,7 +98,8 @@ pub trait ParallelUnits: Modular + Send + Sized {
     fn merge(&mut self, fork: Self, states: Vec<&mut Self::State>) -> Option<Merged>;
 }
 
-/// What has become of the units of a fork.
+/// The result of merging a fork into a domain: how the fork's units are renumbered, and which of
+/// its analyses are kept.
 pub struct Merged {
     /// For each unit of the fork, by index, the corresponding unit in the domain into which the
     /// fork was merged.

@@ -13,7 +13,8 @@ use expect_test::expect;
 
 use crate::support::*;
 
-/// Two paths reach n3 with the same values, and n3 leads to n4.
+/// A toy automaton in which two paths join at n3, one after the operation `left` and one after
+/// `right`. n3 leads to n4.
 fn diamond(left: Toy, right: Toy) -> Toys {
     let mut builder = Builder::new(5);
     builder.edge(0, 1, Toy::Skip);
@@ -138,7 +139,9 @@ fn a_cut_at_the_root_restarts() {
     assert_eq!(exploration.arg().len(), 6);
 }
 
-/// n3 is reached twice and merged; in between, its child at n4 covers what comes from n1.
+/// A toy automaton in which n3 is reached twice and merged; in between, its child at n4 covers what
+/// comes from n1. `edges_of_entry` lists the successors of n0, whose order determines that of the
+/// exploration.
 fn merged_after_covering(edges_of_entry: [usize; 3]) -> Toys {
     let mut builder = Builder::new(6);
     for node in edges_of_entry {
@@ -251,7 +254,8 @@ fn removing_the_initial_state_by_strengthening_is_an_error() {
     assert!(matches!(result, Err(Stop::Internal(_))), "{result:?}");
 }
 
-/// Covers every node by the first candidate, by making it equal.
+/// A forced covering that covers every node by its first candidate, by giving the node that
+/// candidate's state. It records each node with its candidates.
 struct Force(Handle<KnownCpa>, Vec<(ArgId, Vec<ArgId>)>);
 
 impl ForcedCovering for Force {

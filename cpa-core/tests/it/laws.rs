@@ -40,7 +40,8 @@ fn all_states<C: Cpa>(cpa: &mut C, steps: &[Step]) -> Vec<C::State> {
     states
 }
 
-/// The order is reflexive and transitive, and comparable states are in the same partition.
+/// Asserts, for the states that `steps` lead to, that the order of `cpa` is reflexive and
+/// transitive, and that comparable states are in the same partition.
 fn check_order<C: Cpa>(cpa: &mut C, steps: &[Step]) {
     let cx = &mut Cx::unlimited();
     let states = all_states(cpa, steps);

@@ -118,8 +118,9 @@ fn merging_a_node_into_itself() {
     }
 }
 
-/// Depth-first, the last edge comes first: n1 makes n4 and n5; n2 merges into n5; n3 merges into
-/// n4, whose child n5 is also a child of n2.
+/// A toy automaton in which a merge changes a node whose child has a second parent. Depth-first
+/// search takes the last edge first: n1 creates the nodes at n4 and n5, n2 merges into n5, and then
+/// n3 merges into n4.
 fn merged_late() -> Toys {
     let mut builder = Builder::new(6);
     builder.edge(0, 3, Toy::Set(0, 3));

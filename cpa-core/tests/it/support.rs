@@ -105,7 +105,8 @@ impl Builder {
         self.any(src, dst, Op::Unsupported { construct: construct.into() }, Toy::Skip)
     }
 
-    /// A detached edge, which its source does not list.
+    /// Adds an edge that is not among the leaving edges of `src`, so that the location CPA does not
+    /// offer it.
     pub fn detached(&mut self, src: usize, dst: usize, toy: Toy) -> EdgeId {
         let id = EdgeId::new(self.edges.len());
         self.edges.push(Edge { src: n(src), dst: n(dst), op: Op::Skip, span: NOWHERE });
@@ -182,7 +183,7 @@ impl Toys {
     }
 }
 
-/// A partial valuation.
+/// The state of the toy domain: the variables whose values are known, with those values.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Known(pub BTreeMap<usize, u8>);
 
@@ -235,7 +236,7 @@ impl KnownCpa {
         Self { toys: toys.clone(), mode, variables, tracked, fuel: None }
     }
 
-    /// The abstract successor along an edge.
+    /// The abstract successor of `state` along an edge; `None` if the edge's condition cannot hold.
     pub fn post(&self, state: &Known, edge: EdgeId) -> Option<Known> {
         let mut known = state.0.clone();
         match self.toys.ops[edge.index()] {
@@ -412,7 +413,8 @@ pub struct Setup {
     pub location: Handle<LocationCpa>,
 }
 
-/// The usual composite; `targets` are the locations that violate the property.
+/// Builds the composite of the location, call-stack and toy CPAs for `toys`. `targets` are the
+/// locations that violate the property.
 pub fn setup(toys: &Toys, mode: Mode, variables: usize, targets: &[usize]) -> Setup {
     let program = &toys.program;
     let mut cpa = Composite::new(Arc::clone(program));
@@ -440,7 +442,8 @@ impl Random {
     }
 }
 
-/// A random automaton in which any location may lead to any other, with or without nondeterminism.
+/// A random automaton in which any location may lead to any other. `havoc` says whether its edges
+/// may assign nondeterministic values.
 pub fn random_toys(
     random: &mut Random,
     nodes: usize,

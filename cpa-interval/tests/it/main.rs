@@ -257,7 +257,7 @@ impl Inputs for Choices {
     }
 }
 
-/// The number of programs.
+/// The number of random programs that are tested.
 const PROGRAMS: u32 = 100;
 
 const DOUBLES: [&str; 4] = ["x", "y", "g", "a[1]"];
@@ -266,7 +266,7 @@ const NUMBERS: [&str; 8] = ["0.0", "1.0", "-0.5", "3.0", "0.1", "1e300", "x", "y
 const SMALL: [&str; 7] = ["0", "1", "2", "7", "-3", "i", "j"];
 const COMPARISONS: [&str; 6] = ["<", "<=", ">", ">=", "==", "!="];
 
-/// A condition.
+/// Generates the C text of a random condition.
 fn condition(random: &mut Pcg64Mcg) -> String {
     let (op, other) = (*COMPARISONS.choose(random).unwrap(), *COMPARISONS.choose(random).unwrap());
     let (d, e) = (*DOUBLES.choose(random).unwrap(), *NUMBERS.choose(random).unwrap());
@@ -283,7 +283,7 @@ fn condition(random: &mut Pcg64Mcg) -> String {
     }
 }
 
-/// Some statements; loops are at most `depth` deep.
+/// Appends one to four random C statements to `text`, nested at most `depth` deep.
 fn statements(random: &mut Pcg64Mcg, text: &mut String, depth: u32) {
     for _ in 0..1 + random.random_range(0..4) {
         let (d, e, n) = (
@@ -350,7 +350,7 @@ fn statements(random: &mut Pcg64Mcg, text: &mut String, depth: u32) {
     }
 }
 
-/// Whether some execution with random inputs reaches the error.
+/// Whether one of 60 bounded runs with random inputs reaches the error.
 fn reaches(program: &Program, inputs: &mut Choices) -> bool {
     let targets = program.targets(&Property::default_errors());
     let setup = Setup::new(&targets, Storage::Inputs);

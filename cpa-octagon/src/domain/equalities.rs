@@ -27,7 +27,8 @@ impl Lattice for Equalities {
         Self { dims, system: Echelon::default() }
     }
 
-    /// Eliminates the other dimensions by moving their columns to the front.
+    /// Projects onto `dims`. The other dimensions are eliminated by moving their columns to the
+    /// front of the echelon form.
     fn project(&self, dims: &[usize]) -> Self {
         let dropped: Vec<_> = (0..self.dims).filter(|dim| !dims.contains(dim)).collect();
         let order = [&dropped, dims, &[self.dims]].concat();
@@ -64,7 +65,8 @@ impl Lattice for Equalities {
 }
 
 impl Relation for Equalities {
-    /// The GCD test. Rows are coprime, so a divisor of the coefficients cannot divide the constant.
+    /// Whether the GCD test shows that there is no integer solution. The entries of a row are
+    /// coprime, so a common divisor of its coefficients cannot divide its constant.
     fn is_empty(&self) -> bool {
         self.system.rows().iter().any(|row| !content(&row[..self.dims]).is_one())
     }

@@ -11,15 +11,15 @@ pub type Types<'a> = dyn Fn(usize) -> Interval + 'a;
 /// The lattice structure of a numerical domain. Operands have the same number of dimensions, and
 /// every result over-approximates.
 pub trait Lattice: Clone + PartialEq + std::fmt::Debug {
-    /// All points.
+    /// The unconstrained element with `dims` dimensions.
     fn top(dims: usize) -> Self;
     /// Projects onto distinct dimensions, in the given order.
     fn project(&self, dims: &[usize]) -> Self;
-    /// An upper bound.
+    /// An element that includes both `self` and `other`.
     fn join(&self, other: &Self) -> Self;
     /// The intersection.
     fn meet(&self, other: &Self) -> Self;
-    /// A sufficient condition for inclusion.
+    /// Whether `self` is provably included in `other`. The answer `false` is inconclusive.
     fn leq(&self, other: &Self) -> bool;
     /// Widening with ascending thresholds. Requires `self.leq(other)`. Returns an upper bound;
     /// iterated widening stabilises.
@@ -28,17 +28,18 @@ pub trait Lattice: Clone + PartialEq + std::fmt::Debug {
 
 /// The transformers and queries of a numerical domain. Every result over-approximates.
 pub trait Domain {
-    /// A sufficient condition for emptiness.
+    /// Whether the element provably has no point. The answer `false` is inconclusive.
     fn is_empty(&self) -> bool;
     /// The values of a dimension.
     fn bounds(&self, dim: usize) -> Interval;
-    /// Relational bounds of a linear combination, beyond those of its terms.
+    /// Bounds the sum of the `(dimension, coefficient)` terms by relational constraints. The
+    /// default gives no bounds.
     fn sum(&self, _terms: &[(usize, i128)]) -> Interval {
         Interval::TOP
     }
     /// Restricts a dimension to an interval.
     fn limit(&mut self, dim: usize, values: Interval);
-    /// Assigns a form, which may mention `dim`.
+    /// Executes `dim := form`, where `form` may mention `dim`.
     fn assign(&mut self, dim: usize, form: &Linear, types: &Types<'_>);
     /// Assumes `form <= 0`.
     fn at_most_zero(&mut self, form: &Linear, types: &Types<'_>);
@@ -72,6 +73,6 @@ pub trait Domain {
         }
     }
 
-    /// Whether a point may be an element.
+    /// Whether `point`, which has one value for each dimension, may satisfy the constraints.
     fn contains(&self, point: &[i64]) -> bool;
 }

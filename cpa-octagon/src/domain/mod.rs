@@ -19,7 +19,7 @@ pub use product::{Product, Relation};
 
 use crate::octagon::Octagon;
 
-/// Which domain is used.
+/// The numerical domain in which integer variables are tracked.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum DomainKind {
     /// Intervals.

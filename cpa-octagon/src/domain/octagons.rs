@@ -7,7 +7,8 @@ use super::interface::{Domain, Lattice, Types};
 use crate::linear::Linear;
 use crate::octagon::{Octagon, Signed};
 
-/// A term with a coefficient of 1 or -1.
+/// Converts a term with the coefficient 1 or -1 to a signed dimension. `None` for other
+/// coefficients.
 fn unit((dim, coefficient): (usize, i128)) -> Option<Signed> {
     (coefficient.abs() == 1).then_some(Signed { dim, negative: coefficient < 0 })
 }

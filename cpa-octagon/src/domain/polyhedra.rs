@@ -15,7 +15,7 @@ use crate::linear::{Linear, dense};
 /// Homogeneous coordinates, up to a positive factor. Arithmetic returns `None` on overflow.
 type Row = Vec<i128>;
 
-/// The greatest number of rows of a description.
+/// The maximum number of constraints or generators that a conversion between the two may produce.
 const MAX_ROWS: usize = 120;
 
 /// A ray of the cone or of its dual. As a constraint it is `row >= 0`, or an equality if
@@ -27,7 +27,7 @@ struct Ray {
     bidirectional: bool,
 }
 
-/// A polyhedron.
+/// A convex polyhedron in double description: as constraints and as generators.
 #[derive(Clone, Debug)]
 pub struct Polyhedron {
     dims: usize,
@@ -41,7 +41,8 @@ impl PartialEq for Polyhedron {
     }
 }
 
-/// Converts constraints to generators, or generators to constraints.
+/// Converts constraints to generators, or generators to constraints, by Chernikova's algorithm.
+/// Each row has `width` entries. `None` on overflow or if there are too many rows.
 fn dual<'a>(rows: impl Iterator<Item = &'a Ray>, width: usize) -> Option<Vec<Ray>> {
     let unit = |at: usize| Ray {
         row: (0..width).map(|column| i128::from(column == at)).collect(),
@@ -56,7 +57,8 @@ fn dual<'a>(rows: impl Iterator<Item = &'a Ray>, width: usize) -> Option<Vec<Ray
     Some(rays)
 }
 
-/// One Chernikova step: intersects a cone with a constraint.
+/// One Chernikova step: intersects the cone that `rays` generate with the constraint `new`. `seen`
+/// has the earlier constraints. `None` on overflow or if there are too many rays.
 fn cut(rays: &mut Vec<Ray>, seen: &[&Ray], new: &Ray) -> Option<()> {
     let signs = rays.iter().map(|ray| dot(&ray.row, &new.row)).collect::<Option<Vec<i128>>>()?;
     if let Some(at) = (0..rays.len()).find(|&at| rays[at].bidirectional && signs[at] != 0) {
@@ -334,12 +336,13 @@ fn normalise(row: &mut [i128]) {
     }
 }
 
-/// The sum of products.
+/// The dot product of `a` and `b`; `None` on overflow.
 fn dot(a: &[i128], b: &[i128]) -> Option<i128> {
     a.iter().zip(b).try_fold(0i128, |sum, (a, b)| sum.checked_add(a.checked_mul(*b)?))
 }
 
-/// `a * x + b * y`, normalised.
+/// The row `a * x + b * y`, divided by the greatest common divisor of its entries; `None` on
+/// overflow.
 fn combine(a: i128, x: &[i128], b: i128, y: &[i128]) -> Option<Row> {
     let entry = |(x, y): (&i128, &i128)| a.checked_mul(*x)?.checked_add(b.checked_mul(*y)?);
     let mut row = x.iter().zip(y).map(entry).collect::<Option<Row>>()?;

@@ -10,7 +10,7 @@ use crate::linear::Linear;
 
 /// The relational component of a [`Product`]. Every result over-approximates.
 pub trait Relation: Lattice {
-    /// A sufficient condition for emptiness.
+    /// Whether the relation provably has no point. The answer `false` is inconclusive.
     fn is_empty(&self) -> bool;
     /// The values of a linear combination.
     fn sum(&self, terms: &[(usize, i128)]) -> Interval;
@@ -35,7 +35,7 @@ impl<R: Relation> Product<R> {
         form.terms().iter().for_each(|&(dim, _)| self.boxes.set(dim, self.bounds(dim)));
     }
 
-    /// The other operand, if one is empty.
+    /// The join if one operand is empty, which is the other operand. `None` if neither is empty.
     fn trivial_join(&self, other: &Self) -> Option<Self> {
         self.is_empty().then_some(other).or(other.is_empty().then_some(self)).cloned()
     }
@@ -90,7 +90,8 @@ impl<R: Relation> Domain for Product<R> {
         self.boxes.limit(dim, values);
     }
 
-    /// Equates a fresh dimension with the form and lets it replace `dim`.
+    /// Executes `dim := form`. In the relation, a fresh dimension is equated with `form` and then
+    /// replaces `dim`.
     fn assign(&mut self, dim: usize, form: &Linear, types: &Types<'_>) {
         self.boxes.set(dim, self.interval(form, types));
         let fresh = self.boxes.dims();

@@ -23,7 +23,8 @@ enum Action {
     WidenTo,
 }
 
-/// Coefficients, the least constant, and how much greater it can be.
+/// A linear form with an interval as its constant: the coefficients, the lower bound of the
+/// interval, and its width.
 #[derive(Clone, Debug)]
 struct Form([i64; DIMS], i64, i64);
 
@@ -66,7 +67,8 @@ fn types(_: usize) -> Interval {
     Interval::new(i128::from(-LIMIT), i128::from(LIMIT))
 }
 
-/// Checks after each action that the element contains the points.
+/// Applies `actions` both to the points `starts` and to an element of `D`, and asserts after each
+/// action that the element contains the points.
 fn follow<D: Domain + Lattice>(starts: &[Point], actions: &[Action]) {
     let mut start = D::top(DIMS);
     (0..DIMS).for_each(|dim| start.limit(dim, Interval::new(-3, 3)));
@@ -165,7 +167,8 @@ fn linear(coefficients: [i64; DIMS], constant: i64) -> Linear {
     Form(coefficients, constant, 0).linear()
 }
 
-/// x = 2y + 1 on one path and x = 7, y = 3 on the other.
+/// The join of `x = 2y + 1` with `x = 7, y = 3` keeps the equality, and assignments update it
+/// exactly.
 #[test]
 fn equalities_are_kept() {
     let mut one = Product::<Equalities>::top(DIMS);
@@ -190,7 +193,8 @@ fn equalities_are_kept() {
     assert!(moved.is_empty());
 }
 
-/// 0 <= y, 3x <= 2y + z: no octagon, and no equality.
+/// Polyhedra keep constraints such as `3x <= 2y + z`, which neither octagons nor equalities can
+/// express.
 #[test]
 fn polyhedra_are_kept() {
     let mut corner = Product::<Polyhedron>::top(DIMS);

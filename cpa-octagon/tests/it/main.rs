@@ -137,7 +137,8 @@ fn concrete_runs_are_contained() {
     }
 }
 
-/// Whether everything is explored without a target, and the size of the graph; at most 400 states.
+/// Runs the Octagon CPA on the C program `text` for at most 400 states. Returns whether the
+/// exploration finished without reaching a target, and the size of the ARG.
 fn proves(text: &str, merge: MergeKind) -> (bool, usize) {
     let program = program(text);
     let targets = program.targets(&Property::default_errors());
@@ -171,7 +172,8 @@ fn relations_are_tracked() {
     assert!(!proves(wrapping, MergeKind::Separate).0, "x + 1 may wrap around");
 }
 
-/// Stieglmaier, 2014, section 5.4.3: a relation, polynomials, and a non-terminating loop.
+/// Tests the floating-point examples of Stieglmaier, 2014, section 5.4.3: a relation, polynomials,
+/// and a non-terminating loop.
 #[test]
 fn floating_point() {
     let copies =
@@ -191,7 +193,8 @@ fn floating_point() {
     assert!(!proves(&stalls.replace("0.000000000001f", "0.001f"), MergeKind::Widening).0);
 }
 
-/// Unary bounds are stored doubled, which can overflow.
+/// Bounds near the largest `double` give no wrong proof, although unary bounds are stored doubled
+/// and so can overflow.
 #[test]
 fn huge_bounds() {
     for case in

@@ -18,8 +18,9 @@ use cpa_core::waitlist::Bfs;
 use cpa_core::{Arg, ArgId, Composite, Cx, Exploration, Handle, LocationCpa, Remerge, Status, run};
 use cpa_octagon::{MergeKind, OctagonCpa, OctagonOptions, Thresholds, Transfer};
 
-/// Figure 2.1, with the given edge back to the head of the loop; its locations 1 to 14 are 0 to 13
-/// here.
+/// Builds the automaton of Stieglmaier, 2014, figure 2.1, whose loop is limited by `bound` if one
+/// is given. Returns the program and its variable `ticks`. The figure's locations 1 to 14 are 0 to
+/// 13 here.
 fn figure(bound: Option<i128>) -> (Arc<Program>, VarId) {
     let text = "int flag, ticks, call; int main(void) { return flag + ticks + call; }";
     let source = Source { name: "figure.c".to_owned(), text: text.to_owned() };
@@ -83,11 +84,12 @@ struct Explored {
 }
 
 impl Explored {
-    /// States that were reached.
+    /// The number of states in the ARG.
     fn reached(&self) -> usize {
         self.exploration.arg().len()
     }
-    /// States that were created: the initial one, successors, and those that merging created.
+    /// The number of states that were created: the initial state, the successors and the results of
+    /// merges.
     fn created(&self) -> u64 {
         let statistics = self.exploration.statistics();
         1 + statistics.successors + statistics.merges
@@ -124,7 +126,8 @@ fn explore(bound: Option<i128>, merge: MergeKind, thresholds: &[i64], limit: usi
     Explored { status, exploration, octagon, ticks }
 }
 
-/// The bounded loop, (b): 902, 11 and 11 states are reached, 902, 1802 and 30 are created.
+/// Case (b), the bounded loop: merge-sep, join and widening reach 902, 11 and 11 states, and create
+/// 902, 1802 and 30.
 #[test]
 fn bounded() {
     const TRAVERSALS: u64 = 100;

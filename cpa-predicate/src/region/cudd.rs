@@ -20,7 +20,8 @@ use super::{BddLibrary, OutOfNodes};
 #[link(name = "cudd")]
 unsafe extern "C" {}
 
-/// A referenced node of the manager that made it.
+/// A CUDD node whose reference count has been incremented. Valid only with the manager that made
+/// it.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) struct Node(NonNull<DdNode>);
 
@@ -44,7 +45,8 @@ impl Cudd {
         self.manager.as_ptr()
     }
 
-    /// References a result of CUDD, which is null if memory ran out.
+    /// Increments the reference count of `node`, the result of a CUDD operation. Fails if `node` is
+    /// null, which means that memory ran out.
     fn keep(&self, node: *mut DdNode) -> Result<Node, OutOfNodes> {
         let node = NonNull::new(node).ok_or(OutOfNodes)?;
         // SAFETY: the node was just returned by an operation of this manager.

@@ -48,13 +48,14 @@ impl From<OutOfNodes> for cpa_core::Stop {
 
 /// A BDD back end. Handles must be canonical: equal functions compare equal.
 trait BddLibrary {
-    /// A handle of a function.
+    /// A handle to the BDD of a Boolean function.
     type Bdd: Clone + Eq + Hash;
     /// The name of the library, for statistics.
     fn name(&self) -> &'static str;
     /// The constant function.
     fn constant(&self, value: bool) -> Self::Bdd;
-    /// The projection onto `var`. Variables are created on first use and ordered by number.
+    /// The BDD that is true exactly if variable `var` is. Variables are created on first use and
+    /// ordered by number.
     fn var(&mut self, var: u32) -> Result<Self::Bdd, OutOfNodes>;
     /// Negation.
     fn not(&self, f: &Self::Bdd) -> Result<Self::Bdd, OutOfNodes>;
@@ -68,7 +69,8 @@ trait BddLibrary {
     fn decision(&self, f: &Self::Bdd) -> Option<(u32, Self::Bdd, Self::Bdd)>;
 }
 
-/// A region manager; see `new_manager`.
+/// Set operations on regions, which here are sets of valuations of the predicates, stored as BDDs.
+/// See `new_manager`.
 ///
 /// # Errors
 /// Operations fail with [`OutOfNodes`] when the node table is full.
@@ -114,7 +116,7 @@ pub enum Library {
     Cudd,
 }
 
-/// A manager without regions yet.
+/// Creates an empty manager of BDD regions that uses `library`.
 pub(crate) fn new_manager(library: Library) -> Box<dyn Regions> {
     match library {
         Library::Oxidd => Box::new(Interned::new(oxidd::Oxidd::new)),
@@ -126,7 +128,7 @@ pub(crate) fn new_manager(library: Library) -> Box<dyn Regions> {
 /// The number of constant regions, whose ids are 0 for `false` and 1 for `true`.
 const CONSTANTS: usize = 2;
 
-/// Interns the functions of a back end.
+/// Implements `Regions` for a BDD library by giving each distinct BDD an id.
 struct Interned<L: BddLibrary> {
     /// The BDD library, created on first use. It takes several megabytes, which an analysis with
     /// only constant regions does not need.
@@ -213,7 +215,7 @@ mod tests {
 
     const LIBRARIES: [Library; 2] = [Library::Oxidd, Library::Cudd];
 
-    /// Evaluates a region by walking its diagram.
+    /// Whether the BDD `f` is true if each variable `i` has the value of bit `i` of `valuation`.
     fn holds(regions: &mut dyn Regions, mut f: RegionId, valuation: u32) -> bool {
         loop {
             match regions.node(f) {
@@ -230,7 +232,8 @@ mod tests {
         assert_eq!(LIBRARIES.map(|library| new_manager(library).library()), ["OxiDD", "CUDD"]);
     }
 
-    /// With one word ordered before the other, their equality needs exponentially many nodes.
+    /// BDDs stay correct while the library's tables grow. The test builds the equality of two
+    /// words, which needs exponentially many nodes if one word is ordered before the other.
     #[test]
     fn regions_survive_the_growth_of_the_tables() {
         const BITS: u32 = 12;

@@ -7,7 +7,7 @@ use oxidd::{BooleanFunction, Function, Manager, ManagerRef};
 
 use super::{BddLibrary, OutOfNodes};
 
-/// Nodes that one analysis may use.
+/// The maximum number of BDD nodes of one analysis.
 const NODE_CAPACITY: usize = 1 << 22;
 /// Entries of the operation cache.
 const CACHE_CAPACITY: usize = 1 << 16;

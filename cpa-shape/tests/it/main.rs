@@ -16,7 +16,8 @@ use cpa_core::{
 };
 use cpa_shape::{ShapeCpa, ShapeOptions};
 
-/// A doubly linked node type with two allocation sites.
+/// The C declarations that precede each test program, including a doubly linked node type with two
+/// allocation sites.
 const HEAD: &str = "extern void reach_error(void); extern int __VERIFIER_nondet_int(void);
     extern void *malloc(unsigned long); extern void *calloc(unsigned long, unsigned long); extern void free(void *); extern void abort(void);
     void assume(int cond) { if (!cond) abort(); }

@@ -7,14 +7,15 @@ fn is_safe(text: &str) -> bool {
     explore(&program(text)) == Explored::Safe
 }
 
-/// The first program must be proved; the others are unsafe.
+/// Asserts that the first program in `texts` is proved safe and that none of the others is.
 fn only_the_first(texts: &[String]) {
     for (at, text) in texts.iter().enumerate() {
         assert_eq!(is_safe(text), at == 0, "{text}");
     }
 }
 
-/// Builds a list with `inner` attached to each node's `prev`, then traverses it.
+/// The source of a C program that builds a list, running `inner` for each new node `p`, and then
+/// traverses the list, running `walk` with `q = p->prev`.
 fn lists(inner: &str, walk: &str) -> String {
     format!(
         "int main(void) {{ struct node *p = 0, *q;

@@ -23,7 +23,7 @@ impl Inputs for Choices {
     }
 }
 
-/// The number of programs.
+/// The number of random programs that are tested.
 const PROGRAMS: u32 = 120;
 
 const NAMES: [&str; 3] = ["p", "q", "r"];
@@ -40,7 +40,7 @@ const NUMBERS: [&str; 9] = [
 ];
 const COUNTERS: [&str; 2] = ["i", "j"];
 
-/// Some statements; loops are at most `depth` deep.
+/// Appends one to four random C statements to `text`, nested at most `depth` deep.
 fn statements(random: &mut Pcg64Mcg, text: &mut String, depth: u32) {
     for _ in 0..1 + random.random_range(0..4) {
         let (a, b, c) = (
@@ -200,7 +200,7 @@ fn statements(random: &mut Pcg64Mcg, text: &mut String, depth: u32) {
     }
 }
 
-/// A random assertion about the heap.
+/// Generates C code that calls `reach_error` under a random condition on the heap.
 fn error(random: &mut Pcg64Mcg) -> String {
     let (a, b, c) = (
         *NAMES.choose(random).unwrap(),
@@ -248,7 +248,7 @@ fn error(random: &mut Pcg64Mcg) -> String {
     }
 }
 
-/// Whether some execution with random inputs reaches the error.
+/// Whether one of 60 bounded runs with random inputs reaches the error.
 fn reaches(program: &cfa::Program, inputs: &mut Choices) -> bool {
     let targets = program.targets(&Property::default_errors());
     let setup = Setup::new(&targets, Storage::Inputs);

@@ -15,7 +15,8 @@ fn safe(text: &str) -> bool {
     one
 }
 
-/// Builds an arbitrary tree of nodes with value `h`, then descends from the root.
+/// The source of a C program that inserts nodes with the value `h` into a tree, and then descends
+/// from the root, asserting the value 4 and running `step` at each node.
 fn tree(h: &str, step: &str) -> String {
     format!(
         "int main(void) {{
@@ -43,7 +44,8 @@ fn trees() {
     assert!(!safe(&tree("4", "if (n != root && !n->next) reach_error();")));
 }
 
-/// Frees a tree leaf by leaf.
+/// The possible node values stay known while a tree is freed leaf by leaf, and a false assertion
+/// about them is not proved.
 #[test]
 fn trees_that_shrink() {
     let text = |bad: &str| {
@@ -69,7 +71,8 @@ fn trees_that_shrink() {
     assert!(!safe(&text("above && above->h == 2")));
 }
 
-/// Inner lists hang off `prev` and have their own allocation site.
+/// True assertions about a list of lists are proved, and false ones are not. The inner lists hang
+/// off `prev` and have their own allocation site.
 #[test]
 fn lists_of_lists() {
     let text = |inner: &str, bad: &str| {
@@ -130,7 +133,8 @@ fn members_of_summary_nodes_may_alias() {
     );
 }
 
-/// Summarised segments keep their inner links in both directions.
+/// List segments that are merged into a summary node keep their data and still allow their inner
+/// links, but `b->next->prev == b` is no longer provable.
 #[test]
 fn summarised_segments() {
     let summaries = ShapeOptions { max_exact: 0, ..ShapeOptions::default() };
@@ -153,7 +157,7 @@ fn summarised_segments() {
     assert_eq!(explored("b && b->h != 2"), Explored::Safe);
 }
 
-/// An array of lists; the small index is enumerated.
+/// The node values of lists whose heads are in a small array are proved, by enumerating the index.
 #[test]
 fn chains_in_an_array() {
     let text = |h: &str| {

@@ -77,7 +77,8 @@ impl Inputs for Choices {
     }
 }
 
-/// Follows a run and compares what is known at its end; answers how many variables were known.
+/// Executes `moves` abstractly, and asserts that each step is feasible and that the known variables
+/// finally agree with the concrete `run`. Returns the number of variables compared.
 fn follow(transfer: &ValueTransfer, moves: &[Step], run: &Concrete, tracked: Tracked<'_>) -> usize {
     let program = transfer.program();
     let mut state = ValueState::default();

@@ -15,7 +15,8 @@ use cpa_core::{
 use crate::api_tests::program;
 use crate::{Precision, ValueCpa, ValueRefiner, ValueTracker, ValueTransfer};
 
-/// The verdict, the number of states, and the names of the tracked variables.
+/// Runs the value analysis on the C program `text` from the precision `initial`. Returns the
+/// verdict, the number of ARG states, and the names of the tracked variables.
 fn verify(text: &str, initial: Precision) -> (String, usize, String) {
     let program = program(text);
     let targets: BTreeSet<_> = program.targets(&Property::default_errors());

@@ -8,7 +8,7 @@ use numeric::affine::Affine;
 use numeric::ring::Integers;
 use sat_circuit::{Circuit, Kind, Op, Word};
 
-/// How deep a word is decomposed.
+/// The maximum depth of operations to which a word is decomposed into a linear form.
 const MAX_DEPTH: u32 = 12;
 
 pub(crate) type Form = Affine<Word, i128>;

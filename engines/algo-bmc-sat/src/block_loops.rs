@@ -39,7 +39,8 @@ pub(crate) struct BlockLoop {
     transfers: Vec<Transfer>,
 }
 
-/// By how much an expression changes when `counter` grows by one, if nothing else in it `varies`.
+/// The change of expression `id` when `counter` grows by one. `None` if a variable in `varies`
+/// occurs other than as `counter` in sums and differences.
 fn stride(program: &Program, id: ExprId, counter: VarId, varies: &[VarId]) -> Option<i32> {
     let of = |id| stride(program, id, counter, varies);
     match program.exprs.get(id).kind {
@@ -50,7 +51,8 @@ fn stride(program: &Program, id: ExprId, counter: VarId, varies: &[VarId]) -> Op
     }
 }
 
-/// The operations of a loop without branches, after its condition.
+/// The operations from the end of edge `first` back to the loop head, without skips and
+/// assumptions. `None` unless the body is a single path; branches on constants are followed.
 fn straight_body<'p>(program: &'p Program, it: &Loop, first: EdgeId) -> Option<Vec<&'p Op>> {
     let (mut ops, mut node) = (Vec::new(), program.edge(first).dst);
     for _ in 0..it.body.len() {
@@ -149,7 +151,9 @@ impl BlockLoop {
 }
 
 impl Executor<'_> {
-    /// Executes all iterations at once, unless there are few or one may read what an earlier one wrote.
+    /// Applies all iterations of a fill or copy loop to `state` at once, and sets the counter to
+    /// its bound. Does nothing unless the counter starts at 0 and the bound is a multiple of the
+    /// unit, or if the iterations are few or one may read what an earlier one wrote.
     pub(crate) fn transfer_block(&mut self, it: &BlockLoop, state: &mut State) {
         let (start, end) = (self.get(state, it.counter), self.evaluate(state, it.bound));
         let excess = self.circuit.apply_constant(And, end, it.unit - 1);

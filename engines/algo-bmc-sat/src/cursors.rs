@@ -19,10 +19,12 @@ use crate::memory::Location;
 use crate::pointers::Case;
 use crate::state::State;
 
-/// The most cursors in memory.
+/// The maximum number of memory cells that are treated as cursors.
 const MAX_CELLS: usize = 16;
 
-/// The result of a flow-insensitive search for cursors.
+/// The result of a flow-insensitive search for *cursors*: variables and cells that hold a position
+/// in memory, such as `i` in `text[i++]`. States with different constant cursors are preferably not
+/// merged.
 pub(crate) struct Cursors {
     /// The variables whose values flow into addresses without passing through memory.
     variables: FxHashSet<VarId>,
@@ -91,7 +93,9 @@ enum Cursor {
 type Positions = BTreeMap<Cursor, u64>;
 
 impl Executor<'_> {
-    /// Records the load or store of an edge, which accesses `bits` bits.
+    /// Looks for a cursor in memory in the access of `edge` to `bits` bits at a constant offset. A
+    /// cell becomes a cursor once it has been loaded into a cursor variable and then updated in
+    /// place.
     pub(crate) fn find_cursor(&mut self, edge: EdgeId, case: &Case, bits: u32) {
         let Some(offset) = self.circuit.value(case.offset) else { return };
         let (cell, cells) = ((case.location, offset, bits), &mut self.cursor_cells);

@@ -15,7 +15,7 @@ use crate::engine::Bounds;
 use crate::executor::{Executor, Unrolling};
 use crate::oracle::Oracle;
 
-/// The most states at one location.
+/// The maximum number of symbolic states that are kept unmerged at one program location.
 const BREADTH: usize = 128;
 /// An unrolling of at most this cost is accepted without comparing the encodings with and without
 /// state partitioning.
@@ -36,11 +36,12 @@ pub(crate) struct Problem {
     pub(crate) cursors: Cursors,
 }
 
-/// A circuit and its solver, which all unrollings of one kind share.
+/// A circuit and its incremental solver, which successive unrollings reuse. An encoding either
+/// partitions the states at a location or merges them all.
 pub(crate) struct Encoding {
     pub(crate) circuit: Circuit,
     pub(crate) oracle: Oracle,
-    /// The most states at one location.
+    /// The maximum number of unmerged states at one program location; 1 merges all paths.
     pub(crate) breadth: usize,
     /// Whether this encoding has won the cost comparison between partitioning states and merging
     /// all states.

@@ -28,9 +28,11 @@ const REPLAY_STEPS: u64 = 1 << 27;
 /// How much of the program an unrolling covers.
 #[derive(Default)]
 pub(crate) struct Bounds {
-    /// For each loop and recursive function, the total weight of its repetitions.
+    /// The bounds that have been raised, by loop head or function entry. A bound limits the summed
+    /// weights of the iterations or recursive calls that are unrolled.
     weights: BTreeMap<NodeId, u64>,
-    /// Whether accesses are followed out of their objects.
+    /// Whether the unrolling models accesses that pointer arithmetic has led from one object into
+    /// another.
     pub(crate) crosses_objects: bool,
     /// Whether loops are unrolled although they could be [instantiated](crate::quantifiers).
     pub(crate) unrolls_quantifiers: bool,
@@ -50,7 +52,8 @@ impl Bounds {
         self.weights.get(&node).copied().unwrap_or(24 * Self::ITERATION)
     }
 
-    /// The loop heads and function entries whose first bounds did not suffice.
+    /// The loop heads and function entries whose initial bounds did not suffice and have been
+    /// raised.
     pub(crate) fn raised(&self) -> impl Iterator<Item = NodeId> {
         self.weights.keys().copied()
     }
@@ -131,7 +134,8 @@ impl SatBmc {
         Ok(unrolling)
     }
 
-    /// Searches an unrolling. `None` if it does not suffice, and the next one will cover more.
+    /// Searches `unrolling` for a counterexample or a proof. Returns `None` if a further unrolling
+    /// is needed, for which the bounds or settings have then been adjusted.
     fn decide(&mut self, cx: &Cx, unrolling: &mut Unrolling) -> Result<Option<Verdict>, Stop> {
         // An incomplete unrolling is searched for shallow errors only.
         let is_complete = unrolling.cuts.is_empty();
@@ -198,7 +202,8 @@ impl SatBmc {
         !self.is_dropped(end) || self.hides_paths(end)
     }
 
-    /// An end that some execution reaches; `None` if there is none or the conflicts are exhausted.
+    /// Asks the solver for a path end that some execution reaches, and returns the end with the
+    /// model. `None` if there is none, or if the solver exceeds the limit of `conflicts`.
     fn reach(
         &mut self,
         cx: &Cx,
@@ -251,7 +256,8 @@ impl SatBmc {
         Ok(None)
     }
 
-    /// Shares the proofs that a complete unrolling yields with little effort.
+    /// Removes from the complete `unrolling` the path ends that the solver refutes within a few
+    /// conflicts, and publishes the targets that are thereby proved.
     fn refute_easy_ends(&mut self, cx: &Cx, unrolling: &mut Unrolling) -> Result<(), Stop> {
         let mut reached = BTreeSet::new();
         for (end, bit) in std::mem::take(&mut unrolling.ends) {
@@ -278,7 +284,8 @@ impl SatBmc {
         self.facts.prove(open.filter(|&target| !ends.contains(&End::Target(target))));
     }
 
-    /// FALSE if the model reaches a target also in the interpreter; else why there is no proof.
+    /// The verdict for a `model` that reaches the path end `end`: FALSE if `end` is a target and
+    /// replay confirms the counterexample, otherwise UNKNOWN with the reason.
     fn conclude(
         &mut self,
         cx: &Cx,

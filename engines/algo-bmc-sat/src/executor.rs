@@ -24,9 +24,9 @@ use crate::state::State;
 
 /// The size in bytes below which the objects and copies of a counterexample preferably stay.
 const SMALL: u64 = 1 << 8;
-/// The most words of a circuit.
+/// The number of words in the circuit beyond which unrolling gives up.
 const MAX_WORDS: usize = 1 << 22;
-/// The most active calls.
+/// The call depth beyond which unrolling gives up.
 const MAX_CALLS: usize = 400;
 
 /// States by location, in reverse post-order.
@@ -50,7 +50,8 @@ pub(crate) struct Unrolling {
     pub(crate) ends: Vec<(End, Word)>,
     /// The inputs and allocations in the order of execution: path condition, edge and value.
     pub(crate) choices: Vec<(Word, EdgeId, Word)>,
-    /// Bits that are set in counterexamples that are easy to replay.
+    /// Optional constraints, such as small sizes of objects, that make a counterexample easy to
+    /// replay.
     pub(crate) preferences: Vec<Word>,
     pub(crate) arrays: Arrays,
     /// The loop heads and entries of recursive functions at which a path has reached its bound.
@@ -77,7 +78,7 @@ pub(crate) struct Executor<'e> {
     passes_goals: bool,
     pub(crate) cursors: &'e Cursors,
     pub(crate) cursor_cells: CursorCells,
-    /// The most states at one location.
+    /// The maximum number of unmerged states at one program location; 1 merges all paths.
     pub(crate) breadth: usize,
     pub(crate) scans: Scans,
     /// The loop heads and function entries whose repetitions seem to have no bound.
@@ -95,16 +96,17 @@ pub(crate) struct Executor<'e> {
     pub(crate) block_loops: FxHashMap<NodeId, Option<Rc<BlockLoop>>>,
     pub(crate) read_only_loops: FxHashMap<NodeId, Option<Rc<ReadOnlyLoop>>>,
     pub(crate) quantifiers: Vec<Quantifier<'e>>,
-    /// Whether loads yield any value.
+    /// Whether loads yield arbitrary values instead of the contents of memory.
     pub(crate) ignores_memory: bool,
     inputs: u32,
     /// The number of basic blocks executed.
     blocks: usize,
-    /// The greatest cost while encodings are compared.
+    /// The cost beyond which this unrolling is abandoned while two encodings are compared;
+    /// otherwise `usize::MAX`.
     limit: usize,
     /// Whether all states at a location are always merged.
     merges_all: bool,
-    /// The heads of the active loops of the current call, and the entries of the active calls.
+    /// The heads of the loops that the current call is unrolling.
     pub(crate) heads: Vec<NodeId>,
     pub(crate) calls: Vec<NodeId>,
 }
@@ -224,7 +226,9 @@ impl<'e> Executor<'e> {
         (self.program.node(node).rpo, node)
     }
 
-    /// The states at the exit of the function that is entered at `start`.
+    /// Symbolically executes the function with entry node `start` from `state`, and returns the
+    /// states at its exit. Returns no states if a recursive call is infeasible or exceeds its
+    /// bound.
     pub(crate) fn function(&mut self, start: NodeId, state: State) -> Result<Vec<State>, Stop> {
         let depth = self.calls.iter().filter(|&&entry| entry == start).count();
         if self.calls.len() > MAX_CALLS {
@@ -244,7 +248,9 @@ impl<'e> Executor<'e> {
         Ok(self.merge_similar(exits.into_values().flatten().collect(), self.breadth))
     }
 
-    /// Whether to unroll once more, after repetitions of some total weight.
+    /// Whether to unroll the loop or recursion at `node` once more: `path` may be feasible, and the
+    /// total `weight` of the repetitions is within the bound. A feasible path beyond the bound is
+    /// recorded as cut off.
     pub(crate) fn may_repeat(&mut self, node: NodeId, weight: u64, path: Word) -> bool {
         let is_feasible = self.oracle.may_hold(self.circuit, path);
         let is_cut = is_feasible && weight > self.bounds.get(node);
@@ -256,7 +262,8 @@ impl<'e> Executor<'e> {
         is_feasible && !is_cut
     }
 
-    /// Propagates states until they leave a loop, or reach an active loop head or the function's exit.
+    /// Executes the states of `frontier` until they leave the loop `within`, or reach an active
+    /// loop head or the function's exit. Returns the states at those locations.
     pub(crate) fn propagate(
         &mut self,
         mut frontier: Frontier,
@@ -307,7 +314,8 @@ impl<'e> Executor<'e> {
         Ok(())
     }
 
-    /// Executes up to the next join point or undecided branch.
+    /// Executes `state` from `node` up to the next join point or undecided branch, and adds the
+    /// resulting states to `frontier`.
     fn run(
         &mut self,
         mut node: NodeId,

@@ -21,7 +21,8 @@ impl Executor<'_> {
         self.value(state, id)
     }
 
-    /// Whether a word is not zero.
+    /// The bit `word != 0`, which is a constant if the path condition of `state` decides it
+    /// syntactically.
     pub(crate) fn truth(&mut self, state: &State, word: Word) -> Word {
         let is_zero = self.circuit.apply_constant(Op::Eq, word, 0);
         match state.path.decide(self.circuit, is_zero) {
@@ -36,7 +37,8 @@ impl Executor<'_> {
         }
     }
 
-    /// A constant pointer into a declared object or to its end.
+    /// The address word of expression `id`, if the expression is a constant pointer into a declared
+    /// object or to its end.
     fn declared_address(&mut self, id: ExprId) -> Option<Word> {
         let (object, offset) = self.program.as_address(id)?;
         let object = self.program.object(object);
@@ -115,7 +117,8 @@ impl Executor<'_> {
         word
     }
 
-    /// Floating-point operations are folded, and comparisons are exact. Other results are arbitrary.
+    /// Encodes the floating-point expression `id`. Comparisons and operations on constants are
+    /// exact. Any other result is a fresh input, and marks the unrolling as approximate.
     fn float(&mut self, state: &State, id: ExprId) -> Word {
         let (exprs, mut is_constant) = (&self.program.exprs, true);
         if let ExprKind::FloatCmp(op, format, a, b) = exprs.get(id).kind {

@@ -37,7 +37,8 @@ pub(crate) struct Scans {
     /// The earliest previous access time among the addresses that the current iteration has
     /// accessed.
     earliest: u64,
-    /// The heads of the loops that a query has ended.
+    /// The heads of the loops whose unrolling ended because a solver query showed a further
+    /// iteration to be infeasible.
     refuted: FxHashSet<NodeId>,
     /// The size of the circuit at the latest query.
     queried: usize,
@@ -74,7 +75,7 @@ struct Iteration {
     may_exit: bool,
     scans: bool,
     reads_inputs: bool,
-    /// The number of new words.
+    /// The number of words that the iteration has added to the circuit.
     words: u64,
 }
 
@@ -96,13 +97,15 @@ impl Iteration {
 /// after different numbers of iterations are thus merged. Otherwise all iterate in lockstep.
 struct Waitlist {
     states: Vec<State>,
-    /// The progress of the states of the previous iteration.
+    /// The progress (sum of the constant cursors) of the states that were taken for the previous
+    /// iteration.
     reached: Option<u64>,
     is_ordered: bool,
 }
 
 impl Waitlist {
-    /// Removes the states of the next iteration.
+    /// Removes and returns the states that iterate next: those with the least progress while the
+    /// cursors keep advancing, otherwise all.
     fn pop(&mut self, executor: &mut Executor) -> Vec<State> {
         if self.is_ordered {
             let progress = Vec::from_iter(self.states.iter().map(|state| executor.progress(state)));
@@ -200,7 +203,8 @@ impl<'e> Executor<'e> {
         Ok(iteration.arrivals)
     }
 
-    /// Executes the body once for each state, in a loop that was `entered` at a time of [`Scans`].
+    /// Executes the loop body once for each state, and adds the states that leave the loop to
+    /// `outer`. `entered` is the time at which the loop was entered, on the clock of [`Scans`].
     fn iterate(
         &mut self,
         it: &Loop,
@@ -239,7 +243,8 @@ impl<'e> Executor<'e> {
         self.cx.report(&self.bounds.convergence(true));
     }
 
-    /// Records that a loop or a recursion has ended.
+    /// Records that the loop or recursion at `node` has ended, unless some path has been cut off at
+    /// a bound. Reports convergence once nothing seems unbounded any more.
     pub(crate) fn mark_bounded(&mut self, node: NodeId) {
         if self.unrolling.cuts.is_empty()
             && self.unbounded.remove(&node)

@@ -42,7 +42,8 @@ pub(crate) struct Block {
 #[derive(Clone)]
 pub(crate) enum Data {
     Value(Word),
-    /// The contents of the source whose condition holds, in a region, for cells of `width` bits.
+    /// Bytes copied from memory in `region`, into cells of `width` bits. Of several possible
+    /// sources, the one whose condition holds is read.
     Copy {
         sources: Rc<[Source]>,
         region: RegionId,
@@ -83,7 +84,8 @@ pub(crate) struct Arrays {
     /// The reads of initial memory contents, in execution order, kept until quantifiers are matched
     /// against them.
     pub(crate) triggers: Vec<(Location, Word)>,
-    /// The extents of the objects whose initial contents were read.
+    /// For each object whose initial contents were read, the number of addresses reserved for it,
+    /// by base address.
     pub(crate) extents: BTreeMap<u64, u64>,
 }
 
@@ -119,8 +121,9 @@ impl Executor<'_> {
             .insert(location, Block { cells: BTreeMap::new(), rest }.into());
     }
 
-    /// The offsets of cells that a word may denote, if there are at most `most`.
-    /// Checked accesses are within their object.
+    /// The constant byte offsets of the cells at `location` that `offset` may denote; `None` unless
+    /// there are between 1 and `most`. If guards check accesses, offsets outside the object are
+    /// left out.
     fn cases(&self, location: Location, offset: Word, most: usize) -> Option<Vec<u64>> {
         let (facts, region) = (self.circuit.facts(offset), self.program.region(location.region));
         let step = u64::from(self.cell_width(location.region) / 8);
@@ -158,7 +161,7 @@ impl Executor<'_> {
         Some(self.circuit.concat(&parts))
     }
 
-    /// The cell of a block at a byte offset.
+    /// The value of the cell of `block` at the byte offset `offset`, which may be symbolic.
     pub(crate) fn read(&mut self, location: Location, block: &Block, offset: Word) -> Word {
         if let Some(at) = self.circuit.value(offset) {
             return self.cell(location, block, at);
@@ -239,7 +242,8 @@ impl Executor<'_> {
         value
     }
 
-    /// The cell at an offset after a write.
+    /// The value of the cell at `offset` after `write`. `before` computes the earlier value, and is
+    /// called only if the write may miss the cell.
     fn after(
         &mut self,
         write: &Write,

@@ -13,7 +13,8 @@ use crate::pointers::Object;
 use crate::state::State;
 
 impl Executor<'_> {
-    /// The states after a call.
+    /// Symbolically executes a call of `callee`. Returns the states after the return, with the
+    /// caller's locals restored and `result` assigned.
     pub(crate) fn call(
         &mut self,
         callee: FuncId,
@@ -97,7 +98,8 @@ impl Executor<'_> {
         Ok(Some(state))
     }
 
-    /// Places a new object at a multiple of its extent, so that offsets cause no carries.
+    /// Allocates an object of `size` bytes and returns its address. The address is a multiple of
+    /// the object's extent, a power of two, so that adding an offset causes no carry into the base.
     fn allocate(
         &mut self,
         edge: EdgeId,

@@ -6,7 +6,8 @@ use std::collections::VecDeque;
 use rustc_hash::FxHashMap;
 use sat_circuit::{Answer, Circuit, Model, Solver, Word};
 
-/// The conflicts for a query whose answer only saves work.
+/// The limit on SAT conflicts for a cheap query, whose answer saves work but is not needed for
+/// correctness.
 pub(crate) const FEW_CONFLICTS: i32 = 2_000;
 /// The number of recent models that are tried before the solver.
 const MODELS: usize = 4;
@@ -34,7 +35,8 @@ impl Oracle {
         self.solver.check(circuit, bits, conflicts)
     }
 
-    /// False only if the bit is never set.
+    /// Whether `bit` may be satisfiable. Tries cached answers and recent models before a short
+    /// solver query, and returns true if the solver gives up.
     pub(crate) fn may_hold(&mut self, circuit: &Circuit, bit: Word) -> bool {
         if let Some(known) =
             circuit.value(bit).map(|value| value == 1).or(self.answers.get(&bit).copied())

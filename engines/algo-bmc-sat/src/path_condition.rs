@@ -85,7 +85,8 @@ impl PathCondition {
         })
     }
 
-    /// A word without the high bits that are zero on the path.
+    /// A word of the same width that equals `word` on this path, with constant zeros in the high
+    /// bits that an upper bound on the path excludes.
     pub(crate) fn narrow(&self, circuit: &mut Circuit, word: Word) -> Word {
         self.upper_bound(circuit, word).map_or(word, |most| low_bits(circuit, word, most))
     }
@@ -109,7 +110,8 @@ impl PathCondition {
         most.map_or(word, |most| low_bits(circuit, word, most))
     }
 
-    /// A word without the outer alternatives that the path excludes.
+    /// Replaces if-then-else terms at the top of `word` by the branch that this path condition
+    /// selects syntactically.
     pub(crate) fn simplify(&self, circuit: &Circuit, mut word: Word) -> Word {
         while let Kind::Ite(cond, yes, no) = circuit.kind(word)
             && let Some(truth) = self.decide(circuit, cond)
@@ -154,7 +156,8 @@ impl PathCondition {
     }
 }
 
-/// A word with only the bits that a value of at most `most` can have.
+/// Clears the high bits of `word` that are zero in all values up to `most`. The width stays the
+/// same.
 fn low_bits(circuit: &mut Circuit, word: Word, most: u64) -> Word {
     let low = circuit.extract(word, 0, most.max(1).ilog2() + 1);
     circuit.resize(low, circuit.width(word), false)

@@ -37,7 +37,7 @@ pub(crate) struct Targets {
     opaque: Word,
 }
 
-/// One case of an access.
+/// One object that a memory access may hit, with the condition under which it does and the offset.
 #[derive(Clone, Copy)]
 pub(crate) struct Case {
     pub(crate) cond: Word,
@@ -46,7 +46,8 @@ pub(crate) struct Case {
 }
 
 impl Executor<'_> {
-    /// A number as the address in an object, if it is one.
+    /// The address word, as base and offset, for `number`; `None` unless `number` lies in the
+    /// addresses reserved for some object.
     pub(crate) fn as_address(&mut self, number: u64) -> Option<Word> {
         let (&base, object) = self.objects.range(..=number).next_back()?;
         let offset = (number - base < object.extent).then(|| self.word(number - base))?;
@@ -150,7 +151,9 @@ impl Executor<'_> {
         targets.opaque
     }
 
-    /// The cases of an access. If none applies, it hits no object.
+    /// The objects in `region` that an access at `address` may hit, each with its condition and
+    /// offset. If none of the conditions holds, the access hits no object. `writes` is true for a
+    /// store.
     pub(crate) fn dereference(
         &mut self,
         state: &State,
@@ -214,7 +217,8 @@ impl Executor<'_> {
         cases
     }
 
-    /// The value of the case whose condition holds.
+    /// Combines `cases`, pairs of a condition and a value, into the result of a load. If no
+    /// condition holds, the result is zero in a shadow region, and otherwise unspecified.
     pub(crate) fn choose(
         &mut self,
         region: RegionId,
@@ -280,7 +284,7 @@ impl Executor<'_> {
         }
     }
 
-    /// Writes `length` bytes.
+    /// Writes `data` to the `length` bytes at `address` in `region`, like `memset` or `memcpy`.
     pub(crate) fn fill(
         &mut self,
         state: &mut State,

@@ -24,7 +24,8 @@ use crate::executor::{Executor, Frontier};
 use crate::memory::{Location, MAX_CASES};
 use crate::state::State;
 
-/// The most rounds of matching. The reads of each instance may match in the next one.
+/// The maximum number of rounds in which quantifiers are instantiated by matching their patterns
+/// against memory reads. The reads of an instance may match in the next round.
 const MAX_ROUNDS: usize = 6;
 /// The most instances of one quantifier.
 const MAX_INSTANCES: usize = 300;
@@ -96,7 +97,8 @@ struct Execution<'e> {
     start: Word,
 }
 
-/// The fact that an execution continues in all iterations before its last.
+/// The universally quantified fact that a read-only loop returns to its head in every iteration
+/// before the last. Instances of this fact replace the unrolling of the loop.
 pub(crate) struct Quantifier<'e> {
     execution: Execution<'e>,
     last: Word,
@@ -104,7 +106,9 @@ pub(crate) struct Quantifier<'e> {
 }
 
 impl<'e> Executor<'e> {
-    /// Adds the states that leave a loop to `outer`, unless it should be unrolled.
+    /// Tries to replace a read-only loop by its last iteration and a quantifier over the earlier
+    /// ones, adding the states that leave the loop to `outer`. Returns false if the loop must be
+    /// unrolled instead.
     pub(crate) fn quantify(
         &mut self,
         it: &'e Loop,
@@ -137,7 +141,8 @@ impl<'e> Executor<'e> {
         Ok(true)
     }
 
-    /// The patterns of the reads from the `first` on, in terms of the counter's value.
+    /// The access patterns, linear in `counter`, of the recorded reads of initial memory from index
+    /// `first` on.
     fn patterns(&self, first: usize, counter: Word) -> Vec<Pattern> {
         let reads = self.unrolling.arrays.triggers[first..].iter();
         let reads = reads.map(|&(location, offset)| (location, form_of(self.circuit, offset)));
@@ -179,7 +184,8 @@ impl<'e> Executor<'e> {
         holds
     }
 
-    /// Restricts the ends of the unrolling by the instances of its quantifiers.
+    /// Instantiates the quantifiers of read-only loops for the iterations that match recorded
+    /// memory reads, and conjoins the instances to the condition of every path end.
     pub(crate) fn instantiate_quantifiers(&mut self) -> Result<(), Stop> {
         let quantifiers = std::mem::take(&mut self.quantifiers);
         self.unrolling.has_quantifiers = !quantifiers.is_empty();

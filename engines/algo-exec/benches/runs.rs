@@ -20,7 +20,7 @@ fn load(body: &str) -> (Arc<Program>, BTreeSet<NodeId>) {
     (program, targets)
 }
 
-/// The error requires an input sequence that is too long to guess.
+/// A C program whose error requires an input sequence that is too long to guess.
 const LOCK: &str = "int main(void) { int right = 0; for (int i = 0; i < 40; i++) {
     int x = input(); if (x == 3 * i + 1000) right++; else if (x < 0) break; } if (right == 40) reach_error(); return 0; }";
 

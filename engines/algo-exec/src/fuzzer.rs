@@ -74,7 +74,7 @@ pub struct FuzzerCounters {
     pub branches: u64,
     /// Test vectors in the corpus.
     pub kept: u64,
-    /// Conditions that were given to the solver.
+    /// The number of solver queries for inputs that flip a branch.
     pub queries: u64,
 }
 
@@ -104,7 +104,8 @@ pub fn sample_runs(
     novel.into_iter().rev().chain(others).take(count).collect()
 }
 
-/// The runs that differ only in the allocations that fail.
+/// The state of the exhaustive execution of a program without inputs, whose runs differ only in
+/// which allocations fail.
 struct Enumeration {
     machine: Interpreter,
     sampler: ProgressSampler,
@@ -196,7 +197,9 @@ impl Fuzzer {
         }
     }
 
-    /// Runs until the program has ended for all failures of allocations, or a run cannot go on.
+    /// Executes the program once for each combination of failing allocations. Stops early if a run
+    /// reaches a target or cannot go on, for example because it needs an input. Returns how the
+    /// last run ended.
     fn run_without_inputs(&mut self, cx: &mut Cx) -> Result<End, Stop> {
         // Compiling a large program takes longer than a probe.
         cx.report(&Progress::Convergence(Convergence::Converging));

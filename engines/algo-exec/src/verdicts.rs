@@ -79,7 +79,8 @@ impl Problem {
         }
     }
 
-    /// The outcome of a search.
+    /// Wraps the result of a search as an outcome with the program's assumptions. A stop becomes an
+    /// UNKNOWN verdict.
     pub(crate) fn outcome(&self, result: Result<Verdict, Stop>) -> Outcome {
         let verdict = result.unwrap_or_else(|stop| Verdict::Unknown(Reason::Stopped(stop)));
         Outcome::conclude(verdict, Assurance::full(), self.program.assumptions.clone())

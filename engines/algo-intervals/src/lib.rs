@@ -89,7 +89,8 @@ impl IntervalProver {
         Self { strategies: strategies.iter().copied().collect(), ..self }
     }
 
-    /// The invariants of a proof by one strategy. Fails with [`Stop::GaveUp`] if it finds none.
+    /// Tries to prove the targets unreachable with `strategy`, and returns the loop invariants of
+    /// the proof. Fails with [`Stop::GaveUp`] if there is no proof.
     fn attempt(&mut self, cx: &Cx, strategy: Strategy) -> Result<Invariants, Stop> {
         let (domain, mut proof) =
             (IntervalDomain::along(Arc::clone(&self.transfer)), Invariants::new());
@@ -116,7 +117,9 @@ impl IntervalProver {
         Ok(proof)
     }
 
-    /// Bisects the inputs until each part has a proof.
+    /// Bisects the ranges of the inputs until the targets are proved unreachable for each part, and
+    /// adds the invariants to `proof`. Gives up if an unproved part cannot be split or the steps
+    /// run out.
     fn bisect(&mut self, cx: &Cx, all: IntervalDomain, proof: &mut Invariants) -> Result<(), Stop> {
         let (all, precision) = match all.subdividing() {
             Some(subdividing) => (subdividing, SUBDIVIDED),
@@ -136,7 +139,8 @@ impl IntervalProver {
         Ok(())
     }
 
-    /// The states at loop heads in a pass that reaches no alarm.
+    /// Runs one pass of abstract interpretation and returns the states at loop heads. Fails if the
+    /// pass finds no invariants or an alarm is reachable.
     fn prove<D: Interpretable>(
         &mut self,
         cx: &Cx,

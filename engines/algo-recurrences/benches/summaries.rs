@@ -12,7 +12,8 @@ use criterion::{BenchmarkId, Criterion};
 /// Generates the body of `main` for a given size.
 type Body = fn(usize) -> String;
 
-/// Each variable sums up the one before, so that the last one is a polynomial of that degree.
+/// The C code of a loop in which each of `degree` variables sums up the one before, so that the
+/// closed form of the last is a polynomial of that degree.
 fn sums(degree: usize) -> String {
     let set: String = (0..degree).map(|at| format!("long long s{at} = 0; ")).collect();
     let add: String = (1..degree).rev().map(|at| format!("s{at} += s{}; ", at - 1)).collect();
@@ -23,7 +24,8 @@ fn sums(degree: usize) -> String {
     )
 }
 
-/// Each loop fills an array from the one before.
+/// The C code of `count` loops, each of which fills an array from the previous array, followed by a
+/// check of the last array.
 fn arrays(count: usize) -> String {
     let mut text =
         String::from("static int a0[1000]; for (int i = 0; i < 1000; i++) a0[i] = 2 * i;\n");

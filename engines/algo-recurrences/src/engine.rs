@@ -13,7 +13,8 @@ use crate::executor::Executor;
 use crate::state::State;
 use crate::term::store::CondId;
 
-/// Verification by loop summaries.
+/// An engine that proves targets unreachable by symbolic execution, replacing each loop by a
+/// summary with closed forms of its recurrences.
 pub struct Summaries {
     program: Arc<Program>,
     targets: BTreeSet<NodeId>,
@@ -30,7 +31,8 @@ impl Summaries {
         Summaries { program, targets, attempts: 0, queries: 0, terms: 0, verdict: None }
     }
 
-    /// Proves the targets unreachable, or stops with a reason.
+    /// Tries to prove the targets unreachable; `Ok` means that they are proved. With `peel`, the
+    /// first iteration of each loop is executed before the rest is summarised.
     fn attempt(&mut self, cx: &Cx, peel: bool) -> Result<()> {
         self.attempts += 1;
         let program = Arc::clone(&self.program);

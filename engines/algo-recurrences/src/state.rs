@@ -18,7 +18,7 @@ pub(crate) type Cells = (ObjectId, RegionId);
 /// The shape of an allocated object.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Extent {
-    /// In bytes.
+    /// The size of the object in bytes.
     pub(crate) size: Poly,
     /// The dimensions of a variable-length array, outermost first: the number of rows and the bytes
     /// per row. Rows are [`PITCH`] indices apart.
@@ -51,7 +51,8 @@ impl State {
     }
 }
 
-/// The origin of an unknown.
+/// What a symbolic unknown stands for. Together with the calling context, the origin determines the
+/// name of the unknown.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(crate) enum Origin {
     /// The result of an edge: an input or an allocation.

@@ -71,7 +71,8 @@ struct Summation<'a> {
 }
 
 impl Executor<'_> {
-    /// The facts of a state, with their sums split into cases; `None` if no sum changes.
+    /// The path condition of `state`, in which symbolic sums over conditionals are rewritten by
+    /// case splits into simpler sums; `None` if no sum changes.
     pub(crate) fn totals(&mut self, state: &State) -> Result<Option<Vec<CondId>>> {
         let mut found = Occurrences::default();
         for fact in &state.facts {
@@ -150,7 +151,8 @@ impl Executor<'_> {
         sum.over(divisor)
     }
 
-    /// The least constant offset of the variable in an index or argument.
+    /// The least constant `c` for which `part` reads an array element or an input at `hole + c`,
+    /// ignoring other summands of the index; `None` if there is no such read.
     fn skipped(&self, part: &Poly, hole: Atom) -> Option<i128> {
         let kinds = self.terms.subterms(part, CondId::TRUE).into_iter().map(|x| self.terms.kind(x));
         let reads =

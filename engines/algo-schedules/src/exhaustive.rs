@@ -19,10 +19,12 @@ const FEW_VALUES: i128 = 3;
 /// Executions with more threads than this are cut off.
 const MAX_THREADS: usize = 128;
 const MAX_SWITCHES: usize = 20_000;
-/// The search ends with so many states, which take 16 bytes each.
+/// The maximum number of visited states, which take 16 bytes each. Beyond the limit the search is
+/// incomplete.
 const MAX_STATES: usize = 1 << 23;
 
-/// One outcome of a decision.
+/// One way to continue an execution: a thread to run, or a way to answer a question about an open
+/// input.
 #[derive(Clone, Copy)]
 enum Choice {
     Thread(ThreadId),

@@ -41,10 +41,11 @@ use self::exhaustive::Search;
 use self::sampling::Sampler;
 
 /// The number of decisions in one turn of the favoured search, which is either the exhaustive or
-/// the random one.
+/// the random one. A decision is the choice of a thread or of the values of an input.
 const LONG_TURN: u64 = 3000;
 const SHORT_TURN: u64 = 1000;
-/// So many steps count as one more decision of a turn.
+/// The number of interpreter steps that count as one decision towards the length of a search's
+/// turn.
 const STEPS_OF_DECISION: u64 = 250;
 
 /// Why [`Explorer::run`] has returned.
@@ -74,7 +75,8 @@ pub enum Gap {
     ManyStates,
 }
 
-/// What an execution needs in order to go on.
+/// A nondeterministic choice that must be made before an execution can go on: the next thread, or
+/// the values of an input.
 enum Decision {
     /// The choice of the thread that runs next, from a non-empty list.
     Thread(Vec<ThreadId>),

@@ -122,7 +122,7 @@ impl Reading {
         (self.ty.bits / 8).into()
     }
 
-    /// Adds a value of the same width at the same place.
+    /// Joins `value` into the result of the load, for a write that supplies all loaded bytes.
     pub(crate) fn add_whole(&mut self, value: &Value) {
         let numbers = value.numbers.map(|range| range.wrap(self.ty));
         self.value = self.value.combine(&Value { numbers, ..value.clone() }, Widening::NONE);
@@ -219,7 +219,8 @@ impl Block {
         }
     }
 
-    /// A strong update.
+    /// Strongly updates the location at `offset` to `cell`. Cells that overlap it only in part
+    /// become weak writes.
     pub(crate) fn set(&mut self, offset: i128, cell: Cell) {
         if self.cell(Offsets::exactly(offset), cell.width).is_none() {
             self.weaken(Offsets::exactly(offset), cell.width);
@@ -227,13 +228,14 @@ impl Block {
         self.cells.insert(offset, cell);
     }
 
-    /// A weak update.
+    /// Records that `value` may have been written to `width` bytes at one of `offsets` (a weak
+    /// update). Overlapping cells become weak writes too.
     pub(crate) fn add(&mut self, offsets: Offsets, width: i128, value: &Value) {
         self.weaken(offsets, width);
         self.weak.add(offsets, width, value, Widening::NONE);
     }
 
-    /// All values that the block may hold.
+    /// The values of all cells and weak writes of the block, without its initial contents.
     pub(crate) fn values(&self) -> impl Iterator<Item = &Value> {
         self.weak.iter().map(|(_, _, value)| value).chain(self.cells.values().map(|it| &it.value))
     }

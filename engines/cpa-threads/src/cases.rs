@@ -8,10 +8,12 @@ use crate::relations::{Linear, Meaning, Term};
 use crate::transfer::Transfer;
 use crate::value::spread_of;
 
-/// A variable that selects a latch is followed through at most so many values.
+/// The maximum number of cases into which a state is split on a variable that indexes an array of
+/// latches.
 const MAX_VALUES: i128 = 32;
 
-/// Some of the executions of a state.
+/// One case of a split of an abstract state before a step. The cases are analysed separately for
+/// precision.
 #[derive(Clone, Copy)]
 pub(crate) enum Case {
     /// The executions in which a condition that the step assigns or passes has the given truth
@@ -25,7 +27,8 @@ pub(crate) enum Case {
 }
 
 impl Transfer<'_, '_> {
-    /// Cases that cover the state, or none if it is not divided.
+    /// The cases into which the state is split before `step`, which together cover the state. Empty
+    /// if no split is needed.
     pub(crate) fn cases(&mut self, step: Step) -> Vec<Case> {
         let module = self.module;
         let cases = match (step, &module.graph.edges[self.edge.index()].op) {

@@ -201,9 +201,10 @@ impl Transfer<'_, '_> {
             && matches!(self.domain.creation(object), Creation::Declared(id) if self.module.objects[id.index()].size == 0)
     }
 
-    /// Keeps the executions in which a variable equals the address of a function, or differs from
-    /// it, as `is_equal` says. Returns whether the operands are a variable and a function. A call
-    /// through a pointer is a chain of such comparisons.
+    /// If `left` is a variable and `right` the address of a function, keeps the executions in which
+    /// they are equal or differ, as `is_equal` says. Returns `Some(false)` if the comparison is not
+    /// handled here, and `None` if no execution remains. A call through a pointer is a chain of
+    /// such comparisons.
     fn assume_function(&mut self, left: ExprId, right: ExprId, is_equal: bool) -> Option<bool> {
         let function =
             self.eval(right).only_target().filter(|(object, _)| self.is_function(*object));
@@ -291,7 +292,8 @@ impl Transfer<'_, '_> {
         self.restrict(right, other)
     }
 
-    /// Notes that an expression lies in a range, if it is a number that depends on one variable.
+    /// Assumes that expression `id` lies in `range`, if the expression is a variable or linear in
+    /// one term. Returns `None` if the state is found to be infeasible.
     fn restrict(&mut self, id: ExprId, range: Interval) -> Option<()> {
         let value = self.eval(id);
         match self.module.exprs.get(id).kind {
@@ -306,7 +308,8 @@ impl Transfer<'_, '_> {
         }
     }
 
-    /// Replaces the value of a variable by a subset, also in the cell that it has been loaded from.
+    /// Replaces the value of `var` by the subset `value`, also in the relations and in the cell
+    /// that the variable was loaded from. Returns `None` if the state becomes infeasible.
     fn refine(&mut self, var: VarId, mut value: Value) -> Option<()> {
         value.anchors.retain(|(anchor, _)| anchor.root != Root::Variable(var));
         if let Some((linear, numbers)) = value.as_number().zip(value.numbers) {

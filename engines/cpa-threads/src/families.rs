@@ -48,8 +48,9 @@ impl Family {
     }
 }
 
-/// An array that has the identifier of thread `k` at the offset `base + k * stride`, for each `k` from the
-/// number of claimed threads up to that of recorded ones.
+/// An array of thread identifiers, as filled by `pthread_create(&ids[k], ...)`. It holds the
+/// identifier of thread `k` of a family at offset `base + k * stride`, for each `k` from the number
+/// of claimed (joined or detached) threads up to the number of stored identifiers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Identifiers {
     pub(crate) object: ObjectName,
@@ -59,7 +60,7 @@ pub(crate) struct Identifiers {
 }
 
 impl Identifiers {
-    /// The offset of the element that a counter stands for.
+    /// The byte offset of the element with index `counter`, that is, `base + counter * stride`.
     fn element(self, counter: Term) -> Linear {
         Linear { scale: self.stride, rest: Interval::constant(self.base), ..Linear::of(counter) }
     }
@@ -162,7 +163,8 @@ impl Transfer<'_, '_> {
         }
     }
 
-    /// Whether a value identifies the thread of its family that a counter stands for.
+    /// Whether `identifier` certainly identifies thread number `counter` of its family, counted in
+    /// the order of creation.
     fn is_instance(&self, identifier: &Value, counter: Term) -> bool {
         let instance = identifier.thread.and_then(|it| identifier.linear_as(Meaning::Instance(it)));
         instance.is_some_and(|instance| {
@@ -184,7 +186,8 @@ impl Transfer<'_, '_> {
         if is_own && !is_join && !state.may_be_detached { Claim::Own } else { Claim::Unknown }
     }
 
-    /// Joins or detaches a thread. Returns whether nothing else can have done so.
+    /// Joins the thread `identifier` if `is_join` is set, and otherwise detaches it. Returns true
+    /// if no other operation can have joined or detached that thread.
     pub(crate) fn claim(&mut self, identifier: &Value, is_join: bool) -> bool {
         let (claim, thread) = (self.kind_of_claim(identifier, is_join), identifier.thread);
         self.set(Flag::IsClaimed(thread, claim));
@@ -236,7 +239,8 @@ impl Transfer<'_, '_> {
         }
     }
 
-    /// The array of a family, if a store appends the next identifier to it.
+    /// If the store of `value` at `pointer` appends the next thread identifier of the family
+    /// `thread` to an array, returns that array.
     fn extended_array(
         &mut self,
         thread: ThreadName,
@@ -257,7 +261,8 @@ impl Transfer<'_, '_> {
         (continues && stride >= width && !self.is_summary(object)).then_some(array)
     }
 
-    /// Whether a store may change an identifier that is still needed.
+    /// Whether a store of `width` bytes at `pointer` may overwrite in `array` the identifier of a
+    /// thread that is not yet joined or detached.
     fn may_overwrite(
         &self,
         thread: ThreadName,
@@ -274,7 +279,9 @@ impl Transfer<'_, '_> {
         !is_outside && offsets.overlap(width, array.offsets(), array.width).is_some()
     }
 
-    /// The thread that a load returns the identifier of, if no other thread writes there.
+    /// If a load at `pointer` reads a recorded element of an array of thread identifiers, the
+    /// family and the instance number of that thread. The caller must ensure that no other thread
+    /// writes there.
     pub(crate) fn recorded_identifier(
         &self,
         pointer: &Value,

@@ -15,7 +15,8 @@ const MAX_SPIN_LOCKS: usize = 8;
 
 #[derive(Clone, PartialEq, Eq, Default)]
 pub(crate) struct Hints {
-    /// The numbers that are read under each lock.
+    /// For each lock, the shared scalars that are read while it is held: the candidates for the
+    /// lock's invariant.
     pub(crate) guarded: BTreeMap<Lock, BTreeSet<Scalar>>,
     /// The objects that could not be handed over exclusively to a new thread. Another attempt would
     /// spoil the invariants.

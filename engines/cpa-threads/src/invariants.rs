@@ -28,7 +28,8 @@ impl Transfer<'_, '_> {
         }
     }
 
-    /// Whether each write to a number holds a lock exclusively, or is made while no other thread runs.
+    /// Whether each write to `scalar` is made with `lock` held exclusively, or while no other
+    /// thread runs.
     fn is_guarded(&mut self, scalar: Scalar, lock: Lock) -> bool {
         self.state.memory.contains_key(&scalar.object)
             && !self.is_summary(scalar.object)
@@ -59,7 +60,8 @@ impl Transfer<'_, '_> {
         self.domain.hints.guarded.contains_key(&lock)
     }
 
-    /// Makes the invariant of a lock include the current values. No other thread may be able to change them.
+    /// Joins the current relations among the scalars that `lock` guards into the lock's invariant.
+    /// No other thread may be able to change these scalars.
     pub(crate) fn extend_invariant(&mut self, lock: Lock) {
         if self.has_invariant(lock) {
             let terms = self.read_guarded(lock);
@@ -76,7 +78,8 @@ impl Transfer<'_, '_> {
         }
     }
 
-    /// Assumes the invariant of a lock that the thread has just taken.
+    /// Assumes the invariant of a lock that the thread has just taken. Returns `None` if no
+    /// execution satisfies the invariant computed so far.
     pub(crate) fn assume_invariant(&mut self, lock: Lock) -> Option<()> {
         if !self.has_invariant(lock) {
             return Some(());

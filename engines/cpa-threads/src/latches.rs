@@ -39,7 +39,8 @@ impl Transfer<'_, '_> {
             && self.observe(&Value::pointer(latch.object, latch.offset), latch.ty).value.is_zero()
     }
 
-    /// Tests that each guessed latch is 0 when the first thread is created.
+    /// Rejects each guessed latch that is not known to be 0. Called when the first thread is
+    /// created.
     pub(crate) fn require_clear_latches(&mut self) {
         for latch in self.latches() {
             if !self.is_clear(latch) {
@@ -88,7 +89,8 @@ impl Transfer<'_, '_> {
             })
     }
 
-    /// Guesses latches by a store of a constant or a pointer.
+    /// Guesses that the destinations of a store are latches, if the store writes a non-zero
+    /// constant or pointer under a lock or with release order.
     pub(crate) fn guess_latches(&mut self, pointer: &Value, ty: IntTy, value: &Value) {
         let is_flag =
             value.truth() == Some(true) && value.numbers.is_none_or(|it| it.low == it.high);
@@ -99,7 +101,9 @@ impl Transfer<'_, '_> {
         }
     }
 
-    /// Notes what a write to a shared object has done to the latches.
+    /// Updates the latches that a write to a shared object overlaps. Setting a whole latch to a
+    /// non-zero value records the values that were written before it. Any other write rejects the
+    /// latch, except a write of 0 while the latch is still clear.
     pub(crate) fn write_latches(
         &mut self,
         object: ObjectName,

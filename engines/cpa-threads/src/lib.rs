@@ -91,7 +91,8 @@ pub use self::state::State;
 use self::transfer::Transfer;
 use self::value::{ObjectName, ThreadName, Value, Widening};
 
-/// The domain for the module of one program.
+/// The abstract domain for the thread-modular analysis of one program: each thread is analysed
+/// separately, under the interference of the others.
 #[derive(Clone)]
 pub struct ThreadDomain {
     cfg: Cfg,
@@ -109,7 +110,7 @@ pub struct ThreadDomain {
     fine_widenings: u32,
     /// The threads, by the calls that create them.
     threads: FxHashMap<Vec<EdgeId>, ThreadName>,
-    /// The objects by their names.
+    /// The origin and the sharing of each abstract object, indexed by the object's name.
     objects: Vec<(Creation, Sharing)>,
     names: FxHashMap<(Creation, Sharing), ObjectName>,
     /// The guesses about lock invariants, latches and spin locks that the passes of this domain

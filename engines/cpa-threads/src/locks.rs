@@ -29,12 +29,14 @@ impl Lock {
     }
 }
 
-/// A lock as all threads name it, for the accesses to one object.
+/// A lock that protects accesses to one object, named independently of any thread's variables so
+/// that the accesses of different threads can be compared.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum Guardian {
     /// A specific lock, which is never a [`Lock::Anchored`].
     Lock(Lock),
-    /// The lock at an offset in the element that is accessed. With a `size` of 0, that is the whole object.
+    /// The lock at `offset` within the accessed array element of `size` bytes, like `a[i].lock` for
+    /// `a[i].data`. With a `size` of 0, the element is the whole object.
     InElement { size: i128, offset: i128 },
 }
 
@@ -62,7 +64,8 @@ pub(crate) struct Hold {
 pub(crate) struct Protection(BTreeMap<Guardian, bool>);
 
 impl Protection {
-    /// A lock that two accesses to the same byte cannot have at the same time.
+    /// A lock that both protections hold, at least one of them exclusively, so that the two
+    /// accesses exclude each other.
     pub(crate) fn in_common(&self, other: &Self) -> Option<Guardian> {
         let excludes = |(guardian, is_shared): &(&Guardian, &bool)| {
             other.0.get(guardian).is_some_and(|other| !(**is_shared && *other))

@@ -86,7 +86,8 @@ impl Transfer<'_, '_> {
         self.env.alarms.raise(fault, cause, Known::Nothing);
     }
 
-    /// Notes the use of a pointer, and gives up if it may point to any object.
+    /// Records that the thread uses the objects that `pointer` may refer to. Gives up the pass, and
+    /// returns `None`, if the pointer may refer to an unknown object.
     pub(crate) fn require_known(&mut self, pointer: &Value) -> Option<()> {
         if pointer.is_opaque {
             return self.give_up("a pointer whose object is not known");
@@ -114,8 +115,9 @@ impl Transfer<'_, '_> {
         room
     }
 
-    /// Checks an access of `count` bytes. Returns `pointer`, restricted to the executions in which
-    /// the access is valid.
+    /// Raises the alarms for an access of `count` bytes at `pointer`, such as null, dangling or out
+    /// of bounds. Returns the pointer restricted to valid accesses, or `None` if there are none or
+    /// the pass gives up.
     pub(crate) fn checked(
         &mut self,
         pointer: &Value,
@@ -187,7 +189,9 @@ impl Transfer<'_, '_> {
             && self.may_be_shared(pointer)
     }
 
-    /// Adds what an object holds, if no other thread has written to it since its publication.
+    /// Adds to `reading` the values that `object` holds without interference: those in the thread's
+    /// own block and, unless a cell covers the load, those that the object had when it became
+    /// shared.
     pub(crate) fn add_own_view(&mut self, reading: &mut Reading, object: ObjectName) {
         if !self.block(object).read(reading)
             && let Some(published) = self.published_block(object)
@@ -268,7 +272,8 @@ impl Transfer<'_, '_> {
         is_disturbed
     }
 
-    /// Adds all writes of other threads that are no operations of a lock.
+    /// Adds to `reading` the writes of other threads to `object` that the thread may see, except
+    /// those inside the implementation of a synchronisation object.
     pub(crate) fn add_plain_writes(&mut self, reading: &mut Reading, object: ObjectName) {
         for (write, values) in self.writes(object).iter() {
             if write.route != Route::Internal && self.state.may_see(write) {
@@ -310,7 +315,8 @@ impl Transfer<'_, '_> {
         is_acquired
     }
 
-    /// Loads through a checked pointer. Returns the value, and the cell that then has it.
+    /// Loads through a checked pointer. Returns the value, and the location of the cell in which
+    /// the state now remembers the value, if there is one.
     pub(crate) fn read(&mut self, pointer: &Value, ty: IntTy) -> (Value, Option<Location>) {
         let Observation { mut value, is_disturbed, .. } = self.observe(pointer, ty);
         let width = i128::from(ty.bits / 8);
@@ -337,7 +343,8 @@ impl Transfer<'_, '_> {
         (value, location)
     }
 
-    /// Gives a cell a term for its new value.
+    /// Enters the new `value` of `scalar` into the linear relations of the state, unless they have
+    /// too many terms or the edge belongs to the start-up code.
     fn relate(&mut self, scalar: Scalar, value: &Value) {
         if self.state.relations.len() < MAX_TERMS
             && !self.domain.startup.contains(&self.edge.index())

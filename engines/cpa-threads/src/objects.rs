@@ -29,7 +29,7 @@ use crate::transfer::Transfer;
 use crate::unknowns::{Allocation, Flag, Publication, Widened};
 use crate::value::{ObjectName, ThreadName, Value};
 
-/// Where the objects of a name come from.
+/// How the concrete objects that an abstract object stands for are created.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(crate) enum Creation {
     Declared(ObjectId),
@@ -37,7 +37,7 @@ pub(crate) enum Creation {
     Allocated(Vec<EdgeId>, AllocKind),
 }
 
-/// Which threads may have pointers to the objects of a name.
+/// Which threads may have pointers to an abstract object.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) enum Sharing {
     /// All threads, from the start of the program.
@@ -263,7 +263,9 @@ impl Transfer<'_, '_> {
         self.block_mut(object).cells.values_mut().for_each(|cell| cell.quiet = quiet.clone());
     }
 
-    /// Publishes or hands over all that the argument of a new thread leads to.
+    /// Makes the objects reachable from the `argument` of a new thread available to it. Heap
+    /// objects that the creator is not known to use again are handed over exclusively; the others
+    /// become shared. Returns `None` if the pass gives up or must be repeated.
     pub(crate) fn hand_over(&mut self, argument: ExprId) -> Option<()> {
         let roots = self.eval(argument).targets.into_keys();
         let mut kept = self.reachable(roots);
@@ -299,7 +301,8 @@ impl Transfer<'_, '_> {
         }
     }
 
-    /// A new thread has none of the private objects of its creator, except for those that are handed over.
+    /// Sets up the memory of a new thread: drops its creator's private objects, makes the
+    /// handed-over objects private, and initialises the thread-local objects.
     pub(crate) fn take_over_objects(&mut self) {
         self.drop_objects(Sharing::Private);
         // Another thread of its family may have been created before their publication.

@@ -66,7 +66,8 @@ impl Transfer<'_, '_> {
         self.log_access(pointer, Interval::constant(WORD_WIDTH), AccessKind::Write, true)
     }
 
-    /// Begins the call of a primitive, whose parameters have their values.
+    /// Applies the effects of entering a call of `primitive`. `values` are the abstract values of
+    /// `args`. Returns `None` if no execution continues or the pass gives up.
     pub(crate) fn primitive(
         &mut self,
         primitive: Primitive,
@@ -143,7 +144,8 @@ impl Transfer<'_, '_> {
         Some(())
     }
 
-    /// The new thread has its creator's view of the shared objects, and none of its locks.
+    /// Turns the creator's state into the initial state of the new thread, which has its creator's
+    /// view of the shared objects and none of its locks.
     fn become_new_thread(&mut self) -> Option<()> {
         let (_, calls) = self.env.calls.split_last()?;
         self.state.thread = self.thread_name(calls);
@@ -214,7 +216,8 @@ impl Transfer<'_, '_> {
         })
     }
 
-    /// The locks in an object protect nothing if a store may overwrite one that the thread itself holds.
+    /// Stops trusting all locks in `object` if a store of `width` bytes at `offsets` may overwrite
+    /// a lock that the thread holds.
     pub(crate) fn overwrite_locks(&mut self, object: ObjectName, offsets: Offsets, width: i128) {
         let is_hit = |hold: &Hold| {
             hold.places
@@ -238,7 +241,8 @@ impl Transfer<'_, '_> {
         self.domain.is_shared(object) && !self.get(Flag::IsReleasedByOthers(private))
     }
 
-    /// How the current call is about to hold a lock that is no object of the library.
+    /// The record for taking, exclusively and at the current call, a lock that is no library
+    /// object, such as a spin lock.
     pub(crate) fn exclusive_hold(&self) -> Hold {
         let (call, places) = (self.users_edge(), Default::default());
         Hold { depth: 0, is_shared: false, is_effective: true, stride: 0, offset: 0, places, call }
@@ -298,7 +302,7 @@ impl Transfer<'_, '_> {
     }
 
     /// Records in the lock order that the held locks precede the lock at `pointer`, for which the
-    /// thread waits. Returns whether the order has no cycle through the awaited lock.
+    /// thread waits. Returns true if the order is known to have no cycle through the awaited lock.
     fn is_in_order(&mut self, pointer: &Value) -> bool {
         let locks = &self.state.locks;
         let (held, may_hold_more) = (Vec::from_iter(locks.blocking()), locks.may_hold_more);

@@ -20,7 +20,8 @@ struct Piece {
     value: Value,
 }
 
-/// The types that fit at an offset of a range, the widest first. The last one is [`BYTE`].
+/// The unsigned integer types that are aligned at `offset` and fit into a range of `bytes` bytes,
+/// the widest first. The last one is [`BYTE`].
 fn types_at(offset: i128, bytes: i128) -> impl Iterator<Item = IntTy> {
     let widths =
         [8, 4, 2, 1].into_iter().filter(move |it| offset % it == 0 && offset + it <= bytes);
@@ -40,7 +41,8 @@ fn spread(pointer: &Value, bytes: i128) -> Value {
 }
 
 impl Transfer<'_, '_> {
-    /// A number of bytes, as an operand of a check.
+    /// Evaluates the byte count `size` to a plain number for a bounds check, keeping its relation
+    /// to other terms.
     pub(crate) fn count(&mut self, size: ExprId) -> Value {
         Value { linear: self.eval(size).as_number(), ..Value::number(self.range(size)) }
     }
@@ -55,7 +57,8 @@ impl Transfer<'_, '_> {
         pieces.iter().try_for_each(|it| self.write(&pointer.moved(it.offset), it.ty, &it.value))
     }
 
-    /// Gives each byte of a range one of some values.
+    /// Checks and performs a write like `memset`: each of the `size` bytes at `to` gets one of the
+    /// values of `byte`. Returns `None` if no execution continues.
     pub(crate) fn fill(&mut self, to: ExprId, size: ExprId, byte: &Value) -> Option<()> {
         let (pointer, count, bytes) = (self.eval(to), self.count(size), self.range(size));
         if bytes.high == 0 {
@@ -88,7 +91,8 @@ impl Transfer<'_, '_> {
         self.write_pieces(to, size, &pieces)
     }
 
-    /// Loads a range as numbers that are as wide as the writes to it.
+    /// Loads the `bytes` bytes at `from` as a sequence of scalars, each as wide as possible without
+    /// mixing the bytes of several writes.
     fn read_pieces(&mut self, from: &Value, bytes: i128) -> Vec<Piece> {
         let (mut pieces, mut offset) = (Vec::new(), 0);
         while offset < bytes {

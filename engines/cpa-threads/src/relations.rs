@@ -143,12 +143,14 @@ impl Relations {
         self.entries.len()
     }
 
-    /// The value that a term belongs to.
+    /// The value of the variable, cell or size that `term` stands for, as a linear expression in
+    /// `term`; `None` if the term is not tracked.
     pub(crate) fn value(&self, term: Term) -> Option<Linear> {
         self.entries.get(&term).map(|entry| entry.value)
     }
 
-    /// Each value with its range.
+    /// For each tracked term, the value that it stands for, as a linear expression, and the range
+    /// of that value.
     pub(crate) fn values(&self) -> impl Iterator<Item = (Linear, Interval)> {
         self.entries.values().map(|entry| (entry.value, entry.value.at(entry.range)))
     }
@@ -175,7 +177,8 @@ impl Relations {
         }
     }
 
-    /// The shortest paths from a term, by the algorithm of Bellman and Ford.
+    /// The upper bounds of `start - y` for each term `y`, as shortest paths in the constraint
+    /// graph, by the algorithm of Bellman and Ford.
     fn paths_from(&self, start: Term) -> Bounds {
         let (mut paths, mut changed) = (Bounds::from([(start, 0)]), BTreeSet::from([start]));
         for _ in 0..self.entries.len() {
@@ -200,7 +203,8 @@ impl Relations {
         if x == y { Some(0) } else { (self.range(x) - self.range(y)).upper() }
     }
 
-    /// The bound of `x - y`, given some paths from `x`.
+    /// The best upper bound of `x - y` that follows from the ranges and from `paths`, which bounds
+    /// `x - z` for some terms `z`. `None` if there is no bound.
     fn bound(&self, paths: &Bounds, y: Term) -> Option<i128> {
         let through =
             |(&via, &length): (&Term, &i128)| self.bound_by_ranges(via, y)?.checked_add(length);
@@ -359,7 +363,8 @@ impl Relations {
         self.entries.iter().all(includes_entry) && self.bounds.iter().all(includes_bounds)
     }
 
-    /// An upper bound. From `i = 0, j = 0` and `i = 1, j = 1` it concludes `i = j`.
+    /// The join or widening of two sets of relations. It may find new relations: from
+    /// `i = 0, j = 0` and `i = 1, j = 1` it concludes `i = j`.
     pub(crate) fn combine(&self, other: &Self, widening: Widening<'_>) -> Self {
         if self == other {
             return self.clone();

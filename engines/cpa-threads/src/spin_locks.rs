@@ -48,13 +48,15 @@ impl Transfer<'_, '_> {
         is_indivisible.then(|| cell.value.clone())
     }
 
-    /// Whether a store is a release.
+    /// Whether the current store has release semantics: it is atomic with a release order, or lies
+    /// in an atomic section.
     pub(crate) fn releases(&self) -> bool {
         self.state.locks.held.contains_key(&Lock::Sections)
             || self.atomic.is_some_and(|atomic| atomic.order.releases())
     }
 
-    /// The spin lock that a store takes in some executions, and fails to take in others.
+    /// The spin lock that this store sets atomically, if the state does not say whether the lock
+    /// was free. The store then takes the lock in only some executions.
     pub(crate) fn contested_word(
         &mut self,
         pointer: &Value,

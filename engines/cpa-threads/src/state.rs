@@ -44,7 +44,7 @@ pub(crate) struct Atomic {
     pub(crate) has_read: bool,
 }
 
-/// The states of the threads of one name at a location.
+/// The abstract state of one family of threads, or of the main thread, at a program location.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct State {
     pub(crate) thread: ThreadName,
@@ -72,12 +72,13 @@ pub struct State {
     pub(crate) identified: Option<ThreadName>,
     pub(crate) locks: Locks,
     pub(crate) atomics: Vec<Atomic>,
-    /// A variable that is missing may have any value.
+    /// The abstract values of variables. A variable that is missing may have any value.
     pub(crate) variables: BTreeMap<VarId, Value>,
     /// The variables by whose values states are kept apart.
     pub(crate) divided: BTreeSet<VarId>,
     pub(crate) relations: Relations,
-    /// The cells that have the same values as some variables, which have been loaded from them.
+    /// For a variable that was loaded from memory and still equals the cell, the location of that
+    /// cell.
     pub(crate) sources: BTreeMap<VarId, Location>,
     pub(crate) memory: BTreeMap<ObjectName, Arc<Block>>,
     /// The cells at distances from anchors, each with the objects that it may be in.
@@ -85,7 +86,8 @@ pub struct State {
     /// The writes made under locks that have not all been released yet, by object, offset and
     /// width.
     pub(crate) unpublished: BTreeMap<(ObjectName, i128, i128), Unpublished>,
-    /// The live objects that the thread has allocated on its stack, each with its slot.
+    /// The live objects that the thread has allocated on its stack, each with the variable that
+    /// holds its address.
     pub(crate) stack_objects: BTreeSet<(VarId, ObjectName)>,
 }
 
@@ -153,7 +155,8 @@ impl State {
         }
     }
 
-    /// Makes a term stand for a value of some type.
+    /// Records in the relations that `term` now stands for `value`, of type `ty`, in place of its
+    /// old value.
     pub(crate) fn relate(&mut self, term: Term, value: &Value, ty: IntTy) {
         let linear = value.linear.filter(|it| it.meaning != Meaning::Number).or(value.as_number());
         match linear {

@@ -35,7 +35,8 @@ pub(crate) struct Transfer<'t, 'e> {
     pub(crate) env: &'t mut Env<'e>,
     pub(crate) edge: EdgeId,
     pub(crate) state: State,
-    /// A condition whose truth value is that of the current case.
+    /// The condition on which the current step has been split into cases, with its truth value in
+    /// the case being analysed.
     pub(crate) decided: Option<(ExprId, bool)>,
     /// The atomic operation that the current load or store belongs to.
     pub(crate) atomic: Option<Atomic>,
@@ -174,7 +175,7 @@ impl Transfer<'_, '_> {
         self.write(&pointer, ty, &value)
     }
 
-    /// The atomic operation that an access belongs to.
+    /// The innermost atomic operation in progress whose address expression is `address`, if any.
     pub(crate) fn atomic_at(&self, address: ExprId) -> Option<Atomic> {
         self.state.atomics.iter().copied().rfind(|atomic| atomic.address == address)
     }
@@ -293,7 +294,7 @@ impl Transfer<'_, '_> {
         Some(())
     }
 
-    /// Whether a pointer lies at most `margin` bytes outside of its object.
+    /// Whether `pointer` is certainly either null or at most `margin` bytes outside its object.
     fn is_near_object(&mut self, pointer: ExprId, margin: i128) -> bool {
         let pointer = self.eval(pointer);
         let mut targets = pointer.targets.iter();

@@ -16,7 +16,8 @@ use crate::locks::{Lock, Protection};
 use crate::relations::{Relations, Scalar};
 use crate::value::{ObjectName, Offsets, ThreadName, Value, Widening};
 
-/// Something that some execution may do.
+/// A Boolean flow-insensitive unknown, which is set once the analysis finds that some execution may
+/// behave as the variant describes.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Flag {
     /// Some execution creates several threads of this name.
@@ -46,7 +47,8 @@ impl Unknown for Flag {
     type Value = bool;
 }
 
-/// The sizes of a private object that is allocated.
+/// The flow-insensitive unknown for the sizes in bytes with which an object is allocated, keyed by
+/// the object's private name.
 #[derive(PartialEq, Eq, Hash)]
 pub(crate) struct Allocation(pub(crate) ObjectName);
 
@@ -124,7 +126,8 @@ impl Combinable for Arc<Block> {
     }
 }
 
-/// The relations that hold whenever a lock is free.
+/// The flow-insensitive unknown for the relations among guarded scalars that hold whenever the lock
+/// is free.
 #[derive(PartialEq, Eq, Hash)]
 pub(crate) struct LockInvariant(pub(crate) Lock);
 
@@ -209,7 +212,8 @@ pub(crate) enum Route {
     Deallocation,
 }
 
-/// A write, apart from its offsets and values.
+/// The synchronisation context of a write to shared memory, which decides what threads may see it.
+/// Offsets and values are stored separately.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Write {
     pub(crate) moment: Moment,
@@ -218,7 +222,7 @@ pub(crate) struct Write {
     pub(crate) is_release: bool,
 }
 
-/// The writes of all threads to an object.
+/// The flow-insensitive unknown that collects the writes of all threads to an object.
 #[derive(PartialEq, Eq, Hash)]
 pub(crate) struct Interference(pub(crate) ObjectName);
 
@@ -256,7 +260,8 @@ pub(crate) struct Access {
     pub(crate) lock: Option<EdgeId>,
 }
 
-/// The accesses of all threads to an object.
+/// The flow-insensitive unknown that collects the accesses of all threads to an object, for finding
+/// data races.
 #[derive(PartialEq, Eq, Hash)]
 pub(crate) struct AccessLog(pub(crate) ObjectName);
 
@@ -264,7 +269,8 @@ pub(crate) struct AccessLog(pub(crate) ObjectName);
 #[derive(Clone, PartialEq, Default)]
 pub(crate) struct Accesses(pub(crate) Arc<BTreeMap<Access, (Offsets, Interval)>>);
 
-/// The offsets come from values that are widened, and no state depends on them, so they need no widening.
+/// Access logs are only joined, never widened: their offsets come from values that are already
+/// widened, and no state depends on them.
 impl Lattice for Accesses {
     fn join(&self, other: &Self) -> Self {
         let mut all = Arc::clone(&self.0);
@@ -285,7 +291,8 @@ impl Unknown for AccessLog {
     type Value = Accesses;
 }
 
-/// The pairs of a lock that a thread holds and one that it then waits for.
+/// The flow-insensitive unknown for finding deadlocks: all pairs of a lock that a thread holds and
+/// a lock that it then waits for.
 #[derive(PartialEq, Eq, Hash)]
 pub(crate) struct LockOrder;
 

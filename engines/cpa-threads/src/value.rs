@@ -9,7 +9,8 @@ use numeric::{Congruence, Interval};
 use crate::objects::Renaming;
 use crate::relations::{Linear, Meaning};
 
-/// The threads that one chain of calls creates.
+/// Identifies an abstract thread: the main thread, or all threads that are created under one call
+/// stack.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug)]
 pub(crate) struct ThreadName(pub(crate) u32);
 
@@ -17,7 +18,8 @@ impl ThreadName {
     pub(crate) const MAIN: Self = Self(0);
 }
 
-/// The objects that one declaration or allocation creates, while they are private or once they are shared.
+/// Identifies an abstract object: all objects of one declaration or allocation that have the same
+/// sharing status. An object gets another name when it becomes shared.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) struct ObjectName(u32);
 
@@ -31,7 +33,7 @@ impl ObjectName {
     }
 }
 
-/// The numbers of all types, and all offsets.
+/// An interval that contains every signed or unsigned 64-bit integer, and every offset.
 const ALL_WORDS: Interval = Interval::new(-(1 << 64), 1 << 64);
 
 /// The sums of `offsets` and `distances`. If a sum may wrap around, the result has all offsets, so
@@ -293,7 +295,8 @@ impl Value {
         self.anchors.iter().find_map(|&(anchor, distance)| Some((anchor, distance.as_constant()?)))
     }
 
-    /// This value in the form in which it is kept in memory.
+    /// This value without its anchors and its linear expression, which values in memory do not
+    /// keep.
     pub(crate) fn stored(&self) -> Self {
         Self { anchors: Vec::new(), linear: None, ..self.clone() }
     }

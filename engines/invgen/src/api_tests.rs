@@ -25,7 +25,8 @@ use crate::{InvariantGenerator, Strategy, TransitionSystem};
 
 const RUNS: u32 = 40;
 const JUMPS: u32 = 60;
-/// The number of generators that cover equations and scalars.
+/// The choices for how many candidate generators a random test runs: 1 covers the equations, and 5
+/// also the templates over scalars.
 const STAGES: [usize; 4] = [1, 1, 1, 5];
 
 /// Random inputs, biased towards small values.
@@ -52,7 +53,8 @@ const TYPES: [(&str, &str); 5] = [
     ("short", "short"),
 ];
 
-/// A loop that preserves an equation, unless a mutation or a truncation breaks it.
+/// A random C program with a loop and a final check of an equation, which the loop preserves unless
+/// an injected mutation or a truncation breaks it.
 fn program(random: &mut Pcg64Mcg) -> String {
     let mut text = String::from("int main(void) { ");
     let wide = random.random_range(0..2) == 0;
@@ -147,7 +149,9 @@ fn runs(program: &Program, random: &mut Pcg64Mcg) -> (Visits, bool) {
     (visits, violated)
 }
 
-/// Returns whether errors are excluded, and whether an execution reaches one.
+/// Tests the invariants that the first `stages` generators find for `text` against random
+/// executions. Returns whether the invariants exclude all errors, and whether some execution
+/// reaches an error; asserts that not both hold.
 fn check(text: &str, stages: usize, random: &mut Pcg64Mcg) -> (bool, bool) {
     let program = load(text);
     let (visits, violated) = runs(&program, random);

@@ -35,16 +35,19 @@ pub struct SpareCore {
     pub on_proof: CancelToken,
 }
 
-/// The data-flow analysis, with the completed rounds that the induction has not yet consumed.
+/// An interval analysis that supplies invariants to k-induction in *rounds* of growing precision,
+/// on a spare thread or interleaved. Holds the completed rounds that the induction has not yet
+/// consumed.
 pub struct DataFlow {
     /// Computes the rounds on the calling thread. `None` if the analysis is on its own thread or
     /// has ended.
     producer: Option<Producer>,
     thread: Option<(JoinHandle<()>, CancelToken)>,
     rounds: Receiver<Report>,
-    /// The round that is a proof; it is set before the induction is interrupted.
+    /// The round that has shown all targets unreachable, if any. It is set before the induction is
+    /// interrupted.
     proof: Arc<OnceLock<Round>>,
-    /// The number of rounds that have been taken.
+    /// The number of completed rounds that the induction has consumed.
     taken: u32,
     /// The steps of the analysis up to the last round that was taken.
     steps: Steps,

@@ -19,7 +19,8 @@ use crate::terms::{apply, compare, equals, number, resize, variable};
 /// Samples with a monomial of this magnitude are ignored, since they have probably wrapped around.
 const LARGE: u128 = 1 << 40;
 
-/// A quantity that candidates can mention.
+/// An integer quantity that candidate invariants can mention, such as a variable or an array
+/// element: its SMT term and its value in each sampled state.
 #[derive(Clone)]
 pub(crate) struct Observable {
     pub(crate) term: TermId,
@@ -78,7 +79,8 @@ impl Observable {
         compare(manager, CmpOp::Le, self.ty, bound, self.term)
     }
 
-    /// A congruence; meaningful for non-negative values, or if the modulus is a power of two.
+    /// The formula `self % modulus == residue`; meaningful for non-negative values, or if the
+    /// modulus is a power of two.
     pub(crate) fn congruent(&self, manager: &mut Manager, modulus: i128, residue: i128) -> TermId {
         let rest = match manager.encoder.encoding() {
             Encoding::Integer => manager.terms.int_mod(self.term, modulus),
@@ -108,7 +110,8 @@ impl Observable {
     }
 }
 
-/// A column of the sample matrix.
+/// A monomial in the equations that are fitted to samples: one quantity or a product. Each is a
+/// column of the sample matrix.
 #[derive(Clone, Copy)]
 pub(crate) enum Feature<'a> {
     Linear(&'a Observable),

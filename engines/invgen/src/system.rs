@@ -97,7 +97,8 @@ pub struct TransitionSystem {
     pub(crate) targets: BTreeSet<NodeId>,
     /// The owner of all terms.
     pub manager: Rc<RefCell<Manager>>,
-    /// The control locations.
+    /// The cut points (loop heads in calling contexts), which are the control locations of the
+    /// system.
     pub cutpoints: Cutpoints,
     pub(crate) entry: Segments,
     /// The unrolling from an arbitrary state at each cut point.
@@ -166,13 +167,14 @@ impl TransitionSystem {
         once(&self.entry).chain(&self.steps).flat_map(Segments::first_ends).map(|end| end.1)
     }
 
-    /// Whether the guard of a transition is nonlinear.
+    /// Whether the path condition of some transition contains nonlinear arithmetic.
     pub(crate) fn multiplies(&self) -> bool {
         self.transitions()
             .any(|path| smt_algebra::has_product(&self.manager.borrow().terms, path.pc))
     }
 
-    /// Whether transitions contain division, but no nonlinear guards.
+    /// Whether some transition contains a division, while no path condition contains a nonlinear
+    /// product.
     pub(crate) fn only_divides(&self) -> bool {
         let divides = |term| smt_algebra::has_quotient(&self.manager.borrow().terms, term);
         self.transitions().any(|path| divides(path.pc) || path.assignments().any(|x| divides(x.1)))

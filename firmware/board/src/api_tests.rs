@@ -3,7 +3,8 @@
 
 use crate::svd::{Device, parse};
 
-/// A device with two timers, whose only register has a field with this kind of access and a plain one.
+/// Parses an SVD file with two timers. The only register of each timer has two 4-bit fields:
+/// `FLAGS`, whose `<access>` is `access`, and the read-write field `MODE`.
 fn device(access: &str) -> Device {
     let field = |name, offset, access| {
         format!(

@@ -33,7 +33,8 @@ const SOURCES: [(&str, &str, &str); 21] = [
     ("EE_READY", "EERIE", "EECR"),
     ("EE_RDY", "EERIE", "EECR"),
 ];
-/// Older devices have one register for the first three timers.
+/// The interrupt mask register that several timers share on older devices, as (register name,
+/// numbers of those timers).
 const SHARED_TIMER_MASK: (&str, [&str; 3]) = ("TIMSK", ["0", "1", "2"]);
 /// The number of vectors that a device can have.
 const MAX_VECTORS: u32 = 128;
@@ -78,7 +79,7 @@ pub fn probe() -> String {
     text + "#endif\n"
 }
 
-/// What the header says about a device.
+/// What `<avr/io.h>` says about the AVR device for which the program is compiled.
 #[derive(Clone, Debug, Default)]
 pub struct Header {
     /// The interrupt handlers that the device may have.
@@ -128,7 +129,8 @@ fn ports(expansion: &str) -> Option<RangeInclusive<u64>> {
     Some(first..=end.checked_sub(1)?)
 }
 
-/// The addresses that follow a mark, each with a semicolon.
+/// Parses the `N` addresses, each ended by a semicolon, that follow the marker `mark` in the
+/// probe's `expansion`. `None` if the marker is absent or an address cannot be parsed.
 fn addresses<const N: usize>(expansion: &str, mark: &str) -> Option<[u64; N]> {
     let code = String::from_iter(expansion.lines().filter(|line| !line.starts_with('#')))
         .replace([' ', '(', ')'], "");
@@ -136,12 +138,14 @@ fn addresses<const N: usize>(expansion: &str, mark: &str) -> Option<[u64; N]> {
     fields.map(sum).collect::<Option<Vec<u64>>>()?.try_into().ok()
 }
 
-/// Reads `0x39+0x20`.
+/// Evaluates a sum of numbers such as `0x39+0x20`; `None` if a term is not a number.
 fn sum(text: &str) -> Option<u64> {
     text.split('+').map(crate::options::number).sum()
 }
 
-/// Reads `__vector_16; 0; ((0x39) + 0x20)`.
+/// Parses the probe's line about an interrupt source, such as `__vector_16; 0; ((0x39) + 0x20)`,
+/// whose fields are the handler, the bit number and the register address. Returns the handler's
+/// name and its enable bit.
 fn source(text: &str) -> Option<(String, Bit)> {
     let text = text.replace([' ', '(', ')'], "");
     let [vector, bit, register] = Vec::from_iter(text.split(';'))[..] else { return None };

@@ -18,7 +18,8 @@ use crate::vectors::VectorTable;
 
 /// The most entries of a vector table.
 pub(crate) const MAX_VECTORS: usize = 512;
-/// The most bytes between two sections of static objects that count as one.
+/// The largest gap, in bytes, across which two sections of static objects are merged into one
+/// range.
 const MAX_GAP: u64 = 1024;
 
 /// The information that is read from a linked ELF file.
@@ -26,13 +27,14 @@ const MAX_GAP: u64 = 1024;
 pub struct Image {
     /// The architecture of the ELF file, if it is that of a microcontroller.
     pub architecture: Option<Architecture>,
-    /// The symbols that no translation unit defines.
+    /// The symbols that the linker defines and no translation unit does, such as the bounds of
+    /// sections, by name.
     pub symbols: BTreeMap<String, LinkerSymbol>,
     /// The vector table of a Cortex-M, if a section begins with one.
     pub table: Option<VectorTable>,
 }
 
-/// Reads the contents of a file.
+/// Parses `data`, the contents of a linked ELF file.
 ///
 /// # Errors
 ///
@@ -54,7 +56,7 @@ pub fn parse(data: &[u8]) -> Result<Image, String> {
     image.map_err(|error| format!("it is damaged: {error}"))?
 }
 
-/// A section that takes up memory.
+/// An ELF section that occupies memory at run time (`SHF_ALLOC`), with its addresses.
 struct Placed {
     index: object::SectionIndex,
     name: String,
@@ -97,7 +99,7 @@ fn read<Header: FileHeader<Endian = Endianness>>(
     Ok(Image { architecture, symbols, table })
 }
 
-/// The sections in the order of their addresses.
+/// The sections of `file` that occupy memory at run time, sorted by address.
 fn sections<Header: FileHeader<Endian = Endianness>>(file: &ElfFile<'_, Header>) -> Vec<Placed> {
     let (endian, mut all) = (file.endian(), Vec::new());
     for section in file.sections() {
@@ -129,8 +131,10 @@ fn sections<Header: FileHeader<Endian = Endianness>>(file: &ElfFile<'_, Header>)
     all
 }
 
-/// The meaning of a linker symbol that has `address` and perhaps the section `own`; `None` if the
-/// symbol is only a number.
+/// Locates a linker symbol with the value `address`: in the initial values of a section, among
+/// static objects, in free memory or in a read-only section. `own` is the section that the symbol
+/// table gives for the symbol, if any. `None` if the address touches no section, so that the symbol
+/// is only a number.
 fn meaning(
     sections: &[Placed],
     address: u64,

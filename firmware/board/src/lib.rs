@@ -68,7 +68,8 @@ const BIT_BAND_ALIAS: RangeInclusive<u64> = 0x4200_0000..=0x43ff_ffff;
 /// 16 MiB are left out, since such a number is more often an offset than an address.
 const MEMORY_MAP: [RangeInclusive<u64>; 2] = [0x0100_0000..=0x1fff_ffff, 0x4000_0000..=0x5fff_ffff];
 
-/// All that is known about the hardware.
+/// All that the options, the SVD file, the image and the start-up files say about the hardware,
+/// before these sources are merged.
 #[derive(Default)]
 pub struct Description {
     /// Whether the compiler's options name a Cortex-M, and the program is no mere library for it.
@@ -96,7 +97,8 @@ pub struct Description {
 }
 
 impl Description {
-    /// The hardware as the front end takes it. A function `is_known` if the program or its library defines it in C.
+    /// Merges all sources into the description of the hardware that the front end uses. `is_known`
+    /// tells whether the program or its library defines a function of that name in C.
     ///
     /// # Errors
     ///
@@ -237,7 +239,8 @@ impl Description {
     }
 }
 
-/// Whether a C text has a hexadecimal number that may be the address of a register or of flash on a Cortex-M.
+/// Whether a C text has a hexadecimal number that may be the address of a register or of flash on a
+/// Cortex-M.
 pub fn may_name_cortex_m_memory(text: &str) -> bool {
     text.split("0x").skip(1).any(|rest| {
         let digits = rest.split(|c: char| !c.is_ascii_hexdigit()).next().unwrap_or_default();
@@ -247,7 +250,9 @@ pub fn may_name_cortex_m_memory(text: &str) -> bool {
     })
 }
 
-/// Adds the parts of the memory map of a Cortex-M in which the user has declared nothing.
+/// Adds the standard flash and peripheral ranges of a Cortex-M as presumed device memory, except a
+/// range that overlaps memory which is already declared. The processor's own registers are always
+/// added to the device memory.
 fn presume_memory_map(firmware: &mut Firmware) {
     for part in MEMORY_MAP {
         let overlaps =
@@ -287,7 +292,7 @@ fn register(
     }
 }
 
-/// Adds what the user states about a register.
+/// Applies one `--register` option to the description of that register in `firmware`.
 fn state(
     firmware: &mut Firmware,
     statement: Statement,

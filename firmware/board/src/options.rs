@@ -8,7 +8,8 @@ use itertools::Itertools;
 
 /// The number of interrupts that an NVIC can have.
 const MAX_IRQS: i16 = 496;
-/// The least number of an interrupt of the processor that can be masked.
+/// The lowest interrupt number that `--interrupt` accepts: that of the first maskable exception of
+/// a Cortex-M. The processor's own exceptions have negative numbers.
 const MIN_IRQ: i16 = -12;
 
 /// A register, as an option gives it.
@@ -29,12 +30,12 @@ pub struct Interrupt {
     pub enable: Option<(RegisterName, u32)>,
 }
 
-/// The value of `--register`.
+/// A parsed `--register` option: what the user states about the values of one hardware register.
 #[derive(Clone, Debug)]
 pub struct Statement {
     /// The register that the option describes.
     pub register: RegisterName,
-    /// The bits that keep what is written to them.
+    /// A mask of the bits that read back as they were last written.
     pub kept: u64,
     /// The value of the register after a reset.
     pub reset: Option<u64>,
@@ -97,7 +98,8 @@ pub(crate) fn number(text: &str) -> Option<u64> {
     }
 }
 
-/// Reads `FIRST-LAST` or `BASE+SIZE`. Like the other functions here, it fails with what was expected.
+/// Parses an address range of the form `FIRST-LAST` or `BASE+SIZE`. As in the other parsers of this
+/// module, the error message says what was expected.
 pub fn range(text: &str) -> Result<RangeInclusive<u64>, &'static str> {
     let bounds = || {
         let (first, second) = text.split_once(['-', '+'])?;
@@ -127,7 +129,7 @@ fn register_name(text: &str) -> Result<RegisterName, String> {
     ))
 }
 
-/// Reads `NAME[,irq=N][,priority=N][,enable=REGISTER:BIT][,nmi]`.
+/// Parses the value of `--interrupt`: `NAME[,irq=N][,priority=N][,enable=REGISTER:BIT][,nmi]`.
 pub fn interrupt(text: &str) -> Result<Interrupt, String> {
     let (mut parts, mut enable) = (text.split(','), None);
     let mut handler =
@@ -161,7 +163,7 @@ pub fn interrupt(text: &str) -> Result<Interrupt, String> {
     Ok(Interrupt { handler, enable })
 }
 
-/// Reads `REGISTER[,keeps[=MASK]][,reset=VALUE][,values=LOW-HIGH]`.
+/// Parses the value of `--register`: `REGISTER[,keeps[=MASK]][,reset=VALUE][,values=LOW-HIGH]`.
 pub fn statement(text: &str) -> Result<Statement, String> {
     let mut parts = text.split(',');
     let register = register_name(parts.next().unwrap_or_default())?;
@@ -182,7 +184,8 @@ pub fn statement(text: &str) -> Result<Statement, String> {
     Ok(statement)
 }
 
-/// Reads `MASK,UNMASK[,HANDLER...]`.
+/// Parses `MASK,UNMASK[,HANDLER...]`: the names of the functions that mask and unmask interrupts,
+/// and optionally of the handlers to which the functions apply.
 pub fn functions(text: &str) -> Result<MaskFunctions, &'static str> {
     match &Vec::from_iter(text.split(',').map(String::from))[..] {
         [mask, unmask, handlers @ ..] if mask != unmask => Ok(MaskFunctions {

@@ -34,7 +34,7 @@ pub(crate) struct Linked<'a> {
     mappings: BTreeMap<u64, Mapping>,
     /// The addresses of all symbols.
     symbols: BTreeSet<u64>,
-    /// The static objects.
+    /// The static objects, as (address range, symbol name).
     objects: Vec<(Range<u64>, &'a str)>,
     /// The addresses of the global symbols without a size, such as the bounds of sections.
     bounds: BTreeSet<u64>,
@@ -92,12 +92,14 @@ impl<'a> Linked<'a> {
         self.sections.iter().map(|&(memory, _)| memory).find(|it| it.addresses().contains(&address))
     }
 
-    /// The name of the code that a pointer to a function points to.
+    /// The name of the code to which the function pointer `pointer` points, if that code has a
+    /// name. As a Thumb address, `pointer` is the address of the code plus 1.
     pub(crate) fn name_at(&self, pointer: u64) -> Option<&'a str> {
         self.labels.get(&pointer.checked_sub(1)?).copied()
     }
 
-    /// The address of the first function after an address.
+    /// The address of the first function that starts after `address`, or `u64::MAX` if there is
+    /// none.
     pub(crate) fn next_function(&self, address: u64) -> u64 {
         self.functions.range(address.saturating_add(1)..).next().map_or(u64::MAX, |&it| it)
     }
@@ -117,8 +119,9 @@ impl<'a> Linked<'a> {
         routines
     }
 
-    /// The routine at an address, and the addresses of the others that it names. Code without a name and tables of
-    /// constants count as its own parts.
+    /// Scans the machine code at `start`. Returns the routine and the addresses of the other
+    /// routines to which the code refers. Unnamed code and tables of constants that the code refers
+    /// to count as parts of the routine, except for the vector table at the address `table`.
     fn routine(&self, start: u64, table: u64) -> (Routine, Vec<u64>) {
         let (mut routine, mut callees) = (Routine::default(), Vec::new());
         let mut seen = BTreeSet::from([Target::Value(table), Target::Code(start)]);
@@ -160,7 +163,9 @@ impl<'a> Linked<'a> {
         self.mappings.range(..=address).next_back().is_some_and(|(_, &it)| it == Mapping::Data)
     }
 
-    /// The targets of the instructions from an address up to the next function. Adds that range to the `scanned` ones.
+    /// Returns what the instructions from `start` up to the next function refer to, and adds that
+    /// address range to `scanned`. Also records in `routine` whether the instructions may mask or
+    /// enable interrupts.
     fn scan_code(
         &self,
         start: u64,
@@ -190,7 +195,9 @@ impl<'a> Linked<'a> {
         object.map(|&(_, name)| name.into())
     }
 
-    /// Adds the object at an address to a routine. Returns the words of data from there up to the next symbol.
+    /// Records in `routine` a reference to the object at `address`. Returns the words of data from
+    /// there up to the next symbol, which may be further addresses. Returns none for code, or for a
+    /// section that the routine most likely only copies.
     fn scan_data(&self, address: u64, routine: &mut Routine) -> Vec<Target> {
         let is_bound = self.bounds.contains(&address);
         let own = if is_bound { &mut routine.suspected_objects } else { &mut routine.names };

@@ -69,7 +69,8 @@ pub fn without_table(objects: &[Vec<u8>]) -> VectorTable {
     table
 }
 
-/// The entries of the whole vector table in a file, and its section.
+/// Reads the vector table of a Cortex-M from an object file. Returns the table and the index of its
+/// section, or `None` unless exactly one section holds a complete table with a reset handler.
 fn whole_table(file: &File<'_>) -> Option<(VectorTable, SectionIndex)> {
     if file.architecture() != Architecture::Arm || !file.is_little_endian() {
         return None;
@@ -91,8 +92,9 @@ fn whole_table(file: &File<'_>) -> Option<(VectorTable, SectionIndex)> {
     table.reset.is_some().then_some((table, section.index()))
 }
 
-/// Adds the functions that a file names outside a whole table. The linker may append vectors from any section
-/// without code. A name in code counts unless it is `explained`.
+/// Adds to `table`, as possible handlers, the external or overridable symbols that `file` refers to
+/// outside a complete vector table, since the linker may append vectors from any section without
+/// code. Leaves out `main`, `SystemInit`, and the references from code to the names in `explained`.
 fn add_possible_handlers(table: &mut VectorTable, file: &File<'_>, explained: &[String]) {
     let of_table = whole_table(file).map(|(_, section)| section);
     for section in file.sections() {
@@ -112,7 +114,9 @@ fn add_possible_handlers(table: &mut VectorTable, file: &File<'_>, explained: &[
     }
 }
 
-/// Adds the functions that a section names where a table has the NMI and the hard fault, which nothing masks.
+/// Adds a known handler to `table` again as an unmaskable one if a section of `file` that may be a
+/// vector table refers to the handler at offset 8 or 12. Those are the entries of the NMI and the
+/// hard fault.
 fn add_possible_faults(table: &mut VectorTable, file: &File<'_>) {
     let may_be_table =
         |it: &Section<'_, '_>| it.name().is_ok_and(is_vector_section) || !has_code(file, it);
@@ -162,7 +166,9 @@ fn add_entry(
     Some(())
 }
 
-/// Adds what another file defines. Each of its functions is taken to call all that the file names.
+/// Adds the global symbols that the object file `file` defines to the routines of `table`; each is
+/// assumed to call everything that the file refers to. A handler that `file` defines, other than as
+/// an endless loop, gets the origin `Linked`.
 fn add_definitions(table: &mut VectorTable, file: &File<'_>) {
     let routine = routine(file);
     for symbol in file.symbols().filter(|it| it.is_global() && !it.is_undefined()) {
@@ -175,7 +181,8 @@ fn add_definitions(table: &mut VectorTable, file: &File<'_>) {
     }
 }
 
-/// All the code of a file as one routine. It also names the objects in the file's tables of data.
+/// Summarises all the code of an object file as one routine. The symbols that the file's data
+/// sections refer to, except for the vector table, become the routine's `data`.
 fn routine(file: &File<'_>) -> Routine {
     let mut routine = Routine::default();
     for section in file.sections() {
@@ -194,7 +201,8 @@ fn routine(file: &File<'_>) -> Routine {
     routine
 }
 
-/// The names in a section that another file may define.
+/// The names of the symbols that `section` refers to and that another file may define: the
+/// undefined, weak and common symbols.
 fn names_in(file: &File<'_>, section: &Section<'_, '_>) -> Vec<String> {
     let symbols = section.relocations().filter_map(|(_, relocation)| target(file, &relocation));
     let open = symbols.filter(|it| it.is_undefined() || it.is_weak() || it.is_common());

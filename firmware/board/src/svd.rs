@@ -21,13 +21,14 @@ pub struct Device {
     pub analog_results: Vec<RangeInclusive<u64>>,
     /// The handlers, under the names that CMSIS, Atmel's packs and libopencm3 give them.
     pub handlers: Vec<Handler>,
-    /// The number of bits of a priority.
+    /// The number of bits of an interrupt priority that the NVIC implements, if the file states
+    /// that number.
     pub priority_bits: Option<u8>,
     /// Whether the device's processor is a Cortex-M3 or M4, or is not named.
     pub may_have_bit_band: bool,
 }
 
-/// Reads the text of a file.
+/// Parses the XML text of a CMSIS-SVD file.
 ///
 /// # Errors
 ///
@@ -90,7 +91,9 @@ pub fn parse(text: &str) -> Result<Device, String> {
     Ok(device)
 }
 
-/// Replaces each kind of access that the standard lacks, such as `read/clear`, by one of which nothing is expected.
+/// Replaces each non-standard `<access>` value in an SVD text, such as `read/clear`, by
+/// `read-only`. The parser then accepts the file, and no value is expected to read back from such a
+/// field.
 fn with_standard_access(text: &str) -> String {
     let mut parts = text.split("<access>");
     let first = String::from(parts.next().unwrap_or_default());
@@ -102,7 +105,8 @@ fn with_standard_access(text: &str) -> String {
     })
 }
 
-/// Whether a register has at least a byte that only the device writes.
+/// Whether a register has a read-only field of at least 8 bits, or has no fields and is read-only
+/// as a whole.
 fn has_wide_input(info: &RegisterInfo) -> bool {
     let is_input =
         |access: Option<Access>| access.or(info.properties.access) == Some(Access::ReadOnly);

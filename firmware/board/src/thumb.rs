@@ -5,7 +5,7 @@ use std::ops::Range;
 
 /// The instruction that branches to itself.
 pub(crate) const SPIN: [u8; 2] = [0xfe, 0xe7];
-/// The most instructions that one `it` makes conditional.
+/// The maximum number of instructions that one Thumb `it` (if-then) instruction makes conditional.
 const MAX_CONDITIONAL: usize = 4;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -14,32 +14,35 @@ enum Instruction {
     LoadLiteral(u64),
     /// `adr`, or `ldrd` from the literal pool.
     Address(u64),
-    /// `movw`.
+    /// `movw`, which loads a 16-bit constant into the low half of a register.
     MoveLow {
         register: usize,
         half: u64,
     },
-    /// `movt`.
+    /// `movt`, which loads a 16-bit constant into the high half of a register.
     MoveHigh {
         register: usize,
         half: u64,
     },
-    /// `bl`, or a branch with a condition.
+    /// `bl` or a conditional branch, with the destination address. Execution may also continue with
+    /// the next instruction.
     Call(u64),
-    /// A branch without a condition of its own.
+    /// An unconditional branch, with the destination address. A preceding `it` instruction may
+    /// still make the branch conditional.
     Branch(u64),
     /// `bx`, or `pop` with the program counter.
     Return,
     /// `str`, `strb` or `strh` with this constant offset.
     Store(u64),
-    /// `it`.
+    /// The instruction `it`, which makes up to four following instructions conditional.
     IfThen,
     /// `nop`, or the zeros between two sections of object files.
     Padding,
     Other,
 }
 
-/// What some code refers to.
+/// An address to which machine code may refer: as the destination of a branch, as a loaded constant
+/// or in a store.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum Target {
     /// The address of an instruction at which the code may continue.
@@ -77,7 +80,8 @@ impl<'a> Memory<'a> {
         Some(self.half_at(address)? | self.half_at(address + 2)? << 16)
     }
 
-    /// What the instructions in a range refer to. That includes the end of the range, unless the last one always branches.
+    /// The addresses to which the instructions in `range` may refer. The end of the range is
+    /// included as a code address if execution may fall through the last instruction.
     pub(crate) fn targets(self, range: Range<u64>) -> Vec<Target> {
         let (mut targets, mut low_halves) = (Vec::new(), [0; 16]);
         let instructions = self.instructions(range.clone());
@@ -113,7 +117,7 @@ impl<'a> Memory<'a> {
         targets
     }
 
-    /// The instructions that follow each other in a range.
+    /// Decodes the Thumb instructions that start at the addresses in `range`, in order.
     fn instructions(self, range: Range<u64>) -> Vec<Instruction> {
         let (mut at, mut all) = (range.start, Vec::new());
         while let Some(first) = self.half_at(at).filter(|_| at < range.end) {
@@ -181,7 +185,8 @@ fn wide(first: u64, second: u64, counter: u64) -> Instruction {
     }
 }
 
-/// `bl`, or `b.w` with or without a condition.
+/// Decodes `bl`, or `b.w` with or without a condition, from its two halfwords, given the value of
+/// the program `counter`.
 fn wide_branch(first: u64, second: u64, counter: u64) -> Instruction {
     let (sign, lowest) = (first >> 10 & 1, (second & 0x7ff) << 1);
     let has_condition = second & 0x1000 == 0;

@@ -8,7 +8,8 @@ use cfa::firmware::{Handler, SYSTEM_INIT};
 /// The function of the C library that calls the constructors.
 pub(crate) const RUNS_CONSTRUCTORS: &str = "__libc_init_array";
 
-/// What is known about the code that the hardware runs.
+/// What the image or the assembly files show about the vector table: the reset handler, the
+/// start-up code and the interrupt handlers.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct VectorTable {
     /// The name of the reset handler. Without it the table is not known, and the other fields only add to what is found elsewhere.
@@ -23,7 +24,8 @@ pub struct VectorTable {
     pub unread: Option<String>,
 }
 
-/// What is known about a piece of machine code.
+/// A summary of a piece of machine code: the symbols that the code refers to, and whether the code
+/// may mask or enable interrupts.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Routine {
     /// The functions that the routine calls, and the functions and objects whose addresses it
@@ -66,8 +68,9 @@ fn called_by_library(name: &str) -> &'static [&'static str] {
 }
 
 impl VectorTable {
-    /// All the start-up code as one routine, which does not name `main`. It includes the functions that are not `known` in C.
-    /// Only `SystemInit` is listed as often as it is named.
+    /// Merges the reset code and all routines that it reaches into one routine. `main` is left out,
+    /// and the machine code of a function that `is_known` in C is not followed. Each name is listed
+    /// once, except that `SystemInit` is listed once for each reference.
     pub(crate) fn whole_start(&self, is_known: impl Fn(&str) -> bool) -> Routine {
         let mut whole = Routine { names: Vec::new(), ..self.start.clone() };
         let mut pending = Vec::from_iter(self.start.names.iter().rev().map(String::as_str));

@@ -26,7 +26,7 @@ use cfa::Source;
 use cfa::firmware::Kernel;
 use cfa_c::link::Linked;
 
-/// The interface of a kernel.
+/// A supported RTOS API: how to recognise its use in a program, and the C text of its model.
 struct Interface {
     name: &'static str,
     /// The function that starts the scheduler.
@@ -34,7 +34,8 @@ struct Interface {
     /// A name that the header of this interface declares, but the header of an older interface with
     /// the same `start` does not.
     declared: &'static str,
-    /// A unit that defines one of these belongs to the kernel.
+    /// Names that identify the kernel's sources: a translation unit that defines one of these names
+    /// belongs to the kernel.
     markers: &'static [&'static str],
     /// Whether a name is a function of this interface.
     has_function: fn(&str) -> bool,
@@ -43,11 +44,11 @@ struct Interface {
     /// The C text that precedes `models/kernel.c` in the model; `functions` follows that file.
     prelude: &'static str,
     functions: &'static str,
-    /// What the model assumes beyond [`ASSUMPTION`].
+    /// The text that tells the user what this kernel's model assumes in addition to [`ASSUMPTION`].
     assumption: &'static str,
 }
 
-/// An allocator that a program may replace by its own.
+/// The names that identify a kernel's memory allocator, which a program may replace by its own.
 #[derive(Clone, Copy)]
 struct Heap {
     function: &'static str,
@@ -134,7 +135,9 @@ fn is_of_freertos(name: &str) -> bool {
     verbs.any(|verb| verb.starts_with(char::is_uppercase))
 }
 
-/// Whether the body of a hook's macro does something. The kernel's defaults are empty, discard a parameter, or call another hook.
+/// Whether `body`, the replacement text of a kernel's hook macro, differs from the kernel's
+/// defaults. A default is empty, discards a parameter as in `(void) x`, or calls another `trace`
+/// macro.
 fn has_effect(body: &str) -> bool {
     let body = body.replace(' ', "");
     let discards_name = body.strip_prefix("(void)").is_some_and(|operand| {
@@ -153,7 +156,7 @@ pub struct Model {
     pub kernel: Kernel,
     /// The index of the source that starts the kernel. Its compiler options apply to the model.
     pub caller: usize,
-    /// The name of the new unit.
+    /// The file name of the translation unit that is added for the model.
     pub file: String,
     /// The C text of the model, before preprocessing.
     pub text: String,
@@ -162,8 +165,9 @@ pub struct Model {
 }
 
 impl Model {
-    /// Makes the start of the kernel unsupported if the program has put code into it by a macro, as for tracing. `macros` has
-    /// the definitions that hold after the text, one in each line.
+    /// Makes starting the kernel an unsupported operation if the program injects code into the
+    /// kernel through a tracing or sleep macro. `macros` has the `#define` lines that are in effect
+    /// at the end of the model's text.
     pub fn refuse_hooks(&mut self, macros: &str) {
         let as_hook = |line: &'_ str| {
             let (name, rest) = line.strip_prefix("#define ")?.split_once('(')?;
@@ -179,7 +183,8 @@ impl Model {
     }
 }
 
-/// A much cheaper test of whether [`find`] may succeed.
+/// Whether the text of some source contains the name of a function that starts a supported kernel.
+/// This is a cheap necessary condition for [`find`] to succeed.
 pub fn may_start_kernel(sources: &[Source]) -> bool {
     let is_named = |it: &Interface| sources.iter().any(|source| source.text.contains(it.start));
     INTERFACES.iter().any(is_named)

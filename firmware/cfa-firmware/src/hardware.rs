@@ -27,7 +27,8 @@ use crate::handlers::{
 use crate::tasks::Tasks;
 use crate::{Annotations, Host, Jumps, refuse};
 
-/// The hardware of a module. The default is none.
+/// The state of the transformations that model device registers, interrupts and signals in a
+/// module. The default value stands for a program without hardware.
 #[derive(Default)]
 pub struct Hardware {
     annotations: Annotations,
@@ -36,13 +37,14 @@ pub struct Hardware {
     assumptions: Vec<String>,
     redirected: Redirected,
     preemption: Option<Preemption>,
-    /// In a program with a kernel, threads take the place of preemption.
+    /// The masks and the threads that run the handlers in a program with an RTOS kernel, where they
+    /// take the place of `preemption`.
     tasks: Option<(Masks, Tasks)>,
 }
 
 impl Hardware {
-    /// Adds the registers, the masks, the dispatchers and the copies of functions. It precedes the
-    /// placement of objects.
+    /// Adds the variables for registers and masks, the dispatchers and each context's copies of
+    /// functions to `module`. Must run before the placement of objects.
     pub fn add(
         module: &mut Module,
         mut annotations: Annotations,
@@ -129,8 +131,9 @@ impl Hardware {
         Self { annotations, ..hardware }
     }
 
-    /// Turns loads from device memory into inputs, and drops the stores. The objects must be placed.
-    /// Returns what is assumed.
+    /// Turns loads from device memory into inputs and drops the stores, apart from their effects on
+    /// modelled registers. The objects must be placed. Returns the texts of the assumptions for the
+    /// user.
     ///
     /// # Errors
     ///
@@ -178,8 +181,9 @@ impl Hardware {
         Ok(assumptions)
     }
 
-    /// Lets the handlers run, after [`Self::redirect_accesses`]. Adds the new loads and stores that need
-    /// no check to `valid_accesses`, and returns what is assumed.
+    /// Inserts the code that lets handlers interrupt the program; must follow
+    /// [`Self::redirect_accesses`]. Adds the new loads and stores that need no check to
+    /// `valid_accesses`, and returns the texts of the assumptions for the user.
     ///
     /// # Errors
     ///
@@ -230,7 +234,7 @@ impl Hardware {
         Ok(assumptions)
     }
 
-    /// For each access that is tested for device memory, the node before the test.
+    /// For each access that is tested for device memory, by edge index, the node before the test.
     pub fn device_tests(&self) -> &FxHashMap<usize, NodeId> {
         &self.redirected.tests
     }
@@ -319,8 +323,9 @@ fn registers(module: &mut Module, uses: &Uses, firmware: &Firmware, is_reset: bo
     Registers { bits: Vec::new(), tracked, described, two_wire, unmodelled }
 }
 
-/// A program that enables no interrupt but SysTick's has a handler for that. Gives its number to the only
-/// handler that the user has declared without one, and returns the assumption.
+/// Guesses SysTick's handler if none is known and the program enables only that interrupt: the only
+/// maskable handler without an interrupt number gets SysTick's number. Returns the text of this
+/// assumption, or `None` if nothing is guessed.
 fn find_systick(interrupts: &mut Interrupts, uses: &Uses) -> Option<String> {
     let is_known = interrupts.handlers.iter().any(|(_, handler)| handler.irq == Some(Irq::SYSTICK));
     if is_known || !uses.starts_systick || uses.enables_devices {
@@ -337,7 +342,7 @@ fn find_systick(interrupts: &mut Interrupts, uses: &Uses) -> Option<String> {
     ))
 }
 
-/// The first `longjmp` that some functions may reach.
+/// The edge index of the first `longjmp` in the functions that are reachable from `roots`.
 fn first_jump(
     module: &Module,
     jumps: Option<&Jumps>,
@@ -354,7 +359,8 @@ fn place_of_handlers(module: &Module, interrupts: &Interrupts) -> cfa::Span {
     module.funcs[first.index()].span
 }
 
-/// The masks, unless nothing preempts the program or its handlers are refused.
+/// Creates the mask variables. Returns `None` if the program has neither handlers nor a kernel, or
+/// if its handlers are not supported, in which case an unsupported edge is added.
 fn add_masks(
     module: &mut Module,
     annotations: &Annotations,

@@ -14,7 +14,8 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::Renaming;
 
-/// The pipeline, which knows all about the module that does not concern hardware.
+/// The services that this crate needs from the pass pipeline that calls it, which knows all about
+/// the module that does not concern hardware.
 pub trait Host {
     /// What is known about the code now. [`Host::annotate_copies`] changes the answer.
     fn software(&self) -> Software;
@@ -36,7 +37,8 @@ pub trait Host {
     /// Adds a call that no execution makes after an edge, so that the checks of the callee are listed.
     fn keep_callee(&self, module: &mut Module, at: usize, callee: FuncId);
 
-    /// Extends the sites, and all that the host knows about some functions, to their new copies.
+    /// Extends `sites`, and all that the host knows about the copied functions, to the copies that
+    /// `renaming` has made.
     fn annotate_copies(&mut self, module: &mut Module, sites: &mut Sites, renaming: &mut Renaming);
 }
 
@@ -66,7 +68,8 @@ pub struct Jumps {
     pub targets: BTreeSet<FuncId>,
     /// The variable that is not 0 while a jump is in progress.
     pub in_progress: VarId,
-    /// The edges that write the number of activations, which the program cannot observe.
+    /// The edges that write the ghost numbers of function activations, which the program cannot
+    /// observe.
     pub numbering: FxHashSet<usize>,
     /// The edges after which a local variable has another value if a jump lands in its function.
     pub local_writes: FxHashSet<usize>,

@@ -19,14 +19,16 @@ pub(crate) enum Update {
     Clear,
 }
 
-/// What a mnemonic means. The operands are listed in their order.
+/// The effect of a mnemonic that is modelled. Each variant lists the operands in the order in which
+/// assembly code writes them.
 #[derive(Clone, Copy)]
 pub(crate) enum Meaning {
-    /// The instruction waits, orders accesses or stops in a debugger.
+    /// An instruction that changes no modelled state: it waits, orders accesses or stops in a
+    /// debugger.
     Hint,
     /// Copies a value. Operands: destination, source.
     Move,
-    /// Applies a function of bits. Operands: destination, source.
+    /// Applies a bit operation, such as a byte reversal. Operands: destination, source.
     Bits(BitFunction),
     /// Applies a binary operator. Operands: destination, source, and another source unless the
     /// destination is the first source.
@@ -55,7 +57,7 @@ pub(crate) enum Meaning {
     WriteBit(Update),
 }
 
-/// How a special register is given.
+/// How an instruction's operand identifies a special register.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Space {
     /// The register is given by its name, or by its number among the registers of the processor.
@@ -74,7 +76,8 @@ const fn signed(bits: u32) -> IntTy {
     IntTy { bits, signed: true }
 }
 
-/// Each row has the mnemonics of one meaning.
+/// The modelled instructions of an architecture, as rows of (space-separated mnemonics, their
+/// meaning).
 type Table = &'static [(&'static str, Meaning)];
 
 const ARM: Table = &[
@@ -148,7 +151,8 @@ const AVR: Table = &[
     ("cbi", Meaning::WriteBit(Update::Clear)),
 ];
 
-/// The meaning of a mnemonic in lower case.
+/// Looks up a lower-case mnemonic in the instruction table of `architecture`; `None` if the
+/// instruction is not modelled.
 pub(crate) fn meaning(mnemonic: &str, architecture: Architecture) -> Option<Meaning> {
     let table = match architecture {
         Architecture::Arm => ARM,

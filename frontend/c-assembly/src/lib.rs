@@ -58,12 +58,13 @@ pub trait Lvalue {
     fn is_bit_field(&self) -> bool;
 }
 
-/// The lowering of one statement.
+/// The services of the C front end that are needed to lower one inline assembly statement.
 pub trait Host: Emitter + Sized {
     /// The host's representation of an evaluated lvalue.
     type Lvalue: Lvalue;
 
-    /// Evaluates an output. Its address does not change when another one is written.
+    /// Evaluates the lvalue of an output operand. The address is fixed here, so that writing
+    /// another output does not change it.
     fn output(&mut self, at: ExprRef) -> Self::Lvalue;
     /// Evaluates an expression as an lvalue, if it is one.
     fn lvalue(&mut self, at: ExprRef) -> Option<Self::Lvalue>;
@@ -73,15 +74,16 @@ pub trait Host: Emitter + Sized {
     fn rvalue(&mut self, lvalue: &Self::Lvalue) -> Val;
     /// Converts and stores a scalar.
     fn write(&mut self, lvalue: &Self::Lvalue, value: Val);
-    /// Stores any value.
+    /// Assigns an arbitrary value with the given `origin` to `lvalue`.
     fn overwrite(&mut self, lvalue: &Self::Lvalue, origin: HavocOrigin);
-    /// Gives any values to the memory that can be reached from some values.
+    /// Havocs the memory that is reachable through the pointers in `values`.
     fn clobber_reachable(&mut self, values: &[Val]);
-    /// Ends the process.
+    /// Emits the termination of the verified program, for an instruction that traps.
     fn end_process(&mut self);
     /// The current function.
     fn function(&self) -> Function;
-    /// The leading arguments of the current function, as far as they are scalars.
+    /// The values of the current function's parameters, up to the first that is neither an integer
+    /// nor a pointer.
     fn scalar_arguments(&mut self) -> Vec<Val>;
     /// Returns from a naked function, with the value of the register for its result if that is known.
     fn return_from_naked(&mut self, result: Option<Val>);
@@ -99,9 +101,11 @@ pub trait Host: Emitter + Sized {
 
     /// The variable for a part of the processor's state; `None` if nothing depends on that.
     fn state(&mut self, state: ProcessorState) -> Option<VarId>;
-    /// Passes through a new node that has no other edges, and returns it.
+    /// Continues at a new node that has no other edges, and returns that node as the `begin` for
+    /// `end_uninterrupted`.
     fn mark(&mut self) -> NodeId;
-    /// Records that no handler runs from a marked node to the current one.
+    /// Records that no interrupt handler runs between `begin`, a result of `mark`, and the current
+    /// node.
     fn end_uninterrupted(&mut self, begin: NodeId);
     /// Records that a variable is loaded from program memory, and not from data memory.
     fn note_flash_load(&mut self, var: VarId);

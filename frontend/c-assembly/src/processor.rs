@@ -10,24 +10,24 @@ use crate::instructions::{Space, Update};
 use crate::template::Statement;
 use crate::{Host, STATE_TYPE};
 
-/// The number of RISC-V's `mstatus`, and its bit MIE.
+/// The number of RISC-V's control register `mstatus`, whose bit MIE enables interrupts.
 const MSTATUS: i128 = 0x300;
 const MIE: i128 = 8;
-/// The port of AVR's SREG, and its bit I.
+/// The I/O port of AVR's status register SREG, whose bit I enables interrupts.
 const SREG: i128 = 0x3f;
 pub(crate) const SREG_I: i128 = 0x80;
 
-/// A special register.
+/// A status, control or device register, classified by how accesses to it are modelled.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Special {
     /// PRIMASK or FAULTMASK, which consist of one bit.
     Flag(ProcessorState),
-    /// SREG or `mstatus`, with the bit that enables interrupts.
+    /// SREG or `mstatus`, with the mask of the bit that enables interrupts.
     Status(i128),
     BasePriority,
     /// BASEPRI_MAX: like BASEPRI, but a write can only raise the priority.
     BasePriorityMax,
-    /// IPSR, which cannot be written.
+    /// Arm's IPSR, the read-only number of the active exception.
     Exception,
     /// The byte at an address in device memory.
     Device(i128),
@@ -36,8 +36,9 @@ pub(crate) enum Special {
 }
 
 impl Special {
-    /// The special register that an operand with `text`, and perhaps a `number`, denotes. `None` if
-    /// the operand may denote an interrupt mask or an object.
+    /// The special register that an operand denotes, given the operand's `text` and its value
+    /// `number` if that is constant. `None` if the register cannot be identified and might be an
+    /// interrupt mask or an object of the program.
     pub(crate) fn of(
         out: &impl Host,
         space: Space,
@@ -80,7 +81,7 @@ impl Special {
         })
     }
 
-    /// Whether a write may let a handler run.
+    /// Whether a write to this register may enable an interrupt.
     pub(crate) fn may_unmask(self, out: &impl Host) -> bool {
         match self {
             Self::Device(address) => has_enable_bit(out, address),
@@ -169,7 +170,9 @@ impl Special {
     }
 }
 
-/// Emits a step for an instruction of an AVR, so that a `sei` before it and a `cli` after it are not adjacent.
+/// In an AVR program that can be interrupted, emits a dummy assignment for any instruction but
+/// `sei` and `cli`. A `sei` before the instruction and a `cli` after it are then not adjacent in
+/// the CFA.
 pub(crate) fn take_time(out: &mut impl Host, statement: &Statement) {
     let is_mask = matches!(&*statement.mnemonic, "sei" | "cli");
     if out.machine().architecture == Architecture::Avr && out.is_preemptible() && !is_mask {

@@ -14,7 +14,8 @@ use crate::template::{Statement, Template, is_memory};
 use crate::translation::{Translation, translate};
 use crate::{Function, Host, Lvalue};
 
-/// An operand of a statement. The outputs come first.
+/// An evaluated input or output operand of an `asm` statement. In lists of operands, the outputs
+/// come first.
 pub(crate) struct Operand {
     /// The constraint of the operand, such as `=&r`.
     pub(crate) constraint: String,
@@ -43,7 +44,7 @@ struct Operands<H: Host> {
     all: Vec<Operand>,
 }
 
-/// How a template ends, unless it just goes on with the next statement.
+/// A return or a call of a C function with which an assembly template ends.
 enum Exit {
     /// The template ends with an AVR's `reti`, which unmasks interrupts as the return from any
     /// handler does.
@@ -74,7 +75,8 @@ fn split_off_exit(
     tail_call::split_off(template, |name| out.is_function(name)).map(Exit::Call)
 }
 
-/// Lowers a statement.
+/// Lowers an inline assembly statement. Modelled instructions are translated; the others are
+/// over-approximated or become unsupported edges.
 pub fn lower<H: Host>(out: &mut H, assembly: &Assembly<'_>) {
     let (mut template, function) =
         (Template::new(&assembly.template, out.machine().architecture), out.function());
@@ -115,7 +117,8 @@ pub fn lower<H: Host>(out: &mut H, assembly: &Assembly<'_>) {
     });
 }
 
-/// Returns from the current function with a result, or else with an unmodelled one.
+/// Emits a return of `result` from the current function, or of an unmodelled value if `result` is
+/// `None`.
 fn return_with(out: &mut impl Host, result: Option<Val>) {
     let word = Type::Int(out.machine().size_type());
     let result = result.unwrap_or_else(|| out.unmodelled("result of inline assembly", &word));
@@ -193,7 +196,9 @@ fn address_of(lvalue: &impl Lvalue) -> Option<Val> {
     Some(Val::Int(lvalue.address()?, Type::Pointer(lvalue.ty().clone().into())))
 }
 
-/// Checks that a scalar operand is accessible. Aggregates often overstate what is accessed.
+/// Emits a check that `operand` may be read, or written if `write`, provided that the operand is a
+/// scalar in memory and not a bit-field. Aggregates are not checked, because they often overstate
+/// what is accessed.
 fn check<H: Host>(out: &mut H, operand: &H::Lvalue, write: bool) {
     if let Some(address) = operand.address().filter(|_| !operand.is_bit_field())
         && operand.ty().storage(out.machine()).is_some()
@@ -322,8 +327,8 @@ fn over_approximate<H: Host>(
     out.clobber_reachable(&exposed);
 }
 
-/// Makes it unsupported that `operand` points to a device, since the model of masks and registers
-/// would miss a store that is not translated.
+/// Emits an unsupported edge that is taken if `operand` points to device memory, since the model of
+/// masks and registers would miss a store that is not translated.
 fn refuse_device(out: &mut impl Host, operand: Val) {
     let word = out.machine().size_type();
     let Val::Int(value, Type::Int(_) | Type::Pointer(_)) = operand else { return };

@@ -12,7 +12,8 @@ use crate::template::{JUMPS, Statement, Template, is_in};
 
 /// The call instructions: after them, the callee returns to the template.
 const CALLS: &str = "bl call rcall jal";
-/// What may follow a jump: the constants that the code loads.
+/// The directives and padding of a literal pool, which may follow the final jump of a template and
+/// holds the constants that the code loads.
 const LITERAL_POOL: &str = ".word .long .align .balign .p2align .ltorg .pool nop";
 
 /// The call of a C function that ends an assembly template.
@@ -22,8 +23,8 @@ pub(crate) struct TailCall {
     pub(crate) is_jump: bool,
 }
 
-/// Removes the instructions of a final call from `template`. The callee must be a name that
-/// satisfies `is_function`.
+/// If `template` ends with a call of or a jump to a name that satisfies `is_function`, removes
+/// those instructions and returns the call.
 pub(crate) fn split_off(
     template: &mut Template,
     is_function: impl Fn(&str) -> bool,

@@ -25,7 +25,8 @@ const ARM_CONDITIONS: &str = "eq ne cs hs cc lo mi pl vs vc hi ls ge lt gt le al
 /// The conditional branches of RISC-V, without the suffixes for zero and for unsigned operands.
 const RISC_V_BRANCHES: &str = "beq bne blt ble bgt bge";
 
-/// The transfers that return, or enter the system or a debugger. The others may call any function.
+/// The control transfers that return, or enter the system or a debugger. All other mnemonics of
+/// `TRANSFERS` may call any function.
 const RETURNS_AND_TRAPS: &str = "ret retl retq iret iretq int int3 syscall sysenter hlt ud2 svc swi \
                                  bkpt brk udf ecall ebreak mret sret reti sc rfi trap";
 
@@ -87,7 +88,9 @@ pub(crate) struct Statement {
 }
 
 impl Statement {
-    /// Parses a line. If the line has a statement, the statement takes the pending `labels`.
+    /// Parses one instruction or directive. Leading labels are added to `labels`, all of which then
+    /// move to the statement. Returns `None`, and leaves the labels for the next call, if `text`
+    /// has no mnemonic.
     fn parse(mut text: &str, labels: &mut Vec<String>) -> Option<Self> {
         let is_separator = |c: char| !c.is_ascii_alphanumeric() && !"_%.=".contains(c);
         while let Some((label, rest)) = text.split_once(':')
@@ -159,8 +162,9 @@ impl Template {
         self.words().all(|words| INPUTS.contains(&words[0]))
     }
 
-    /// Whether the template stores only to memory operands, by the atomic instructions of RISC-V.
-    /// An address in a register would need brackets.
+    /// Whether this is RISC-V code that can access memory only through its declared memory
+    /// operands: no operand is a register address such as `0(a0)`, and only atomic instructions
+    /// store.
     pub(crate) fn accesses_only_operands(&self) -> bool {
         let is_plain = |it: &Statement| {
             let is_atomic =
@@ -173,12 +177,13 @@ impl Template {
         self.architecture == Architecture::RiscV && self.statements.iter().all(is_plain)
     }
 
-    /// Whether the template stores to the address in a register.
+    /// Whether the template has a store instruction. Always false on x86, where the mnemonic does
+    /// not tell.
     pub fn stores(&self) -> bool {
         self.statements.iter().any(|statement| is_store(&statement.mnemonic, self.architecture))
     }
 
-    /// Whether the template ends the process at once.
+    /// Whether the template starts with x86's `ud2`, which ends the process.
     pub(crate) fn traps(&self) -> bool {
         self.words().next().is_some_and(|words| words[0] == "ud2")
     }
@@ -244,8 +249,10 @@ impl Template {
         self.statements.iter().any(writes) || moves("pop") && !moves("push")
     }
 
-    /// The unsupported construct, if an instruction or a word that `is_symbol` does more than the operands
-    /// declare. With `may_call`, the instruction `call` does not count.
+    /// Finds an effect that the operands of the template do not declare, and returns it as an
+    /// unsupported construct: a control transfer, a change of the floating-point environment, or a
+    /// use of a name that satisfies `is_symbol`. With `may_call`, the instruction `call` does not
+    /// count as a transfer.
     pub(crate) fn undeclared_effect(
         &self,
         may_call: bool,
@@ -284,7 +291,7 @@ impl Template {
     }
 }
 
-/// A number as an assembler reads it.
+/// Parses an assembler's integer literal, such as `#-4`, `0x1f`, `0b10` or the octal `017`.
 pub(crate) fn literal(text: &str) -> Option<i128> {
     let text = text.trim_start_matches('#');
     if let Some(magnitude) = text.strip_prefix('-') {
@@ -330,7 +337,8 @@ impl Statement {
     }
 }
 
-/// Whether an instruction stores to the address in a register, whichever form its operands have.
+/// Whether `mnemonic` is that of a store instruction. Always false on x86, where the operands
+/// decide.
 fn is_store(mnemonic: &str, architecture: Architecture) -> bool {
     let starts_with =
         |prefixes: &[&str]| prefixes.iter().any(|prefix| mnemonic.starts_with(prefix));

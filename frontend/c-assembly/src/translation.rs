@@ -15,12 +15,14 @@ use crate::statement::Operand;
 use crate::template::{Statement, Template, literal};
 use crate::{Host, STATE_TYPE};
 
-/// What [`translate`] has found out.
+/// The result of [`translate`]: the values that a template computes, and how completely the emitted
+/// code models the template.
 #[derive(Default)]
 pub(crate) struct Translation {
     /// The value of each output afterwards, if it is known.
     pub(crate) outputs: Vec<Option<Val>>,
-    /// Whether the code has all effects of the template, apart from those on its outputs.
+    /// Whether the emitted code models all effects of the template, apart from those on its
+    /// outputs.
     pub(crate) is_complete: bool,
     /// The first mnemonic that may unmask interrupts in a way that the emitted code does not model.
     pub(crate) unmasking: Option<String>,
@@ -28,7 +30,7 @@ pub(crate) struct Translation {
     pub(crate) result: Option<Val>,
 }
 
-/// A register.
+/// A general-purpose register whose value is tracked while a template is translated.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Register {
     /// The register of the operand with this index.
@@ -37,7 +39,7 @@ enum Register {
     Named(String),
 }
 
-/// An instruction of the table, whose operands have forms that are understood.
+/// A decoded instruction: the mnemonic is modelled, and the operands have supported forms.
 enum Instruction<'t> {
     Nothing,
     Move(Register, &'t str),
@@ -77,14 +79,16 @@ enum Source<'t> {
 /// The address of an access.
 #[derive(Clone, Copy)]
 enum Address {
-    /// The value of the input with an index, plus a number of bytes.
+    /// A base register plus a displacement, as (index of the input operand that is the base, offset
+    /// in bytes).
     Based(usize, i128),
     /// The address of a memory operand, as (operand index, address).
     Of(usize, ExprId),
 }
 
-/// Emits the code for a template with its operands, as far as it is understood. It has `arguments` if it is the body
-/// of a naked function, without the return.
+/// Emits CFA code for the instructions of `template` that are modelled, and reports what remains
+/// unknown. If the template is the body of a naked function without its return, `arguments` are the
+/// function's arguments.
 pub(crate) fn translate(
     out: &mut impl Host,
     template: &Template,
@@ -167,7 +171,8 @@ struct Machine<'m, H> {
     /// The known values of registers. A value that is narrower than its register says nothing about
     /// the other bits.
     registers: BTreeMap<Register, Val>,
-    /// The inputs whose registers may be those of outputs that have been written.
+    /// The indices of the inputs whose values may be lost, because they may share a register with
+    /// an output that has been written.
     overwritten: BTreeSet<usize>,
     /// Whether AVR's `__zero_reg__` still holds 0.
     is_r1_clear: bool,
@@ -179,7 +184,8 @@ impl<H: Host> Machine<'_, H> {
         self.out.machine().architecture
     }
 
-    /// The index of the operand `%1`. An input that is tied to an output stands for that.
+    /// The index of the operand that a reference such as `%1` denotes. An input that is tied to an
+    /// output yields the index of the output.
     fn operand(&self, text: &str) -> Option<usize> {
         let digits = text.strip_prefix('%')?;
         // RISC-V's `%z1` is the register `zero` for the constant 0.
@@ -217,7 +223,8 @@ impl<H: Host> Machine<'_, H> {
         is_plain.then(|| Register::Named(if text == "__tmp_reg__" { "r0" } else { text }.into()))
     }
 
-    /// `[%1,#4]`, `4(%1)`, or an operand in memory.
+    /// Parses an address of the form `[%1,#4]` or `4(%1)`, or a reference to a memory operand;
+    /// `None` for other forms.
     fn address(&mut self, text: &str) -> Option<Address> {
         if let Some(index) = self.operand(text) {
             return self.operands[index]
@@ -271,7 +278,9 @@ impl<H: Host> Machine<'_, H> {
         }
     }
 
-    /// `lpm %0, Z`, `lpm`, or the bytes of a wider output in their order: `lpm %A0, Z+` and `lpm %B0, Z`.
+    /// Decodes an AVR load from program memory at the start of `statements`, and returns it with
+    /// the number of statements consumed. The forms are `lpm %0, Z`, `lpm`, and a sequence for the
+    /// bytes of a wider output, such as `lpm %A0, Z+` and `lpm %B0, Z`.
     fn load_from_flash<'t>(&self, statements: &[Statement]) -> Option<(Instruction<'t>, usize)> {
         let pointer = self.operands.iter().position(|operand| operand.constraint.ends_with('z'))?;
         let (to, bytes) = match &statements[0].operands[..] {
@@ -395,7 +404,8 @@ impl<H: Host> Machine<'_, H> {
         }
     }
 
-    /// The value of a source whose lowest `bits` are known.
+    /// The value of the source operand `text`; `None` unless at least its lowest `bits` bits are
+    /// known.
     fn value(&mut self, text: &str, bits: u32) -> Option<Val> {
         let is_zero = matches!(text, "zero" | "x0") || text == "__zero_reg__" && self.is_r1_clear;
         let zero = is_zero.then_some(0);
@@ -591,7 +601,8 @@ impl<H: Host> Machine<'_, H> {
         self.set_word(status, Some(result));
     }
 
-    /// A value in program memory. What lies outside of all objects there is not modelled.
+    /// Emits a load from the program memory of an AVR. The result is unmodelled if `address` points
+    /// to no object.
     fn read_flash(&mut self, address: Val, ty: IntTy) -> Val {
         let out = &mut *self.out;
         let (addr, word) =
@@ -651,7 +662,8 @@ impl<H: Host> Machine<'_, H> {
         }
     }
 
-    /// The value of an output at the end.
+    /// The final value of the output operand `index`, in its C type; `None` unless the output is an
+    /// integer or pointer whose bits are all known.
     fn output(&mut self, index: usize) -> Option<Val> {
         let (value, ty) = (
             self.registers.get(&Register::Operand(index))?.clone(),

@@ -13,7 +13,8 @@ pub(crate) fn is_assembly(path: &Path) -> bool {
     path.extension().is_some_and(|ending| ["s", "S", "sx"].iter().any(|known| ending == *known))
 }
 
-/// The vector table of the image, or else what some files in assembly say about it.
+/// The vector table of the linked image, or else what can be learned about the table by assembling
+/// the assembly files `units`.
 pub(crate) fn vector_table(
     settings: &Settings<'_>,
     units: &[Unit],
@@ -71,7 +72,8 @@ pub(crate) fn vector_table(
     table
 }
 
-/// States what is assumed of files in assembly that the command line names, and fails if one cannot be read.
+/// Adds to `remarks` the assumption that the assembly files `paths`, which the command line names,
+/// add no constructor and override no definition. Fails if one of the files cannot be read.
 pub(crate) fn note_named<'p>(
     paths: impl IntoIterator<Item = &'p Path>,
     remarks: &mut Remarks,

@@ -34,7 +34,8 @@ pub struct Goal {
     pub needs_entry: bool,
     /// Whether a fuzz target may take the place of the entry function.
     pub accepts_fuzz_target: bool,
-    /// Whether the files will be rewritten, so that named files are not completed by others.
+    /// Whether the caller will rewrite the source files. If so, no further files of the build are
+    /// added to those that the user names.
     pub is_rewritten: bool,
 }
 
@@ -145,14 +146,15 @@ fn startup_candidates(named: &[PathBuf], commands: &[Command]) -> Vec<Unit> {
     paths.into_iter().map(unit_for).collect()
 }
 
-/// Whether a command compiles this file, or a file in this directory.
+/// Whether `command` compiles the file `path`, or a file below the directory `path`.
 fn lies_in(command: &Command, path: &Path) -> bool {
     let own = &command.unit.path;
     // The first test also holds for a file that no longer exists.
     own.starts_with(resolve(path)) || canonical(own).starts_with(canonical(path))
 }
 
-/// Gives a harness the commands of the file that it includes with [`units::REPLACES`].
+/// If `harness` includes a file with [`units::REPLACES`], makes the `commands` for that file
+/// compile the harness instead, and drops the harness's own commands.
 fn replace_included(harness: &Path, commands: &mut Vec<Command>) {
     let Some(file) = units::replaced_by(harness) else { return };
     if commands.iter().any(|command| lies_in(command, &file)) {

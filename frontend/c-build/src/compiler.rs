@@ -21,7 +21,8 @@ const NEWLIB: [(&str, &str); 3] = [
 /// The compilers that are tried if none is named.
 const DEFAULTS: [&str; 3] = ["cc", "gcc", "clang"];
 
-/// Whether the name in a line marker is that of no file, or of a header that comes with the verifier.
+/// Whether the file name in a line marker denotes a pseudo-file such as `<built-in>`, or a header
+/// that comes with the verifier.
 pub fn is_built_in(name: &str) -> bool {
     let is_for_newlib = NEWLIB.iter().any(|(own, _)| name.strip_prefix("newlib/") == Some(own));
     name.starts_with('<') || name == "cpa.h" || is_for_newlib
@@ -30,7 +31,7 @@ pub fn is_built_in(name: &str) -> bool {
 /// What the compiler is asked to do.
 #[derive(Clone, Copy)]
 pub enum Mode {
-    /// Preprocess.
+    /// Run only the preprocessor, and return its output.
     Preprocess,
     /// Preprocess with `-v`, and return the compiler's messages.
     Explain,
@@ -49,7 +50,8 @@ pub struct Compiler {
     pub preprocessor: Vec<String>,
     /// The value of `-std`.
     pub standard: Option<String>,
-    /// The options that select the target and its ABI. Their effect is measured.
+    /// The options that select the target and its ABI, such as `-m32`. The probe measures their
+    /// effect.
     pub target: Vec<String>,
     /// Whether signed overflow wraps around.
     pub wrapv: bool,
@@ -180,7 +182,8 @@ impl Compiler {
         fs::read(object).map_err(failed)
     }
 
-    /// Runs on a file, or on a text in its place. Returns the output or the first error.
+    /// Runs the compiler in `mode` on the file `path`, or on `text` in place of the file's
+    /// contents. Returns the output, or the compiler's first error message.
     pub fn run(&self, mode: Mode, path: &Path, text: Option<&str>) -> Result<String, String> {
         let executable = self.executable()?;
         let failed = |error: io::Error| {
@@ -242,7 +245,8 @@ impl Compiler {
     }
 }
 
-/// The most telling line among the messages of a compiler or linker.
+/// The first line that reports an error in the messages of a compiler or linker, or else the first
+/// line.
 pub fn first_error(messages: &str) -> String {
     let telling = |line: &&str| {
         line.contains("error:") || line.contains("Error:") || line.contains("undefined reference")

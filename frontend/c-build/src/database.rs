@@ -22,7 +22,7 @@ struct Entry {
     arguments: Option<Vec<String>>,
 }
 
-/// The compilation of one file.
+/// One entry of a compilation database, with its options interpreted.
 #[derive(Clone)]
 pub(crate) struct Command {
     pub(crate) unit: Unit,
@@ -30,7 +30,7 @@ pub(crate) struct Command {
     pub(crate) is_c: bool,
     /// The programs and libraries for which it is compiled, as far as the database tells.
     pub(crate) products: BTreeSet<Product>,
-    /// What is assumed of a program that contains the unit.
+    /// The texts of the assumptions that are reported for a program that contains the unit.
     pub(crate) assumptions: BTreeSet<String>,
     /// The error for a program that contains the unit, if the command is not supported.
     pub(crate) refusal: Option<String>,
@@ -107,7 +107,8 @@ impl Command {
 }
 
 impl Entry {
-    /// The compiler and its arguments.
+    /// The entry's command as (compiler, arguments), without launchers such as `ccache` and with
+    /// `@file` arguments expanded.
     fn command(&self) -> Result<(String, Vec<String>), String> {
         let malformed = || format!("the command is missing or malformed; {REGENERATE}");
         let words = self.arguments.clone().or_else(|| shlex::split(self.command.as_ref()?));

@@ -11,7 +11,8 @@ use crate::paths::resolve;
 /// Preprocessor options with a value, which is attached or follows.
 const WITH_VALUE: &str =
     "-D -U -I -include -imacros -isystem -iquote -idirafter -isysroot --sysroot";
-/// Options without effect on the program whose value follows.
+/// Compiler options that do not affect the program and whose value is the next argument. Both words
+/// are skipped.
 const SKIPPED_WITH_VALUE: &str = "-o -MF -MT -MQ -MJ -L -l -T -Xassembler --param -z \
     -dumpbase -dumpbase-ext -dumpdir --serialize-diagnostics";
 /// Options that affect the program only through predefined macros, the search for headers, and
@@ -25,7 +26,8 @@ const PREDEFINING: &str = "-pthread -nostdinc -undef -trigraphs -fpic -fPIC -fpi
 const MEASURED: &str = "-m* --target=* -fsigned-char -funsigned-char -fsigned-bitfields \
     -funsigned-bitfields -fshort-enums -fshort-wchar -fpack-struct* -fzero-init-padding-bits=* \
     --specs=* -specs=* -fcommon -fsingle-precision-constant";
-/// Options among the other patterns that change the meaning of a program in a way that is not modelled.
+/// Compiler options that are rejected even if they match another list, because they change the
+/// meaning of a program in a way that is not modelled.
 const REFUSED: &str = "-mdaz-ftz -mpc32 -mpc64 -mrecip* -mlow-precision-* -mllvm -mfp16-format=* \
     -fmerge-all-constants";
 /// Options that free floating-point operations from IEEE 754 or from `errno`. Their negations are not meant.
@@ -62,8 +64,9 @@ const NEUTRAL: &str = "-- -c -S -o* -g* -M* -W* -w -L* -l* -O* -pedantic* -pipe 
     -funit-at-a-time -fwhole-program \
     -fno-openmp -fno-rounding-math -fno-signaling-nans -fno-gnu89-inline -fno-ms-extensions";
 
-/// What is assumed because `-O` is not passed on. With it, glibc's headers replace modelled functions
-/// by their internals.
+/// The text of the assumption to report if `arguments` turn optimisation on. `-O` is not passed on
+/// to the preprocessor, because glibc's headers would then replace modelled functions by their
+/// internals.
 pub(crate) fn about_optimisation(arguments: &[String]) -> Option<String> {
     let level = arguments.iter().rfind(|flag| flag.starts_with("-O"))?;
     (level != "-O0").then(|| "the program does not depend on the macro __OPTIMIZE__".into())
@@ -102,8 +105,9 @@ pub(crate) fn is_fast_math(flag: &str) -> bool {
     FAST_MATH.split_whitespace().any(|known| known == flag)
 }
 
-/// Adds the arguments of a compiler that runs in a directory. Fails with the first option
-/// that may change the meaning of the program in a way that is not modelled.
+/// Records in `compiler` the command-line `arguments` of a compilation that runs in `directory`.
+/// The error is the first option that may change the meaning of the program in a way that is not
+/// modelled.
 pub fn interpret(
     compiler: &mut Compiler,
     arguments: &[String],

@@ -15,7 +15,7 @@ use crate::read;
 /// A line marker, such as `# 12 "a.c" 2`.
 struct Marker<'t> {
     name: &'t str,
-    /// The bytes of the name within the line.
+    /// The byte range of the file name within the marker's line.
     bytes: Range<usize>,
     flags: &'t str,
 }
@@ -61,8 +61,9 @@ pub(crate) fn resolve_paths(text: String, directory: &Path) -> String {
     result + &text[copied..]
 }
 
-/// The file that `#line` means by `name` in the `generated` file. Both names and the result are
-/// spelt as in a line marker.
+/// Finds the file that a `#line` directive in the `generated` file, such as a parser made by yacc,
+/// means by `name`. `directory` is where the build compiles. Returns `None` if `name` is to stay
+/// unchanged. Both names and the result are spelt as in a line marker.
 fn find(name: &str, generated: &str, directory: &Path) -> Option<String> {
     let generated_path = unescaped(generated);
     let (path, beside) = (unescaped(name), generated_path.parent()?);
@@ -83,8 +84,9 @@ fn find(name: &str, generated: &str, directory: &Path) -> Option<String> {
     }
 }
 
-/// Whether a file has a `#line` with this name that states the true number of the next line. That
-/// is how a generator returns to its own output, which may have been renamed since, as `y.tab.c` is.
+/// Whether `file` has `#line` directives with this `name`, and each states the true number of the
+/// next line. That is how a generator returns to its own output, which may have been renamed since,
+/// as `y.tab.c` is.
 fn names_itself(file: &Path, name: &str) -> bool {
     let (text, quoted) = (read(file).unwrap_or_default(), format!("\"{name}\""));
     let (mut count, mut true_ones) = (0, 0);

@@ -37,8 +37,8 @@ fn normalised(path: &Path) -> PathBuf {
     }
 }
 
-/// The arguments of a command with `-include` of a source for each precompiled header. An option
-/// whose header has no known source is kept.
+/// Rewrites the `arguments` of a command so that each use of a precompiled header in `all` becomes
+/// `-include` of the header's source. An option whose header has no known source is kept.
 pub(crate) fn with_sources(arguments: &[String], directory: &Path, all: &[Header]) -> Vec<String> {
     let source_of = |output: PathBuf| {
         let output = normalised(&output);

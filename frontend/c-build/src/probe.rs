@@ -16,7 +16,8 @@ use cfa::{
 
 use crate::compiler::{Compiler, Mode};
 
-/// Expressions whose values the front end must get right.
+/// C constant expressions about the layout of types, on whose values the front end must agree with
+/// the compiler. Otherwise the target is rejected.
 const LAYOUTS: [&str; 28] = [
     "sizeof(short) + 16 * sizeof(long long)",
     "sizeof(float) + 16 * sizeof(sizeof(int))",
@@ -80,7 +81,7 @@ const PROPERTIES: [&str; 18] = [
 /// A C expression that encodes the version of the C standard in a number that is small enough for
 /// the size of an array on every target.
 const STANDARD: &str = "STANDARD % 10000 + STANDARD / 200000 * 10000";
-/// A macro that [`LIBRARY`] defines.
+/// The name of the macro that [`LIBRARY`] defines if the C library is glibc.
 const HAS_GLIBC: &str = "HAS_GLIBC";
 /// Directives that define `HAS_GLIBC` if the C library is glibc. They include no header, since the
 /// headers for the target need not be installed. musl and uClibc are excluded by headers of their
@@ -145,7 +146,8 @@ fn source() -> String {
 struct Answers(BTreeMap<&'static str, u32>);
 
 impl Answers {
-    /// Reads the directives `.size` of ELF assembly; `None` unless all are there.
+    /// Reads the values from the compiled probe, in which each is encoded as the size of an array
+    /// and appears in a `.size` directive. `None` unless `assembly` has all values.
     fn read(assembly: &str) -> Option<Self> {
         let (questions, mut values) = (Vec::from_iter(questions()), BTreeMap::new());
         for line in assembly.lines() {
@@ -261,7 +263,8 @@ impl Answers {
         Ok(machine)
     }
 
-    /// Fails with the first question about layout to which the front end has another answer.
+    /// Checks that the front end, configured for `machine`, gives each layout expression of the
+    /// probe the same value as the compiler. The error names the first expression that differs.
     fn validate(&self, machine: MachineModel) -> Result<(), String> {
         let holds = |questions: &[&str]| {
             let array = |(at, it): (usize, &&str)| {
@@ -282,7 +285,8 @@ impl Answers {
     }
 }
 
-/// The target and the dialect of a compiler with its options.
+/// Compiles the probe with `compiler` to find its target platform and its dialect of C. Fails if
+/// the compiler does not work or the target cannot be modelled.
 pub(crate) fn measure(compiler: &Compiler) -> Result<(MachineModel, Dialect), String> {
     let command = [compiler.executable()?.to_owned()].into_iter().chain(compiler.flags());
     let command = Vec::from_iter(command).join(" ");
@@ -312,7 +316,8 @@ mod tests {
     use super::*;
     use crate::compiler::is_installed;
 
-    /// The compilers that are not installed are skipped.
+    /// Each built-in machine model equals what the probe measures with the gcc for its triple.
+    /// Compilers that are not installed are skipped.
     #[test]
     fn the_named_targets_are_those_of_gcc() {
         for (triple, expected) in MachineModel::NAMED {

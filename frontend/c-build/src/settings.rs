@@ -37,7 +37,7 @@ pub struct Settings<'a> {
     pub stubs: &'a [PathBuf],
     /// The name of the entry function.
     pub entry: &'a str,
-    /// The other functions that options name.
+    /// The names of the functions, other than the entry function, that the user's options mention.
     pub functions: Vec<&'a str>,
     /// The functions that are removed or replaced, and their replacements.
     pub selectors: Vec<&'a Selector>,
@@ -56,16 +56,16 @@ pub struct Settings<'a> {
 pub enum Preprocess {
     /// Files are preprocessed if they have directives, or if options such as `-D` are given.
     Auto,
-    /// Always.
+    /// Every file is preprocessed.
     Always,
-    /// Never.
+    /// No file is preprocessed; each is parsed as it is.
     Never,
 }
 
 /// Keeps the output of the preprocessor between runs.
 pub trait PreprocessorCache: Sync {
-    /// The text that `preprocess` gives for a unit. It need not be called if nothing has changed that
-    /// the preprocessor has read.
+    /// The preprocessed text of `unit`: the cached text if nothing that the preprocessor read has
+    /// changed, and otherwise the result of calling `preprocess`.
     ///
     /// # Errors
     ///

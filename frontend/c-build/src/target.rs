@@ -5,7 +5,7 @@ use cfa::{Dialect, IntTy, MachineModel, Packing};
 
 use crate::{Compiler, Remarks, Settings, Unit, is_clang, is_installed, probe};
 
-/// What `--32` and `--64` mean to a compiler for x86.
+/// The options that `--32` passes to a compiler for x86.
 const ILP32: [&str; 3] = ["-m32", "-msse2", "-mfpmath=sse"];
 const LP64: [&str; 1] = ["-m64"];
 
@@ -32,7 +32,9 @@ pub fn default_dialect(standard: Option<&str>) -> Dialect {
     found.map_or(Dialect::default(), |(_, standard)| Dialect { standard, ..Dialect::default() })
 }
 
-/// Finds the target, and completes the compiler of each unit so that it compiles for that.
+/// Determines the target platform of all `units`, from the options or by probing their compilers,
+/// and sets up each unit's compiler for that platform. `preprocesses` says whether the preprocessor
+/// will run, which requires a compiler.
 pub(crate) fn decide(
     units: &mut [Unit],
     settings: &Settings<'_>,
@@ -94,7 +96,9 @@ fn width_flags(settings: &Settings<'_>) -> &'static [&'static str] {
     }
 }
 
-/// Makes the units use a compiler for `--target`: clang if that is named, and else the triple's gcc.
+/// Makes the units compile for `triple`: with `--target` if their compiler is clang, and with
+/// `TRIPLE-gcc` if no compiler is named. Fails if another compiler is named, or if that gcc
+/// `is_needed` but not installed.
 fn select_triple(units: &mut [Unit], triple: &str, is_needed: bool) -> Result<(), String> {
     let cross = format!("{triple}-gcc");
     for Unit { compiler, .. } in units {
@@ -128,7 +132,9 @@ struct Measurement {
     dialect: Dialect,
 }
 
-/// Measures a compiler with `--32` or `--64`. One that lacks those options must have that width anyway.
+/// Probes the compiler `asked`, with the options for `--32` or `--64` added if the user gave one. A
+/// compiler that rejects those options is probed without them, and must have the requested pointer
+/// width anyway.
 fn measure(asked: Compiler, settings: &Settings<'_>) -> Result<Measurement, String> {
     let mut compiler = asked.clone();
     compiler.target.extend(width_flags(settings).iter().map(|flag| flag.to_string()));
@@ -145,7 +151,8 @@ fn measure(asked: Compiler, settings: &Settings<'_>) -> Result<Measurement, Stri
     Ok(Measurement { asked, flags: compiler.target, machine, dialect })
 }
 
-/// The target that the command line describes.
+/// The machine model that follows from the options alone, without running a compiler. Fails for an
+/// unknown triple, or for an option that only a compiler can interpret.
 fn stated(settings: &Settings<'_>, compiler: &Compiler) -> Result<MachineModel, String> {
     let mut machine = match settings.target {
         Some(triple) => MachineModel::named(triple).ok_or_else(|| {

@@ -16,12 +16,14 @@ use crate::code::{self, Origins, Writer};
 use crate::fresh_set;
 use crate::unit::Unit;
 
-/// The uses of a function, which are to denote its stand-in.
+/// The redirection of a function's uses to its stand-in, with the prototype that must be inserted
+/// for the stand-in.
 pub(crate) struct Redirection {
     /// The name of the stand-in.
     pub(crate) name: String,
     pub(crate) uses: Vec<ExprRef>,
-    /// The offsets of the uses that are no calls. Generated copies of them must have the same value.
+    /// The source offsets at which the function is used other than by a call, as in `p = f`.
+    /// Generated copies of these uses must yield the same address.
     pub(crate) addresses: BTreeSet<u32>,
     /// The code template of the stand-in's declaration, which belongs after the item at the
     /// position `item`.
@@ -31,7 +33,7 @@ pub(crate) struct Redirection {
     pub(crate) offset: u32,
 }
 
-/// What a [`Guard`] precedes.
+/// The kind of statement before which a [`Guard`] is inserted.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Guarded {
     Block,
@@ -50,7 +52,7 @@ pub(crate) struct Guard {
     pub(crate) argument: Option<String>,
 }
 
-/// The clause `decreases` of a loop.
+/// A loop's `decreases` clause, whose terms are a ranking function for the loop.
 pub(crate) struct Measure {
     pub(crate) stmt: StmtRef,
     pub(crate) range: Range,
@@ -79,7 +81,8 @@ struct Appendix {
     changes: UnitChanges,
 }
 
-/// The result of [`Selection::decide`](crate::Selection::decide).
+/// The edits to the sources and syntax trees that implement the selected contracts, as returned by
+/// [`Selection::decide`](crate::Selection::decide).
 pub struct Changes<'s> {
     /// The sources that the changed trees refer to. Generated code is appended, and the clauses are
     /// blanks, except those of replaced loops. So if no contract is used, a compiler can read them.
@@ -96,7 +99,8 @@ impl<'s> Changes<'s> {
         Self { sources: sources.into(), options, notes: Vec::new(), units: Vec::new() }
     }
 
-    /// Records the changes of the next unit.
+    /// Records the `changes` of `unit`, appends their generated code to its source text, and blanks
+    /// out the clauses that are no longer needed. Units must be added in order.
     pub(crate) fn add(&mut self, unit: &Unit<'_>, changes: UnitChanges) {
         let text = &mut self.sources.to_mut()[self.units.len()].text;
         for clause in &unit.ast.clauses {
@@ -121,7 +125,9 @@ impl<'s> Changes<'s> {
         self.units.push(Appendix { start, origins: writer.origins, changes });
     }
 
-    /// Changes the trees for which the changes were decided. They have no contracts afterwards.
+    /// Applies the changes to `asts`, which must be the trees for which they were decided: parses
+    /// the generated code, redirects functions and rewrites loops. The returned trees have no
+    /// contracts.
     ///
     /// # Errors
     /// [`LoadError::Syntax`] if a declaration cannot be repeated for its stand-in.
@@ -265,7 +271,8 @@ fn unload(ast: &mut Ast<'_>, carrier: usize, origins: &Origins) -> Vec<StmtRef> 
     code
 }
 
-/// Puts the last statement of `code` after a loop, and the others after the first clause of a `for`.
+/// Surrounds the loop `at` with `code`: the last statement goes after the loop, and the others
+/// before it. The initialiser of a `for` loop is moved in front of all these statements.
 fn enclose_loop(ast: &mut Ast<'_>, at: StmtRef, mut code: Vec<StmtRef>) {
     if let Stmt::For { init, .. } = stmt_mut(ast, at) {
         code.splice(..0, init.take());
@@ -287,7 +294,8 @@ fn rename<'a>(ast: &mut Ast<'a>, redirection: &'a Redirection, origins: &Origins
     }
 }
 
-/// Moves the prototypes, which are the items from `first` on, to their places.
+/// Moves the prototypes of the stand-ins, which are the items of `ast` from `first` on, each to
+/// just after the item that its redirection names.
 fn move_prototypes(ast: &mut Ast<'_>, redirections: &[Redirection], first: usize) {
     let prototypes = ast.items.drain(first..first + redirections.len());
     let mut placed = Vec::from_iter(redirections.iter().zip(prototypes));

@@ -23,7 +23,7 @@ const RESTRICTED: [(&str, ClauseKind, &str); 4] = [
     (LOOP_ENTRY, ClauseKind::Invariant, "a loop invariant"),
 ];
 
-/// The predicates, with their numbers of arguments.
+/// The built-in functions that contract clauses may call, as (name, number of arguments).
 const ARITIES: [(&str, usize); 8] = [
     (OBEYS, 2),
     (OLD, 1),
@@ -40,7 +40,8 @@ pub(crate) fn of(clauses: &[Clause], kind: ClauseKind) -> impl Iterator<Item = &
     clauses.iter().filter(move |clause| clause.kind == kind)
 }
 
-/// The contracts that function pointers are said to obey.
+/// The names of the functions that `clauses` give as the second argument of `obeys_contract`, which
+/// says that a function pointer obeys that function's contract.
 pub(crate) fn obeyed<'a>(unit: &Unit<'a>, clauses: &[Clause]) -> impl Iterator<Item = &'a str> {
     unit.exprs_of(clauses).filter_map(|at| match unit.call(at)? {
         (OBEYS, &[_, contract]) => contract_name(unit, contract),
@@ -56,7 +57,8 @@ pub(crate) fn contract_name<'a>(unit: &Unit<'a>, argument: ExprRef) -> Option<&'
     }
 }
 
-/// Checks all contracts of a unit.
+/// Checks that the contracts of `unit` are well-formed: each has at most one `decreases` clause,
+/// has no side effects, and uses the built-in names correctly.
 pub(crate) fn validate(unit: &Unit<'_>) -> Result<(), ParseError> {
     for contract in &unit.ast.contracts {
         let clauses = &unit.ast.clauses[contract.clauses.clone()];
@@ -92,7 +94,8 @@ fn validate_effects(unit: &Unit<'_>, clause: &Clause) -> Result<(), ParseError> 
     Ok(())
 }
 
-/// Checks the use of a predicate or of the result.
+/// Fails if the expression `at` misuses a built-in name of contracts, such as a predicate or the
+/// return value: in the wrong kind of clause, or with wrong arguments.
 fn validate_name(unit: &Unit<'_>, clause: &Clause, at: ExprRef) -> Result<(), ParseError> {
     let (name, arguments) = match (unit.call(at), unit.identifier(at)) {
         (Some(call), _) => call,
@@ -118,7 +121,8 @@ fn validate_name(unit: &Unit<'_>, clause: &Clause, at: ExprRef) -> Result<(), Pa
     Ok(())
 }
 
-/// Fails if a clause in a function, or one outside of all, belongs to no contract.
+/// Fails if a clause is attached to neither a function nor a loop. `is_in_function` selects whether
+/// the clauses inside function bodies or those at file scope are examined.
 pub(crate) fn require_owners(unit: &Unit<'_>, is_in_function: bool) -> Result<(), ParseError> {
     let mut is_owned = vec![false; unit.ast.clauses.len()];
     for contract in &unit.ast.contracts {

@@ -30,7 +30,7 @@ pub(crate) fn standing_for((start, end): Range, name: &str) -> String {
     format!("\nname {start} {end} {name}\n")
 }
 
-/// An expression whose evaluation is not supported.
+/// The text of a C expression that is lowered to an unsupported edge with the description `what`.
 pub(crate) fn unsupported(what: &str) -> String {
     format!("(__cpa_unsupported(\"{what}\"), 0)")
 }
@@ -42,7 +42,7 @@ pub(crate) fn tokens(text: &str, (start, end): Range) -> impl Iterator<Item = To
     code.map(move |token| Token { start: token.start + start as usize, ..token })
 }
 
-/// Tokens on one line, with a blank where they are not adjacent.
+/// Joins `tokens` into one line, with a space between tokens that are not adjacent in the source.
 pub(crate) fn spelling<'t>(tokens: impl Iterator<Item = Token<'t>>) -> String {
     let (mut text, mut end) = (String::new(), None);
     for token in tokens {
@@ -55,7 +55,8 @@ pub(crate) fn spelling<'t>(tokens: impl Iterator<Item = Token<'t>>) -> String {
     text
 }
 
-/// A quoted token, or the generated code between two of them.
+/// A piece of generated code: either a token that is copied from the unit, or the generated text
+/// between two such tokens.
 struct Part {
     offset: u32,
     /// The range of the unit for which the part stands.
@@ -72,7 +73,8 @@ impl Origins {
         self.0[..self.0.partition_point(|part| part.offset <= at)].last()
     }
 
-    /// The range of the unit for a range of the code.
+    /// Maps a byte range of generated code to the range of the original unit that the code stands
+    /// for. Any other range is returned unchanged.
     pub(crate) fn of(&self, (start, end): Range) -> Range {
         match (self.part(start), self.part(end.saturating_sub(1).max(start))) {
             (Some(first), Some(last)) => (first.origin.0, last.origin.1.max(first.origin.1)),
@@ -80,7 +82,8 @@ impl Origins {
         }
     }
 
-    /// Where the unit has the token at an offset, which may be in a copy; `None` if it is generated.
+    /// The offset at which the user wrote the token at the offset `at`: that of the original for a
+    /// copied token, and `at` itself outside generated code. `None` for a generated token.
     pub(crate) fn written_at(&self, at: u32) -> Option<u32> {
         self.part(at).map_or(Some(at), |part| part.is_quoted.then_some(part.origin.0))
     }

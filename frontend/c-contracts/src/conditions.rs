@@ -24,14 +24,14 @@ use crate::unit::Unit;
 pub(crate) const PRECONDITION: Mode = Mode::Assert(Claim::Precondition);
 pub(crate) const POSTCONDITION: Mode = Mode::Assert(Claim::Postcondition);
 
-/// What is done with a condition.
+/// Whether generated code assumes a condition of a contract or asserts it.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Mode {
     Assume,
     Assert(Claim),
 }
 
-/// How the truth of a part affects that of its condition.
+/// The polarity of a subformula: how its truth affects the truth of the whole condition.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Position {
     /// The whole condition holds only if the part holds.
@@ -40,7 +40,7 @@ pub(crate) enum Position {
     Positive,
 }
 
-/// `__CPROVER_forall { T x; body }`, or its dual.
+/// The parts of `__CPROVER_forall { T x; body }` or `__CPROVER_exists { T x; body }`.
 struct Quantifier<'a> {
     /// The template of `T x;`.
     declaration: String,
@@ -48,13 +48,14 @@ struct Quantifier<'a> {
     body: ExprRef,
 }
 
-/// Translates the conditions of one contract, which share saved values and fresh objects.
+/// Translates the conditions of one contract to C code. The conditions share the saved values for
+/// `old` and the objects that `is_fresh` has named.
 pub(crate) struct Conditions<'u, 'a> {
     unit: &'u Unit<'a>,
     /// Makes the generated names unique.
     number: usize,
     history: History<'u, 'a>,
-    /// The number of `is_fresh` so far.
+    /// The number of `is_fresh` calls that have been translated so far.
     fresh: usize,
     /// Whether `__cpa_fresh` points to the set of fresh pointers, which predicates that the unit
     /// defines need.
@@ -89,7 +90,8 @@ impl<'u, 'a> Conditions<'u, 'a> {
         conditions.assumed(value)
     }
 
-    /// An expression that assumes each conjunct of a formula by itself, and is then true.
+    /// Generates a C expression that assumes each conjunct of `formula` separately and then yields
+    /// 1, as in `(__cpa_assume(a), __cpa_assume(b), 1)`.
     fn assumed(&mut self, formula: ExprRef) -> String {
         let mut text = String::new();
         for conjunct in conjuncts(self.unit, formula) {
@@ -99,7 +101,8 @@ impl<'u, 'a> Conditions<'u, 'a> {
         format!("({text}1)")
     }
 
-    /// One statement for each conjunct of the clauses.
+    /// Generates one C statement for each conjunct of `clauses`, which assumes or asserts the
+    /// conjunct according to `mode`.
     pub(crate) fn statements<'c>(
         &mut self,
         clauses: impl Iterator<Item = &'c Clause>,
@@ -137,8 +140,9 @@ impl<'u, 'a> Conditions<'u, 'a> {
         all.chain(fresh).join(" ")
     }
 
-    /// The statements that check postconditions, where `__cpa_begin` tells when the call began.
-    /// They must not write, unless they have to maintain the set of fresh pointers.
+    /// Wraps `checks`, the statements that check postconditions, in an empty frame that forbids
+    /// writes. If the checks must maintain the set of fresh pointers, there is no frame, and the
+    /// set is instead told when the call began (`__cpa_begin`).
     pub(crate) fn after_call(&self, checks: &str) -> String {
         if self.has_fresh_set {
             return format!("__cpa_set.begin = __cpa_begin; {checks}");
@@ -146,8 +150,9 @@ impl<'u, 'a> Conditions<'u, 'a> {
         format!("__cpa_frame_push(); {checks} __cpa_frame_pop();")
     }
 
-    /// The statements that make it unsupported if a pointer that was named fresh so far has an
-    /// object for which the C function `is_global` holds.
+    /// Generates statements that reach an unsupported operation if a pointer from one of the
+    /// `is_fresh` calls so far points to a global variable that the callee uses. `is_global` names
+    /// the generated C function that recognises those variables.
     pub(crate) fn refusal_of_globals(&self, is_global: &str) -> String {
         let refusal =
             "__cpa_unsupported(\"fresh argument that is a global which the callee uses\");";
@@ -171,13 +176,14 @@ impl<'u, 'a> Conditions<'u, 'a> {
         bounded(self.unit, self.history.saves())
     }
 
-    /// An expression without predicates.
+    /// The template of the expression `at` as an ordinary value: calls of `old` and `loop_entry`
+    /// are replaced by saved values, and predicates get no special treatment.
     fn term(&mut self, at: ExprRef) -> String {
         let template = self.history.template(self.unit.ast.expr_range(at));
         self.unit.as_argument(at, template)
     }
 
-    /// Arguments, each in parentheses.
+    /// The template of each of `arguments` as an ordinary value, in parentheses.
     fn terms(&mut self, arguments: &[ExprRef]) -> Vec<String> {
         arguments.iter().map(|&argument| format!("({})", self.term(argument))).collect()
     }
@@ -216,7 +222,9 @@ impl<'u, 'a> Conditions<'u, 'a> {
         atom.unwrap_or_else(|| self.term(at))
     }
 
-    /// A universal quantifier that assumes each instance by itself, so that its loop has one exit.
+    /// Translates an assumed `forall { T x; premise ==> conclusion }` so that the conclusion is
+    /// assumed for each `x` separately, which gives the quantifier's loop a single exit. `None` if
+    /// `at` has another form.
     fn instances(&mut self, at: ExprRef) -> Option<String> {
         let Quantifier { declaration, body, .. } = quantified(self.unit, at, FORALL)?;
         let (premise, conclusion) = implication(self.unit, body)?;
@@ -341,7 +349,9 @@ impl<'u, 'a> Conditions<'u, 'a> {
         format!("({{ {before} _Bool __cpa_is_true = {call}; {after} __cpa_is_true; }})")
     }
 
-    /// Whether a pointer has `size` bytes in an object that no earlier `is_fresh` has named.
+    /// Generates the C expression for `is_fresh(pointer, size)`. If assumed, the expression lets
+    /// `pointer` point to a new object. If asserted, it tests that `pointer` has `size` readable
+    /// bytes that are separate from those of the earlier `is_fresh` calls.
     fn is_fresh(&mut self, pointer: &str, size: &str, mode: Mode) -> String {
         if self.has_fresh_set {
             let (range, may_share) = (format!("{pointer}, {size}"), u8::from(mode == PRECONDITION));
@@ -394,8 +404,8 @@ fn quantified<'a>(unit: &Unit<'a>, at: ExprRef, wanted: &str) -> Option<Quantifi
     Some(Quantifier { declaration, variable: decl.items.last()?.0.name()?.0, body })
 }
 
-/// The last part of the condition and the arms, if an expression is `c ? a : b`. The parser reads
-/// `p ==> c ? a : b` as an implication, but `==>` binds more tightly.
+/// `[c, a, b]` if the expression `at` is `c ? a : b` or `p ==> c ? a : b`. The parser reads the
+/// latter as an implication, but it means `(p ==> c) ? a : b`.
 fn conditional(unit: &Unit<'_>, at: ExprRef) -> Option<[ExprRef; 3]> {
     match *unit.ast.expr(at) {
         Expr::Cond(condition, Some(yes), no) => Some([condition, yes, no]),
@@ -416,7 +426,8 @@ fn implication(unit: &Unit<'_>, at: ExprRef) -> Option<(ExprRef, ExprRef)> {
         .then_some((premise, conclusion))
 }
 
-/// The operands of the outermost conjunctions.
+/// Splits `formula` into its top-level conjuncts, at `&&` and at each `&` between truth values that
+/// involve a pointer predicate.
 fn conjuncts(unit: &Unit<'_>, formula: ExprRef) -> Vec<ExprRef> {
     let split = |at| match strict_conjunction(unit, at) {
         Some([left, right]) => [conjuncts(unit, left), conjuncts(unit, right)].concat(),

@@ -13,7 +13,8 @@ use crate::code::{self, marker, quote_statements};
 use crate::region::Region;
 use crate::unit::{Function, Unit};
 
-/// A definition with a prototype and a fixed number of parameters.
+/// A function definition that has a prototype and is not variadic, from which modified copies can
+/// be generated.
 pub(crate) struct Definition<'u, 'a> {
     pub(crate) function: &'u Function<'a>,
     /// The names of the parameters.
@@ -58,8 +59,9 @@ impl<'u, 'a> Definition<'u, 'a> {
         self.function.ty.ret == Type::Void
     }
 
-    /// The template of the body, with other templates for some ranges. Those must be in source
-    /// order; one within an earlier one is ignored.
+    /// The template of a copy of the function's body in which each range in `replacements` is
+    /// replaced by its template. The ranges must be in source order; a range within an earlier one
+    /// is ignored.
     pub(crate) fn copy(&self, replacements: impl IntoIterator<Item = (Range, String)>) -> String {
         let (mut template, mut done) = (String::new(), self.body.range.0);
         for (range, new) in replacements {
@@ -72,8 +74,9 @@ impl<'u, 'a> Definition<'u, 'a> {
     }
 }
 
-/// Finds the definitions of which no variant may be generated, since linking or a substitution may put
-/// another one in their place. The calls of an inline function may use the definition in their own unit.
+/// Fills `overridden` of each unit with the functions whose definition may be replaced, by linking
+/// or because the name is in `substituted`. No variant of such a function may be generated. The
+/// calls of an inline function may use the definition in their own unit.
 pub(crate) fn find_overridden(units: &mut [Unit<'_>], substituted: &[String]) {
     let is_substituted = |name: &str| {
         let is_mangled = |other: &str| other.starts_with(MANGLED) && other.ends_with(name);
@@ -100,7 +103,8 @@ pub(crate) fn find_overridden(units: &mut [Unit<'_>], substituted: &[String]) {
     }
 }
 
-/// The declarations of the parameters, if a declaration is a prototype with a fixed number of them.
+/// The text of the parameter list of `function`, which is empty for `(void)`. `None` if the
+/// declaration is not a prototype, is variadic or is `static`.
 pub(crate) fn prototype(unit: &Unit<'_>, function: &Function<'_>) -> Option<String> {
     if function.ty.unspecified || function.ty.variadic || function.is_static {
         return None;

@@ -12,13 +12,14 @@ use crate::target_functions::Expansion;
 use crate::termination::bounded;
 use crate::unit::Unit;
 
-/// Something that may be written.
+/// The memory that one element of an `assigns` or `frees` clause covers, as C text.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Extent {
-    /// A local variable around a loop, whose address need not be taken.
+    /// A local variable in the `assigns` clause of a loop. The variable is listed by name, so that
+    /// its address need not be taken.
     Local(String),
     Lvalue(String),
-    /// A bit-field of a structure, which is an lvalue.
+    /// The bit-field `member` of the structure that the lvalue `structure` designates.
     BitField {
         structure: String,
         member: String,
@@ -27,7 +28,7 @@ pub(crate) enum Extent {
         start: String,
         size: String,
     },
-    /// The object of a pointer may be freed.
+    /// A pointer in a `frees` clause, whose object may be freed.
     Freed(String),
 }
 
@@ -111,7 +112,9 @@ fn bit_field(unit: &Unit<'_>, at: ExprRef) -> Option<Extent> {
     Some(Extent::BitField { structure, member: field.into() })
 }
 
-/// What an expression in a clause of some kind stands for; `None` if it is no target by itself.
+/// The memory that the expression `at` covers as an element of an `assigns` or `frees` clause,
+/// according to `kind`. `None` if the expression is not directly a target, as for a call of one of
+/// the program's functions.
 pub(crate) fn extent(unit: &Unit<'_>, at: ExprRef, kind: ClauseKind) -> Option<Extent> {
     if let Some((name, arguments)) = unit.call(at) {
         let texts = Vec::from_iter(arguments.iter().map(|&argument| unit.quote(argument)));
@@ -142,7 +145,8 @@ pub(crate) fn extent(unit: &Unit<'_>, at: ExprRef, kind: ClauseKind) -> Option<E
     }
 }
 
-/// The targets of one contract, as code. They are evaluated once, before any is written.
+/// Generates the C code for the frame of one contract. The targets are evaluated once, before any
+/// is written.
 pub(crate) struct Frame<'u, 'a> {
     pub(crate) unit: &'u Unit<'a>,
     /// Makes the generated names unique.
@@ -151,7 +155,8 @@ pub(crate) struct Frame<'u, 'a> {
 }
 
 impl Frame<'_, '_> {
-    /// Joins the code for each target, given the names of its address and size.
+    /// Concatenates what `code` generates for each target. `code` is also given the names of the C
+    /// variables for the target's address and size.
     fn each(&self, code: impl Fn(&Target, [&str; 2]) -> String) -> String {
         let one = |(at, target): (usize, &Target)| {
             let names = ["start", "size"].map(|part| format!("__cpa_{part}{}_{at}", self.number));
@@ -160,7 +165,9 @@ impl Frame<'_, '_> {
         self.targets.iter().enumerate().map(one).collect()
     }
 
-    /// Declares the address and the size of each target. The address is null if its condition is false.
+    /// Generates statements that store the address and the size of each target, other than a loop's
+    /// local variable, in new variables and assert that the memory is writable. The address is null
+    /// if the target's condition is false.
     pub(crate) fn evaluate(&self) -> String {
         let statements =
             self.each(|Target { extent, condition, preparation, .. }, [start, size]| {
@@ -177,7 +184,8 @@ impl Frame<'_, '_> {
         bounded(self.unit, statements)
     }
 
-    /// Starts to check all writes against the targets of a function.
+    /// Generates the statements that push the function's frame, after which each write and each
+    /// `free` must be permitted by one of the targets.
     pub(crate) fn open(&self) -> String {
         let permits = self.each(|target, [start, size]| match &target.extent {
             Extent::Freed(_) => format!("__cpa_frame_may_free({start});"),
@@ -187,7 +195,8 @@ impl Frame<'_, '_> {
         permits + "__cpa_frame_push();"
     }
 
-    /// Gives the targets of a function any values, and may free those that can be.
+    /// Generates the effect of a replaced call: statements that havoc the targets of `assigns`, and
+    /// nondeterministically free the targets of `frees`.
     pub(crate) fn havoc(&self) -> String {
         "__cpa_havoc_implicit();".to_owned() + &self.each(|target, [start, size]| match &target.extent {
             Extent::Local(_) | Extent::Lvalue(_) => format!("if ({start}) __cpa_havoc(*{start});"),
@@ -199,7 +208,8 @@ impl Frame<'_, '_> {
         })
     }
 
-    /// Lists the targets of a loop, which frees nothing.
+    /// Generates a call of `__cpa_loop_assigns` for each target of a loop contract. A loop frees
+    /// nothing.
     pub(crate) fn loop_targets(&self) -> String {
         self.each(|target, [start, size]| match &target.extent {
             Extent::Local(name) => format!("__cpa_loop_assigns({name});"),

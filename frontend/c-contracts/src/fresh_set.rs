@@ -11,12 +11,15 @@ use crate::definitions::Definition;
 use crate::predicates::IS_FRESH;
 use crate::unit::Unit;
 
-/// The capacity for a predicate that is recursive or has a loop.
+/// The largest capacity of the set of fresh memory ranges, which is also used if a predicate is
+/// recursive or has a loop.
 const MAX_CAPACITY: usize = 64;
-/// More nested calls of predicates count as a recursion.
+/// The depth of nested predicate calls at which the estimate of the capacity assumes recursion.
 const MAX_DEPTH: usize = 8;
 
-/// An estimate of the ranges that a contract may name fresh. More of them are unsupported.
+/// The capacity for the set of fresh memory ranges: an estimate of the most `is_fresh` calls that
+/// one function contract evaluates, including those in predicates. Exceeding the capacity is
+/// unsupported.
 pub(crate) fn capacity(units: &[Unit<'_>]) -> usize {
     let mut most = 1;
     for unit in units.iter().filter(|unit| !unit.predicates.is_empty()) {
@@ -30,7 +33,8 @@ pub(crate) fn capacity(units: &[Unit<'_>]) -> usize {
     most
 }
 
-/// An estimate of the number of ranges that `exprs` may name fresh, within `depth` nested calls.
+/// Estimates how many `is_fresh` calls `exprs` evaluate, including those in the predicates that
+/// they call, up to `MAX_CAPACITY`. `depth` is the number of enclosing predicate calls.
 fn ranges(
     units: &[Unit<'_>],
     unit: &Unit<'_>,
@@ -57,7 +61,8 @@ fn ranges(
     count
 }
 
-/// The type of the set, and the function that adds a range unless it collides with one in the set.
+/// The C text that defines a set of up to `capacity` fresh memory ranges, and the function that
+/// adds a range unless it collides with one in the set.
 pub(crate) fn definitions(capacity: usize) -> String {
     let slot = |at| {
         format!(

@@ -38,7 +38,7 @@ fn contracts_of<'u, 'a>(unit: &'u Unit<'a>, name: &str) -> impl Iterator<Item = 
     contracts(unit).filter(move |contract| contract.declaration.name == name)
 }
 
-/// The contract without clauses, if a unit defines the function with a name.
+/// A contract with no clauses for the function `name`; `None` unless `unit` defines that function.
 fn empty_contract<'u, 'a>(unit: &'u Unit<'a>, name: &str) -> Option<Contract<'u, 'a>> {
     unit.declarations(name).find_map(|declaration| {
         let Item::Function { body, range, .. } = unit.ast.items[declaration.item] else {
@@ -79,7 +79,8 @@ pub(crate) fn enforceable(units: &[Unit<'_>]) -> Vec<String> {
     names.filter(|name| units.iter().any(|unit| unit.defines(name))).sorted().collect()
 }
 
-/// The selected functions, each with whether it is enforced.
+/// The functions whose contracts are used, each with `true` if the contract is enforced and `false`
+/// if it replaces calls. The contracts that `obeys_contract` names are included.
 pub(crate) fn selected(units: &[Unit<'_>], selection: &Selection) -> Vec<(Use, bool)> {
     let mut replaced = selection.replaced.clone();
     for unit in units {
@@ -95,7 +96,8 @@ pub(crate) fn selected(units: &[Unit<'_>], selection: &Selection) -> Vec<(Use, b
     all.unique_by(|(used, _)| used.function.clone()).collect()
 }
 
-/// A contract as one unit has it.
+/// The text and the location of a function's contract in one unit, for comparison with the
+/// function's other contracts.
 #[derive(Clone)]
 struct Occurrence {
     unit: usize,
@@ -112,7 +114,8 @@ impl Occurrence {
     }
 }
 
-/// Fails if a function has contracts that differ, or if several have the name that is enforced.
+/// Fails if the function `name` has contracts that differ. If the function `is_enforced`, also
+/// fails if several functions of that name have contracts.
 fn check_unique(units: &[Unit<'_>], name: &str, is_enforced: bool) -> Result<(), LoadError> {
     let mut first_in_scope = BTreeMap::new();
     for (index, unit) in units.iter().enumerate() {
@@ -156,7 +159,9 @@ pub(crate) fn check_names(units: &[Unit<'_>], selected: &[(Use, bool)]) -> Resul
     Ok(())
 }
 
-/// Enforces and replaces the selected functions.
+/// Adds to `changes` the stand-in of each `selected` function and the redirection of its uses, and
+/// adjusts `options`. The flag in `selected` says whether the contract is enforced rather than used
+/// to replace calls.
 pub(crate) fn apply(
     units: &[Unit<'_>],
     selected: &[(Use, bool)],

@@ -11,7 +11,8 @@ use crate::clauses::{LOOP_ENTRY, OLD};
 use crate::code::{marker, quote, standing_for, unsupported};
 use crate::unit::Unit;
 
-/// What is saved of an expression.
+/// What is saved for an operand of `old` or `loop_entry`: its value, or a copy of the array to
+/// which it points.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Kept {
     Value,
@@ -26,7 +27,8 @@ struct Saved {
     kept: Kept,
 }
 
-/// The earlier values that the conditions of one contract need.
+/// The values that must be saved before a call or loop for the uses of `old` and `loop_entry` in
+/// one contract.
 pub(crate) struct History<'u, 'a> {
     unit: &'u Unit<'a>,
     /// Makes the generated names unique.
@@ -79,7 +81,8 @@ impl<'u, 'a> History<'u, 'a> {
         self.saved.iter().enumerate().map(save).collect()
     }
 
-    /// The template of a range, with variables for the calls of `old` and `loop_entry`.
+    /// The template of the source `range`, in which each call of `old` or `loop_entry` is replaced
+    /// by variables with saved values. Records which values must be saved.
     pub(crate) fn template(&mut self, range: Range) -> String {
         let (unit, mut template, mut done) = (self.unit, String::new(), range.0);
         for call in unit.region(range).exprs() {
@@ -102,7 +105,8 @@ impl<'u, 'a> History<'u, 'a> {
         template + &quote((done, range.1))
     }
 
-    /// The name of the variable for something that is saved.
+    /// The name of the C variable that holds the saved value `new`. Adds `new` unless an operand
+    /// with the same spelling is already saved in the same way.
     fn variable(&mut self, new: Saved) -> String {
         let spelling = |saved: &Saved| self.unit.spelling(self.unit.ast.expr_range(saved.operand));
         let is_alike = |saved: &Saved| saved.kept == new.kept && spelling(saved) == spelling(&new);
@@ -117,7 +121,9 @@ impl<'u, 'a> History<'u, 'a> {
         matches!(self.unit.model.type_of(at), Type::Array(..) | Type::Vla(..))
     }
 
-    /// Whether a part of an operand names a variable that its clause declares outside of that operand.
+    /// Whether the subexpression `part` of `operand` uses a variable that the clause declares
+    /// outside `operand`, such as `i` in `forall { int i; old(a[i]) == 0 }`. Such a part cannot be
+    /// evaluated in advance.
     fn is_bound(&self, part: ExprRef, operand: ExprRef) -> bool {
         let (unit, (start, end)) = (self.unit, self.unit.ast.expr_range(operand));
         let mut locals =

@@ -115,11 +115,12 @@ impl Selection {
         !self.enforced.is_empty() || !self.replaced.is_empty() || self.replaces_all
     }
 
-    /// Decides the changes of the trees of the sources. Unless the selection is empty, no body may
-    /// have been skipped.
+    /// Computes the edits to `sources` and `asts` that implement the selected contracts and remove
+    /// the others. Unless the selection is empty, the parser must not have skipped any function
+    /// body.
     ///
-    /// If the entry of `options` is an enforced function, or is not defined, a function that calls the
-    /// enforced one with any arguments becomes the entry.
+    /// If the entry of `options` is an enforced function, or is not defined, a function that calls
+    /// the enforced one with arbitrary arguments becomes the entry.
     ///
     /// # Errors
     /// [`LoadError::Syntax`] for a malformed contract, and [`LoadError::Substitution`] if a selected
@@ -226,7 +227,7 @@ pub fn enforceable(
     Ok(functions::enforceable(&units))
 }
 
-/// The units of a program, whose clauses are then known to be well-formed.
+/// Builds a `Unit` for each source. Fails if a contract clause is malformed.
 fn units<'a>(
     model: &'a SemanticModel<'a>,
     sources: &'a [Source],

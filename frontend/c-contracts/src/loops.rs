@@ -20,7 +20,7 @@ use crate::reach;
 use crate::termination::bounded;
 use crate::unit::Unit;
 
-/// What may change a local variable without assigning it.
+/// The names of the functions whose calls may change a local variable without an assignment.
 const HIDDEN_WRITES: [&str; 5] = [
     "__builtin_va_arg",
     "__builtin_va_start",
@@ -59,7 +59,7 @@ impl Loop<'_> {
     }
 }
 
-/// The clauses `decreases` of a unit.
+/// The `decreases` clause of each loop in `unit` that has one.
 pub(crate) fn measures(unit: &Unit<'_>) -> Vec<Measure> {
     let term = |operand: &Operand| {
         let (start, end) = unit.ast.expr_range(operand.value);
@@ -78,8 +78,10 @@ pub(crate) fn measures(unit: &Unit<'_>) -> Vec<Measure> {
     find(unit).into_iter().filter_map(measure).collect()
 }
 
-/// The template of a function whose last block has the statements that precede a loop, and then the
-/// one that follows it. The declarations before that block tell the parser which names are types.
+/// The template of the carrier for the loop `found`: a dummy function that exists so that the code
+/// for the loop's contract can be parsed. Its last block has the statements that go before the
+/// loop, and then the one that goes after. The declarations before that block tell the parser which
+/// names are types.
 pub(crate) fn carrier<'a>(
     units: &[Unit<'a>],
     unit: &Unit<'a>,
@@ -104,8 +106,9 @@ pub(crate) fn carrier<'a>(
     ))
 }
 
-/// The condition that precedes the first iteration, if it can be evaluated twice. As in CBMC, the
-/// invariant of a loop that is not entered need not hold.
+/// The condition of the `while` or `for` loop `stmt`, if the condition has no side effects and can
+/// therefore be evaluated once more before the loop. As in CBMC, the invariant of a loop that is
+/// not entered need not hold.
 fn pure_condition(unit: &Unit<'_>, stmt: StmtRef) -> Option<ExprRef> {
     let (Stmt::While(condition, _) | Stmt::For { cond: Some(condition), .. }) =
         *unit.ast.stmt(stmt)
@@ -146,7 +149,9 @@ fn obstacle(unit: &Unit<'_>, found: &Loop<'_>) -> Option<&'static str> {
     }
 }
 
-/// The statements that precede a loop, in the scope of its variables.
+/// Generates the statements that go before the loop `found` and describe its contract through
+/// intrinsics: the frame, the base case, assumption and step of the invariant, and the `decreases`
+/// check. `number` makes the generated names unique.
 fn code<'a>(
     units: &[Unit<'a>],
     unit: &Unit<'a>,

@@ -17,7 +17,8 @@ use crate::conditions::{Conditions, Mode, POSTCONDITION, PRECONDITION, Position}
 use crate::definitions::{Definition, prototype};
 use crate::unit::Unit;
 
-/// The positions of the arguments that each predicate assigns if it is assumed.
+/// For each pointer predicate, by name, the positions of the arguments that the predicate assigns
+/// if it is assumed. For example, assuming `is_fresh(p, n)` assigns `p`.
 pub(crate) type Predicates<'a> = BTreeMap<&'a str, BTreeSet<usize>>;
 
 pub(crate) const IS_FRESH: &str = "__CPROVER_is_fresh";
@@ -105,8 +106,9 @@ pub(crate) fn define(units: &[Unit<'_>], unit: &Unit<'_>) -> String {
     prototypes + &bodies
 }
 
-/// Gives each unit its predicates: the least set of its functions that contains every function
-/// which calls a predicate.
+/// Fills `predicates` of each unit with the user-defined pointer predicates: the functions that can
+/// be copied and that call a built-in pointer predicate such as `is_fresh`, directly or through
+/// other predicates.
 pub(crate) fn find(units: &mut [Unit<'_>]) {
     let mut has_grown = true;
     while std::mem::take(&mut has_grown) {
@@ -156,7 +158,8 @@ fn can_be_copied(Definition { params, body, .. }: &Definition<'_, '_>) -> bool {
         && !body.mentions(&[OLD, LOOP_ENTRY, RESULT, OBEYS])
 }
 
-/// The body of a variant, which hands back the parameters at the `assigned` positions.
+/// The template of the body of a predicate's variant for `mode` and `position`. Before each return,
+/// the variant copies the parameters at the `assigned` positions to its output parameters.
 fn body<'a>(
     unit: &Unit<'a>,
     definition: &Definition<'_, 'a>,

@@ -98,7 +98,8 @@ pub(crate) fn may_write(units: &[Unit<'_>], name: &str) -> bool {
             || prototypes.into_iter().any(|(unit, function)| !only_reads(unit, function)))
 }
 
-/// Whether a prototype has only numbers and pointers to `const`.
+/// Whether the prototype of `function` suggests that it only reads: the function is not variadic,
+/// and each parameter is a number or a pointer to `const`.
 fn only_reads(unit: &Unit<'_>, function: &Function<'_>) -> bool {
     let id = unit.model.declared_by(function.declarator);
     let is_read_only = id.map_or(&[][..], |id| unit.model.read_only_parameters(id));
@@ -110,7 +111,8 @@ fn only_reads(unit: &Unit<'_>, function: &Function<'_>) -> bool {
     !function.ty.variadic && function.ty.params.iter().enumerate().all(is_read)
 }
 
-/// Whether a function can be reached from a value of a type, through pointers and members.
+/// Whether a value of type `ty` may lead to a function pointer, through pointers, elements and
+/// members. `searched` has the indices of the `records` that have been visited.
 fn leads_to_function(ty: &Type, records: &[Record], searched: &mut BTreeSet<usize>) -> bool {
     match ty {
         Type::Function(_) => true,

@@ -22,7 +22,8 @@ pub(crate) struct Body<'u, 'a> {
     pub(crate) region: Region<'u, 'a>,
 }
 
-/// The code that calls of some functions may run, other than through pointers from elsewhere.
+/// The functions that are reachable from some root functions by following the function names in
+/// their bodies. Function pointers that come from elsewhere are not followed.
 pub(crate) struct Reach<'u, 'a> {
     pub(crate) bodies: Vec<Body<'u, 'a>>,
     /// The functions without a body that are named.
@@ -32,7 +33,8 @@ pub(crate) struct Reach<'u, 'a> {
 }
 
 impl<'u, 'a> Reach<'u, 'a> {
-    /// Follows the functions that `roots` name, but does not enter `excluded`.
+    /// Collects the functions `roots` and, transitively, all functions that their bodies name. The
+    /// function `excluded` is not entered.
     pub(crate) fn of(units: &'u [Unit<'a>], roots: &[&str], excluded: Option<&str>) -> Self {
         let mut reach =
             Self { bodies: Vec::new(), undefined: BTreeSet::new(), has_indirect_call: false };
@@ -54,7 +56,8 @@ impl<'u, 'a> Reach<'u, 'a> {
         reach
     }
 
-    /// Whether functions may run that are not named.
+    /// Whether the reached code may run functions that have not been collected: by a call through a
+    /// pointer, or by a function without a body that takes a callback or is an alias.
     pub(crate) fn has_unknown_callee(&self, units: &[Unit<'_>]) -> bool {
         self.has_indirect_call
             || self.undefined.iter().any(|name| prototypes::may_run_other_code(units, name))
@@ -102,8 +105,9 @@ pub(crate) fn callees<'c, 'a>(
     called.filter_map(|at| unit.function_named(at)).collect()
 }
 
-/// An unsupported statement if one of the clauses of a unit may run code that does not return;
-/// otherwise nothing. It must precede the clauses, since no execution may get past them.
+/// Generates an unsupported statement if evaluating one of `clauses` may not return, because of a
+/// jump, inline assembly or a call such as `exit`; otherwise the empty string. The statement must
+/// precede the clauses, since no execution may get past them.
 pub(crate) fn refusal_of_departure<'c>(
     units: &[Unit<'_>],
     unit: &Unit<'_>,
@@ -197,7 +201,8 @@ pub(crate) fn used_globals<'a>(
     used
 }
 
-/// What follows the calls of a function in the executions that start at an entry function.
+/// Whether any code runs after a given function returns, in the executions that start at the entry
+/// function.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Sequel {
     /// No code of the program calls the function.
@@ -306,7 +311,8 @@ fn exported<'a>(units: &[Unit<'a>]) -> Vec<&'a str> {
     external.map(|function| function.name).filter(|name| used.contains(name)).collect()
 }
 
-/// The functions among `bodies` that a clause or code outside of them names.
+/// The functions among `bodies` to which a contract clause, or code outside all these bodies,
+/// refers.
 fn named_elsewhere<'a>(units: &[Unit<'a>], bodies: &[Body<'_, 'a>]) -> Vec<&'a str> {
     let mut names = BTreeSet::new();
     for unit in units {

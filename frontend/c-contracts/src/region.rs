@@ -5,7 +5,8 @@ use c_syntax::ast::{Expr, ExprRef, Range, Stmt, StmtRef, Storage, Unary};
 
 use crate::unit::Unit;
 
-/// A range of a unit. A part of a body does not include the clauses of its loops.
+/// A byte range of a unit's source, with queries about the syntax in that range. A range within a
+/// function body excludes the contract clauses of its loops.
 #[derive(Clone, Copy)]
 pub(crate) struct Region<'u, 'a> {
     pub(crate) unit: &'u Unit<'a>,
@@ -43,7 +44,7 @@ impl<'u, 'a> Region<'u, 'a> {
         self.stmts().any(|at| is_wanted(self.unit.ast.stmt(at)))
     }
 
-    /// Whether the region has a loop or a jump.
+    /// Whether the region contains a loop or a `goto`.
     pub(crate) fn may_repeat(self) -> bool {
         use Stmt::{DoWhile, For, Goto, GotoValue, While};
         self.has_stmt(|it| {
@@ -92,7 +93,9 @@ impl<'u, 'a> Region<'u, 'a> {
         })
     }
 
-    /// Whether a clause or a body may assign anything but its own automatic variables, by name.
+    /// Whether the region, a clause or a function body, has an assignment to anything other than
+    /// its own automatic variables. Assignments through pointers or subscripts count; called
+    /// functions are not examined.
     pub(crate) fn assigns_outside(self) -> bool {
         self.assigned().any(|lvalue| !self.is_own(lvalue))
     }

@@ -27,11 +27,12 @@ pub(crate) fn stand_in(function: &str) -> String {
     format!("__contract_{function}")
 }
 
-/// A declaration with its clauses.
+/// A function declaration with its contract clauses, from which the stand-in is generated.
 pub(crate) struct Contract<'u, 'a> {
     pub(crate) unit: &'u Unit<'a>,
     pub(crate) declaration: &'u Function<'a>,
-    /// From the specifiers of the declaration to its first clause, or else to its body.
+    /// The source range from the specifiers of the declaration to its first clause, or else to its
+    /// body.
     pub(crate) header: Range,
     pub(crate) clauses: &'a [Clause],
 }
@@ -95,7 +96,9 @@ impl<'a> Contract<'_, 'a> {
         format!("{specifier}{} {name}{after}", code::spelling(before))
     }
 
-    /// A function whose body has a variable for the result and ends with its return.
+    /// Generates the definition of a function `name` with this declaration's signature. The
+    /// function runs the statements `body` and, unless it is `void`, declares and returns the
+    /// variable for the contract's return value.
     fn function(&self, name: &str, is_static: bool, body: &str) -> Result<String, ParseError> {
         let (marker, header) = (self.marker(), self.renamed(name));
         let (result, returned) = match self.has_result() {
@@ -119,7 +122,9 @@ impl<'a> Contract<'_, 'a> {
         reach::used_globals(units, self.unit, function, self.clauses)
     }
 
-    /// The definition of [`global_test`], if it is needed. No parameter hides a global in it.
+    /// Generates the C function that [`global_test`] names, or the empty string if no globals must
+    /// be separate from fresh arguments. The test is a function of its own so that no parameter of
+    /// `function` hides a global.
     pub(crate) fn define_global_test(&self, units: &[Unit<'a>], function: &str) -> String {
         let globals = self.separate_globals(units, function);
         if globals.is_empty() {
@@ -135,7 +140,8 @@ impl<'a> Contract<'_, 'a> {
         )
     }
 
-    /// The statements that stand for a call of `function`.
+    /// Generates the statements that replace a call of `function`: they assert the preconditions,
+    /// havoc the frame and the result, and assume the postconditions.
     fn replacement(&self, units: &[Unit<'a>], function: &str) -> Result<String, ParseError> {
         let (mut conditions, targets) = (
             Conditions::of_function(self.unit, 0, self.clauses),
@@ -168,7 +174,9 @@ impl<'a> Contract<'_, 'a> {
         .join(" "))
     }
 
-    /// The statements that check a call of `function`. A recursive call is replaced by the contract.
+    /// Generates the statements that enforce the contract: they assume the preconditions, call
+    /// `function` with its writes checked against the frame, and assert the postconditions. A
+    /// recursive call is replaced by the contract.
     fn enforcement(&self, units: &[Unit<'a>], function: &str) -> Result<String, ParseError> {
         let (mut conditions, targets) = (
             Conditions::of_function(self.unit, 1, self.clauses),
@@ -199,8 +207,9 @@ impl<'a> Contract<'_, 'a> {
         .join(" "))
     }
 
-    /// The statement that refuses to go on to a check for leaks, if that would find the objects which the
-    /// preconditions have made fresh. Those belong to the caller.
+    /// Generates an unsupported statement if leaks are checked and a precondition may use
+    /// `is_fresh`; otherwise the empty string. The fresh objects belong to the caller, and would
+    /// wrongly be reported as leaked.
     fn refusal_of_leak_check(&self) -> String {
         let checks_leaks = self.unit.model.options().faults.iter().any(|fault| fault.is_leak());
         if checks_leaks && self.requires_fresh() {
@@ -213,7 +222,9 @@ impl<'a> Contract<'_, 'a> {
         }
     }
 
-    /// The statement that refuses what follows an enforced call whose arguments a predicate has replaced.
+    /// Generates a statement that makes it unsupported to run more code after the enforced call of
+    /// `function`, if a precondition such as `is_fresh` may have replaced the pointers that the
+    /// caller passed. Empty if there is no such precondition, or no caller is reached from `entry`.
     fn refusal_of_sequel(&self, units: &[Unit<'a>], entry: &str, function: &str) -> String {
         let mut preconditions = self.of(Requires);
         if !preconditions.any(|clause| may_assign_pointer(self.unit, clause.range)) {
@@ -228,7 +239,8 @@ impl<'a> Contract<'_, 'a> {
         }
     }
 
-    /// A block that calls a function with any arguments; pointers are invalid.
+    /// Generates a C block that calls `function` with arbitrary arguments. Pointer arguments are
+    /// left uninitialised, and so are invalid.
     fn arbitrary_call(&self, function: &str) -> Result<String, ParseError> {
         let declare = |param: &Param<'a>| {
             let (name, (_, end)) = param.declarator.name().unwrap_or_default();
@@ -251,7 +263,8 @@ fn global_test(function: &str) -> String {
     format!("__cpa_is_global_of_{function}")
 }
 
-/// The statements for the ways in which a replaced call may not return.
+/// Generates the intrinsic calls that model how a replaced call of `function` may fail to return,
+/// for example by calling `exit`. They name the functions without a body that `function` may reach.
 fn departures(units: &[Unit<'_>], function: &str) -> String {
     let reach = Reach::of(units, &[function], None);
     if reach.has_unknown_callee(units) || reach.undefined.contains(function) {
@@ -272,7 +285,8 @@ fn departures(units: &[Unit<'_>], function: &str) -> String {
     format!("{direct} if ({}) {{ {indirect} }}", tests.join(" || "))
 }
 
-/// The statements for the ways in which the functions without a body in some code may not return.
+/// Generates `__cpa_may_call("f");` for each function `f` without a body in `reach`, to model that
+/// such a function may not return.
 fn calls_without_body(reach: &Reach<'_, '_>) -> String {
     reach.undefined.iter().map(|name| format!("__cpa_may_call(\"{name}\");")).join(" ")
 }

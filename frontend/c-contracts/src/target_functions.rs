@@ -15,13 +15,16 @@ use crate::definitions::Definition;
 use crate::frames::{self, Extent};
 use crate::unit::Unit;
 
-/// The most nested calls.
+/// The maximum depth of nested calls that are expanded for a call in an `assigns` or `frees`
+/// clause.
 const MAX_DEPTH: usize = 8;
 
-/// The generated copies of functions for one use of a function as a target of a frame clause.
+/// The code that is generated for a call in a frame clause, as in `assigns(parts_of(p))`. Copies of
+/// the called functions store each target that they name in static variables.
 #[derive(Default)]
 pub(crate) struct Expansion {
-    /// Variables and functions at file scope.
+    /// The C definitions of the variables for the targets and of the copied functions, for file
+    /// scope.
     definitions: String,
     /// The statement that sets the variables.
     call: String,
@@ -31,14 +34,18 @@ pub(crate) struct Expansion {
 }
 
 impl Expansion {
-    /// The expansion of a target in a function contract; `None` unless it calls a suitable function.
+    /// Expands `target`, an element of a function's frame clause of this `kind`. `None` unless
+    /// `target` calls a `void` function that names targets and has no loops, recursion or static
+    /// variables.
     pub(crate) fn of(unit: &Unit<'_>, target: ExprRef, kind: ClauseKind) -> Option<Self> {
         let mut expansion = Self::default();
         expansion.call = expansion.copy(unit, target, kind, &[])?;
         Some(expansion)
     }
 
-    /// Copies the callee, and returns a call of the copy. `callers` are the enclosing calls.
+    /// Defines a copy of the function that `call` calls, in which naming a target stores the
+    /// target, and returns the text of a call of the copy. `callers` are the enclosing calls.
+    /// `None` if the function cannot be expanded.
     fn copy(
         &mut self,
         unit: &Unit<'_>,
@@ -97,7 +104,8 @@ impl Expansion {
         )
     }
 
-    /// The targets, each with the condition that it was named.
+    /// The targets that the copied functions may name, each with a C condition that holds if the
+    /// call has actually named that target.
     pub(crate) fn extents(&self, kind: ClauseKind) -> impl Iterator<Item = (Extent, String)> {
         self.starts.iter().map(move |start| {
             let extent = match kind {
@@ -122,7 +130,8 @@ fn names_targets(unit: &Unit<'_>, function: &str, depth: usize) -> bool {
     })
 }
 
-/// Appends the copies that the function contracts of a unit need.
+/// Adds to `changes` the generated definitions for each call of a user's function in the frame
+/// clauses of the unit's function contracts, and registers their variables in `options`.
 pub(crate) fn define(unit: &Unit<'_>, changes: &mut UnitChanges, options: &mut Options) {
     for (clause, operand) in frames::listed(&unit.ast.clauses) {
         if !clause.is_in_function

@@ -17,7 +17,9 @@ use crate::unit::Unit;
 
 const STEP: &str = "__cpa_step";
 
-/// Encloses statements that evaluate clauses and must terminate.
+/// Wraps `statements`, which evaluate clauses and must terminate, in the intrinsic calls between
+/// which loop iterations and recursive calls are counted. Returns the statements unchanged if the
+/// unit counts no steps.
 pub(crate) fn bounded(unit: &Unit<'_>, statements: String) -> String {
     if unit.counts_steps && !statements.is_empty() {
         format!("__cpa_clause_depth(1); {statements} __cpa_clause_depth(-1);")
@@ -26,8 +28,9 @@ pub(crate) fn bounded(unit: &Unit<'_>, statements: String) -> String {
     }
 }
 
-/// Adds the guards that count steps; none if all clauses evidently terminate. The calls of the
-/// functions `replaced` are replaced by contracts, and so are loops if `applies_loops`.
+/// Adds to `changes` a counting call at each loop, `goto` and recursive function that a clause may
+/// run, since the evaluation of a clause must terminate. `replaced` names the functions whose calls
+/// are replaced by contracts, and `applies_loops` says whether loops are replaced too.
 pub(crate) fn count_steps(
     units: &[Unit<'_>],
     replaced: &[&str],
@@ -54,7 +57,8 @@ fn step(guarded: Guarded, start: u32, counter: Option<&str>) -> Guard {
     Guard { guarded, start, callee: STEP.into(), argument: counter.map(Into::into) }
 }
 
-/// Steps of which a function takes infinitely many if it loops or recurses forever.
+/// The counting calls to insert into `body` so that a non-terminating execution makes infinitely
+/// many: one for each loop and `goto`, and one at the entry if the function is recursive.
 fn steps_of_function(units: &[Unit<'_>], body: &Body<'_, '_>) -> Vec<Guard> {
     let mut steps = steps_of_loops(body.region, Some(body.region));
     if Reach::of(units, &body.named, None).bodies.iter().any(|callee| callee.name == body.name) {
@@ -63,7 +67,8 @@ fn steps_of_function(units: &[Unit<'_>], body: &Body<'_, '_>) -> Vec<Guard> {
     steps
 }
 
-/// A step for each iteration and each `goto` in a clause, or in the body of a `function`.
+/// A counting call for each loop body and each `goto` in `code`, except for loops with the
+/// condition `0`. `function` is the enclosing function body, or `None` if `code` is a clause.
 fn steps_of_loops(code: Region<'_, '_>, function: Option<Region<'_, '_>>) -> Vec<Guard> {
     let ast = code.unit.ast;
     let mut steps = Vec::new();
@@ -95,8 +100,10 @@ fn counter<'a>(function: Region<'_, 'a>, stmt: StmtRef) -> Option<&'a str> {
     (!is_assigned && !function.may_address(name)).then_some(name)
 }
 
-/// Guards a function that calls one of `replaced`, whose contract says nothing about termination.
-/// The clauses of that contract may call the function again.
+/// Handles a function `body` that a clause may run and that calls one of the `replaced` functions,
+/// whose contract says nothing about termination. If that callee may diverge, running `body` within
+/// a checked clause becomes unsupported. Otherwise `body` counts a step, since the clauses of the
+/// callee's contract may call it again.
 fn guard_replaced_calls(
     units: &[Unit<'_>],
     body: &Body<'_, '_>,
@@ -118,7 +125,8 @@ fn guard_replaced_calls(
     }
 }
 
-/// Refuses the loops of a function whose contracts do not show that they terminate.
+/// Makes each loop in `function` that has a contract without `decreases` unsupported while a clause
+/// is being checked, since nothing shows that the loop terminates.
 fn refuse_loop_contracts(function: Region<'_, '_>, changes: &mut UnitChanges) {
     for found in loops::find(function.unit) {
         let start = function.unit.ast.stmt_range(found.stmt).0;
@@ -129,7 +137,8 @@ fn refuse_loop_contracts(function: Region<'_, '_>, changes: &mut UnitChanges) {
     }
 }
 
-/// Makes a statement unsupported while a clause is checked.
+/// Inserts a call at the statement at the offset `start` that reaches an unsupported operation,
+/// described by `what`, if the statement runs while a clause is being checked.
 fn refuse(guarded: Guarded, start: u32, what: &str, changes: &mut UnitChanges) {
     let (marker, callee) = (marker((start, start)), format!("__cpa_guard{}", changes.guards.len()));
     changes.definitions += &format!(

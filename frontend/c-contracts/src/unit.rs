@@ -72,7 +72,8 @@ pub(crate) struct Unit<'a> {
     /// The capacity of the set of fresh pointers that the predicates use, which is the same in all
     /// units.
     pub(crate) fresh_capacity: usize,
-    /// Whether the code that clauses run counts its steps.
+    /// Whether the code that clauses run counts its loop iterations and recursive calls, because a
+    /// clause might not terminate.
     pub(crate) counts_steps: bool,
 }
 
@@ -151,7 +152,7 @@ impl<'a> Unit<'a> {
         self.declarations(name).any(|function| function.body.is_some())
     }
 
-    /// The name, if an expression is one.
+    /// The name in the expression `at`, if that expression is an identifier.
     pub(crate) fn identifier(&self, at: ExprRef) -> Option<&'a str> {
         if let Expr::Ident(name) = *self.ast.expr(at) { Some(name) } else { None }
     }
@@ -185,7 +186,8 @@ impl<'a> Unit<'a> {
         code::spelling(code::tokens(&self.source.text, range))
     }
 
-    /// The template of an expression that may be an argument.
+    /// The template that copies the expression `at`, with the parentheses that it needs as a
+    /// function argument.
     pub(crate) fn quote(&self, at: ExprRef) -> String {
         self.as_argument(at, code::quote(self.ast.expr_range(at)))
     }

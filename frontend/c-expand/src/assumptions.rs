@@ -7,37 +7,41 @@ use std::fmt;
 use cfa::builder::RawGraph;
 use cfa::{Function, NodeId, Op, Span};
 
-/// What a verdict may depend on. It displays as a clause for the user.
+/// An unchecked premise of lowering on which a verdict may depend. `Display` gives the clause that
+/// the report shows to the user.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Assumption {
     /// Only the program changes volatile objects.
     Volatile,
     /// Only the program changes volatile objects, except for objects in device memory.
     VolatileOutsideDevices,
-    /// A volatile object is an input only where a volatile scalar is read.
+    /// Only reads of volatile scalars are inputs. A volatile object that is copied as a whole, or
+    /// read through a non-volatile pointer, has the value that the program has written.
     VolatileScalars,
-    /// No assumption makes an uninitialised pointer valid.
+    /// An uninitialised pointer points to no object, whatever the program assumes about it.
     NoGuessedPointers,
 
-    /// No compiler was asked, and what compilers differ in is as with gcc 12.
+    /// The named compiler-specific behaviour is that of gcc 12, because no compiler was probed.
     DefaultDialect(&'static str),
     /// A static assertion that cannot be evaluated holds.
     StaticAssertion,
-    /// Floating-point products are rounded.
+    /// The compiler rounds every floating-point product, and does not fuse it with an addition.
     NoFusion,
     /// The first function satisfies the contract of the second.
     Contract([String; 2]),
     /// The objects of `is_fresh` have no other names in a function whose calls are replaced.
     Separation,
-    /// The targets of a contract are initialised afterwards.
+    /// The memory that a contract lets a loop or a call assign is initialised afterwards.
     InitialisedTargets,
-    /// Contracts need not list the state of the C library.
+    /// Code that is verified against a contract does not depend on changes of the C library's
+    /// state, other than `errno`, that the contract hides.
     LibraryState,
-    /// Code without a body writes only within the current frame.
+    /// Functions without a body write only what the frame of the enclosing contract permits.
     OpaqueFrame,
     /// A fault does not matter where a pragma disables its check.
     DisabledCheck(cfa::Fault),
-    /// The objects that no file defines do not come from the linker.
+    /// A variable that no file defines is a separate object of its declared type, and not a symbol
+    /// that the linker defines.
     UndefinedObjects,
     /// The named weak symbol is null.
     UndefinedWeak(String),
@@ -45,7 +49,8 @@ pub enum Assumption {
     ExternalDefinition(String),
     /// The condition under which a library model holds.
     Library(&'static str),
-    /// The named function behaves as the user's entry at a position says.
+    /// A function behaves as the user's specification entry says, as (function name, source
+    /// position of the entry).
     Specified(String, String),
     /// Functions without a body do what their attributes say.
     Declarations,
@@ -53,15 +58,17 @@ pub enum Assumption {
     Allocator(String),
     /// The named attribute, which is not checked, is true.
     UncheckedAttribute(&'static str),
-    /// Functions without a body use their arguments correctly.
+    /// Functions without a body make no invalid access through their arguments, and free none.
     ValidArguments,
     /// Inline assembly does only what it declares.
     Assembly,
     /// A called pointer from the environment denotes a function without a body.
     ForeignCallee,
-    /// Functions without a body keep no addresses.
+    /// Functions without a body initialise the non-`const` objects that they are given, and do not
+    /// write through addresses from earlier calls.
     NoRetention,
-    /// Functions without a body use their arguments as the types say.
+    /// Functions without a body respect the types of their arguments: for example, they do not
+    /// write through a pointer to `const`, and stay within the member that they are given.
     TypedAccess,
     /// Only the source calls the program's own version of the named library function.
     Interposed(&'static str),

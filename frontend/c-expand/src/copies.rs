@@ -10,7 +10,8 @@ use cfa::{BinOp, CmpOp, ExprId, HavocOrigin, IntTy, MachineModel, ObjectOp, Op, 
 use crate::places::{BYTE, PARTS, insert_bits, load, shift_in, store_at};
 use crate::{Emitter, Place};
 
-/// The most ranges of padding in one object that are listed. Loops cover those of a larger one.
+/// The limit on the padding ranges of one object that are havocked by straight-line code. An object
+/// that reaches the limit is handled with loops.
 pub const MAX_GAPS: usize = 1024;
 
 /// Whether a part of an object includes some of the given bytes.
@@ -18,7 +19,7 @@ fn overlaps(part: &Leaf, bytes: &std::ops::Range<u64>) -> bool {
     part.offset < bytes.end && bytes.start < part.offset + u64::from(part.ty.bits / 8)
 }
 
-/// The number of bytes in which an object of a type is copied at a time.
+/// The chunk size in bytes for copying an object of type `ty`: the alignment, but at most 8.
 pub fn unit_of(ty: &Type, records: &[Record], machine: MachineModel) -> u32 {
     let extent = size_align(ty.innermost_element(), records, machine);
     extent.map_or(1, |(_, alignment)| alignment.clamp(1, 8) as u32)
@@ -30,8 +31,8 @@ pub fn copy(out: &mut impl Emitter, to: &Place, from: &Place, ty: &Type) {
     havoc_padding(out, to, ty);
 }
 
-/// Stores any bytes in the padding of an object (C17 6.2.6.1p6) that has just been written. A pass
-/// removes the stores that no load can observe.
+/// Stores arbitrary bytes in the padding (C17 6.2.6.1p6) of an object in memory that a function has
+/// just written. A pass removes the stores that no load can observe.
 pub fn havoc_padding(out: &mut impl Emitter, place: &Place, ty: &Type) {
     let machine = out.machine();
     let Place::Memory(address) = *place else { return };
@@ -83,7 +84,7 @@ fn havoc_padding_in_loops(out: &mut impl Emitter, address: ExprId, ty: &Type) {
     }
 }
 
-/// Stores any bytes in a range of the object at an address.
+/// Stores arbitrary padding bytes at the offsets `gap` from `address`.
 fn havoc_gap(out: &mut impl Emitter, address: ExprId, mut gap: std::ops::Range<u64>) {
     while !gap.is_empty() {
         let fits = |bytes: &u64| gap.start.is_multiple_of(*bytes) && gap.start + bytes <= gap.end;
@@ -98,9 +99,10 @@ fn havoc_gap(out: &mut impl Emitter, address: ExprId, mut gap: std::ops::Range<u
     }
 }
 
-/// The padding among bit-fields that a copy from memory to temporaries does not read, so that the
-/// value depends on no unspecified byte. It becomes unspecified again when it is copied to memory.
-/// A smaller structure is read as a whole, since its variable may be that of a union.
+/// The byte ranges of padding among bit-fields that a copy from memory to temporaries must not
+/// read, so that the value depends on no unspecified byte. The padding becomes unspecified again
+/// when the value is copied to memory. A structure of at most 8 bytes is read as a whole, since its
+/// variable may be that of a union.
 fn unread_padding(
     out: &mut impl Emitter,
     to: &Place,
@@ -144,7 +146,8 @@ fn load_part(
     value
 }
 
-/// Copies an object: all parts are read before the first one is written.
+/// Emits a copy of an object of type `ty` without havocking the padding. All leaves are read before
+/// the first is written.
 fn copy_parts(out: &mut impl Emitter, to: &Place, from: &Place, ty: &Type) {
     let machine = out.machine();
     if let Some(parts) = leaves(ty, out.records(), machine, PARTS) {

@@ -23,8 +23,9 @@ impl FixedCode {
         }
     }
 
-    /// The addresses that a call with a type may go to. Each counts as a function without a declaration, so the
-    /// result must fit in an `int`.
+    /// The recorded addresses that an indirect call of type `ty` may go to. Each address counts as
+    /// a function without a declaration, so there are none unless the result is `void` or an
+    /// integer that fits in an `int`.
     pub fn callees(&self, ty: &FunctionType, options: &Options) -> Vec<i128> {
         let fits = match ty.ret {
             Type::Int(result) => result.bits <= options.machine.int_bits,

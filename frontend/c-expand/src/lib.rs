@@ -45,34 +45,39 @@ pub use sites::{Header, Sites};
 pub use unsequenced::{Code, InlinedEffects};
 pub use value::{Place, Slot, Val};
 
-/// Appends code for one construct of the source at a current node.
+/// The interface through which helper crates emit CFA code for the source construct that is being
+/// lowered. Each operation becomes an edge from the *current node*, whose successor then becomes
+/// current.
 pub trait Emitter {
-    /// The expressions of the program.
+    /// The arena in which the module's expressions are built.
     fn exprs(&mut self) -> &mut Exprs;
     /// A variable of the program.
     fn variable(&mut self, var: VarId) -> &mut Var;
-    /// The options of the program.
+    /// The options that control lowering.
     fn options(&self) -> &Options;
     /// The structures and unions.
     fn records(&self) -> &[Record];
     /// The size of a type in bytes, if it is known.
     fn size_of(&mut self, ty: &Type) -> Option<ExprId>;
-    /// Whether the code belongs to a function body, and not to a static initialiser there.
+    /// Whether the code is executed as part of a function body. False at file scope and in the
+    /// initialiser of a static local.
     fn is_in_function(&self) -> bool;
     /// Records for the points-to analysis whether a value has pointer type.
     fn note_type(&mut self, value: &Val);
-    /// The constants that the temporaries of multiword values are bound to.
+    /// A map from the temporaries that hold words of multiword values to their constant values,
+    /// where known.
     fn constant_words(&mut self) -> &mut FxHashMap<ExprId, ExprId>;
     /// Whether the code belongs to a static initialiser, which cannot branch.
     fn is_static(&self) -> bool;
-    /// The floating-point rounding mode as in `<fenv.h>`, unless it is always to nearest here.
+    /// The expression for the run-time rounding mode, encoded as in `<fenv.h>`; `None` if the
+    /// current code always rounds to nearest.
     fn rounding_mode(&mut self) -> Option<ExprId>;
     /// Whether the compiler evaluates operators on constants, and so rounds them to nearest.
     fn folds_constants(&self) -> bool;
 
     /// A new variable of a scalar type.
     fn temporary(&mut self, ty: &Type) -> VarId;
-    /// A new variable that counterexamples know by a name.
+    /// Creates a temporary that counterexamples show as `name`.
     fn named_temporary(&mut self, name: &str, ty: IntTy) -> VarId;
     /// A new object in memory, which the caller must initialise.
     fn temporary_object(&mut self, name: &str, ty: &Type) -> Place;
@@ -80,11 +85,13 @@ pub trait Emitter {
     fn arbitrary(&mut self, ty: &Type) -> Val;
     /// Appends an operation.
     fn emit(&mut self, op: Op);
-    /// Appends an operation that no frame condition restricts.
+    /// Appends an operation without checking its writes against the frame of a contract.
     fn emit_unchecked(&mut self, op: Op);
-    /// Assigns a value that has no other use, which may save its temporary.
+    /// Emits `var = value`. The caller must not use `value` again, because a temporary that holds
+    /// the value may be eliminated.
     fn set(&mut self, var: VarId, value: ExprId);
-    /// An expression, or a temporary with its value if it is too deep.
+    /// Limits the depth of expressions: returns `value`, or a temporary that is assigned `value` if
+    /// the expression is nested too deeply.
     fn bounded(&mut self, value: ExprId) -> ExprId;
     /// The current node.
     fn current(&self) -> NodeId;
@@ -100,23 +107,28 @@ pub trait Emitter {
     fn flow_to(&mut self, node: NodeId);
     /// Appends an unsupported edge, and returns a placeholder value.
     fn unsupported(&mut self, construct: String) -> Val;
-    /// Any value of an arithmetic type; no counterexample may depend on it.
+    /// Emits a havoc and returns its result, an unmodelled value of the arithmetic type `ty`.
+    /// `what` describes the value in reports.
     fn unmodelled(&mut self, what: &str, ty: &Type) -> Val;
 
-    /// Reports an assumption if the construct is reachable.
+    /// Records that the current construct relies on `assumption`, which the report lists if the
+    /// construct is reachable. No execution is excluded.
     fn rely_on(&mut self, assumption: Assumption);
 
-    /// Whether the construct is the user's, is executed, and is checked for a fault.
+    /// Whether guards for `fault` are emitted here: the check is selected, and the current
+    /// construct is user code that is evaluated at run time.
     fn is_checked(&self, fault: Fault) -> bool;
-    /// Appends a check, if it is selected and `cond`, the condition of the fault, can hold.
+    /// Appends a guard that fails if `cond` is non-zero, unless `fault` is not checked or `cond`
+    /// cannot hold. `operands` are the values that a report of the failure shows.
     fn guard(&mut self, fault: Fault, cond: ExprId, operands: Operands);
     /// Like [`Emitter::guard`], but the check is listed even if it cannot fail.
     fn list_guard(&mut self, fault: Fault, cond: ExprId, operands: Operands);
     /// Checks that bytes may be read or written, without accessing them.
     fn check_access(&mut self, address: ExprId, bytes: ExprId, write: bool);
-    /// Makes it unsupported if a constant pointer has left an object that no file defines.
+    /// Emits an unsupported edge if `pointer` is a constant address that has left the bounds of an
+    /// object which no file defines.
     fn confine_to_symbol(&mut self, pointer: ExprId);
-    /// A pointer as an integer.
+    /// Converts a pointer to an integer, which exposes the pointer's object.
     fn exposed(&mut self, pointer: ExprId) -> ExprId;
 
     /// The bits and the type of a scalar; any other value is unsupported.
@@ -129,11 +141,11 @@ pub trait Emitter {
     fn condition(&mut self, value: Val) -> ExprId;
     /// An integer value after the integer promotions.
     fn promoted(&mut self, value: Val) -> ExprId;
-    /// See [`words::words`].
+    /// Splits an arithmetic value into its words, in address order. See [`words::words`].
     fn words(&mut self, value: Val) -> Vec<ExprId>;
-    /// See [`words::value_of_words`].
+    /// Assembles a value of the arithmetic type `ty` from its words. See [`words::value_of_words`].
     fn value_of_words(&mut self, words: &[ExprId], ty: &Type) -> Val;
-    /// See [`words::reinterpret`].
+    /// Reinterprets the bits of `value` as type `to`. See [`words::reinterpret`].
     fn reinterpret(&mut self, value: Val, to: &Type) -> Option<Val>;
     /// The words of a value after a conversion as by assignment, with its checks.
     fn assigned_words(&mut self, value: Val, to: &Type) -> Vec<ExprId>;
@@ -170,7 +182,7 @@ pub trait Emitter {
         Val::Int(self.exprs().constant(storage, value), ty)
     }
 
-    /// A value of type `int`, such as a truth value, whose expression may have another width.
+    /// Casts `value`, such as a truth value of another width, to the target's `int`.
     fn int_value(&mut self, value: ExprId) -> Val {
         let ty = self.machine().int();
         Val::Int(self.exprs().cast(value, ty), Type::Int(ty))
@@ -225,7 +237,8 @@ pub trait Emitter {
         result
     }
 
-    /// `value`, or any value of its type where `cond` holds.
+    /// An expression that has an arbitrary value if `cond` holds at run time, and equals `value`
+    /// otherwise.
     fn havoc_if(&mut self, cond: ExprId, value: ExprId, origin: HavocOrigin) -> ExprId {
         if self.exprs().as_const(cond) == Some(0) {
             return value;

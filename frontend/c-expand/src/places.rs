@@ -12,14 +12,15 @@ pub const PARTS: usize = 256;
 
 pub(crate) const BYTE: IntTy = IntTy { bits: 8, signed: false };
 
-/// The bits of a bit-field.
+/// The position and width of a bit-field within the storage unit through which it is accessed.
 #[derive(Clone, Copy, Debug)]
 pub struct Bits {
     /// The unsigned storage unit that contains the field.
     pub unit: IntTy,
-    /// The number of bytes of the unit that exist, if they are accessed one by one.
+    /// If the unit is accessed byte by byte, as for a packed field, the number of bytes to access;
+    /// `None` if the unit is accessed as a whole.
     pub bytes: Option<u32>,
-    /// The lowest bit.
+    /// The position of the field's least significant bit in the unit.
     pub shift: u32,
     /// The number of bits that precede the field in its first byte.
     pub preceding: u32,
@@ -31,9 +32,10 @@ pub struct Bits {
 }
 
 impl Bits {
-    /// The byte offset of the unit of a bit-field that starts at `bit`, and its bits there; `None`
-    /// if no unit holds it. A packed field is accessed byte by byte, and so is one whose unit would
-    /// touch one of the `gaps`.
+    /// Chooses the storage unit for a bit-field that starts at `bit` of its record. Returns the
+    /// unit's byte offset and the field's position in the unit; `None` if no unit holds the field.
+    /// A field is accessed byte by byte if it is packed, or if its unit would touch the padding
+    /// ranges `gaps`.
     pub fn locate(
         machine: MachineModel,
         bit: u64,
@@ -81,7 +83,8 @@ impl Bits {
     }
 }
 
-/// The lowest bit of a part of an integer of `whole` bits, given its position in address order.
+/// The shift count that selects `width` bits of an integer of `whole` bits, if they start at bit
+/// `position` in address order. The result depends on the target's byte order.
 pub fn shift_in(machine: MachineModel, whole: u32, position: u32, width: u32) -> u32 {
     if machine.big_endian { whole - position - width } else { position }
 }
@@ -135,7 +138,8 @@ pub fn extract_bits(
     exprs.cast(value, storage)
 }
 
-/// The variable that contains an access, and the bit offset within it.
+/// The variable among `slots` that holds all `bits` bits at the byte `offset`, with their shift
+/// count in that variable; `None` if no single variable does.
 pub fn slot(
     out: &mut impl Emitter,
     slots: &[Slot],
@@ -150,7 +154,8 @@ pub fn slot(
     })
 }
 
-/// Loads an integer of type `ty`.
+/// Emits a read of a scalar with the storage type `ty` from `place`. `float` is the format if the
+/// scalar is a floating-point number.
 pub fn load(out: &mut impl Emitter, place: &Place, ty: IntTy, float: Option<FloatTy>) -> ExprId {
     let machine = out.machine();
     match place {
@@ -307,7 +312,8 @@ pub fn insert_bits(
     exprs.binary(BinOp::BitOr, old, value)
 }
 
-/// Temporaries for a value of structure type.
+/// Creates one temporary for each leaf of the aggregate type `ty`. The place is unmodelled if the
+/// type has too many leaves.
 pub fn temporary_place(out: &mut impl Emitter, ty: &Type) -> Place {
     let machine = out.machine();
     match leaves(ty, out.records(), machine, PARTS) {

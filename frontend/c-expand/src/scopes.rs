@@ -30,7 +30,7 @@ impl<T> Default for Declarations<T> {
 }
 
 impl<T: Clone> Declarations<T> {
-    /// The set with one more object.
+    /// Records the declaration of `object`, and returns the set `before` extended by that object.
     pub fn add(&mut self, before: Alive, object: T) -> Alive {
         self.0.push((before, object));
         Alive(Some(self.0.len() - 1))

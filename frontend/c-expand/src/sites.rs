@@ -11,7 +11,8 @@ use rustc_hash::FxHashMap;
 
 use crate::Assumption;
 
-/// What was recorded so far, in terms of the nodes and edges of the unfinished graph.
+/// Collects descriptions of the loop statements (*sites*) during lowering, for loop abstraction.
+/// Nodes and edges refer to the unfinished graph.
 #[derive(Default)]
 pub struct Sites {
     wanted: bool,
@@ -21,7 +22,8 @@ pub struct Sites {
     extents: Vec<(Header, usize)>,
     open: Vec<usize>,
     opaque_accesses: Vec<(NodeId, String)>,
-    /// The nodes from this one on were inserted into existing paths by later passes.
+    /// The index of the first node that was inserted into an existing path after the functions were
+    /// lowered.
     first_inserted: usize,
 }
 
@@ -67,12 +69,12 @@ impl Header {
 }
 
 impl Sites {
-    /// Records nothing unless `wanted`.
+    /// Creates an empty collector, which records loops only if `wanted`.
     pub fn new(wanted: bool) -> Self {
         Self { wanted, ..Self::default() }
     }
 
-    /// Whether anything is recorded.
+    /// Whether the recording of loop sites is enabled.
     pub fn wanted(&self) -> bool {
         self.wanted
     }
@@ -87,31 +89,34 @@ impl Sites {
         self.result.assumptions.extend(self.wanted.then(|| (span, assumption.to_string())));
     }
 
-    /// The index of the innermost open site.
+    /// The index of the innermost loop that is being lowered.
     pub fn innermost(&self) -> Option<usize> {
         self.open.last().copied()
     }
 
-    /// Opens a site.
+    /// Records the start of lowering a loop, which becomes the innermost open site.
     pub fn open(&mut self, site: LoopSite, header: Header) {
         self.open.push(self.extents.len());
         self.result.sites.push(site);
         self.extents.push((header, 0));
     }
 
-    /// Closes the innermost open site, if any, when the graph has this many nodes.
+    /// Records the end of lowering the innermost loop, if any, and returns its site. `nodes` is the
+    /// current number of nodes in the graph.
     pub fn close(&mut self, nodes: usize) -> Option<&mut LoopSite> {
         let at = self.open.pop()?;
         self.extents[at].1 = nodes;
         Some(&mut self.result.sites[at])
     }
 
-    /// Records that all functions are lowered, to this many nodes.
+    /// Records the number of `nodes` after all functions are lowered. Later nodes count as inserted
+    /// into existing paths.
     pub fn seal(&mut self, nodes: usize) {
         self.first_inserted = nodes;
     }
 
-    /// Translates the records to the finished graph, whose skips must not have been contracted.
+    /// Returns the collected loop sites with their subgraphs, renumbered for the finished `graph`,
+    /// whose skip edges must not have been contracted.
     pub fn finish(mut self, graph: &Finished, dead_stores: Vec<(usize, Op)>) -> LoopSites {
         if !self.wanted {
             return self.result;

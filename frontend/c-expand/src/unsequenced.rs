@@ -19,7 +19,8 @@ pub struct Code<'c> {
     pub vars: &'c [Var],
 }
 
-/// Where builtins with side effects are among the edges.
+/// The positions of inlined builtins with side effects in the list of emitted edges, for finding
+/// operands whose order of evaluation matters.
 #[derive(Default)]
 pub struct InlinedEffects {
     /// The edge count after each `va_arg`.
@@ -31,8 +32,9 @@ pub struct InlinedEffects {
 }
 
 impl InlinedEffects {
-    /// Whether inlined builtins conflict: two uses of `va_arg`, an atomic and another memory
-    /// access, or a `scanf` and a use of its destination.
+    /// Whether inlined builtins make the order of two unsequenced operands matter. Each operand is
+    /// given by its edges and values. The conflicts are two uses of `va_arg`, an atomic and another
+    /// memory access, and a `scanf` and a use of its destination.
     pub fn conflict(
         &self,
         Code { edges, exprs, vars: all }: Code<'_>,

@@ -14,20 +14,22 @@ pub enum Val {
     Int(ExprId, Type),
     /// A structure, union or multiword value, represented by its storage.
     Aggregate(Place, Type),
-    /// An unmodelled value, with the diagnostic for a use of it.
+    /// A value that lowering cannot represent, with the message of the unsupported edge that a use
+    /// of it emits.
     Opaque(Type, Rc<str>),
     /// No value.
     Void,
 }
 
 impl Val {
-    /// An unmodelled value, described by its type.
+    /// An opaque value whose diagnostic is the description of `ty`.
     pub fn opaque(ty: Type) -> Val {
         let why = ty.describe().into();
         Val::Opaque(ty, why)
     }
 
-    /// Whether not even its type is known, so that it may be any number in any format.
+    /// Whether the value is opaque and even its type is unknown, so that it may be any number in
+    /// any format.
     pub(crate) fn is_typeless(&self) -> bool {
         matches!(self, Val::Opaque(Type::Unknown(_), _))
     }

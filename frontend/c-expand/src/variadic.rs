@@ -18,10 +18,12 @@ use crate::{Emitter, Place, Val};
 
 /// The type of a cell of the array in which variadic arguments are passed.
 const CELL: IntTy = IntTy { bits: 64, signed: false };
-/// The size in bytes of a tag and its value.
+/// The size in bytes of one variadic argument in the argument array: a cell for the type tag and a
+/// cell for the value.
 const STEP: i128 = 16;
 
-/// The type tags; 0 terminates the array.
+/// The type tag of a variadic argument with the width of `int`. Tags start at 1, because 0
+/// terminates the argument array.
 const INT: i128 = 1;
 const LONG: i128 = 2;
 const POINTER: i128 = 3;
@@ -33,7 +35,8 @@ const OTHER: i128 = i64::MAX as i128;
 const RECORD: i128 = 6;
 /// The type tag of an integer that is wider than `int`, but not 64 bits wide.
 const MEDIUM: i128 = 7;
-/// The factor of the class and size in the tag of a record.
+/// The factor by which a record's class and size are multiplied in its type tag, which keeps them
+/// apart from the basic tags.
 const RECORD_FACTOR: i128 = 16;
 
 /// Where execution continues if an argument does not have the expected type.
@@ -45,7 +48,8 @@ pub struct Mismatch {
     pub unknown: NodeId,
 }
 
-/// Builds the argument array and returns its address.
+/// Stores the variadic arguments of a call in a new array of (type tag, value) pairs that ends with
+/// the tag 0. Returns the array's address.
 pub fn variable_arguments(out: &mut impl Emitter, values: Vec<Val>) -> ExprId {
     let machine = out.machine();
     let cells = Vec::from_iter(values.into_iter().map(|value| variable_argument(out, value)));
@@ -101,7 +105,8 @@ fn variable_argument(out: &mut impl Emitter, value: Val) -> (i128, ExprId) {
     }
 }
 
-/// The type with which an integer is stored. One with the width of a pointer may be read as a pointer.
+/// The type in which a promoted integer is stored in the argument array: `size_t` if the integer is
+/// as wide as a pointer, since it may be read as one, and otherwise a whole cell.
 fn stored_type(promoted: IntTy, machine: MachineModel) -> IntTy {
     if promoted.bits == machine.pointer_bits { machine.size_type() } else { CELL }
 }
@@ -128,13 +133,15 @@ fn record_tag(out: &mut impl Emitter, ty: &Type) -> i128 {
     RECORD + RECORD_FACTOR * (class + 8 * extent.map_or(0, |(size, _)| i128::from(size)))
 }
 
-/// Makes it unsupported if a list is invalid.
+/// Emits an unsupported edge that is taken if the `va_list` value `list` is null, which stands for
+/// an uninitialised list.
 fn require_valid(out: &mut impl Emitter, list: ExprId) {
     let none = out.exprs().equals(list, 0);
     out.refuse_if(none, "uninitialised variable argument list");
 }
 
-/// `va_arg(list, ty)`. A bit-precise integer still has its padding bits.
+/// Lowers `va_arg(list, ty)`: returns the next argument and advances the list. A bit-precise result
+/// still has its padding bits.
 pub fn next_argument(out: &mut impl Emitter, list: &Place, ty: &Type) -> Val {
     let machine = out.machine();
     let kind = match ty {
@@ -185,8 +192,9 @@ pub fn next_argument(out: &mut impl Emitter, list: &Place, ty: &Type) -> Val {
     Val::Int(out.exprs().cast(cell, storage), ty.clone())
 }
 
-/// Continues if the next arguments of a list have the class and width of `types`, as `printf` needs:
-/// a pointer and an integer of its width are interchangeable. The list is not advanced.
+/// Emits tests that the next arguments of a `va_list` have the class and width of `types`, and
+/// branches to `mismatch` if not. As `printf` needs, a pointer and an integer of its width are
+/// interchangeable. The list is not advanced.
 pub fn expect_arguments(out: &mut impl Emitter, list: ExprId, types: &[Type], mismatch: Mismatch) {
     let machine = out.machine();
     if !types.is_empty() {

@@ -59,7 +59,8 @@ pub fn value_of_words(out: &mut impl Emitter, words: &[ExprId], ty: &Type) -> Va
     }
 }
 
-/// Any value of a multiword type; no counterexample may depend on it.
+/// Emits havocs for an unmodelled value of the multiword type `ty`. `what` describes the value in
+/// reports.
 pub fn unmodelled(out: &mut impl Emitter, what: &str, ty: &Type) -> Val {
     let mut words = Vec::new();
     for leaf in word_layout(out, ty) {
@@ -70,13 +71,15 @@ pub fn unmodelled(out: &mut impl Emitter, what: &str, ty: &Type) -> Val {
     value_of_words(out, &words, ty)
 }
 
-/// The current value of an object.
+/// Reads the multiword value at `place` into temporaries, so that later stores do not change the
+/// result.
 pub fn read(out: &mut impl Emitter, place: &Place, ty: &Type) -> Val {
     let words = load_words(out, place, ty);
     value_of_words(out, &words, ty)
 }
 
-/// A cast from or to a vector, which keeps the bytes.
+/// Lowers a cast from or to a vector, which keeps the bytes; `None` if the sizes of the types
+/// differ.
 pub fn reinterpret(out: &mut impl Emitter, value: Val, to: &Type) -> Option<Val> {
     let machine = out.machine();
     let size = |ty| size_align(ty, out.records(), machine).map(|(size, _)| size);

@@ -28,7 +28,8 @@ struct Length {
     subject: String,
 }
 
-/// What the parameters of one function, or the members of one structure, have in common.
+/// The lengths and arrays that have been built so far for the parameters of one function or the
+/// members of one structure, to which the later ones may refer.
 #[derive(Default)]
 struct Siblings {
     lengths: BTreeMap<usize, Length>,
@@ -52,13 +53,15 @@ pub(crate) struct Builder<'u, 'a> {
     pub(crate) code: Code<'u, 'a>,
     bounds: Bounds,
     max_depth: u32,
-    /// The members that have a subscript or are advanced somewhere in the unit.
+    /// The names of the structure members that are indexed (`s->p[i]`) or advanced (`s->p++`)
+    /// somewhere in the unit, which suggests that they point to arrays.
     indexed: BTreeSet<&'a str>,
     /// The structures that are being filled, outermost first.
     records: Vec<u32>,
     /// The number of pointers to structures on the way from the parameter.
     depth: u32,
-    /// The stub of each function pointer, by subject.
+    /// The name of the generated stub for each function pointer, keyed by the phrase that denotes
+    /// the pointer in assumptions.
     stubs: BTreeMap<String, String>,
     pub(crate) assumptions: Vec<String>,
     /// The number of allocation sites.
@@ -99,7 +102,9 @@ impl<'u, 'a> Builder<'u, 'a> {
         }
     }
 
-    /// Fills parameters or members: first the lengths, then in order.
+    /// Emits code that initialises each of `places`, the parameters of a function or the members of
+    /// a structure, according to its entry in `roles`. The lengths come first, since the arrays
+    /// depend on them.
     pub(crate) fn fill_all(
         &mut self,
         places: &[Place<'a>],
@@ -125,7 +130,8 @@ impl<'u, 'a> Builder<'u, 'a> {
         Ok(())
     }
 
-    /// Fills a `place` that has no related parameter or member, such as a length.
+    /// Emits code that initialises `place` according to its type alone, without relating it to
+    /// another parameter or member.
     fn fill(&mut self, place: &Place<'a>) -> Result<(), Unsupported> {
         let slot = Slot { name: Name::new(""), ty: place.ty.clone(), usage: Usage::Unknown };
         self.fill_as(place, &slot.role(), 0, &mut Siblings::default())
@@ -204,7 +210,8 @@ impl<'u, 'a> Builder<'u, 'a> {
         Ok(())
     }
 
-    /// Any value of a type that is no pointer.
+    /// Emits code that gives an arbitrary value to `place`, whose type is not a pointer. An
+    /// enumeration gets one of its enumerators.
     fn value(&mut self, place: &Place<'a>) -> Result<(), Unsupported> {
         let value = match place.ty.kind {
             Kind::Bool => self.code.nondet("bool", "_Bool"),
@@ -265,7 +272,8 @@ impl<'u, 'a> Builder<'u, 'a> {
         }
     }
 
-    /// Gives any values to the bytes of a union or of a type without an input function.
+    /// Emits a loop that gives each byte of `place` an arbitrary value. Used for unions and for
+    /// types that have no `__VERIFIER_nondet_` function.
     fn bytes(&mut self, place: &Place<'a>) {
         if self.unit.has_pointer(&place.ty) {
             self.state(place, "consists of any bytes, so no pointer in it points to an object");
@@ -288,7 +296,8 @@ impl<'u, 'a> Builder<'u, 'a> {
         Ok(())
     }
 
-    /// Fills the members, except for those at the positions `skipped`.
+    /// Emits code that initialises the members of the structure `place`, except for those at the
+    /// positions `skipped`.
     fn structure(
         &mut self,
         place: &Place<'a>,
@@ -326,7 +335,8 @@ impl<'u, 'a> Builder<'u, 'a> {
     }
 }
 
-/// The type as which the harness writes the target of a pointer.
+/// The type with which the harness allocates and fills the target of a pointer: `target` without
+/// `const`, or `unsigned char` for `void`.
 fn storage<'a>(target: &Type<'a>) -> Type<'a> {
     if let Kind::Void = target.kind { Type::byte() } else { target.writable() }
 }

@@ -91,7 +91,8 @@ impl<'u, 'a> Callee<'u, 'a> {
         !self.params.is_empty()
     }
 
-    /// Starts a harness. Returns its builder and a variable for each parameter.
+    /// Starts a harness that builds chains of at most `depth` structures. Returns its builder and a
+    /// variable, not yet declared, for each parameter.
     fn begin(&self, bounds: Bounds, depth: u32) -> (Builder<'u, 'a>, Vec<Place<'a>>) {
         let mut code = Code::new(self.unit, self.variables.values().cloned().collect());
         code.begin();
@@ -121,7 +122,9 @@ impl<'u, 'a> Callee<'u, 'a> {
         Harness { unit, text, entry, assumptions, is_needed }
     }
 
-    /// Calls a fuzz target as libFuzzer does: on a heap object of exactly the size of the input.
+    /// Generates a harness that calls the fuzz target once as libFuzzer does: on a heap object of
+    /// exactly the size of the input. With `has_initialiser`, `LLVMFuzzerInitialize` is called
+    /// first. `unit` is the index of the source to which the harness is appended.
     pub(crate) fn fuzz_harness(
         &self,
         unit: usize,
@@ -208,7 +211,9 @@ impl<'u, 'a> Callee<'u, 'a> {
         Ok(roles)
     }
 
-    /// The role that follows from array declarators, as in `(int n, int m, int table[n][m])`.
+    /// The role of `param` that follows from array declarators, if any. In
+    /// `(int n, int m, int table[n][m])`, `table` is an array of the declared length, and `n` and
+    /// `m` are dimensions.
     fn declared_role(&self, param: &Parameter<'a>) -> Option<Role> {
         if let Kind::Array(_, Some(length)) = &param.declared.kind {
             let extent = Extent::Declared(length.clone());

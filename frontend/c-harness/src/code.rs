@@ -11,7 +11,7 @@ use crate::unit::Unit;
 /// The names of loop counters, by nesting depth.
 const COUNTERS: [&str; 3] = ["i", "j", "k"];
 
-/// The body of one function.
+/// The text of a harness function that is being generated, with its current nesting.
 #[derive(Default)]
 struct Body {
     text: String,
@@ -40,7 +40,8 @@ impl<'u, 'a> Code<'u, 'a> {
         Self { unit, names, counters, prototypes: BTreeSet::new(), definitions, bodies }
     }
 
-    /// An identifier like `wanted` that hides nothing.
+    /// Reserves and returns an identifier that neither the unit's file scope nor the harness uses
+    /// yet: `wanted`, or else `wanted_2`, `wanted_3` and so on.
     pub(crate) fn fresh(&mut self, wanted: &str) -> String {
         let numbered = (2..).map(|number| format!("{wanted}_{number}"));
         let name = std::iter::once(wanted.to_owned())
@@ -51,14 +52,15 @@ impl<'u, 'a> Code<'u, 'a> {
         name
     }
 
-    /// Declares a function unless the unit does.
+    /// Adds `prototype` to the harness unless the unit already declares `name`.
     pub(crate) fn import(&mut self, name: &str, prototype: &str) {
         if !self.unit.declares(name) {
             self.prototypes.insert(format!("{prototype};\n"));
         }
     }
 
-    /// A call that returns any value of a type.
+    /// Returns the text of a call of `__VERIFIER_nondet_<suffix>`, and declares that function with
+    /// the result type `ty` if necessary.
     pub(crate) fn nondet(&mut self, suffix: &str, ty: &str) -> String {
         let name = format!("__VERIFIER_nondet_{suffix}");
         let space = if ty.ends_with('*') { "" } else { " " };
@@ -92,7 +94,8 @@ impl<'u, 'a> Code<'u, 'a> {
         body.text += &format!("{}{}\n", "  ".repeat(body.depth + 1), text.as_ref());
     }
 
-    /// Starts a paragraph, unless one has just started.
+    /// Adds a blank line to the current function body, unless the body is empty or already ends
+    /// with one.
     pub(crate) fn paragraph(&mut self) {
         let text = &mut self.body().text;
         if !text.is_empty() && !text.ends_with("\n\n") {
@@ -151,7 +154,8 @@ impl<'u, 'a> Code<'u, 'a> {
         self.definitions.push(format!("\n{head} {{\n{counters}{}}}\n", body.text));
     }
 
-    /// The declarations and definitions.
+    /// The complete C text of the harness: a typedef of `size_t` if the unit has none, the
+    /// prototypes and the function definitions.
     pub(crate) fn finish(self) -> String {
         let mut text = String::new();
         if !self.unit.declares("size_t") {

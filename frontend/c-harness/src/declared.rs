@@ -52,7 +52,9 @@ pub(crate) fn of_parameters(
     Ok(())
 }
 
-/// A length as C code. The parameters in it become lengths, so that they are filled first.
+/// Translates the promised length `expr` to C; `None` unless it consists of numbers, integer
+/// parameters and `+ - * /`. Each such parameter without a role gets the role `Length`, so that it
+/// is filled first.
 fn length(expr: &Expr, params: &[Place<'_>], roles: &mut [Option<Role>]) -> Option<String> {
     match expr {
         Expr::Integer(number) => Some(number.to_string()),
@@ -91,7 +93,8 @@ pub(crate) fn terminate_strings(promises: &Promises, roles: &mut [Role]) {
     }
 }
 
-/// The position of the member that holds a count.
+/// The position in `members` of the integer member that an attribute such as `counted_by` names.
+/// Fails if there is no such member.
 pub(crate) fn counter(members: &[Member<'_>], count: &Count) -> Result<usize, Unsupported> {
     let name = count.member.as_str();
     let found = members
@@ -104,7 +107,8 @@ pub(crate) fn counter(members: &[Member<'_>], count: &Count) -> Result<usize, Un
     })
 }
 
-/// The roles of the pointers with a count, and of their counters.
+/// The role that attributes such as `counted_by` give to each member: an array for the pointer, a
+/// length for its counter, and `None` for all other members.
 pub(crate) fn of_members(members: &[Member<'_>]) -> Result<Vec<Option<Role>>, Unsupported> {
     let mut roles = vec![None; members.len()];
     for (at, member) in members.iter().enumerate() {

@@ -63,13 +63,14 @@ pub struct Trees<'a> {
 }
 
 impl<'a> Trees<'a> {
-    /// The model of one unit alone.
+    /// Builds the semantic model of the unit with the index `unit`, without regard to the other
+    /// units.
     fn model(self, unit: usize) -> SemanticModel<'a> {
         SemanticModel::of_unit(&self.asts[unit], &self.sources[unit].text, self.options)
     }
 }
 
-/// The limits of the inputs.
+/// The limits on the arguments that a generated harness builds.
 #[derive(Clone, Copy, Default, Debug)]
 pub struct Bounds {
     /// The greatest length of an array or string, in elements; by default whatever can be
@@ -91,7 +92,7 @@ pub struct Harness {
     pub text: String,
     /// The name of the harness function, which takes no arguments.
     pub entry: String,
-    /// What the harness builds and which preconditions it assumes, as clauses for the user.
+    /// Phrases that tell the user what the harness builds and which preconditions it assumes.
     pub assumptions: Vec<String>,
     /// Whether the harness restricts anything. If not, the called function is as good an entry
     /// function as the harness.
@@ -143,12 +144,13 @@ pub fn generate(program: Trees<'_>, bounds: Bounds) -> Result<Option<Harness>, E
     })
 }
 
-/// Whether one of the units defines a function.
+/// Whether one of `asts` defines the function `name`.
 pub fn defines(asts: &[Ast<'_>], name: &str) -> bool {
     !definitions(asts, name).is_empty()
 }
 
-/// Which of several definitions is the entry; the least wins.
+/// The rank of a definition of the entry function. If there are several definitions, the one with
+/// the lowest rank is used.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Precedence {
     Strong,

@@ -74,17 +74,19 @@ impl Name {
         self.has(ENDS)
     }
 
-    /// Whether a pointer of this name moves through an array.
+    /// Whether the name suggests a pointer that moves through an array.
     pub(crate) fn is_cursor(&self) -> bool {
         self.has(CURSORS)
     }
 
-    /// Whether a `void *` of this name is passed on rather than accessed.
+    /// Whether the name suggests that a `void *` is an opaque handle, which is passed on rather
+    /// than accessed.
     pub(crate) fn is_handle(&self) -> bool {
         self.has(HANDLES)
     }
 
-    /// Whether a `const char *` of this name is a string even if a length follows.
+    /// Whether the name suggests that a `const char *` is a null-terminated string, even if a
+    /// length follows.
     pub(crate) fn is_text(&self) -> bool {
         self.has(TEXTS)
     }

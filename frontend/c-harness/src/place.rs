@@ -73,7 +73,9 @@ impl<'a> Place<'a> {
         place
     }
 
-    /// A member. All objects of a named type are built alike, so they share their assumptions.
+    /// The place for the member `name` of this structure; `width` is the width of a bit-field. All
+    /// objects of a named type are built alike, so assumptions describe the member once for the
+    /// whole type.
     pub(crate) fn member(&self, name: &str, ty: &Type<'a>, width: Option<String>) -> Self {
         let text = match self.text.strip_prefix('*') {
             Some(pointer) => format!("{pointer}->{name}"),

@@ -12,7 +12,8 @@ use cfa::assertions::AssertionFunction;
 use crate::purity;
 use crate::unit::{Renaming, Unit};
 
-/// An expression with the truth value that it must have.
+/// A condition that a function asserts at its start and that the harness assumes: an expression
+/// with the truth value that it must have.
 #[derive(Clone, Copy)]
 pub(crate) struct Precondition {
     expr: ExprRef,
@@ -37,8 +38,9 @@ impl Precondition {
     }
 }
 
-/// The preconditions of the function with this body. There are none unless the code after them uses
-/// a parameter: in a function that only asserts, the assertions are what is to be proved.
+/// Finds the assertions about `params` at the start of the function `body`, before any other side
+/// effect, which the harness assumes as preconditions. There are none unless the code after them
+/// uses a parameter: in a function that only asserts, the assertions are what is to be proved.
 pub(crate) fn find<'a>(unit: &Unit<'a>, body: StmtRef, params: &[&'a str]) -> Vec<Precondition> {
     let Stmt::Block(stmts) = unit.ast.stmt(body) else { return Vec::new() };
     let mut scan = Scan { unit, params, found: Vec::new() };
@@ -118,7 +120,9 @@ impl Scan<'_, '_> {
         }
     }
 
-    /// Records an assertion if it is about parameters. Returns whether it has no side effects.
+    /// Records as a precondition that `expr` has the value `truth`, if `expr` is free of side
+    /// effects and names a parameter but no other local. Returns whether `expr` is free of side
+    /// effects.
     fn require(&mut self, expr: ExprRef, truth: bool) -> bool {
         if let Expr::Unary(Unary::Not, operand) = self.unit.ast.expr(expr) {
             return self.require(*operand, !truth);
@@ -144,7 +148,8 @@ impl Scan<'_, '_> {
         }
     }
 
-    /// Whether a block fails, perhaps after printing a message.
+    /// Whether the statements report a failed assertion or abort, perhaps after other expression
+    /// statements such as the printing of a message.
     fn block_fails(&self, stmts: &[StmtRef]) -> bool {
         let is_expr = |stmt: &&StmtRef| matches!(self.unit.ast.stmt(**stmt), Stmt::Expr(_));
         stmts.iter().take_while(is_expr).any(|stmt| self.stmt_fails(*stmt))

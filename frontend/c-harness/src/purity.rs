@@ -29,7 +29,8 @@ const BUILT_IN: [&str; 14] = [
     "__ctype_b_loc",
 ];
 
-/// Whether a function is declared to inspect objects: it takes pointers, and all point to `const`.
+/// Whether the prototype of `name` suggests that it only inspects objects: the function returns a
+/// value, is not variadic, and takes at least one pointer, and all its pointers point to `const`.
 pub(crate) fn is_declared_as_query(unit: &Unit<'_>, name: &str) -> bool {
     let Some(Type { kind: Kind::Function(function), .. }) = unit.function(name) else {
         return false;
@@ -72,7 +73,9 @@ pub(crate) fn is_pure(caller: &Unit<'_>, function: &str) -> bool {
     true
 }
 
-/// The functions that a definition calls; `None` if it may have another side effect.
+/// The functions that the definition at the position `item` calls. `None` if the body itself may
+/// have a side effect: an assignment to anything but an automatic variable, an indirect call or
+/// inline assembly.
 fn callees_if_pure<'a>(unit: &Unit<'a>, item: usize) -> Option<Vec<&'a str>> {
     let ast = unit.ast;
     let Item::Function { body, .. } = &ast.items[item] else { return None };

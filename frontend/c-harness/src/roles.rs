@@ -12,7 +12,8 @@ use crate::names::Name;
 use crate::types::{Kind, Type};
 use crate::unit::is_member;
 
-/// What a parameter or member stands for. Numbers are positions in the same list.
+/// The inferred meaning of a parameter or structure member, which decides how the harness fills it.
+/// A number in a variant is the position of another parameter or member in the same list.
 #[derive(Clone, PartialEq, Debug)]
 pub(crate) enum Role {
     /// Any value of a type that is no pointer.
@@ -21,14 +22,14 @@ pub(crate) enum Role {
     Length,
     /// A length in an array declarator, which must be positive (C17 6.7.6.2p5).
     Dimension,
-    /// An integer between 0 and a length.
+    /// An integer from 0 up to the length at this position, such as an index or a fill level.
     AtMost(usize),
     /// A pointer to one object.
     Object,
     Array(Array),
     /// A pointer to the pointer to an array.
     Cursor(Array),
-    /// The end of the array to which another pointer leads.
+    /// A pointer just past the end of the array to which the pointer at this position leads.
     End(usize),
     /// A pointer into, or to the end of, the array to which the pointer at this position leads. The
     /// pointer lies before none of the earlier pointers with this role.
@@ -84,7 +85,8 @@ impl Usage {
         }
     }
 
-    /// The use of a parameter in the tokens of the body.
+    /// The most significant of the uses of the parameter `name`, of type `ty`, in the tokens of the
+    /// function `body`.
     pub(crate) fn of_parameter(body: &[Token<'_>], name: &str, ty: &Type<'_>) -> Self {
         let is_comparison =
             |token: &Token<'_>| matches!(token.text, "<" | "<=" | ">" | ">=" | "--");
@@ -98,7 +100,8 @@ impl Usage {
     }
 }
 
-/// A parameter or a member.
+/// A parameter or structure member, with the evidence from which its role is guessed: its name,
+/// type and usage.
 pub(crate) struct Slot<'a> {
     pub(crate) name: Name,
     pub(crate) ty: Type<'a>,
@@ -147,14 +150,18 @@ impl<'a> Slot<'a> {
         self.is_length_value() || self.is_length_pointer()
     }
 
-    /// Whether this member is the length of the only array of its structure, wherever it stands.
+    /// Whether this member counts as the length of `array`, the only array of its structure, even
+    /// if the two are not adjacent. The member must be a `size_t` or `ssize_t` that is named like a
+    /// length, and the elements must not be characters.
     fn is_size_of(&self, array: &Slot<'_>) -> bool {
         self.name.is_length()
             && self.ty.integer().is_some_and(|integer| integer.is_size)
             && array.element().is_some_and(|element| !element.is_character())
     }
 
-    /// Whether this integer, which only follows an array, is its length for want of a better one.
+    /// Whether this parameter, which directly follows `array`, may serve as its length if there is
+    /// no better candidate. The parameter must be an integer wider than a byte and not named like a
+    /// position; either the code compares it, or `array` is `const` and no string.
     fn may_measure(&self, array: &Slot<'_>) -> bool {
         let is_input = array.element().is_some_and(|element| element.qualifiers.constant);
         self.ty.integer().is_some_and(|integer| integer.ty.bits > 8)
@@ -178,7 +185,8 @@ impl<'a> Slot<'a> {
     }
 }
 
-/// The roles of parameters, given those that their declarators determine.
+/// Guesses the role of each parameter, pairing arrays with lengths by name, order and distance.
+/// `declared` has the roles that the declaration already determines.
 pub(crate) fn of_parameters(slots: &[Slot<'_>], declared: Vec<Option<Role>>) -> Vec<Role> {
     let mut pairing = Pairing { slots, roles: declared };
     pairing.ranges_and_cursors();
@@ -291,7 +299,8 @@ impl<'a> Pairing<'_, 'a> {
         }
     }
 
-    /// Finds `(T *begin, T *end)`, `(T **next, T *end)` and `(char **next, size_t *length)`.
+    /// Assigns roles to adjacent parameters or members of the forms `(T *begin, T *end)`,
+    /// `(T **next, T *end)` and `(char **next, size_t *length)`.
     fn ranges_and_cursors(&mut self) {
         for (first, second) in (0..self.slots.len()).tuple_windows() {
             let (slot, next) = (&self.slots[first], &self.slots[second]);
@@ -321,7 +330,8 @@ impl<'a> Pairing<'_, 'a> {
         }
     }
 
-    /// Finds `(src, dst, src_size, dst_capacity)` in any order.
+    /// Pairs each array parameter with a length whose name refers to the array, as in
+    /// `(src, dst, src_size, dst_capacity)`, in any order.
     fn parameters_by_name(&mut self) {
         let slots = self.slots;
         for array in self.open(|slot| slot.element().is_some() && !slot.is_length_pointer()) {
@@ -336,14 +346,17 @@ impl<'a> Pairing<'_, 'a> {
         }
     }
 
-    /// The one among several lengths that is most likely the size of an array.
+    /// The position, among `lengths`, of the slot that most likely holds the allocated size of the
+    /// slot `array`. A slot named like a capacity is preferred, then one after the array, then the
+    /// nearest; those named like positions are excluded.
     fn largest(&self, array: usize, lengths: &[usize]) -> Option<usize> {
         let rank =
             |at: &usize| (!self.slots[*at].name.is_capacity(), *at < array, at.abs_diff(array));
         lengths.iter().copied().filter(|at| !self.slots[*at].name.is_position()).min_by_key(rank)
     }
 
-    /// Makes one of the members the length of an array, and the others positions in it.
+    /// Makes the likeliest of the integer members `quantities` the length of the member `array`,
+    /// and bounds the others by that length.
     fn measure_member(&mut self, array: usize, quantities: &[usize]) {
         let Some(length) = self.largest(array, quantities) else { return };
         quantities.iter().for_each(|at| self.roles[*at] = Some(Role::AtMost(length)));
@@ -387,7 +400,8 @@ impl<'a> Pairing<'_, 'a> {
         }
     }
 
-    /// Gives one length to the arrays that resemble the nearest one, as in `memcpy`.
+    /// Makes the slot `length` the common length of those `arrays` whose element type resembles
+    /// that of the array `nearest`, as in `memcpy(to, from, n)`.
     fn share(&mut self, arrays: &[usize], nearest: usize, length: usize) {
         let slots = self.slots;
         let resembles = |at: &&usize| {

@@ -34,11 +34,12 @@ pub(crate) enum Kind<'a> {
     Record(Record<'a>),
     /// A structure or union that the unit does not define.
     Incomplete,
-    /// `FILE`.
+    /// The standard library's type `FILE`.
     Stream,
     Function(Rc<Function<'a>>),
     VaList,
-    /// A type without an input function, such as `long double`.
+    /// Any other type, for which the harness has no `__VERIFIER_nondet_` function, such as
+    /// `long double`.
     Other,
 }
 

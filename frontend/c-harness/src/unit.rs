@@ -15,10 +15,12 @@ use cfa::{FloatTy, IntTy};
 use crate::Trees;
 use crate::types::{Function, Integer, Kind, Record, Type};
 
-/// The offset of the harness, which follows all declarations.
+/// The source offset at which names are looked up for the harness. The offset lies after all
+/// declarations.
 const END: u32 = u32::MAX;
 
-/// New spellings of identifiers.
+/// A map from identifiers of the source, such as parameter names, to the names that the harness
+/// uses for them.
 pub(crate) type Renaming<'a> = BTreeMap<&'a str, String>;
 
 /// A member of a structure or union.
@@ -52,7 +54,8 @@ impl<'a> Unit<'a> {
         unit
     }
 
-    /// Gives tokens the names that substitutions have given to their expressions.
+    /// Updates the tokens of the identifiers that function substitutions have renamed in the syntax
+    /// tree, so that text which is copied into the harness has the new names.
     fn respell_callees(&mut self) {
         for &(ref expr, (start, end)) in &self.ast.exprs {
             let Expr::Ident(name) = *expr else { continue };
@@ -252,13 +255,14 @@ impl<'a> Unit<'a> {
         &self.tokens[index(start)..index(end).max(index(start))]
     }
 
-    /// The tokens of a range that are no member names.
+    /// The text of each token in `range`, except for member names and tags. Operators and literals
+    /// are included.
     pub(crate) fn identifiers(&self, range: Range) -> impl Iterator<Item = &'a str> {
         let tokens = self.within(range);
         (0..tokens.len()).filter(|at| !is_member(tokens, *at)).map(|at| tokens[at].text)
     }
 
-    /// An expression as one line.
+    /// The source text of `expr` on one line, with identifiers replaced according to `renaming`.
     pub(crate) fn text(&self, expr: ExprRef, renaming: &Renaming<'_>) -> String {
         let (tokens, mut text) = (self.within(self.ast.expr_range(expr)), String::new());
         for (at, token) in tokens.iter().enumerate() {
@@ -275,7 +279,7 @@ impl<'a> Unit<'a> {
         text
     }
 
-    /// `size_t`.
+    /// The target's integer type for `size_t`.
     pub(crate) fn size_type(&self) -> IntTy {
         self.model.machine().size_type()
     }
@@ -303,7 +307,8 @@ fn basic<'a>(ty: Option<sema::Type>) -> Kind<'a> {
     }
 }
 
-/// The type of a typedef name. Those of the standard library have a meaning of their own.
+/// The type that the typedef `name` denotes, given its underlying type `ty`. The names `size_t`,
+/// `ssize_t`, `wchar_t` and `FILE` mark the type as a size, a character or a stream.
 fn named<'a>(mut ty: Type<'a>, name: &str) -> Type<'a> {
     match (&mut ty.kind, name) {
         (Kind::Integer(integer), "size_t" | "ssize_t") => integer.is_size = true,

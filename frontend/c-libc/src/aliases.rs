@@ -6,13 +6,15 @@ use c_sema::types::{FunctionType, Type};
 use c_spec::Alias;
 use cfa::{MachineModel, plain_name};
 
-/// The function of the library that a name stands for.
+/// The library function that `name` denotes once a builtin prefix is removed and an alias is
+/// resolved. Any other name is returned unchanged.
 pub(crate) fn target_of(name: &str) -> &str {
     let plain = plain_name(name);
     c_spec::library::alias(plain).map_or(plain, |alias| &alias.target)
 }
 
-/// The type of the target of an alias, as the declaration of the alias gives it.
+/// Derives the type of an alias's target from the `declared` type of the alias, by keeping the
+/// parameters that the alias passes on.
 pub fn aliased_type(alias: &Alias, mut declared: FunctionType) -> FunctionType {
     if let Some(arguments) = &alias.arguments {
         let passed = arguments.passed.iter().map_while(|at| declared.params.get(at.0).cloned());
@@ -21,8 +23,9 @@ pub fn aliased_type(alias: &Alias, mut declared: FunctionType) -> FunctionType {
     declared
 }
 
-/// Whether a model can serve a call that is declared with another type. On a target with 32 bits,
-/// that of `stat` cannot serve `stat64`.
+/// Whether a model can serve a call that is declared with another type: corresponding parameters
+/// and results have equal sizes, or point to types of equal sizes or to `void`. On a 32-bit target,
+/// the model of `stat` cannot serve `stat64`.
 pub fn has_same_representation(
     model: &FunctionType,
     declared: &FunctionType,

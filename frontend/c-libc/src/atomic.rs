@@ -26,7 +26,7 @@ enum Access {
     /// Read-modify-write, which returns the new value if the flag is set and otherwise the old
     /// value.
     Update(Update, bool),
-    /// `old = f(&object, new)`.
+    /// Stores a new value and returns the old one, as `__atomic_exchange_n` does.
     Exchange,
     /// An exchange with both values passed by pointer.
     ExchangeBy,
@@ -133,7 +133,8 @@ pub fn atomic(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     Some(or_unsupported(out, call.name, result))
 }
 
-/// The memory order of a call, and the one that applies if it does not write.
+/// The memory orders of an atomic builtin, as [order on success, order on failure]. The two can
+/// differ only for a compare-exchange.
 fn memory_orders(out: &mut impl Caller, name: &str, access: &Access, values: &[Val]) -> [Val; 2] {
     let fixed = match name {
         "__sync_lock_test_and_set" => MemoryOrder::ACQUIRE,
@@ -282,7 +283,8 @@ fn perform(out: &mut impl Caller, name: &str, access: &Access, values: &[Val]) -
     })
 }
 
-/// Compares two objects of a size, with their padding. The result is in a temporary.
+/// Emits a comparison of `size` bytes, padding included, at the two addresses. Returns a temporary
+/// that is true if all are equal.
 fn have_equal_bytes(out: &mut impl Caller, objects: [ExprId; 2], size: i128) -> ExprId {
     let step = 1 << size.trailing_zeros().min(3);
     let word = int(8 * step, false);
@@ -306,7 +308,9 @@ fn is_weak(exprs: &Exprs, name: &str, values: &[Val]) -> bool {
     name.ends_with("_weak") || (name.starts_with("__atomic_compare_exchange") && !is_strong)
 }
 
-/// Under Linux, aligned objects that fill a register are lock-free. The rest depends on the processor.
+/// The result of a builtin such as `__atomic_is_lock_free`: true under Linux if `size` is a
+/// constant power of two up to the pointer size. Otherwise the result depends on the processor and
+/// is unmodelled.
 fn is_lock_free(out: &mut impl Caller, name: &str, size: Val) -> Val {
     let (size, machine) = (out.promoted(size), out.machine());
     match out.exprs().as_const(size) {

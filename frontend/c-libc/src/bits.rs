@@ -11,14 +11,15 @@ use cfa::{BinOp, CmpOp, Compiler, ExprId, Fault, HavocOrigin, IntTy, MachineMode
 use crate::caller::or_unsupported;
 use crate::{Call, Caller};
 
-/// What a function computes.
+/// The operation of a bit builtin or of a function of `<stdbit.h>`.
 #[derive(Clone, Copy)]
 enum Operation {
     /// A function of one operand.
     Plain(BitFunction),
-    /// The number of zeros at an end. For 0 it is the second operand, or else undefined.
+    /// The number of leading or trailing zeros. For the argument 0, the result is the second
+    /// argument if there is one, and undefined otherwise.
     Zeros(End),
-    /// A rotation towards an end.
+    /// A rotation to the left (`Leading`) or to the right (`Trailing`).
     Rotation(End),
 }
 
@@ -30,7 +31,8 @@ struct Signature {
     result: Option<Type>,
 }
 
-/// The type-generic `stdc_NAME`.
+/// The signature of the type-generic function `stdc_NAME`, given `name` without the prefix; `None`
+/// for an unknown name.
 fn standard(name: &str, machine: MachineModel) -> Option<Signature> {
     use {BitFunction::*, Digit::*, End::*};
     let operation = match name {
@@ -62,7 +64,8 @@ fn standard(name: &str, machine: MachineModel) -> Option<Signature> {
     Some(Signature { operation, param: None, result })
 }
 
-/// `__builtin_NAME`.
+/// The signature of the bit builtin `__builtin_NAME`, given `name` without the prefix; `None` for
+/// an unknown name.
 fn builtin(name: &str, machine: MachineModel) -> Option<Signature> {
     let stem = name.trim_end_matches(|c: char| c.is_ascii_digit());
     let param = match &name[stem.len()..] {

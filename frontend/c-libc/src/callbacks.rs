@@ -8,8 +8,8 @@ use cfa::{CmpOp, Construct, ExprId, FuncId, HavocOrigin};
 
 use crate::Caller;
 
-/// Each function of the program that a pointer may point to, with the condition on which it does.
-/// `count` is the number of its parameters, if that is known.
+/// The address-taken functions that `pointer` may point to, each with the run-time condition that
+/// it does. If `count` is given, only functions with that many parameters are considered.
 fn candidates(
     out: &mut impl Caller,
     pointer: ExprId,
@@ -41,8 +41,9 @@ pub(crate) fn call_through(out: &mut impl Caller, pointer: ExprId, values: &[Val
     out.flow_to(after);
 }
 
-/// May call each function of the program that is among `values`, with any arguments, so that its
-/// checks are listed. It follows the call to which they are passed.
+/// Emits an optional call, with unmodelled arguments, of each function of the program that a
+/// function pointer in `values` may denote, so that the function's checks are listed. Used after
+/// the call that receives the `values`.
 pub fn call_back(out: &mut impl Caller, values: &[Val]) {
     for value in values {
         let Val::Int(pointer, Type::Pointer(target)) = value else { continue };
@@ -54,7 +55,8 @@ pub fn call_back(out: &mut impl Caller, values: &[Val]) {
     }
 }
 
-/// Emits an unsupported call with the arguments `values`, and what it may do besides returning.
+/// Emits an unsupported edge for a call with the arguments `values`, together with the possible
+/// calls of the functions that the callee can find from them.
 pub(crate) fn refuse_call(out: &mut impl Caller, mut call: Construct, values: &[Val]) {
     let mut given = values.to_vec();
     let name = match call.innermost() {
@@ -75,7 +77,7 @@ pub(crate) fn refuse_call(out: &mut impl Caller, mut call: Construct, values: &[
     call_back(out, values);
 }
 
-/// May call `func` with any arguments if `cond` holds.
+/// Emits a branch that, if `cond` holds, may or may not call `func` with unmodelled arguments.
 pub(crate) fn call_back_if(out: &mut impl Caller, cond: ExprId, func: FuncId) {
     let origin = HavocOrigin::Unmodelled { what: "call by a function without a body".into() };
     let choice = out.havoc(origin.clone(), &Type::Int(cfa::IntTy::INT));

@@ -19,7 +19,7 @@ pub struct Call<'c> {
     pub name: &'c str,
     /// The type of the function, unless it is declared implicitly.
     pub declared: Option<FunctionType>,
-    /// The compiler.
+    /// The C dialect of the compiler that builds the program.
     pub dialect: cfa::Dialect,
     /// The translation unit.
     pub ast: &'c Ast<'c>,
@@ -31,15 +31,18 @@ pub struct Call<'c> {
     pub usage: Usage,
     /// The result of [`restricts_characters`](crate::restricts_characters) for the program.
     pub characters_restricted: bool,
-    /// What the whole program may do.
+    /// Facts about the whole program on which library models depend, such as whether it changes the
+    /// locale.
     pub program: ProgramFacts,
-    /// The model that makes the call, unless the program does.
+    /// The name of the library model whose body contains the call; `None` for a call in the user's
+    /// code.
     pub model: Option<Arc<str>>,
-    /// The user's entries, and those of the library.
+    /// The specification entries of the user and of the C library.
     pub specifications: Rc<Specifications>,
 }
 
-/// The lowering of one [`Call`].
+/// The services of the C front end that are needed to expand one [`Call`] of a library function to
+/// CFA code.
 pub trait Caller: Emitter + Sized {
     /// Evaluates the arguments, and converts the first ones to the types of `params`.
     fn values(&mut self, params: &[Type]) -> Vec<Val>;
@@ -49,25 +52,31 @@ pub trait Caller: Emitter + Sized {
     fn type_of(&mut self, at: ExprRef) -> Type;
     /// The width of the member that an expression selects, if it is a bit-field.
     fn bit_width(&mut self, member: ExprRef) -> Option<u32>;
-    /// Marks the point at which a function is entered.
+    /// Continues at a new node, and records that node as a call site of the function `name`. Emits
+    /// no call.
     fn call_site(&mut self, name: &str);
 
-    /// Whether the program is linked with a model in C.
+    /// Whether the C model of the function named `model` has been linked into the program.
     fn is_linked(&self, model: &str) -> bool;
     /// Calls a model in C; `None` if it is not linked.
     fn call_model(&mut self, model: &str, values: Vec<Val>) -> Option<Val>;
-    /// Global variables of these types that start as 0. Calls with one `name` share them.
+    /// Returns zero-initialised global variables of the given `types`, for state that persists
+    /// between calls. All requests with the same `name` get the same variables.
     fn state(&mut self, name: &str, types: Vec<IntTy>) -> Vec<VarId>;
-    /// Any value of a scalar type.
+    /// Emits a havoc with the given `origin`, and returns the arbitrary value of the scalar type
+    /// `ty`.
     fn havoc(&mut self, origin: HavocOrigin, ty: &Type) -> Val;
-    /// Gives bytes any values; the range must be checked.
+    /// Havocs `size` bytes at `to`, in chunks of `unit` bytes. The caller must check that the range
+    /// is accessible.
     fn havoc_bytes(&mut self, to: ExprId, size: ExprId, unit: u32);
     /// An input, as from `__VERIFIER_nondet_` with this suffix.
     fn input(&mut self, suffix: &str) -> Val;
-    /// A value of a scalar type that is chosen once per execution and `subject`.
+    /// An implementation-defined value of a scalar type: arbitrary, but the same for all uses of
+    /// `subject` within one execution.
     fn implementation_choice(&mut self, subject: &str, ty: &Type) -> ExprId;
 
-    /// A pointer to a new object of `size` bytes, which may have a stricter alignment.
+    /// Emits the allocation of an object of `size` bytes, and returns its address. `align` requests
+    /// a stricter alignment than the default.
     fn allocate(&mut self, size: ExprId, kind: AllocKind, align: Option<u64>) -> ExprId;
     /// Loads a value; a structure is copied.
     fn read(&mut self, address: ExprId, ty: &Type) -> Val;
@@ -81,9 +90,12 @@ pub trait Caller: Emitter + Sized {
     fn literal_length(&self, address: ExprId, bits: u32) -> Option<usize>;
     /// The address of a string literal; `None` if the address space is full.
     fn literal_address(&mut self, literal: &Literal) -> Option<ExprId>;
-    /// See [`FormatFlow::possible_formats`](crate::FormatFlow::possible_formats).
+    /// The string literals that the argument `format` may denote. See
+    /// [`FormatFlow::possible_formats`](crate::FormatFlow::possible_formats).
     fn possible_formats(&self, format: ExprRef) -> PossibleFormats;
-    /// See [`FormatFlow::is_indirect_format`](crate::FormatFlow::is_indirect_format).
+    /// Whether the `gettext` translation of `message` may reach a format argument that may also be
+    /// another string. See
+    /// [`FormatFlow::is_indirect_format`](crate::FormatFlow::is_indirect_format).
     fn is_indirect_format(&self, message: ExprRef) -> bool;
     /// Invalidates each `va_list` among the arguments (C17 7.16p3).
     fn forget_lists(&mut self, values: &[Val]);
@@ -92,9 +104,11 @@ pub trait Caller: Emitter + Sized {
     fn prototype(&self) -> Option<FunctionType>;
     /// Whether a structure has this tag or `typedef` name.
     fn is_named(&self, ty: &Type, name: &str) -> bool;
-    /// Any value of any type.
+    /// Emits havocs with the given `origin`, and returns an arbitrary value of `ty`, which need not
+    /// be scalar.
     fn any_value(&mut self, origin: HavocOrigin, ty: &Type) -> Val;
-    /// The address of an object that starts as zeros. All calls share that of one name and layout.
+    /// The address of a zero-initialised static object. All requests with the same name and layout
+    /// get the same object.
     fn static_object(&mut self, name: &str, size_and_alignment: (u64, u64)) -> ExprId;
     /// The scope of the declared object at a constant address.
     fn scope_of(&self, address: ExprId) -> Option<Scope>;
@@ -102,7 +116,8 @@ pub trait Caller: Emitter + Sized {
     fn read_global(&mut self, name: &str) -> Option<Val>;
     /// The path of the system header that declares the function, if one does.
     fn system_header(&self) -> Option<&str>;
-    /// Gives `errno` or a variable of the library a value, or else any, if the program uses it.
+    /// Assigns `value`, or an arbitrary value for `None`, to `errno` or another library variable.
+    /// Does nothing if the program does not use the variable.
     fn write_global(&mut self, name: &str, value: Option<Val>);
     /// Whether a file of the program gives a function this assembler label.
     fn has_label(&self, function: &str, label: &str) -> bool;
@@ -136,16 +151,18 @@ pub trait Caller: Emitter + Sized {
     /// Whether the preconditions of this call are checked for a fault. Unlike
     /// [`Emitter::is_checked`], this may hold for a call in a model.
     fn is_selected(&self, fault: Fault) -> bool;
-    /// Appends a check, if it is selected.
+    /// Appends a check operation, such as the validity of an access, if the user has selected that
+    /// kind of check.
     fn check(&mut self, check: Check);
-    /// A property of a pointer, as a `size_t`.
+    /// Emits a query about `pointer`, such as its offset or the size of its object, and returns the
+    /// answer as a `size_t`.
     fn query(&mut self, query: Query, pointer: ExprId) -> ExprId;
     /// The number of bytes from `pointer`, the value of an argument, to the end of the member array
     /// that the argument names; `None` if it names none, or if members are not checked.
     fn room_in_member(&mut self, arg: ExprRef, pointer: ExprId) -> Option<ExprId>;
 }
 
-/// Continues only if `cond` holds.
+/// Emits an assumption: executions in which `cond` is false end here without an error.
 pub(crate) fn only_if(out: &mut impl Caller, cond: ExprId) {
     out.enter_if(cond);
 }
@@ -156,19 +173,21 @@ pub(crate) fn fail(out: &mut impl Caller, fault: Fault) {
     out.guard(fault, always, Operands::None);
 }
 
-/// The result of a function that is over-approximated by any value.
+/// An unmodelled value of type `ty` that stands for the result of the function `name`.
 pub(crate) fn any_result(out: &mut impl Caller, name: &str, ty: &Type) -> Val {
     out.unmodelled(&format!("result of '{name}'"), ty)
 }
 
-/// The result of a model, which is `None` if it does not apply to the types of the operands.
+/// Unwraps the `result` of a model. `None` means that the model does not apply to the operand
+/// types, and yields an unsupported edge.
 pub(crate) fn or_unsupported(out: &mut impl Caller, name: &str, result: Option<Val>) -> Val {
     result.unwrap_or_else(|| {
         out.unsupported(format!("call of '{name}' with operands of these types"))
     })
 }
 
-/// Lets proofs cover what follows, but no counterexample pass.
+/// Makes the current path depend on an unmodelled value, described by `what`. Proofs still cover
+/// the code that follows, but no counterexample can go through this point.
 pub fn over_approximate(out: &mut impl Caller, what: &str) {
     let passes = out.havoc(HavocOrigin::Unmodelled { what: what.into() }, &Type::Bool);
     let passes = out.condition(passes);

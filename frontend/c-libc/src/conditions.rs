@@ -59,12 +59,13 @@ fn may_pass(ast: &Ast<'_>, functions: &[&str], at: usize, part: &[u8]) -> bool {
     })
 }
 
-/// Whether a file may give a stream a buffer.
+/// Whether a translation unit may pass a non-null buffer to `setvbuf`, `setbuf` or `setbuffer`.
 fn lends_buffer(ast: &Ast<'_>) -> bool {
     !passes_only(ast, &["setvbuf", "setbuf", "setbuffer"], 1, |buffer| is_null(ast, buffer))
 }
 
-/// Whether a file uses some functions only in calls whose argument `at` passes a test.
+/// Whether every mention of one of `functions` in a translation unit is a direct call whose
+/// argument at position `at` satisfies `test`.
 fn passes_only(
     ast: &Ast<'_>,
     functions: &[&str],
@@ -92,7 +93,7 @@ pub(crate) fn assigns(ast: &Ast<'_>, variables: &[&str]) -> bool {
     })
 }
 
-/// Whether the entry of a function says that time passes.
+/// Whether the library's specification entry for `function` has a `sleeps` clause.
 fn sleeps(function: &str) -> bool {
     let mut clauses = c_spec::library::entry(function).into_iter().flat_map(|it| &it.clauses);
     clauses.any(|clause| matches!(clause, c_spec::Clause::Sleeps(_)))
@@ -134,8 +135,9 @@ impl<'a> Uses<'a> {
         Self { names, functions, forks: called.contains(&names::MAY_BECOME_CHILD) }
     }
 
-    /// A definition without its conditions, and without the lines whose conditions do not hold; `None` if it
-    /// has no condition.
+    /// Specialises the C text of a model to the program. A line with a condition is kept, without
+    /// the condition, only if the program uses one of the names that the condition lists. Returns
+    /// `None` if no line has a condition.
     pub(crate) fn specialise(&self, definition: &str) -> Option<String> {
         if !definition.contains(CONDITION) {
             return None;

@@ -12,13 +12,15 @@ use c_sema::model::Tag;
 use c_sema::types::Type;
 use cfa::IntTy;
 
-/// A structure that models use. The members that it names must exist.
+/// A library structure whose layout the C models take from the program's headers, with the members
+/// that the models require.
 pub(crate) struct Imported {
     pub(crate) tag: &'static str,
     /// Integer members that not every definition has under that name.
     integers: &'static [&'static str],
     pointers: &'static [&'static str],
-    /// An array of characters, which stays an array.
+    /// The name of the `char` array member, if any, that is kept as an array and not flattened into
+    /// scalars.
     text: Option<&'static str>,
 }
 
@@ -28,7 +30,7 @@ impl Imported {
     }
 }
 
-/// The structures that models use.
+/// The structures whose definitions the C models take from the program.
 pub(crate) const STRUCTURES: [Imported; 13] = [
     Imported::new("stat"),
     Imported::new("pollfd"),
@@ -57,7 +59,7 @@ pub(crate) const STRUCTURES: [Imported; 13] = [
     },
 ];
 
-/// The names of the integer types.
+/// The integer typedefs whose definitions the C models take from the program.
 pub(crate) const TYPEDEFS: [&str; 2] = ["off_t", "time_t"];
 
 /// The tags and typedef names whose definitions the models take from the program.
@@ -65,10 +67,10 @@ pub(crate) fn imported_types() -> impl Iterator<Item = &'static str> {
     STRUCTURES.into_iter().map(|imported| imported.tag).chain(TYPEDEFS)
 }
 
-/// The most scalars of a structure; `struct dirent` has 260.
+/// The maximum number of scalar leaves in an imported structure; `struct dirent` has 260.
 const MAX_SCALARS: usize = 300;
 
-/// The C text for a structure of the program.
+/// Generated C code that gives the models a flattened version of one of the program's structures.
 pub(crate) struct Structure {
     /// The definition of the structure, in one line.
     pub(crate) definition: String,
@@ -89,7 +91,8 @@ pub(crate) fn integer(model: &SemanticModel<'_>, typedef: &str) -> Option<IntTy>
     if types.all(|other| other == first) { first } else { None }
 }
 
-/// The program's structure; `None` if no file defines it, if it lacks a member, or if two disagree.
+/// Generates the C code for an `imported` structure from the program's definition; `None` if no
+/// file defines the structure, a required member is missing, or two files disagree.
 pub(crate) fn structure(model: &SemanticModel<'_>, imported: &Imported) -> Option<Structure> {
     let (records, machine) = (model.records(), model.machine());
     let mut defined = model.tags(imported.tag).filter_map(|declared| {
@@ -104,7 +107,8 @@ pub(crate) fn structure(model: &SemanticModel<'_>, imported: &Imported) -> Optio
         .then_some(first)
 }
 
-/// The name of a scalar in a model. For a strict standard, glibc calls `tm_zone` `__tm_zone`.
+/// The member name in a flattened structure for the leaf at `path`: `.a.b` becomes `a_b`. The name
+/// `__tm_zone`, which glibc uses under a strict standard, becomes `tm_zone`.
 fn flat_name(path: &str) -> String {
     let path = path.replace(".__tm_", ".tm_");
     path.trim_start_matches('.').replace(|c: char| !c.is_ascii_alphanumeric(), "_")

@@ -15,8 +15,9 @@ const KEYWORDS: [&str; 13] = [
     "in", "or", "glibc",
 ];
 
-/// The entry for the function `name` of type `ty`, as a unit declares it. `None` if the function
-/// neither takes nor returns a pointer, so that there is nothing to guess.
+/// Drafts the text of a specification entry for the function `name` of type `ty`, guessed from its
+/// declaration in `unit`. Returns `None` if the function neither takes nor returns a pointer, so
+/// that there is nothing to guess.
 pub fn draft_specification(unit: UnitModel<'_>, name: &str, ty: &FunctionType) -> Option<String> {
     if !ty.params.iter().chain([&ty.ret]).any(|ty| matches!(ty, Type::Pointer(_))) {
         return None;
@@ -90,7 +91,7 @@ fn parameter_names(unit: UnitModel<'_>, function: &str, count: usize) -> Vec<Str
     (0..count).map(name_of).collect()
 }
 
-/// Whether a type says nothing about the size of an object.
+/// Whether `ty` is `void` or an incomplete structure or union.
 fn is_opaque(unit: UnitModel<'_>, ty: &Type) -> bool {
     match *ty {
         Type::Record(record) => unit.records()[record].members.is_none(),

@@ -41,7 +41,8 @@ pub(crate) fn exposes_environment(ast: &Ast<'_>) -> bool {
     ast.exprs.iter().any(|(expr, _)| matches!(expr, Expr::Ident(name) if vectors.contains(name)))
 }
 
-/// The name of the generated function for the environment variable that a call reads.
+/// For a call such as `getenv("HOME")`, the name `__getenv_HOME` of the generated function; `None`
+/// unless the argument is a literal of letters, digits and underscores.
 fn reader(ast: &Ast<'_>, function: &str, args: &[ExprRef]) -> Option<String> {
     let &[name] = args else { return None };
     let name =
@@ -52,8 +53,10 @@ fn reader(ast: &Ast<'_>, function: &str, args: &[ExprRef]) -> Option<String> {
     Some(format!("{PREFIX}{}", name.ok().filter(is_identifier)?))
 }
 
-/// The definitions of the functions for single variables, and of a `getenv` that selects among them
-/// for a test harness; none if the program needs the list.
+/// Generates C code with one function for each environment variable that the program reads by a
+/// literal name, and a `getenv` that selects among them for a test harness. The result is empty if
+/// the program also reads or changes the environment by other calls, and so needs the general
+/// model.
 pub(crate) fn readers(asts: &[Ast<'_>]) -> Vec<String> {
     let mut names = BTreeSet::new();
     for ast in asts {

@@ -12,8 +12,9 @@ use crate::streams::USE_BUFFERS;
 /// The models that run the handlers of `atexit` and of `at_quick_exit`.
 const RUNNERS: [&str; 2] = ["__run_exit_handlers", "__run_quick_exit_handlers"];
 
-/// Adds a path on which the call of a `function` without a body ends the process, as `argp_parse` does
-/// for `--help`, so that the handlers are analysed in the state of that moment. No counterexample takes it.
+/// Adds a path on which a `function` without a body ends the process, as `argp_parse` does for
+/// `--help`, so that exit handlers and destructors are analysed in the state at the call. No
+/// counterexample takes the path.
 pub fn may_end_process(out: &mut impl Caller, function: &str) {
     let mut runners = vec![RUN_KEY_DESTRUCTORS, RUNNERS[0], RUNNERS[1]];
     runners.retain(|runner| out.is_linked(runner));
@@ -38,7 +39,8 @@ pub fn may_end_process(out: &mut impl Caller, function: &str) {
     out.resume(returns);
 }
 
-/// Runs the handlers that a call of the non-returning function `name` runs.
+/// Emits the calls of the exit handlers and destructors that the non-returning function `name`
+/// runs, such as the `atexit` handlers for `exit`.
 pub fn run_exit_handlers(out: &mut impl Caller, name: &str) {
     match plain_name(name) {
         plain @ ("exit" | "pthread_exit" | "thrd_exit") => {

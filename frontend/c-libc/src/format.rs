@@ -66,12 +66,14 @@ impl<'f> Specification<'f> {
     }
 }
 
-/// Whether the libraries for small systems all know a length modifier.
+/// Whether a length modifier of a format is empty, `h` or `l`, which even the C libraries for small
+/// systems support.
 pub(crate) fn is_universal_length(letters: &[u8]) -> bool {
     matches!(letters, b"" | b"h" | b"l")
 }
 
-/// The integer size of a conversion.
+/// The integer type that the length modifier of a format conversion selects, such as `long` for
+/// `%ld`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Size {
     Char,

@@ -20,10 +20,11 @@ use cfa::{CmpOp, ExprId, NodeId};
 use crate::Caller;
 use crate::translations::LastTranslation;
 
-/// A longer copy of a literal is not recognised, since its characters are compared one by one.
+/// The maximum length of a format literal whose copies are recognised at run time. The limit is
+/// needed because the characters are compared one by one.
 const MAX_COPIED: usize = 128;
 
-/// A format argument.
+/// The format argument of a call: its run-time pointer, and the literals that it may denote.
 pub(crate) struct Format {
     /// The value of the format argument, unless it is a literal that needs no storage.
     pub(crate) pointer: Option<ExprId>,
@@ -39,14 +40,15 @@ pub(crate) enum Translations {
     OtherCase,
 }
 
-/// The literals that are treated alike.
+/// One branch of a case split on a format: the literals that have the same key.
 struct Case<'l, Key> {
     key: Key,
     literals: Vec<&'l Literal>,
 }
 
-/// Runs `emit` on one branch for each key that `classify` gives to a literal. Unless these cover all
-/// executions, it also runs with `None` on a branch for all other formats.
+/// Emits a run-time case split on which literal a format is. `classify` groups the literals by key,
+/// and `emit` generates the branch for each key. Unless these branches cover all executions, `emit`
+/// is also called with `None` for all other formats.
 pub(crate) fn by_cases<C: Caller, Key: PartialEq>(
     out: &mut C,
     Format { pointer, possible }: &Format,

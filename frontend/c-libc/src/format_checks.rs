@@ -62,7 +62,7 @@ impl Argument {
     }
 }
 
-/// What a literal format does with its arguments.
+/// The arguments that a literal `printf` format requires, as far as the format is understood.
 #[derive(PartialEq, Eq)]
 enum Demands {
     Known(Vec<Argument>),
@@ -72,7 +72,8 @@ enum Demands {
     },
 }
 
-/// Whether the libraries for small systems may lack a conversion, and leave its argument to the next.
+/// Whether the C libraries for small systems may not support a conversion, such as `%lld`, so that
+/// the next conversion consumes its argument.
 fn is_optional(specification: Specification<'_>) -> bool {
     !is_universal_length(specification.length)
         || b"aAbBFCS".contains(&specification.conversion)
@@ -85,8 +86,9 @@ fn are_interchangeable(arguments: &[Argument]) -> bool {
     arguments.windows(2).all(|pair| pair[0] == pair[1] && !pair[0].is_dereferenced())
 }
 
-/// The arguments of a format; `None` if it has positions or an unknown conversion, or if a
-/// library that lacks a conversion would read an argument as a string or as another type.
+/// The arguments that a `printf` format consumes. Returns `None` if the format has positional
+/// arguments or an unknown conversion, or if a library that lacks a conversion would read an
+/// argument as a string or as another type.
 pub(crate) fn arguments(mut format: &[u8], machine: MachineModel) -> Option<Vec<Argument>> {
     let mut found = Vec::new();
     // The first argument that the library may leave to a later conversion.
@@ -158,13 +160,15 @@ pub(crate) fn check_format(out: &mut impl Caller, call: &Call<'_>, values: &[Val
     }
 }
 
-/// Whether a format stores a count, or exposes an address.
+/// Whether a `printf` format contains `%n`, which stores a count, or `%p`, which exposes an
+/// address.
 fn has_side_effect(format: &[u8], machine: MachineModel) -> bool {
     contains_percent_n(format)
         || arguments(format, machine).is_some_and(|all| all.contains(&Argument::Pointer))
 }
 
-/// Marks a call whose arguments cannot be checked.
+/// If memory accesses are checked, emits a failing `UncheckedCall` guard for a call whose arguments
+/// cannot be checked.
 fn unchecked(out: &mut impl Caller) {
     if out.is_selected(Fault::OutOfBoundsRead) {
         fail(out, Fault::UncheckedCall);
@@ -183,7 +187,7 @@ enum Source {
 struct Printing<'p> {
     call: &'p Call<'p>,
     values: &'p [Val],
-    /// The position of the format.
+    /// The index of the format among the call's arguments.
     at: usize,
     source: Source,
     checks_memory: bool,
@@ -209,7 +213,8 @@ impl Printing<'_> {
         });
     }
 
-    /// The characters of a format. Those that are no bytes are replaced.
+    /// The text of a format literal up to its terminator, with `?` for each character that does not
+    /// fit in a byte.
     fn text(&self, literal: &Literal) -> Vec<u8> {
         // Wide characters may be spelled as bytes, whose upper halves are zeros.
         let skips_zeros = self.is_wide() && literal.character.bits == 8;
@@ -240,7 +245,9 @@ impl Printing<'_> {
         }
     }
 
-    /// Checks the types of the arguments in a `va_list`, and uses them.
+    /// Emits run-time tests that the `va_list` holds arguments of the types that the format
+    /// requires, and then their checks and effects, such as reading `%s` strings and storing `%n`
+    /// counts.
     fn use_list(&self, out: &mut impl Caller, arguments: &[Argument], list: ExprId) {
         let (mismatch, after) =
             (Mismatch { wrong: out.fresh(), unknown: out.fresh() }, out.fresh());
@@ -277,8 +284,9 @@ impl Printing<'_> {
         out.flow_to(after);
     }
 
-    /// Checks the `values` that follow a format, which are those of `args` unless they come from a
-    /// `va_list`. Returns `None` if some cannot be checked.
+    /// Checks `values` against the `arguments` that a format requires, and emits the stores of
+    /// `%n`. `args` are the source expressions of the values, unless those come from a `va_list`.
+    /// Returns `None` if some value cannot be checked.
     fn use_arguments(
         &self,
         out: &mut impl Caller,
@@ -338,7 +346,9 @@ impl Printing<'_> {
         is_checked
     }
 
-    /// Checks `values[at]`, the argument of a `%s`. A precision `*` precedes it.
+    /// Checks that `values[at]`, the argument of a `%s`, is readable up to its terminator or
+    /// `precision`, and does not overlap a destination buffer. A precision `*` is `values[at - 1]`.
+    /// Returns `None` if the argument cannot be checked.
     fn check_text(
         &self,
         out: &mut impl Caller,
@@ -377,7 +387,8 @@ impl Printing<'_> {
         Some(())
     }
 
-    /// Reads a format that is none of the expected literals.
+    /// Handles a format that is none of the expected literals: scans the string for conversions at
+    /// run time, and over-approximates the stores if it contains `%n`.
     fn unknown_format(&self, out: &mut impl Caller, format: Option<ExprId>) {
         let may_store = self.may_store(out);
         let Some(format) = format else {
@@ -453,7 +464,8 @@ fn set_flag(out: &mut impl Caller, var: cfa::VarId, value: bool) {
     out.emit(Op::Assign { var, value });
 }
 
-/// Whether a character is among some others. It is saved, so that a test of it is one branch.
+/// The condition that `character` is one of `others`, saved in a temporary so that a test of it is
+/// a single branch.
 fn is_one_of(out: &mut impl Caller, character: ExprId, others: &[u8]) -> ExprId {
     let mut is_one = out.exprs().truth_const(false);
     for &other in others {
@@ -463,7 +475,7 @@ fn is_one_of(out: &mut impl Caller, character: ExprId, others: &[u8]) -> ExprId 
     out.saved(is_one)
 }
 
-/// Gives any values to up to 8 bytes at a pointer.
+/// Over-approximates a `%n` of unknown width: stores 0, 1, 2, 4 or 8 unmodelled bytes at `pointer`.
 fn store_any_count(out: &mut impl Caller, pointer: ExprId) {
     const WHAT: &str = "what a format with '%n' stores";
     let (byte, after) = (int(8, true), out.fresh());

@@ -83,7 +83,8 @@ pub fn allocation<C: Caller>(out: &mut C, call: &Call<'_>) -> Option<Val> {
     Some(Val::Int(addr, ty.filter(|ty| matches!(ty, Type::Pointer(_))).unwrap_or(pointer)))
 }
 
-/// The result of `allocate`, or null if a request for `count` times `size` bytes fails.
+/// Emits an allocation of `count * size` bytes that may fail as the options permit: the result is
+/// null with `errno` set to `ENOMEM`, or else what `allocate` emits. A missing `count` is 1.
 fn fallible<C: Caller>(
     out: &mut C,
     count: Option<ExprId>,
@@ -141,7 +142,8 @@ fn null_if<C: Caller>(
     out.join(null, (out.current(), addr), &Type::Pointer(Type::Void.into()))
 }
 
-/// Allocates a new object and copies the common prefix.
+/// Emits a successful `realloc`: allocates `size` bytes and, unless `old` is null, copies the
+/// common prefix and frees `old`. Returns the new address.
 fn reallocation(out: &mut impl Caller, old: ExprId, size: ExprId) -> ExprId {
     let new = out.allocate(size, AllocKind::Heap, None);
     out.when(old, |out| {

@@ -49,7 +49,8 @@ fn are_modelled(call: &Call<'_>) -> bool {
         || names::system_calls(plain).first().is_some_and(|it| it == "_sbrk") && plain != "sbrk"
 }
 
-/// Precedes a call of the library, and makes it unsupported if it has hooks that are not modelled.
+/// Emits an unsupported edge before a library call that may run hooks of the program which are not
+/// modelled, such as a replacement for newlib's allocator.
 pub fn refuse_hooks(out: &mut impl Caller, call: &Call<'_>) {
     let own = hooks(out, call);
     let allocator = own.iter().find(|&&func| names::ALLOCATOR.contains(&out.name_of(func)));
@@ -64,7 +65,8 @@ pub fn refuse_hooks(out: &mut impl Caller, call: &Call<'_>) {
     }
 }
 
-/// Follows a call of the library, and runs its hooks.
+/// Emits, after a library call, the calls of the program's functions through which the library does
+/// its work, such as `_write` after `printf`.
 pub fn run_hooks(out: &mut impl Caller, call: &Call<'_>) {
     let mut own = hooks(out, call);
     if own.is_empty() || !are_modelled(call) {
@@ -112,7 +114,8 @@ fn any(out: &mut impl Caller, ty: &Type) -> Val {
     out.any_value(HavocOrigin::Unmodelled { what: ARGUMENTS.into() }, ty)
 }
 
-/// The text that a call prints to the standard output, if that is one whole line and no buffer is set.
+/// The text that `puts` or `printf` prints, if it is a literal of exactly one line that fits
+/// newlib's smallest buffer, and the program does not change the buffering.
 fn whole_line(call: &Call<'_>) -> Option<Vec<u8>> {
     let &[argument] = call.args else { return None };
     let mut text = literal_format(call.ast, argument).filter(|_| !call.is_indirect)?;
@@ -127,7 +130,8 @@ fn whole_line(call: &Call<'_>) -> Option<Vec<u8>> {
     (is_line && !call.program.sets_buffers).then_some(text)
 }
 
-/// Passes a line to `_write`. Returns whether that has taken all of it.
+/// Emits a call of the program's `_write` that sends `line` to descriptor 1. Returns the condition
+/// that all bytes were written.
 fn write_line(out: &mut impl Caller, write: FuncId, line: &[u8]) -> cfa::ExprId {
     let (length, byte) = (line.len() as i128, Type::Int(cfa::IntTy { bits: 8, signed: false }));
     let size = out.size(length);
@@ -151,7 +155,8 @@ fn write_line(out: &mut impl Caller, write: FuncId, line: &[u8]) -> cfa::ExprId 
     out.exprs().cmp(CmpOp::Eq, written, size)
 }
 
-/// Calls a hook. A pointer before a number is a buffer of that many bytes, and any other a structure.
+/// Calls the hook `func` with arbitrary arguments. A pointer parameter that precedes a number gets
+/// a temporary buffer of that many bytes, and a pointer to a structure gets a temporary object.
 fn call_with_any_arguments(out: &mut impl Caller, func: FuncId) {
     let params = out.parameters(func).to_vec();
     let (mut values, mut buffers) =

@@ -45,7 +45,8 @@ use crate::caller::{clobber_errno, fail, over_approximate};
 use crate::names::nondet_type;
 use crate::{Call, Caller, called_name, literal_format};
 
-/// How the names of the functions start whose models read the prefix of an integer.
+/// The name prefixes of the functions whose models parse the base prefix of an integer, such as
+/// `0x`.
 const INTEGER_PARSERS: [&str; 9] =
     ["strtol", "strtou", "strtoi", "strtoq", "wcstol", "wcstou", "wcstoi", "wcstoq", "sscanf"];
 
@@ -181,8 +182,9 @@ fn words<const N: usize>(out: &mut impl Caller) -> Option<[ExprId; N]> {
     }))
 }
 
-/// 0, or any `int` where the argument holds and the locale may be another than "C". In a program that
-/// stays in "C", the argument is not evaluated.
+/// Expands the intrinsic by which a model asks whether the locale changes its behaviour. The result
+/// is an unmodelled `int` if the argument is true and the program may leave the locale "C", and
+/// otherwise 0. In a program that stays in "C", the argument is not evaluated.
 fn locale_effect(out: &mut impl Caller, call: &Call<'_>) -> Val {
     let int = out.machine().int();
     let mut effect = out.exprs().constant(int, 0);
@@ -195,7 +197,8 @@ fn locale_effect(out: &mut impl Caller, call: &Call<'_>) -> Val {
     out.int_value(effect)
 }
 
-/// Lets the environment make a choice.
+/// Emits an input for a decision of the environment, such as whether an allocation fails. The type
+/// of the value depends on `choice`.
 pub(crate) fn choose(out: &mut impl Caller, choice: Choice) -> Val {
     let machine = out.machine();
     let ty = match choice {

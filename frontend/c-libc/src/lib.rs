@@ -122,7 +122,9 @@ pub use stubs::{Stubs, reading_functions};
 pub use threads::{hides_races, starts_threads};
 pub use undefined::{Treatment, describe_undefined_functions, may_name_program, may_write};
 
-/// The functions that compute on their operands, and whose expansions depend on the types of those.
+/// Expands a call of a function that computes on its operands and whose expansion depends on their
+/// types: the overflow, bit and vector builtins, `<math.h>` and `div`. Returns `None` for other
+/// functions.
 fn computation(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     let models = [
         overflow::overflow,
@@ -135,7 +137,8 @@ fn computation(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     models.into_iter().find_map(|model| model(out, call))
 }
 
-/// Expands a call of a function without a body; `None`, and no code, if it has no such model.
+/// Expands a call in place if the callee is a computational builtin, or a relative of `scanf`,
+/// `printf` or `gettext`. Returns `None` and emits nothing otherwise.
 pub fn expand(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     let models =
         [computation, scanf::scanning, sscanf::parsing, printing, translations::translation];

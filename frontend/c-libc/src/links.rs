@@ -5,7 +5,8 @@ use c_sema::symbols::Symbols;
 
 use crate::names::{self, NORETURN};
 
-/// Answers questions about references from the resolved symbols.
+/// A view of the resolved symbols that tells whether an identifier is an unsupported alias, an
+/// undefined weak symbol or a function that does not return.
 pub struct Links<'a>(pub &'a Symbols<'a>);
 
 impl Links<'_> {
@@ -48,7 +49,8 @@ impl Links<'_> {
     }
 }
 
-/// Whether calls of this name have a meaning for the verifier.
+/// Whether the verifier treats calls of `name` specially: assertions, known non-returning functions
+/// and `__VERIFIER_*`.
 fn has_meaning(name: &str) -> bool {
     cfa::assertions::AssertionFunction::named(name).is_some()
         || NORETURN.contains(name)

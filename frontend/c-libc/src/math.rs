@@ -23,19 +23,20 @@ const INEXACT: &str = "sin cos tan asin acos atan atan2 sinh cosh tanh asinh aco
 /// The model of a mathematical function.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Math {
-    /// An exact function within one format, named without its suffix.
+    /// A function that is computed exactly and whose operands and result have one format, such as
+    /// `sqrt`. The name lacks the suffix `f`.
     Number(&'static str, FloatTy),
-    /// A constant.
+    /// A function that returns an infinity or a NaN, such as `__builtin_inf`.
     Constant(&'static str, FloatTy),
     /// Rounding to an integer of the given width in bits; 0 means `long`.
     ToInteger(FloatFn, FloatTy, u32),
     /// A type-generic classification or comparison.
     Predicate(&'static str),
-    /// A result that is not modelled.
+    /// A function with implementation-defined accuracy, such as `sin`, whose result is unmodelled.
     Inexact(FloatTy),
 }
 
-/// The functions of one format and the number of their arguments.
+/// The mathematical functions that are computed exactly, each with its number of arguments.
 const EXACT: [(&str, usize); 13] = [
     ("fabs", 1),
     ("sqrt", 1),
@@ -78,7 +79,7 @@ const TO_INTEGER: [(&str, FloatFn, u32); 4] = [
     ("llrint", FloatFn::RoundEven, 64),
 ];
 
-/// The constants and the number of their arguments.
+/// The functions that return a NaN or an infinity, each with its number of arguments.
 const CONSTANTS: [(&str, usize); 4] = [("nan", 1), ("nans", 1), ("inf", 0), ("huge_val", 0)];
 
 /// The names of the modelled functions, without the prefix `__builtin_`.
@@ -188,7 +189,8 @@ fn math_errors(out: &mut impl Caller, math: Math, values: &[Val]) {
     }
 }
 
-/// Whether the program's declaration is compatible with the library function.
+/// Whether the declared result type is floating exactly if that of the model `math` is. Parameters
+/// are not compared.
 fn is_declared_as(call: &Call<'_>, math: Math) -> bool {
     let number = matches!(math, Math::Number(..) | Math::Constant(..) | Math::Inexact(_));
     match &call.declared {
@@ -287,8 +289,8 @@ fn number(out: &mut impl Caller, function: &str, format: FloatTy, args: &[ExprId
     }
 }
 
-/// `fmin` and `fmax` (C11 F.10.9) ignore a NaN argument. The choice between zeros of opposite
-/// sign is unspecified.
+/// Computes `fmin(x, y)` if `least`, and otherwise `fmax(x, y)` (C11 F.10.9). A NaN argument is
+/// ignored, and the choice between zeros of opposite sign is unspecified.
 fn extremum(out: &mut impl Caller, least: bool, format: FloatTy, x: ExprId, y: ExprId) -> ExprId {
     let (small, large) = if least { (x, y) } else { (y, x) };
     let takes_x = out.exprs().float_cmp(CmpOp::Lt, format, small, large);
@@ -377,7 +379,8 @@ fn predicate(out: &mut impl Caller, function: &str, mut values: Vec<Val>) -> Opt
     Some(out.int_value(expr))
 }
 
-/// 1 if the value is in the class, else 0; the signed variant yields -1 for negative infinity.
+/// Evaluates the classification macro `function`, such as `isnan`, to 1 or 0. `isinf_sign` yields
+/// -1 for negative infinity.
 fn class_of(out: &mut impl Caller, function: &str, expr: ExprId, format: FloatTy) -> ExprId {
     let ty = format.bits();
     let magnitude = magnitude(out, expr, format);

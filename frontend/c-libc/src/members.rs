@@ -12,8 +12,8 @@ use crate::preconditions::word_argument;
 use crate::selection::EXTENT;
 use crate::{Call, Caller};
 
-/// The member `s.m` that an argument points into, if it is an array: the argument is `s.m`,
-/// `s.m + i` or `&s.m[i]`, possibly with a cast.
+/// The member expression `s.m` in an argument of the form `s.m`, `s.m + i` or `&s.m[i]`, possibly
+/// with a cast. The test is syntactic, so the member need not be an array.
 pub fn member_in(ast: &Ast<'_>, mut arg: ExprRef) -> Option<ExprRef> {
     while let Expr::Cast(_, inner) = ast.expr(arg) {
         arg = *inner;

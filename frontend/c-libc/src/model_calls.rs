@@ -16,7 +16,7 @@ use crate::results::unspecified_result;
 use crate::streams::{expect_open_stream, note_stream};
 use crate::{Call, Caller, check_preconditions, names, printing, threads};
 
-/// What a program may do anywhere that matters for single calls of the library.
+/// Facts about the whole program that affect how single library calls are modelled.
 #[derive(Clone)]
 pub struct ProgramFacts {
     /// Whether the program may change the environment other than by functions such as `setenv`.
@@ -55,7 +55,9 @@ impl ProgramFacts {
     }
 }
 
-/// Calls the model `func`.
+/// Lowers a call of the C model `func`: evaluates the arguments, checks the preconditions, and
+/// calls the model. Some calls of `printf` relatives and `getenv` get a specialised expansion
+/// instead.
 pub fn call_model(out: &mut impl Caller, call: &Call<'_>, func: FuncId) -> Val {
     if let Some(value) = printing(out, call).or_else(|| variable(out, call)) {
         return value;

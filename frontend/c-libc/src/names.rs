@@ -87,7 +87,8 @@ pub(crate) fn uses_streams(function: &str) -> bool {
     NAMES.contains(function.trim_end_matches("_unlocked"))
 }
 
-/// The number of elements that an undefined array has at least. avr-libc keeps its standard streams in one.
+/// The minimum length that is assumed for an array which no file defines: 3 for `__iob`, avr-libc's
+/// standard streams, and otherwise 1.
 pub fn known_length(array: &str) -> u64 {
     if array == "__iob" { 3 } else { 1 }
 }
@@ -189,7 +190,7 @@ pub(crate) const WAIT_FOR_STREAM: &str = "__wait_for_stream";
 /// The model of a wait that no thread ends.
 pub(crate) const SLEEP_FOREVER: &str = "__sleep_forever";
 
-/// The model that records how much time has passed at least.
+/// The model that records a lower bound on the time that has passed during a sleep.
 pub(crate) const NOTE_SLEEP: &str = "__note_sleep";
 
 /// The model that closes the descriptor of a stream.
@@ -256,7 +257,8 @@ pub(crate) fn may_be_operator(name: &str) -> bool {
 /// The arguments that the functions of `<ctype.h>` accept; glibc includes every `char`.
 pub const CHARACTERS: RangeInclusive<i128> = -128..=255;
 
-/// The assumption under which the models hold in a program that calls the function.
+/// The text of the assumption that the report lists if the program calls the modelled function
+/// `name`.
 pub fn assumption(name: &str) -> Option<&'static str> {
     Some(match name {
         "rand" | "random" | "rand_r" => {
@@ -304,7 +306,7 @@ pub fn assumption(name: &str) -> Option<&'static str> {
 pub enum Initial {
     /// A number.
     Value(i128),
-    /// The address of a distinct stream.
+    /// The address of a `FILE` object of its own, as for `stdin`.
     Stream,
     /// A value that is not modelled.
     Unmodelled,
@@ -338,7 +340,8 @@ pub const GLOBALS: [(&str, Initial); 24] = [
     ("in6addr_loopback", Initial::Unmodelled),
 ];
 
-/// The type of an input function that is not declared.
+/// The result type that `suffix` denotes in `__VERIFIER_nondet_<suffix>`; `None` for an unknown
+/// suffix.
 pub fn nondet_type(suffix: &str, machine: MachineModel) -> Option<Type> {
     let long = machine.long_bits;
     Some(match suffix {

@@ -93,7 +93,8 @@ pub(crate) fn with_carry(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> 
     Some(or_unsupported(out, call.name, result))
 }
 
-/// The unpromoted type of the third argument; a bit-field counts with its width.
+/// The range against which `__builtin_*_overflow_p` tests: the unpromoted type of its third
+/// argument `value`. A bit-field counts with its width.
 fn precision(out: &mut impl Caller, call: &Call<'_>, value: &Val) -> Option<IntTy> {
     let at = call.args[2];
     if !matches!(call.ast.expr(at), Expr::Member { .. }) {

@@ -22,12 +22,14 @@ use crate::selection::computes_on_arguments;
 use crate::streams::prepare_streams;
 use crate::{Call, Caller, called_name};
 
-/// A requirement on the arguments at some positions.
+/// A precondition of a modelled library function. The numbers in the variants are zero-based
+/// argument positions.
 #[derive(Clone, Copy)]
 enum Requirement {
     /// The pointer is not null even if nothing is accessed.
     NonNull(usize),
-    /// The pointer can be read for as many bytes as the product of some arguments.
+    /// The pointer at the first position is readable for as many bytes as the product of the
+    /// arguments at the listed positions.
     Reads(usize, &'static [usize]),
     Writes(usize, &'static [usize]),
     /// The first argument has room for as many bytes as the second says, even if fewer are written.
@@ -50,8 +52,9 @@ enum Requirement {
     Negatable,
 }
 
-/// What a model that computes on its arguments requires beyond its own accesses and its format; `None`
-/// if the entry of the function states the requirements.
+/// The preconditions to check before the model of `name` runs, in addition to the model's own
+/// accesses and its format. `None` if the function's specification entry states the preconditions
+/// instead.
 fn requirements(name: &str) -> Option<&'static [Requirement]> {
     use Requirement::*;
     Some(match name {
@@ -255,7 +258,7 @@ pub(crate) fn saturating_product(out: &mut impl Caller, a: ExprId, b: ExprId) ->
     out.exprs().ite(overflows, most, product)
 }
 
-/// Checks a range at `pointer`, the value of `arg`, unless it is empty.
+/// Like `check_range`, but checks nothing if `bytes` is 0 at run time.
 fn check_buffer(out: &mut impl Caller, arg: ExprRef, pointer: ExprId, bytes: ExprId, write: bool) {
     out.when(bytes, |out| check_range(out, arg, pointer, bytes, write));
 }

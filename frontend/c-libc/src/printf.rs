@@ -36,7 +36,7 @@ pub(crate) const PRINTING: [&str; 6] =
 #[derive(Clone, PartialEq, Eq, Debug)]
 enum Directive {
     Character(u8),
-    /// Several characters, which are copied from a string.
+    /// A run of literal characters of the format, which are printed together.
     Characters(Vec<u8>),
     /// A conversion.
     Argument(Argument),
@@ -91,7 +91,8 @@ enum Padding {
     TrailingBlanks,
 }
 
-/// Parses a format; `None` if it contains `%n` or `*`, or a conversion that may fail.
+/// Parses a `printf` format into directives; `None` if it contains `%n` or `*`, or a conversion
+/// that may fail.
 fn pieces(format: &[u8], is_wide: bool) -> Option<Vec<Directive>> {
     let mut found = Vec::new();
     let mut rest = format;
@@ -180,7 +181,8 @@ fn count_arguments(pieces: &[Directive]) -> usize {
     pieces.iter().filter(|piece| matches!(piece, Directive::Argument(_))).count()
 }
 
-/// Whether a function has no buffer to print to.
+/// Whether `name` is `printf`, `fprintf` or `dprintf`, which print to a stream or descriptor and
+/// not to a buffer.
 fn prints_to_stream(name: &str) -> bool {
     matches!(name, "printf" | "fprintf" | "dprintf")
 }
@@ -190,7 +192,8 @@ pub(crate) fn printing(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     print_literal(out, call).or_else(|| print_by_cases(out, call))
 }
 
-/// Expands a call whose format is a literal and whose arguments follow it.
+/// Expands a call of a `printf` relative with a literal format and direct arguments, not a
+/// `va_list`. Returns `None` for other calls and for formats that are not interpreted.
 fn print_literal(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     let Call { args, .. } = *call;
     let name = cfa::plain_name(call.name);
@@ -219,8 +222,8 @@ fn print_literal(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     print_pieces(out, call, &values, pieces, &values[at + 1..])
 }
 
-/// Expands a call that prints to a buffer by cases on its format. The model in C over-approximates the
-/// output of the formats that have no case.
+/// Expands `sprintf`, `snprintf` or their `va_list` variants by a case split on the literals that
+/// the format may be. For all other formats, the C model over-approximates the output.
 fn print_by_cases(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     let name = cfa::plain_name(call.name);
     if !matches!(name, "sprintf" | "snprintf" | "vsprintf" | "vsnprintf") || !out.is_linked(name) {
@@ -387,7 +390,8 @@ fn print_pieces(
     Some(out.convert(end, &Type::int(out.machine())))
 }
 
-/// Calls a library helper that appends to the output; returns the new length.
+/// Calls the formatting helper `function` with the extra arguments `more`, to append to `target`,
+/// whose output so far has the length `end`. Returns the new length.
 fn print(out: &mut impl Caller, function: &str, target: &Buffer, end: Val, more: Vec<Val>) -> Val {
     let mut values = vec![target.to.clone(), target.size.clone(), end];
     values.extend(more);

@@ -50,9 +50,9 @@ fn with_any_magnitude(out: &mut impl Caller, name: &str, result: ExprId) -> Expr
     out.exprs().ite(fits, any, result)
 }
 
-/// The result of a call, given glibc's. If the program observes more of it than C specifies,
-/// that is an assumption. GCC's builtins for `isdigit` and the comparisons return only the
-/// sign.
+/// Adjusts `glibc`, the result that a model has computed, where C specifies only its sign or truth,
+/// as for `strcmp`. If the program observes more than that, relying on glibc's value is reported as
+/// an assumption. GCC's builtins for `isdigit` and the comparisons return only the sign.
 pub(crate) fn unspecified_result(out: &mut impl Caller, call: &Call<'_>, glibc: ExprId) -> ExprId {
     let name = call.name;
     if !out.machine().has_glibc() && matches!(name, "puts" | "fputs") {

@@ -41,7 +41,8 @@ pub fn reads_characters(model: &str) -> bool {
 enum Stored {
     /// A value of the type with this suffix of `__VERIFIER_nondet_`.
     Number(&'static str),
-    /// A character, which may be required not to be white space.
+    /// The character of `%c`. If `blank`, the format skips white space before it, so the character
+    /// is not white space.
     Character { blank: bool },
     /// A string with an optional maximum length; a word contains no white space.
     Text { most: Option<u32>, word: bool },
@@ -51,8 +52,8 @@ enum Stored {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Unconstrained {
     Always,
-    /// The conversion can yield every value if the program reads nothing that restricts the next
-    /// character.
+    /// The conversion can yield every value, provided that no format in the program constrains the
+    /// next character of a stream.
     Alone,
     /// The feasible values are unknown.
     Never,
@@ -65,7 +66,8 @@ struct Format {
     conversions: Vec<(Stored, Unconstrained)>,
     /// Whether the input may fail to match before anything is stored.
     may_mismatch: bool,
-    /// Whether the format constrains the next character of the stream.
+    /// Whether the format constrains the character that remains next in the stream: after `%d`, for
+    /// example, that character is not a digit.
     restricts: bool,
     /// Whether a conversion may consume a literal character of the format, as in `%d5`, so that it
     /// is unknown which conversions can succeed.
@@ -141,15 +143,15 @@ fn variable_in(ast: &Ast<'_>, arg: ExprRef) -> Option<ExprRef> {
     matches!(ast.expr(whole), Expr::Ident(_)).then_some(*variable)
 }
 
-/// The `&variable` arguments that receive numbers or characters, by index. They are assigned
-/// directly and need not be in memory.
+/// The `scanf` arguments of the form `&variable` that receive a number or a character, as (argument
+/// index, variable). Such variables are assigned directly and need not be in memory.
 fn variables_read(ast: &Ast<'_>, scan: &Scan, args: &[ExprRef]) -> Vec<(usize, ExprRef)> {
     let targets = scan.targets().filter(|(_, (stored, _))| !matches!(stored, Stored::Text { .. }));
     targets.filter_map(|(at, _)| Some((at, variable_in(ast, *args.get(at)?)?))).collect()
 }
 
-/// The `&variable` arguments of a call to a bodyless function that do not count as taking an
-/// address.
+/// The `&variable` arguments of a `scanf` or `fscanf` call whose variables are assigned directly,
+/// so that their addresses do not count as taken. Empty for other functions.
 pub fn places_read(ast: &Ast<'_>, name: &str, args: &[ExprRef]) -> Vec<ExprRef> {
     let Some(scan) = Scan::of(ast, name, args) else { return Vec::new() };
     variables_read(ast, &scan, args).into_iter().map(|(at, _)| args[at]).collect()
@@ -226,7 +228,8 @@ fn format(text: &str) -> Option<Format> {
     Some(found)
 }
 
-/// The value that a conversion stores; `blank` indicates that leading white space is skipped.
+/// Classifies the `scanf` conversion with the letter `kind`, a `length` modifier and a `width`;
+/// `None` if it is not modelled. `blank` says that leading white space is skipped.
 fn stored(kind: char, length: &str, width: Option<u32>, blank: bool) -> Option<Stored> {
     let number = |suffixes: [&'static str; 6]| {
         Some(Stored::Number(suffixes[Size::of(length.as_bytes())? as usize]))
@@ -328,7 +331,7 @@ pub(crate) fn scanning(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
 /// Where the result of a conversion goes.
 #[derive(Clone, Copy)]
 enum Target {
-    /// The operand of `&` in an argument that is not evaluated.
+    /// The variable `x` of an argument `&x`, which is assigned directly without taking its address.
     Variable(ExprRef),
     Memory {
         arg: ExprRef,
@@ -336,7 +339,8 @@ enum Target {
     },
 }
 
-/// Branches on an input or unmodelled value; returns the success and failure nodes.
+/// Branches on whether a `scanf` conversion succeeds, and returns the (success, failure) nodes. The
+/// choice is an input if `is_input`, and otherwise unmodelled.
 fn success(out: &mut impl Caller, name: &str, is_input: bool) -> (NodeId, NodeId) {
     let value = scanned(out, name, if is_input { "bool" } else { "char" }, is_input);
     let condition = out.condition(value);
@@ -360,7 +364,8 @@ fn only_skipped(out: &mut impl Caller, count: VarId) {
     out.emit(Op::Assign { var: count, value });
 }
 
-/// Sets the result when no conversion succeeded: `EOF`, or 0 if `mismatch` permits a matching
+/// Sets `count`, the result of a `scanf` that has stored nothing, to `EOF`. If `mismatch` gives
+/// (function name, whether the choice is an input), the result may also be 0 for a matching
 /// failure.
 fn nothing_read(out: &mut impl Caller, count: VarId, mismatch: Option<(&str, bool)>) {
     let after = out.fresh();

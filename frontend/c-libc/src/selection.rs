@@ -33,7 +33,7 @@ use crate::{
 };
 use c_syntax::usage::{Usage, usages};
 
-/// The name of the source file that holds the definitions.
+/// The name of the generated source file that holds the C models of library functions.
 pub(crate) const FILE: &str = "<library>";
 
 /// The prefix of a model that other models need although the program defines its name.
@@ -44,7 +44,8 @@ pub(crate) const EXTENT: &str = "__extent_";
 
 const ZLIB: &str = include_str!("models/zlib.c");
 
-/// The functions of zlib that its others call. A definition in the program takes their place.
+/// The zlib functions that zlib itself calls. If the program defines one, zlib calls that
+/// definition instead.
 const CALLED_IN_ZLIB: &str = "adler32 adler32_z crc32 crc32_z deflate deflateEnd deflateInit2_ \
     deflateReset deflateResetKeep inflateInit2_ inflateReset inflateReset2 inflateResetKeep \
     inflate_fast inflate_table zcalloc zcfree";
@@ -122,7 +123,8 @@ pub(crate) fn computes_on_arguments(name: &str) -> bool {
     NAMES.contains(name)
 }
 
-/// The helpers that the lowering calls in a program that uses a function.
+/// For each library function, the helper models that must be linked with it because lowering
+/// generates calls to them.
 const NEEDS: &[(&str, &[&str])] = &[
     ("printf", &PRINTING),
     ("printf", &["__output"]),
@@ -198,7 +200,8 @@ pub(crate) fn tables() -> impl Iterator<Item = (&'static str, &'static str)> {
         .map(|(name, needed)| (name, needed[0]))
 }
 
-/// All definitions, with generic ones instantiated for each integer size and character type.
+/// The C text of the models, one definition per element, with generic definitions instantiated for
+/// each integer size and character type.
 static CHUNKS: LazyLock<Vec<String>> = LazyLock::new(|| {
     let chunks =
         TEXTS.iter().chain(&GLIBC_TEXTS).flat_map(|text| text.split("\n\n")).map(str::trim);
@@ -371,7 +374,8 @@ pub fn forget_inline_copies(ast: &mut Ast<'_>, source: &str) {
     }
 }
 
-/// Whether an assembler label turns a library function into another function, or vice versa.
+/// Whether an assembler label, as in `int f(void) __asm__("g")`, renames `name` from or to a
+/// library function. Redirections that involve reserved names or large-file variants do not count.
 pub(crate) fn is_redirected(symbols: &Symbols<'_>, file: usize, name: &str) -> bool {
     symbols.label(file, name).is_some_and(|label| {
         // System headers redirect to reserved names and to large-file variants.
@@ -406,7 +410,8 @@ pub fn any_order_variant(model: &str) -> String {
     format!("__any_order_{}", model.trim_start_matches('_'))
 }
 
-/// The name by which a program refers to a model.
+/// The library function to which a model or helper is attributed, such as `strtod` for
+/// `__parse_real`.
 pub fn called_name(name: &str) -> &str {
     match name {
         "__print_any_char" => "sprintf",
@@ -582,8 +587,9 @@ fn has_words(text: &str, words: &str) -> bool {
     })
 }
 
-/// Joins definitions after the declarations that they need, and spells out the types that depend on the
-/// program. A definition that needs a type which the program lacks is left out.
+/// Assembles the C text of the models `texts` with their prototypes, and with the structures and
+/// integer types that are taken from the program. A model that needs a type which the program lacks
+/// is left out.
 fn with_types(mut texts: Vec<String>, model: &SemanticModel<'_>) -> String {
     let mut structures = String::new();
     for imported in &STRUCTURES {

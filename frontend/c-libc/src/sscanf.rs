@@ -12,9 +12,11 @@ use crate::members::check_room;
 use crate::{Call, Caller, check_preconditions};
 
 const SKIP_BLANKS: &str = "__skip_blanks_char";
-/// A choice that depends on the version of glibc.
+/// The description of an implementation choice on which versions of glibc differ: whether `sscanf`
+/// converts an incomplete item.
 pub(crate) const ACCEPTS_INCOMPLETE_ITEM: &str = "whether 'sscanf' converts an incomplete item";
-/// avr-libc counts the characters of a conversion in a byte.
+/// The largest `sscanf` field width that is modelled for libraries other than glibc; avr-libc
+/// counts the characters of a conversion in a byte.
 const MAX_PORTABLE_WIDTH: i128 = 254;
 
 /// A directive of a format (C17 7.21.6.2).
@@ -166,17 +168,17 @@ pub(crate) fn helpers(format: &[u8], machine: MachineModel) -> Vec<String> {
     directives(format).into_iter().flatten().filter_map(helper).collect()
 }
 
-/// The state of an expansion.
+/// The state of generating the code for one `sscanf` call, directive by directive.
 struct Parser {
     text: ExprId,
-    /// The next character.
+    /// The address of the next unread character of the input string.
     at: ExprId,
     /// The number of conversions that have been stored.
     stored: i128,
     /// Whether a conversion has been completed, stored or not.
     has_converted: bool,
     result: VarId,
-    /// Where the call ends.
+    /// The node at which all paths through the call join.
     end: NodeId,
 }
 
@@ -317,7 +319,7 @@ impl Parser {
         }
     }
 
-    /// The number of characters from `start` to the next one.
+    /// The number of input characters that have been consumed since the address `start`.
     fn distance(&self, out: &mut impl Caller, start: ExprId) -> ExprId {
         let [end, start] = [self.at, start].map(|at| Val::Int(at, string_type()));
         let distance = out.arithmetic(c_syntax::ast::Binary::Sub, end, start);

@@ -6,7 +6,8 @@ use cfa::{
     AllocKind, BinOp, CmpOp, Edge, Exprs, Function, HavocOrigin, IntTy, Op, RegionId, Var, VarId,
 };
 
-/// The entry function of a program whose functions have all been lowered.
+/// The entry function and its lowered program, from which the code that sets up parameters such as
+/// `argc` and `argv` is generated.
 pub struct EntryFunction<'p> {
     /// The function.
     pub function: &'p Function,
@@ -24,9 +25,9 @@ pub struct EntryFunction<'p> {
     pub has_memory_checks: bool,
 }
 
-/// An operation before the entry function.
+/// An operation that sets up the arguments before the entry function starts.
 pub struct Step {
-    /// The operation. An assumption has no other branch yet.
+    /// The operation. For an `Assume`, the edge for the opposite outcome is still to be added.
     pub op: Op,
     /// Whether a pass must create the strings of `argv` after this step.
     pub precedes_strings: bool,
@@ -65,8 +66,8 @@ impl EntryFunction<'_> {
         steps
     }
 
-    /// Whether the first parameter is `argc`, which is non-negative, and is used. A program that
-    /// ignores it must not branch on it.
+    /// Whether the entry function is `main` and the program reads its signed `argc`. The assumption
+    /// that `argc` is non-negative adds a branch, which a program that ignores `argc` must not get.
     pub fn uses_count(&self) -> bool {
         self.is_main()
             && matches!(self.types.first(), Some(Type::Int(IntTy { signed: true, .. })))
@@ -77,7 +78,8 @@ impl EntryFunction<'_> {
         &*self.function.name == "main"
     }
 
-    /// Allocates an array of `count` pointers to arbitrary strings, and one more.
+    /// The operation that allocates an array of `count + 1` pointers, as for `argv`, and stores its
+    /// address in `var`.
     fn vector(&mut self, var: VarId, count: VarId, kind: AllocKind) -> Op {
         let count = self.exprs.var(count, self.vars[count.index()].ty);
         let number = self.exprs.cast(count, self.word);
@@ -128,7 +130,7 @@ impl EntryFunction<'_> {
         op.operands().into_iter().any(|expr| self.exprs.vars(expr).contains(&var))
     }
 
-    /// Whether a parameter is used beyond inspecting its own value.
+    /// Whether an operation other than a branch condition reads the parameter at index `param`.
     fn is_used(&self, param: usize) -> bool {
         let Some(&var) = self.function.params.get(param) else { return false };
         self.edges

@@ -23,7 +23,8 @@ pub(crate) const RETURN_BUFFER: &str = "__return_buffer";
 /// The model that overwrites the buffers which the program has given to streams.
 pub const USE_BUFFERS: &str = "__use_buffers";
 
-/// What a function does with a stream. The numbers are those of the models.
+/// Whether a function reads or writes a stream. The discriminants match the numbers that the C
+/// models use.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Access {
     Read = 1,
@@ -63,7 +64,8 @@ fn may_be_denied(asts: &[Ast<'_>], access: Access) -> bool {
     mentions(asts, sources)
 }
 
-/// The helpers for a program that calls these functions.
+/// The helper models that track the modes and descriptors of streams, as far as the `called`
+/// functions need them.
 pub(crate) fn helpers(
     asts: &[Ast<'_>],
     called: &[&str],
@@ -126,8 +128,9 @@ pub fn use_buffers(out: &mut impl Caller, call: &Call<'_>) {
     }
 }
 
-/// Precedes each call of the library. If that closes a stream, which must still be alive here, its
-/// descriptor is closed and its buffer goes back to the program. Then comes [`use_buffers`].
+/// Emits the stream bookkeeping before a library call. If the call closes a stream, which must
+/// still be alive here, the stream's descriptor is closed and its buffer returns to the program.
+/// Then calls [`use_buffers`].
 pub(crate) fn prepare_streams(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) {
     let name = target_of(call.name);
     if let Some(stream @ Val::Int(..)) = closed_stream(name).and_then(|at| values.get(at)) {

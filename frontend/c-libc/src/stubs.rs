@@ -10,7 +10,8 @@ use cfa::Program;
 use crate::names;
 use crate::selection::{FILE, callees, declaration, defined_name};
 
-/// The models that replace functions of the system.
+/// The C models that a test harness defines in place of the system's library functions, so that
+/// they deliver the inputs of a counterexample.
 #[derive(Default)]
 pub struct Stubs {
     /// The C definitions of the models, with their helpers.

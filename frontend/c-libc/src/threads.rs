@@ -19,7 +19,8 @@ const CREATING: [(&str, i128); 2] = [("pthread_create", 11), ("thrd_create", 2)]
 /// The function by which the model of a kernel starts a task.
 const START_TASK: &str = "__thread_start";
 
-/// Whether threads may wait for each other by a function, and no model says so.
+/// Whether threads may synchronise through the library `function`, such as `pipe`, although no
+/// thread or lock model represents that synchronisation.
 pub(crate) fn hides_synchronisation(function: &str) -> bool {
     let Some(entry) = c_spec::library::entry(function) else { return false };
     let mut exact = models().chain(include_str!("models/locks.c").split("\n\n"));
@@ -34,8 +35,9 @@ pub fn starts_threads(asts: &[Ast<'_>], symbols: &Symbols<'_>, options: &Options
         || options.machine.has_glibc() && CREATING.iter().any(|(name, _)| is_used(name))
 }
 
-/// Whether the model of a call would hide its races. The models of streams are indivisible, also where a function
-/// does without their locks; `signgam` exists only if the program names it.
+/// Whether modelling `function` would hide data races. That holds for stream functions that take no
+/// lock, because the stream models are atomic, and for `gamma` and `lgamma`, because `signgam`
+/// exists only if the program names it.
 pub fn hides_races(function: &str) -> bool {
     let stem = function.trim_end_matches(['f', 'l']);
     function.trim_end_matches("_chk").ends_with("_unlocked")
@@ -43,7 +45,7 @@ pub fn hides_races(function: &str) -> bool {
         || matches!(stem, "gamma" | "lgamma")
 }
 
-/// The definitions of the models.
+/// The C definitions in `models/threads.c`, one per element.
 pub(crate) fn models() -> impl Iterator<Item = &'static str> {
     include_str!("models/threads.c").split("\n\n").map(str::trim)
 }
@@ -53,8 +55,9 @@ pub(crate) fn primitives() -> impl Iterator<Item = &'static str> {
     Primitive::ALL.into_iter().map(|(_, name)| name).chain([names::SLEEP_FOREVER])
 }
 
-/// Calls the model `func` if it starts a thread. That may fail like an allocation, unless the program
-/// does not look at the result.
+/// Lowers a call of `pthread_create` or `thrd_create` to their model `func`; `None` for other
+/// functions. Creation may fail if allocations may, unless the program discards the result. These
+/// calls and the start of an RTOS task also get an unsupported `Spawn` edge.
 pub(crate) fn create(
     out: &mut impl Caller,
     call: &Call<'_>,

@@ -27,12 +27,13 @@ pub enum Treatment {
     Harmless,
     /// The function belongs to the C library, and is assumed to change only `errno`.
     SkippedInLibrary,
-    /// What an option says about functions without a body.
+    /// The call behaves as the user's option for undefined functions says.
     Assumed(UndefinedFunctions),
 }
 
 impl Treatment {
-    /// Decides about a call, and emits its checks, or the construct that refuses it.
+    /// Chooses the treatment of a call of an undefined function, and emits the call's checks and
+    /// its effect on `errno`, or else its unsupported edge.
     pub fn begin(
         out: &mut impl Caller,
         call: &Call<'_>,
@@ -163,7 +164,9 @@ pub fn may_write(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) -> bool
     })
 }
 
-/// Checks a call that is not refused.
+/// Accounts for the arguments of an undefined function whose call is not refused. If their use
+/// cannot be checked, emits a failing `UncheckedCall` guard or reports the assumption that they are
+/// used validly.
 fn check_skipped_call(
     out: &mut impl Caller,
     call: &Call<'_>,
@@ -191,7 +194,8 @@ fn check_skipped_call(
     }
 }
 
-/// The assumption about the functions without a body that a program calls, if there are any.
+/// The sentence for the report that states what is assumed about the `called` functions without a
+/// body; `None` if there are none.
 pub fn describe_undefined_functions(
     called: &BTreeSet<String>,
     meaning: UndefinedFunctions,

@@ -52,7 +52,8 @@ pub(crate) struct Analyser<'t, 'a> {
     incomplete: FxHashMap<DeclarationId, Type>,
     /// The name of the function whose body is being analysed.
     pub(crate) function: &'a str,
-    /// The operands that have been found in types, and not yet been assigned to their site.
+    /// The run-time operands that have been found in types, such as the `n` of `int a[n]`, and have
+    /// not yet been assigned to the site that evaluates them.
     pub(crate) operands: Vec<RuntimeOperand>,
     /// Whether the current expression is never executed, like the operand of `sizeof`.
     pub(crate) is_unevaluated: bool,
@@ -73,7 +74,8 @@ struct Body<'a> {
     body: StmtRef,
 }
 
-/// The tables of a unit, whose records are appended to `records`.
+/// Runs the semantic analysis of one unit and returns its results. The unit's structures and unions
+/// are appended to `records`.
 pub(crate) fn analyse<'a>(
     ast: &Ast<'a>,
     text: &'a str,
@@ -158,14 +160,16 @@ impl<'t, 'a> Analyser<'t, 'a> {
         (declaration.kind == DeclarationKind::Typedef).then_some(declaration)
     }
 
-    /// What a tag denotes.
+    /// The visible structure, union or enumeration with the tag `name`. A tag that only a later
+    /// item declares at file scope is not visible.
     pub(crate) fn find_tag(&self, name: &str) -> Option<Tag> {
         let is_later = self.tag_declarations.get(name).is_some_and(|&item| item > self.item);
         let visible = if is_later { &self.scopes[1..] } else { &self.scopes[..] };
         visible.iter().rev().find_map(|scope| scope.tags.get(name)).cloned()
     }
 
-    /// Enters a tag into the innermost scope, and returns what it denoted there.
+    /// Enters the tag `name`, if there is one, into the innermost scope. Returns what the name
+    /// previously denoted in that scope.
     pub(crate) fn declare_tag(&mut self, name: Option<&'a str>, tag: Tag) -> Option<Tag> {
         if self.scopes.len() == 1 {
             self.tag_declarations.entry(name?).or_insert(self.item);
@@ -201,7 +205,8 @@ impl<'t, 'a> Analyser<'t, 'a> {
         result
     }
 
-    /// Assigns the operands from position `first` on to a site.
+    /// Moves the pending run-time operands of types, such as lengths of variable-length arrays,
+    /// from the position `first` on to the `site` that evaluates them.
     pub(crate) fn assign_operands(&mut self, first: usize, site: TypeSite) {
         if self.operands.len() > first {
             self.tables.runtime_operands.insert(site, self.operands.split_off(first));
@@ -258,7 +263,9 @@ impl<'t, 'a> Analyser<'t, 'a> {
         }
     }
 
-    /// Declares the function of a definition. Its scope continues that of its parameter list.
+    /// Declares the function of a definition, and returns its body for later analysis; `None` if
+    /// the declarator is not that of a named function. The scope of the body continues that of the
+    /// parameter list.
     fn definition(
         &mut self,
         storage: Storage,
@@ -317,7 +324,8 @@ impl<'t, 'a> Analyser<'t, 'a> {
         }
     }
 
-    /// A declaration at file scope, or the statement `at`.
+    /// Analyses `decl` and declares its names. `at` is the declaration's statement, or `None` at
+    /// file scope.
     fn declaration(&mut self, decl: &Decl<'a>, at: Option<StmtRef>) {
         let first = self.operands.len();
         let base = self.declared_type(decl);
@@ -388,7 +396,8 @@ impl<'t, 'a> Analyser<'t, 'a> {
         }
     }
 
-    /// A declaration in the innermost scope, without storage class and initialiser.
+    /// Builds a `Declaration` for the innermost scope, without storage class and initialiser. The
+    /// declaration is not yet entered into the scope.
     pub(crate) fn named(
         &mut self,
         name: &'a str,
@@ -411,7 +420,9 @@ impl<'t, 'a> Analyser<'t, 'a> {
         }
     }
 
-    /// Combines a declaration with the preceding one at file scope (C17 6.2.7p4).
+    /// Links `declaration` to the preceding declaration of the same name and kind at file scope,
+    /// and gives it their composite type (C17 6.2.7p4). A function gets file scope unless another
+    /// declaration hides the name.
     fn link(&self, declaration: &mut Declaration<'a>) {
         let kind_of = |id: DeclarationId| self.tables.declarations[id.index()].kind;
         if let Some(&earlier) = self.scopes[0].names.get(declaration.name)
@@ -508,8 +519,8 @@ impl<'t, 'a> Analyser<'t, 'a> {
         }
     }
 
-    /// A selection or iteration statement is a block, and so is each of its substatements (C17
-    /// 6.8.4p3, 6.8.5p5).
+    /// Analyses `at`, the body of a selection or iteration statement, in a scope of its own (C17
+    /// 6.8.4p3, 6.8.5p5). For the body of a loop, also analyses the loop's contract.
     fn substatement(&mut self, at: StmtRef) {
         for contract in &self.ast.contracts {
             if matches!(contract.owner, Owner::Loop(body) if body == at) {

@@ -32,8 +32,8 @@ const RETURNING_POINTER: &str = "alloca assume_aligned calloc frame_address mall
 /// The builtins that return nothing.
 const RETURNING_VOID: &str = "abort free prefetch trap unreachable va_copy va_end va_start";
 
-/// A builtin that counts bits without its suffix, and the width of its operand unless it is
-/// type-generic.
+/// Splits the name of a bit-counting builtin into its stem and the width of its operand: `clzll`
+/// gives `("clz", Some(64))`. The width is `None` for the type-generic suffix `g`.
 fn counting(name: &str, machine: MachineModel) -> Option<(&str, Option<u32>)> {
     let widths = [
         ("", Some(machine.int_bits)),
@@ -212,7 +212,8 @@ impl UnitModel<'_> {
         false
     }
 
-    /// The value of an argument for an unsigned parameter of up to 64 bits.
+    /// The constant value of `operand` after conversion to an unsigned type of `bits` bits. `None`
+    /// if the operand is not constant or `bits` exceeds 64.
     fn unsigned_operand(self, operand: ExprRef, bits: u32) -> Option<u64> {
         match self.converted(operand, &int(bits, false))? {
             Constant::Int(value) if bits <= 64 => u64::try_from(value).ok(),
@@ -234,7 +235,8 @@ impl UnitModel<'_> {
         })
     }
 
-    /// The value of gcc's `enum type_class`, after the default argument promotions.
+    /// The value of `__builtin_classify_type(operand)`: the number in gcc's `enum type_class` for
+    /// the operand's type after the default argument promotions.
     fn type_class(self, operand: ExprRef) -> Option<i128> {
         Some(match self.type_of(operand).decayed() {
             Type::Bool | Type::Int(_) | Type::Int128 { .. } => 1,

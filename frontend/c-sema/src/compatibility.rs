@@ -130,9 +130,12 @@ pub fn disagree(left: &Type, right: &Type, records: &[Record]) -> bool {
 /// How well a call agrees with the definition of its callee, from best to worst.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Agreement {
-    /// No types [`disagree`].
+    /// The call matches the definition: no argument or result type is certainly incompatible (see
+    /// [`disagree`]).
     Compatible,
-    /// The behaviour is undefined (C17 6.5.2.2), but the values arrive by the System V ABI.
+    /// The types differ, so the behaviour is undefined (C17 6.5.2.2), but under the System V ABI
+    /// the values still arrive intact. An example is a pointer that is passed for an integer of the
+    /// same width.
     Passable,
     /// Like `Passable`, but the prototype of the call has more parameters than that of the callee.
     SurplusParameters,
@@ -151,8 +154,9 @@ pub struct CallSite<'c> {
 }
 
 impl CallSite<'_> {
-    /// Compares the call with a definition. One in the `old_style` of K&R, which includes an empty
-    /// parameter list, takes promoted arguments.
+    /// How well the argument and result types of this call agree with `callee`, the type of the
+    /// definition. An `old_style` (K&R) definition, which includes one with an empty parameter
+    /// list, takes promoted arguments.
     pub fn agreement(
         &self,
         callee: &FunctionType,

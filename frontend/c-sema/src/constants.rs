@@ -32,7 +32,7 @@ pub(crate) enum Constant {
     /// An integer or a pointer without an object. An `unsigned __int128` is kept as its bits.
     Int(i128),
     Float(f64),
-    /// A byte offset in an object.
+    /// An address constant: an object or function, and a byte offset from its start.
     Address(Base, i128),
 }
 
@@ -127,7 +127,7 @@ impl<'a> UnitModel<'a> {
         Some((value.bits(&ty)?, ty))
     }
 
-    /// Whether a constant expression compares unequal to 0.
+    /// Whether the expression `at` is non-zero; `None` if it is not a known constant.
     pub(crate) fn truth(self, at: ExprRef) -> Option<bool> {
         self.evaluate(at)?.truth()
     }
@@ -223,7 +223,8 @@ impl<'a> UnitModel<'a> {
         Some(size_align(ty, self.records, self.machine())?.0.into())
     }
 
-    /// The value of an expression after its conversion to a type.
+    /// The constant value of the expression `at` after conversion to the type `to`; `None` if that
+    /// value is not known.
     pub(crate) fn converted(self, at: ExprRef, to: &Type) -> Option<Constant> {
         self.convert(self.evaluate(at)?, &self.value_type(at), to)
     }
@@ -284,8 +285,9 @@ impl<'a> UnitModel<'a> {
         }
     }
 
-    /// The value of `_Alignof(T)`, or of GNU's `__alignof__`, which gives the preferred alignment.
-    /// For other lvalues than variables it depends on how they are reached, which is not modelled.
+    /// The value of the expression `at`, which is `_Alignof(T)` or GNU's `__alignof__`; the latter
+    /// gives the preferred alignment. `None` if the value is not known, as for an lvalue other than
+    /// a variable, whose alignment depends on how it is reached.
     fn alignment_of(self, at: ExprRef) -> Option<u64> {
         let machine = self.machine();
         let Expr::AlignofValue(operand) = *self.ast.expr(at) else {
@@ -332,7 +334,8 @@ impl<'a> UnitModel<'a> {
         Some(wrap(offset, self.machine().size_type()))
     }
 
-    /// The address of an lvalue.
+    /// The address of the lvalue `at` as a constant, as for `a[2].m`; `None` if the address is not
+    /// constant.
     fn address(self, at: ExprRef) -> Option<Constant> {
         let at = self.chosen(at);
         let address = match *self.ast.expr(at) {
@@ -479,13 +482,15 @@ fn query_value(query: Query, ty: &Type) -> Option<i128> {
     Some(if query == Query::Max { range.max() } else { range.min() })
 }
 
-/// Reduces a value to the range of a type of up to 128 bits.
+/// Wraps `value` into the range of `ty`, modulo 2 to the power of its width. A value of a 128-bit
+/// type is returned unchanged.
 fn wrap(value: i128, ty: IntTy) -> i128 {
     if ty.bits == 128 { value } else { ty.wrap(value) }
 }
 
-/// Rounds to a format. For the basic operators, rounding twice gives the nearest `float` (Figueroa,
-/// 1995). The bits of a NaN depend on the target.
+/// Rounds `value` to the floating type `ty`. For the basic operators, rounding first to `double`
+/// still gives the nearest `float` (Figueroa, 1995). `None` for a type without a supported format,
+/// and for a NaN, whose bits depend on the target.
 fn rounded(value: f64, ty: &Type) -> Option<Constant> {
     let value = if ty.format()? == FloatTy::F32 { (value as f32).into() } else { value };
     (!value.is_nan()).then_some(Constant::Float(value))
@@ -525,7 +530,8 @@ fn float_operator(op: Binary, left: f64, right: f64, ty: &Type) -> Option<Consta
     }
 }
 
-/// An operator in an integer type; `None` for a division by 0 and for a shift beyond the width.
+/// Evaluates `left op right` in the integer type `ty`, wrapping on overflow. `None` for a division
+/// by 0, and for a shift by a negative count or by at least the width.
 fn integer_operator(op: Binary, left: i128, right: i128, ty: IntTy) -> Option<Constant> {
     let (unsigned_left, unsigned_right) = (left.cast_unsigned(), right.cast_unsigned());
     let distance = u32::try_from(right).ok().filter(|&distance| distance < ty.bits);

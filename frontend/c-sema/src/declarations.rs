@@ -154,7 +154,8 @@ impl<'a> Analyser<'_, 'a> {
         }
     }
 
-    /// Whether an object or member can have a type; reports it otherwise (C17 6.7p7, 6.7.2.1p3).
+    /// Returns whether `ty`, or its innermost element type, is complete, as an object or member
+    /// requires (C17 6.7p7, 6.7.2.1p3). If not, reports an error at the name in `declarator`.
     pub(crate) fn require_complete(&mut self, ty: &Type, declarator: &Declarator<'a>) -> bool {
         let is_complete = match ty.innermost_element() {
             Type::Record(index) => self.records[*index].members.is_some(),
@@ -184,8 +185,9 @@ impl<'a> Analyser<'_, 'a> {
         self.model().observed_type(at)
     }
 
-    /// An array type. A length that is no known constant is evaluated at run time. In a function,
-    /// so is one that can be folded, but is no integer constant expression.
+    /// The type `element[length]`. The result is a variable-length array, whose length is recorded
+    /// for evaluation at run time, if `length` is not a known constant. Within a function, the same
+    /// holds for a length that can be folded but is not an integer constant expression.
     fn array_type(&mut self, element: Type, length: ExprRef) -> Type {
         let value = self.constant_value(length);
         let is_fixed = self.function.is_empty() || self.model().is_integer_constant(length, true);
@@ -200,8 +202,8 @@ impl<'a> Analyser<'_, 'a> {
         Type::Array(element.into(), u64::try_from(value).ok())
     }
 
-    /// A type with the lengths that can be folded as constants, for a place where no array of
-    /// variable length is allowed.
+    /// `ty` with each variable-length array whose length can be folded to a constant turned into a
+    /// fixed-length array. Used where C allows no variable-length array.
     pub(crate) fn folded(&self, ty: Type) -> Type {
         let (element, length) = match &ty {
             Type::Array(element, length) => (element, *length),
@@ -216,7 +218,8 @@ impl<'a> Analyser<'_, 'a> {
         Type::Array(self.folded((**element).clone()).into(), length)
     }
 
-    /// Evaluates the static assertion at an offset, and rejects it if it is false.
+    /// Evaluates the `condition` of the static assertion at the offset `at`, and reports an error
+    /// if it is false. A condition with an unknown value is recorded as assumed.
     fn static_assertion(&mut self, condition: ExprRef, at: u32) {
         self.unevaluated(condition);
         match self.model().truth(condition) {

@@ -50,13 +50,13 @@ impl<'a> Declared<'a> {
         }
     }
 
-    /// The result types of functions as a unit declares them.
+    /// The result type of each function that the unit `file` declares, as that unit declares it.
     pub fn results(&self, file: usize) -> Vec<(FuncId, Type)> {
         self.functions[file].values().map(|one| (one.func, one.ty.ret.clone())).collect()
     }
 
-    /// The type with which a call at an offset of a unit sees a function; `None` if the unit never
-    /// declares it.
+    /// The type of the function `name` as a call at `offset` in the unit `file` sees it. A call
+    /// before the declaration sees no prototype. `None` if the unit never declares the function.
     pub fn at_call(&self, file: usize, name: &str, offset: u32) -> Option<FunctionType> {
         let declaration = self.functions[file].get(name)?;
         if declaration.offset <= offset {

@@ -14,7 +14,7 @@ use crate::model::{DeclarationId, DeclarationKind, Tag};
 use crate::qualifiers::{Qualification, Rank};
 use crate::types::{Type, int};
 
-/// An enumeration constant with its explicit value.
+/// An enumeration constant, as (name, the expression after `=` if there is one).
 type Enumerator<'a> = (&'a str, Option<ExprRef>);
 
 /// Defines an enumeration. Its type is unsigned unless a value is negative, and is as wide as `int`
@@ -149,8 +149,8 @@ fn declare<'a>(
 }
 
 impl Analyser<'_, '_> {
-    /// Whether the type of a declaration, at a use of it, depends on the version of the compiler,
-    /// and that is not known.
+    /// Whether `at` uses the enumerator `id` where its type matters, and that type depends on the
+    /// unknown version of the compiler: `int` before C23, and the type of the enumeration since.
     pub(crate) fn has_version_dependent_type(&mut self, id: DeclarationId, at: ExprRef) -> bool {
         self.retyped_in_c23.contains(&id)
             && !self.converted.get_or_insert_with(|| converted(self.ast)).contains(&at)

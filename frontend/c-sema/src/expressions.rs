@@ -20,10 +20,12 @@ use crate::types::{Type, common_arithmetic, int, promote};
 
 const UNKNOWN: Type = Type::Unknown("value of an unknown type");
 
-/// The choice that gcc makes for the type of a bit-field that is wider than `int`.
+/// The text of the assumption that is reported if a type relies on gcc's treatment of bit-fields
+/// wider than `int`.
 pub const WIDE_BIT_FIELDS: &str = "operators compute in the width of a wide bit-field";
 
-/// The choice that compilers before C23 make for an enumeration that does not fit into `int`.
+/// The text of the assumption that is reported if a type relies on the pre-C23 rule for the
+/// constants of an enumeration that does not fit into `int`.
 pub const INT_ENUMERATORS: &str = "an enumeration constant that fits into int has type int";
 
 /// Whether a name is that of the array with the name of the current function (C17 6.4.2.2).
@@ -166,7 +168,8 @@ impl<'a> Analyser<'_, 'a> {
         self.set(at, Typed { ty, declaration: None, width: None });
     }
 
-    /// Makes an expression stand for one of its operands.
+    /// Records that `at`, a `_Generic` or `__builtin_choose_expr`, selects `operand`, and gives
+    /// `at` the type of that operand.
     pub(crate) fn select(&mut self, at: ExprRef, operand: ExprRef) {
         self.tables.selections.insert(at, operand);
         let (ty, width) = (self.model().type_of(operand), self.model().bit_width(operand));
@@ -214,7 +217,9 @@ impl<'a> Analyser<'_, 'a> {
         ty
     }
 
-    /// Records a choice of the compiler in an expression that the lowering will not see.
+    /// Records that the expression `at` relies on the compiler-specific behaviour `choice`, if the
+    /// dialect is only assumed and the expression is unevaluated, so that the lowering will not see
+    /// it.
     fn rely_on_dialect(&mut self, choice: &'static str, at: ExprRef) {
         if self.is_unevaluated && self.options.dialect.is_assumed {
             self.tables.reliances.push((Reliance::Dialect(choice), self.ast.expr_range(at)));
@@ -266,7 +271,8 @@ impl<'a> Analyser<'_, 'a> {
         self.set(at, Typed { ty, declaration: None, width });
     }
 
-    /// A chain of left-nested operators, which may be too long for recursion.
+    /// Analyses and types a chain of left-nested binary operators such as `a + b + c`, iteratively
+    /// because the chain may be too long for recursion.
     fn binary_chain(&mut self, at: ExprRef) {
         let (mut chain, mut first) = (Vec::new(), at);
         while let Expr::Binary(op, left, right) = *self.ast.expr(first) {
@@ -314,7 +320,8 @@ impl<'a> Analyser<'_, 'a> {
         self.set_type(at, ty.unwrap_or(UNKNOWN));
     }
 
-    /// The result type of a function that is called without a declaration.
+    /// The result type of a call of the undeclared builtin `name`; `None` if unknown. An unknown
+    /// `__builtin_f` has the result type of a declared function `f`.
     fn builtin_type(&self, name: &str, args: &[ExprRef]) -> Option<Type> {
         let counterpart = name.strip_prefix("__builtin_").and_then(|plain| self.lookup(plain));
         self.model().builtin_type(name, args).or_else(|| {
@@ -399,8 +406,9 @@ impl UnitModel<'_> {
             .any(|word| word == name)
     }
 
-    /// The operand of an lvalue that designates the enclosing object, such as `a[i]` for `a[i].m`;
-    /// for `*(p + i)` it is the sum.
+    /// The subexpression of `lvalue` that designates the enclosing object, such as `a[i]` for
+    /// `a[i].m`; for `*(p + i)`, the sum. `None` for a variable, for `a[i]` with an identifier `a`,
+    /// and for an access through an ordinary pointer.
     pub fn enclosing(self, lvalue: ExprRef) -> Option<ExprRef> {
         match *self.ast.expr(lvalue) {
             Expr::Member { object, arrow: false, .. } => Some(object),
@@ -419,7 +427,8 @@ impl UnitModel<'_> {
         }
     }
 
-    /// Whether an expression is a member that no other member of its record follows.
+    /// Whether `at` selects the last member of its record. For `s.a.b`, `a` must also be the last
+    /// member of `s`.
     pub fn is_last_member(self, at: ExprRef) -> bool {
         let Expr::Member { object, field, arrow } = *self.ast.expr(at) else { return false };
         let is_nested = !arrow && matches!(self.ast.expr(object), Expr::Member { .. });

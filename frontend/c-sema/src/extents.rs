@@ -12,7 +12,7 @@ use crate::model::{Declaration, DeclarationKind, UnitModel};
 use crate::symbols::Symbols;
 use crate::types::Type;
 
-/// What the declarations of one object need.
+/// The storage that an external object needs according to its declarations in all units.
 #[derive(Clone, Copy, Default)]
 pub struct Extent {
     /// Size and alignment in bytes: the maximum over the definitions, if there are any.

@@ -23,7 +23,8 @@ pub struct Subobject {
     pub bits: Option<(u64, u32)>,
     /// Whether the layouts of all enclosing structures are known.
     pub is_placed: bool,
-    /// The enclosing unions, by offset and type, each with the member that contains the part.
+    /// The enclosing unions, each as ((byte offset, record index), position of the member that
+    /// contains the subobject).
     pub(crate) unions: Vec<((u64, usize), usize)>,
 }
 
@@ -44,7 +45,9 @@ pub enum Step {
     BeyondEnd,
 }
 
-/// Calls `visit` for each step in source order, with the initialiser that causes it.
+/// Walks the initialiser `init` of an object of type `ty`, resolving braces and designators. Calls
+/// `visit` in source order with each subobject, what is done to it, and the expression that causes
+/// this step.
 ///
 /// Returns the number of elements that an array of unknown length gets, be it the object or its
 /// flexible array member; `None` if the position of an initialiser is unknown.
@@ -68,7 +71,8 @@ pub(crate) fn completed_by(cx: UnitModel<'_>, ty: Type, init: Option<ExprRef>) -
     Type::Array(element.clone(), walk(cx, &ty, init, &mut |_, _, _| {}))
 }
 
-/// The size in bytes of a static object's initialised flexible array member, if known.
+/// The extra bytes that a static object of type `ty` needs for the elements that `init` gives its
+/// flexible array member: 0 if there is no such member or no initialiser, and `None` if unknown.
 pub fn flexible_room(cx: UnitModel<'_>, ty: &Type, init: Option<ExprRef>) -> Option<u64> {
     let (Type::Record(index), Some(init)) = (ty, init) else { return Some(0) };
     let (records, machine) = (cx.records(), cx.machine());
@@ -84,9 +88,10 @@ type Levels = Vec<(Subobject, u64)>;
 struct Walk<'w, 'a> {
     cx: UnitModel<'a>,
     visit: &'w mut dyn FnMut(&Subobject, Step, ExprRef),
-    /// The initialised member of each union, by offset and type.
+    /// The position of the initialised member of each union, keyed by (byte offset, record index).
     active: FxHashMap<(u64, usize), usize>,
-    /// The result of [`walk`] so far.
+    /// The number of elements that the array of unknown length has got so far, which [`walk`]
+    /// returns; `None` if unknown.
     length: Option<u64>,
 }
 
@@ -95,7 +100,8 @@ impl<'a> Walk<'_, 'a> {
         (self.visit)(target, step, init);
     }
 
-    /// Reports an initialiser of which it is unknown what it covers.
+    /// Reports `init` as the unsupported `construct` because it is not known which subobjects
+    /// `init` covers. The inferred array length becomes unknown.
     fn unresolved(&mut self, target: &Subobject, construct: String, init: ExprRef) {
         self.length = None;
         self.step(target, Step::Unsupported(construct), init);

@@ -42,7 +42,7 @@ pub fn leads_to_function(ty: &Type, records: &[Record]) -> bool {
 pub struct Member {
     /// The identifier.
     pub name: Option<String>,
-    /// The offset of the identifier in its unit.
+    /// The source offset of the member's name in the text of its unit.
     pub(crate) declared_at: Option<u32>,
     /// The declared type.
     pub ty: Type,
@@ -91,7 +91,8 @@ pub struct Alignment {
     pub preferred: u64,
 }
 
-/// The alignments of a type as in gcc 11 and later; `atomic` refers to the elements of an array.
+/// The required and preferred alignments of `ty` as in gcc 11 and later; `None` if unknown.
+/// `atomic` says whether the type, or the element type of an array, is `_Atomic`.
 pub(crate) fn alignment(
     ty: &Type,
     atomic: bool,
@@ -216,7 +217,7 @@ pub struct Attributes {
     pub least: Option<u64>,
 }
 
-/// Where a member may start, and what it demands of its record. All are in bits.
+/// The alignment constraints, in bits, on the offset of a member and on its record.
 struct Placement {
     /// The alignment of the member's offset, in bits.
     align: u64,
@@ -227,7 +228,9 @@ struct Placement {
 }
 
 impl Placement {
-    /// The placement of a member with a `natural` alignment that would start at the bit `end`.
+    /// The alignment constraints for `member`, whose type has the alignment `natural` in bytes.
+    /// `end` is the first free bit of the record, and `limit` is the cap in bytes from
+    /// `#pragma pack`.
     fn of(
         member: &Member,
         natural: u64,
@@ -362,7 +365,8 @@ pub fn size_align(ty: &Type, records: &[Record], machine: MachineModel) -> Optio
     })
 }
 
-/// The offsets of the first `limit` bytes of a type that hold a `_Bool`, outside unions.
+/// The byte offsets of the `_Bool` values within `ty`, outside unions and bit-fields. At most
+/// `limit` offsets are returned.
 pub fn boolean_offsets(
     ty: &Type,
     records: &[Record],
@@ -391,8 +395,8 @@ pub fn boolean_offsets(
     }
 }
 
-/// The records and the positions in them that lead to a member through anonymous ones, innermost
-/// first.
+/// The path to the member `name` of `records[index]` through anonymous structures and unions, as
+/// pairs of (record index, member position), innermost first.
 pub(crate) fn member_path(
     records: &[Record],
     index: usize,

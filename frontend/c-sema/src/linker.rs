@@ -17,10 +17,14 @@ const STATICS: [(&str, Position); 4] = [
 const INITIAL_VALUES: &str =
     "_sidata _data_loadaddr _data_lma __data_load_start __data_source _etext __etext";
 
-/// The tables of the constructors and destructors, which the lowering calls by itself.
+/// The name prefixes of the linker's symbols for the tables of constructors and destructors. The
+/// lowering generates the calls of those functions itself.
 const HOOKS: [&str; 3] = ["__preinit_array", "__init_array", "__fini_array"];
 
-/// What an undefined object stands for: by the image, or else by its name.
+/// The position in a section that the undefined object `name` denotes as a symbol of the linker;
+/// `None` if the name is not known as one. The bounds of tables, such as `__start_SECTION`, are
+/// recognised by name. Other symbols are looked up in the linked image, or without one among the
+/// names of common linker scripts.
 pub fn linker_symbol(name: &str, options: &Options) -> Option<LinkerSymbol> {
     let within = |name: &str, contents, position| {
         LinkerSymbol::Within(Section { name: name.into(), contents, size: None }, position)
@@ -62,8 +66,8 @@ const PROVIDED: [&str; 6] =
 /// What ELF linkers put before the name of a section for its two ends.
 const SECTION_BOUNDS: [&str; 2] = ["__start_", "__stop_"];
 
-/// Whether the name or type of an undefined object is that of a linker's symbol. `is_taken` says that
-/// the program takes its address.
+/// Guesses from its name and type whether an undefined object is a symbol that the linker defines,
+/// of which only the address is meaningful. `is_taken` says that the program takes the address.
 pub fn is_linker_symbol(name: &str, ty: &Type, is_taken: bool) -> bool {
     let is_provided = PROVIDED.contains(&name.trim_start_matches('_'))
         || SECTION_BOUNDS.iter().any(|prefix| name.starts_with(prefix));

@@ -170,7 +170,8 @@ pub fn bytes_of(units: &[i128], character: IntTy, machine: MachineModel) -> Vec<
     bytes
 }
 
-/// Like [`string`], with the target's plain `char` and `wchar_t`.
+/// Decodes the string literal `text` like [`string`], with the target's plain `char` and `wchar_t`.
+/// Returns the code units, without the terminator, and their type.
 pub fn string_of(text: &str, options: &Options) -> Option<(Vec<i128>, IntTy)> {
     let machine = options.machine;
     let (units, ty) = string(text, machine.wchar)?;

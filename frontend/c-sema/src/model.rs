@@ -54,7 +54,7 @@ pub enum DeclarationKind {
 pub struct Declaration<'a> {
     /// The identifier.
     pub name: &'a str,
-    /// The offset of the identifier; for an enumerator, that of its enumeration.
+    /// The source offset of the identifier; for an enumerator, that of its enumeration.
     pub at: u32,
     /// What the identifier is declared as.
     pub kind: DeclarationKind,
@@ -65,8 +65,9 @@ pub struct Declaration<'a> {
     pub ty: Type,
     /// The qualifiers of the type as it is written.
     pub qualification: Qualification,
-    /// The block in which the name is declared. It is the whole unit at file scope, and also for a
-    /// function in a block unless that hides something.
+    /// The source range of the block in which the name is declared. The range is the whole unit at
+    /// file scope, and also for a function that is declared in a block, unless the function hides
+    /// another declaration.
     pub scope: Range,
     /// The initialiser.
     pub initialiser: Option<ExprRef>,
@@ -115,7 +116,8 @@ pub struct WrittenType {
     pub qualification: Qualification,
 }
 
-/// A construct that contains types.
+/// A place in the code at which a type is written, and at which the run-time operands of that type,
+/// such as the `n` of `int a[n]`, are evaluated.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum TypeSite {
     /// The specifiers of a declaration in a block.
@@ -131,7 +133,7 @@ pub enum TypeSite {
 pub enum RuntimeOperand {
     /// The length of a [`Type::Vla`].
     Length {
-        /// The expression.
+        /// The expression for the number of elements.
         length: ExprRef,
         /// The type of the elements.
         element: Type,
@@ -140,12 +142,14 @@ pub enum RuntimeOperand {
     Typeof(ExprRef),
 }
 
-/// Something that the model has taken for granted, in an expression that is never executed.
+/// An assumption that the semantic analysis has made about an expression that is never executed,
+/// such as an operand of `sizeof`.
 #[derive(Clone, Copy, Debug)]
 pub enum Reliance {
-    /// A static assertion holds whose value is not known.
+    /// A static assertion whose condition could not be evaluated is assumed to hold.
     StaticAssertion,
-    /// The described choice, in which compilers differ.
+    /// The compiler is assumed to behave as the text describes, on a point in which compilers
+    /// differ.
     Dialect(&'static str),
 }
 
@@ -157,7 +161,7 @@ pub(crate) struct Typed {
     pub(crate) width: Option<u32>,
 }
 
-/// The side tables of one unit.
+/// The results of the semantic analysis of one unit, stored beside its syntax tree.
 #[derive(Default)]
 pub(crate) struct Tables<'a> {
     pub(crate) text: &'a str,
@@ -168,8 +172,8 @@ pub(crate) struct Tables<'a> {
     pub(crate) file_tags: FxHashMap<&'a str, Tag>,
     /// The position of the item that defines each tag at file scope.
     pub(crate) tag_definitions: FxHashMap<&'a str, u32>,
-    /// The position of each expression in `typed`. Literals, of which large tables consist, have
-    /// none.
+    /// For each expression, the index of its entry in `typed`. Literals have no entry, which saves
+    /// memory for large initialisers.
     pub(crate) positions: Vec<u32>,
     pub(crate) typed: Vec<Typed>,
     pub(crate) written_types: FxHashMap<ExprRef, WrittenType>,
@@ -211,7 +215,7 @@ impl<'a> SemanticModel<'a> {
         model
     }
 
-    /// The model of the trees of some sources.
+    /// Analyses all units of a program, given their `sources` and syntax trees in the same order.
     pub fn of_program(sources: &'a [Source], asts: &[Ast<'a>], options: &'a Options) -> Self {
         let mut model = Self::new(options);
         for (ast, source) in asts.iter().zip(sources) {
@@ -262,7 +266,8 @@ impl<'a> SemanticModel<'a> {
         })
     }
 
-    /// Whether a name is the tag or a typedef name of a structure or union, in some unit.
+    /// Whether `ty` is a structure or union for which `name` is the tag or a typedef name, at the
+    /// file scope of some unit.
     pub fn names_record(&self, name: &str, ty: &Type) -> bool {
         let &Type::Record(index) = ty else { return false };
         self.tags(name).any(|tag| matches!(*tag, Tag::Record(other) if other == index))
@@ -278,7 +283,8 @@ impl<'a> SemanticModel<'a> {
     }
 }
 
-/// Answers questions about one translation unit.
+/// A view of the semantic analysis of one translation unit, which gives the types of expressions,
+/// the declarations of names and the values of constants.
 #[derive(Clone, Copy)]
 pub struct UnitModel<'a> {
     pub(crate) ast: &'a Ast<'a>,
@@ -323,7 +329,7 @@ impl<'a> UnitModel<'a> {
         (0..).map(DeclarationId).zip(&self.tables.declarations)
     }
 
-    /// The declaration with an identifier.
+    /// The declaration that `id` stands for.
     pub fn declaration(self, id: DeclarationId) -> &'a Declaration<'a> {
         &self.tables.declarations[id.index()]
     }
@@ -374,8 +380,8 @@ impl<'a> UnitModel<'a> {
         self.tables.alignments.get(&id).copied().flatten()
     }
 
-    /// For each parameter of a function, whether this or an earlier declaration lets it point to
-    /// `const`; empty if none does.
+    /// For each parameter of the function `id`, whether it points to `const`, according to the
+    /// latest declaration up to `id` that has such a parameter. Empty if no declaration has one.
     pub fn read_only_parameters(self, id: DeclarationId) -> &'a [bool] {
         let mut all = self.history(id);
         all.find_map(|id| self.tables.read_only_parameters.get(&id)).map_or(&[], Vec::as_slice)
@@ -386,7 +392,8 @@ impl<'a> UnitModel<'a> {
         std::iter::successors(Some(id), move |&id| self.declaration(id).previous)
     }
 
-    /// What must be evaluated when execution reaches a construct with types, in order.
+    /// The expressions within the types at `site`, such as lengths of variable-length arrays, that
+    /// must be evaluated in this order when execution reaches the site.
     pub fn runtime_operands(self, site: TypeSite) -> &'a [RuntimeOperand] {
         self.tables.runtime_operands.get(&site).map_or(&[], Vec::as_slice)
     }
@@ -416,13 +423,14 @@ impl<'a> UnitModel<'a> {
         self.typed(at)?.width
     }
 
-    /// Whether an expression is an enumerator whose type depends on the version of the compiler,
-    /// although that is not known.
+    /// Whether `at` is an enumerator whose type depends on the version of the compiler, and that
+    /// version is not known.
     pub fn depends_on_version(self, at: ExprRef) -> bool {
         self.tables.version_dependent.contains(&at)
     }
 
-    /// What types and constants take for granted, and where.
+    /// The assumptions that the analysis has made in computing types and constants, each with its
+    /// source range.
     pub fn reliances(self) -> &'a [(Reliance, Range)] {
         &self.tables.reliances
     }

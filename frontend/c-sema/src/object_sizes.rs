@@ -51,7 +51,8 @@ fn size_of(unit: UnitModel<'_>, ty: &Type) -> Option<u64> {
     size_align(ty, unit.records(), unit.machine()).map(|(size, _)| size)
 }
 
-/// The bytes from an element on, if `array` is an array of constant length within a variable.
+/// The number of bytes from `array[index]` to the end of `array`, if that is an array of constant
+/// length within a variable.
 fn rest_of_array(unit: UnitModel<'_>, array: ExprRef, index: i128) -> Option<u64> {
     let Type::Array(element, Some(length)) = unit.type_of(array) else { return None };
     if !is_in_variable(unit, array) {

@@ -19,7 +19,7 @@ use crate::types::Type;
 /// The bytes of a `long double` in the x87 format that hold its value.
 const EXTENDED_BYTES: u64 = 10;
 
-/// Where a type that is no array may have padding.
+/// A piece of a non-array type that is padding or may contain padding.
 pub enum Part {
     /// A range of bytes that are padding.
     Gap(Range<u64>),
@@ -32,8 +32,8 @@ pub enum Part {
     },
 }
 
-/// The parts of a type in ascending order; none for an array. A union has none either, since its
-/// bytes may belong to any member.
+/// The padding gaps of `ty` and the members that may have padding of their own, by ascending
+/// offset. Empty for an array, and for a union, whose bytes may belong to any member.
 pub fn parts(ty: &Type, records: &[Record], machine: MachineModel) -> Vec<Part> {
     let size_of = |ty: &Type| size_align(ty, records, machine).map_or(0, |(size, _)| size);
     let mut found = Vec::new();
@@ -88,15 +88,16 @@ pub fn gaps(ty: &Type, records: &[Record], machine: MachineModel, limit: usize) 
     found
 }
 
-/// Whether a type may have padding that an initialiser must zero.
+/// Whether `ty` has padding and the initialiser `init` sets it to zero, because `init` is `{}` or
+/// the compiler always zeroes padding.
 pub fn is_zeroed(cx: UnitModel<'_>, ty: &Type, init: ExprRef) -> bool {
     let has_padding = || !gaps(ty, cx.records(), cx.machine(), 1).is_empty();
     let is_empty = matches!(cx.ast().expr(init), Expr::Init(items) if items.is_empty());
     (is_empty || cx.options().dialect.zeroed_padding() == ZeroedPadding::All) && has_padding()
 }
 
-/// Whether an initialiser gives every member and element a value, and yet covers only a part of a
-/// union.
+/// Whether `init` explicitly initialises every member and element of `ty`, and yet leaves bytes of
+/// a union uncovered, as in `union { char c; int i; } u = {1};`.
 pub fn is_left_in_union(cx: UnitModel<'_>, ty: &Type, init: ExprRef) -> bool {
     if !has_union(ty, cx.records()) {
         return false;
@@ -122,12 +123,12 @@ fn has_union(ty: &Type, records: &[Record]) -> bool {
     record.union || record.members.iter().flatten().any(|member| has_union(&member.ty, records))
 }
 
-/// What an initialiser mentions.
+/// The subobjects to which an initialiser gives explicit values.
 #[derive(Default)]
 struct Given {
     /// The types of the parts that get a value as a whole, by their offsets in bits.
     parts: FxHashMap<u128, Vec<Type>>,
-    /// The initialised member of each union, by its offset in bytes and its type.
+    /// The position of the initialised member of each union, keyed by (byte offset, record index).
     members: FxHashMap<(u64, usize), usize>,
 }
 

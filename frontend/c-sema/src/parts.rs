@@ -10,8 +10,9 @@ use crate::types::Type;
 /// Objects with more scalar parts than this are not listed.
 const MAX_PARTS: usize = 64;
 
-/// The scalar parts of a variable. Returns `None` if there are too many, if one cannot be assigned,
-/// or if the object is in memory and has padding.
+/// The scalar parts of the variable `name` as C lvalues that generated code can assign, such as
+/// `s.a[1]`. Returns `None` if there are too many, if one cannot be assigned, or if the variable is
+/// `in_memory` and has padding.
 pub fn parts(
     name: &str,
     ty: &Type,
@@ -32,7 +33,8 @@ struct PartList<'r> {
 }
 
 impl PartList<'_> {
-    /// Adds the parts of an lvalue that begins at `bit`.
+    /// Adds the scalar parts of the C lvalue `text`, which has the type `ty` and begins at the
+    /// offset `bit` of the variable. `None` if the parts cannot be listed.
     fn add(&mut self, text: &str, ty: &Type, bit: u64) -> Option<()> {
         let Self { records, machine, in_memory, .. } = *self;
         let width = |ty: &Type| size_align(ty, records, machine)?.0.checked_mul(8);

@@ -20,7 +20,7 @@ use crate::layout::{Member, Record, size_align};
 use crate::qualifiers::Qualification;
 use crate::types::{FunctionType, Type};
 
-/// What a pointer argument gives access to.
+/// The memory that a function without a body can reach through a pointer argument.
 pub struct Access {
     /// What the argument points to.
     pub pointee: PointeeId,
@@ -37,13 +37,15 @@ struct Container {
     offset: u64,
 }
 
-/// Translates the types of a program into [`Pointees`].
+/// Translates C types into [`Pointees`], a graph that describes which memory and callbacks a
+/// function without a body can reach through its pointer arguments.
 pub struct PointeeBuilder<'a> {
     records: &'a [Record],
     machine: MachineModel,
     /// The functions whose addresses are taken.
     functions: Vec<(FuncId, FunctionType)>,
-    /// The containers of each record.
+    /// For each record, by index, the enclosing records that a callee might recover from a pointer
+    /// to it, as with `container_of`.
     containers: FxHashMap<usize, Vec<Container>>,
     /// The nodes of the records, by record and by whether it is writable.
     known: FxHashMap<(usize, bool), PointeeId>,
@@ -75,13 +77,14 @@ impl<'a> PointeeBuilder<'a> {
         Self { records, machine, functions, containers, known, pointees }
     }
 
-    /// The pointee of a value about which types say nothing.
+    /// A pointee of unknown layout, which may contain pointers to any data and to callbacks.
     pub fn untyped(&mut self, writable: bool) -> PointeeId {
         self.pointees.add(Pointee::Untyped { writable, has_callbacks: true })
     }
 
-    /// What an argument of pointer type gives access to. The callee may know it by the type of the
-    /// `parameter`, if there is one, and by the types that it has before and after its casts.
+    /// What a function without a body can reach through the pointer `argument`, whose target is
+    /// `writable` or not. The callee may use the type of the `parameter`, if there is one, and the
+    /// types that the argument has before and after its casts.
     pub fn argument(
         &mut self,
         unit: UnitModel<'_>,
@@ -127,8 +130,9 @@ impl<'a> PointeeBuilder<'a> {
         Access { pointee: self.pointees.add(Pointee::Typed { writable, links }), member_size }
     }
 
-    /// The size of the member `s.m`, if an argument is `&s.m` or the start of that array, and is
-    /// confined to it. A pointer that `is_converted` to another type may stand for several scalars.
+    /// The size of the member `s.m`, if `argument` is `&s.m` or the start of that array and the
+    /// callee is assumed to access only that member; otherwise `None`. If the pointer
+    /// `is_converted` to another type, only an array member confines the access.
     fn member_size(
         &self,
         unit: UnitModel<'_>,
@@ -184,7 +188,8 @@ impl<'a> PointeeBuilder<'a> {
         !matches!(element, Type::Void | Type::Function(_)) && self.size(element).is_some()
     }
 
-    /// The links of any number of elements of a type, and of their containers.
+    /// The links (positions that may hold pointers, each with its pointee) of an array of `ty` of
+    /// any length, and of the records that may enclose a `ty`.
     fn links_of_array(&mut self, ty: &Type, qualification: &Qualification) -> Vec<Link> {
         let (mut links, mut open) = (Vec::new(), vec![(ty.clone(), 0)]);
         while let Some((ty, start)) = open.pop() {
@@ -200,7 +205,8 @@ impl<'a> PointeeBuilder<'a> {
         links
     }
 
-    /// Appends the links of values of a type that lie at `offsets`.
+    /// Appends to `links` the positions that may hold pointers, each with its pointee, for values
+    /// of type `ty` that lie at the byte `offsets`.
     fn add_links(
         &mut self,
         ty: &Type,
@@ -253,7 +259,8 @@ impl<'a> PointeeBuilder<'a> {
         }
     }
 
-    /// The pointee of a pointer in memory.
+    /// The pointee for a pointer to `target` that the callee finds in memory. The pointee is
+    /// writable unless `qualification` says `const`.
     fn behind_pointer(&mut self, target: &Type, qualification: &Qualification) -> PointeeId {
         let writable = !qualification.top().constant;
         match *target {
@@ -290,7 +297,8 @@ impl<'a> PointeeBuilder<'a> {
         self.pointees.add(Pointee::Untyped { writable, has_callbacks: false })
     }
 
-    /// The functions that a call through a pointer of a type delivers its arguments to.
+    /// The address-taken functions that a pointer to a function of type `ty` may call: those to
+    /// which the arguments can be passed, or all if `ty` has no parameters.
     fn functions_of_type(&self, ty: &FunctionType) -> Vec<FuncId> {
         let call = CallSite { ty, arguments: &ty.params, uses_result: false };
         let mut found = Vec::new();

@@ -18,10 +18,12 @@ use c_syntax::annotations::Annotation;
 use c_syntax::ast::{Ast, Declarator, Expr, ExprRef, Item, LabelName, Range, Stmt, Unary};
 use cfa::firmware::is_vector_section;
 
-/// The arguments `&x` of a call of the named library function that do not let the address escape.
+/// A function that is given the name and the arguments of a library call, and returns the arguments
+/// `&x` whose address does not escape through that call.
 pub type Destinations = fn(&Ast<'_>, &str, &[ExprRef]) -> Vec<ExprRef>;
 
-/// The results of the analysis.
+/// Syntactic facts about the whole program that are needed before lowering: which addresses are
+/// taken, which functions are recursive, and which code may run repeatedly.
 pub struct Preanalysis<'a> {
     symbols: &'a Symbols<'a>,
     /// The address-taken names, by file and function offset.
@@ -276,8 +278,9 @@ impl<'a> Preanalysis<'a> {
         self.valued.contains(name)
     }
 
-    /// Whether a call through a pointer is expected to get to a function of this name. One that does so anyway is not
-    /// supported.
+    /// Whether the function `name` is a candidate for indirect calls: its address is taken outside
+    /// the vector tables that only the hardware reads. An indirect call that reaches any other
+    /// function is unsupported.
     pub fn is_function_callable(&self, name: &str) -> bool {
         self.callable.contains(name)
     }
@@ -321,7 +324,9 @@ pub fn has_label(ast: &Ast<'_>, label: &LabelName<'_>, (start, end): Range) -> b
     })
 }
 
-/// The bound that the options give to a loop statement of the function with a name and an offset.
+/// The unwinding bound for the loop `statement`: the last bound that the options give for this
+/// loop, or else the default bound. `function` is the name and the source offset of the enclosing
+/// function.
 pub fn loop_bound(
     ast: &Ast<'_>,
     source: &Source,
@@ -390,7 +395,8 @@ fn unread_vector_tables(ast: &Ast<'_>) -> Vec<Range> {
     ranges
 }
 
-/// For each section that attributes name, the least number of its members, even in functions that are not parsed.
+/// For each linker section that a `section` attribute names, a lower bound on the number of objects
+/// and functions in it. Attributes in function bodies that are not parsed count too.
 pub fn section_sizes(asts: &[Ast<'_>]) -> BTreeMap<String, usize> {
     let name = |it: &Annotation| {
         if let Annotation::Section(name) = it { Some(name.clone()) } else { None }

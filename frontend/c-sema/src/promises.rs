@@ -17,13 +17,14 @@ use crate::layout::{Member, find_member, size_align};
 use crate::model::{DeclarationId, UnitModel};
 use crate::types::{FunctionType, Type};
 
-/// What the declarations of a function say about its calls. Unlike an entry, they are incomplete:
-/// the function may do more than they mention.
+/// What the attributes and declarators of a function say about its calls. Unlike a specification
+/// entry, promises are incomplete: the function may do more than they mention.
 #[derive(Clone, Default, PartialEq, Debug)]
 pub struct Promises {
     /// What a call requires. Each `requires` clause excludes a null pointer.
     pub clauses: Vec<Clause>,
-    /// The position from which on arguments have no parameter, if none of them may be a null pointer.
+    /// The position of the first argument beyond the declared parameters, if all such arguments
+    /// must be non-null.
     pub nonnull_from: Option<Parameter>,
     /// The pointers through which nothing is written.
     pub read_only: BTreeSet<Parameter>,
@@ -39,7 +40,7 @@ pub struct Promises {
     pub returns_nonnull: bool,
     /// Whether no other pointer points to the object of the result.
     pub returns_new: bool,
-    /// The number of bytes at the result.
+    /// The size in bytes of the object to which the result points, as `alloc_size` gives it.
     pub result_size: Option<Expr>,
     /// The functions that release the result, each with the parameter that takes it.
     pub deallocators: BTreeSet<(String, Parameter)>,
@@ -73,7 +74,8 @@ impl Promises {
         }
     }
 
-    /// Requires that a pointer is not null, unless one of `sizes` is 0.
+    /// Adds the precondition that the argument at the position `pointer` is not null unless one of
+    /// the arguments at `sizes` is 0.
     fn require_nonnull(&mut self, pointer: Position, sizes: &[Position]) {
         let mut condition = binary(Operator::NotEqual, argument(pointer), Expr::Integer(0));
         for &size in sizes {
@@ -134,7 +136,8 @@ fn length_in(declarator: &Declarator<'_>) -> Option<ExprRef> {
     }
 }
 
-/// The translation of one declaration.
+/// The state for translating the attributes and parameters of one function declaration into
+/// promises.
 struct Translation<'t> {
     unit: UnitModel<'t>,
     function: &'t FunctionType,
@@ -256,7 +259,9 @@ impl<'t> Translation<'t> {
         Some(Extent::Bytes(binary(Operator::Multiply, count, size)))
     }
 
-    /// A length, if specifications can express it.
+    /// Translates the C expression `at`, the length of an array parameter, into the language of
+    /// specifications. `None` unless it consists of constants, parameters, what they point to, and
+    /// `+ - * /`.
     fn expression(&self, at: ExprRef) -> Option<Expr> {
         if let Some(value) = self.unit.constant_value(at) {
             return Some(Expr::Integer(value));
@@ -352,7 +357,8 @@ impl<'a> UnitModel<'a> {
         self.tables.promises.get(&self.declaration(id).at)
     }
 
-    /// What the declaration of the variable or member in a callee promises, if anything.
+    /// The promises of the declaration of the function pointer through which `callee` calls, such
+    /// as the member `f` in `s->f(x)`.
     pub fn promises_of_pointer(self, callee: ExprRef) -> Option<&'a Promises> {
         match *self.ast.expr(callee) {
             ast::Expr::Unary(Unary::Deref, inner) | ast::Expr::Index(inner, _) => {
@@ -370,13 +376,14 @@ impl<'a> UnitModel<'a> {
         find_member(self.records, index, name).map(|(_, found)| found)
     }
 
-    /// The offset at which the member is declared that an expression selects.
+    /// The source offset of the declaration of `m`, if the expression `member` is `s.m` or `p->m`.
     pub fn member_declaration(self, member: ExprRef) -> Option<u32> {
         let ast::Expr::Member { field, .. } = *self.ast.expr(member) else { return None };
         self.sibling(member, field)?.declared_at
     }
 
-    /// The count of the member that an expression selects.
+    /// The attribute such as `counted_by` on the declaration of `m`, if the expression `member` is
+    /// `s.m` or `p->m`.
     pub fn count_of(self, member: ExprRef) -> Option<&'a Count> {
         self.ast.count_of(self.member_declaration(member)?)
     }
@@ -387,8 +394,9 @@ impl<'a> UnitModel<'a> {
         Type::Pointer(counter.map_or(Type::Void, |counter| counter.ty.clone()).into())
     }
 
-    /// Whether the last member of a structure, which is declared at an offset as an array of `length`
-    /// elements, may have more.
+    /// Whether a trailing array of `length` elements, declared at the source offset `member`,
+    /// counts as a flexible array member. Its `strict_flex_array` attribute decides, or else
+    /// `-fstrict-flex-arrays`.
     pub fn is_flexible_length(self, member: u32, length: u64) -> bool {
         let own = self.ast.promises(member).find_map(|promise| match promise {
             Promise::StrictFlexArray(level) => Some(*level),

@@ -49,7 +49,7 @@ impl<'a> Analyser<'_, 'a> {
     }
 }
 
-/// The memory that has a static object. Only an AVR has more than one.
+/// The address space in which a static object lies. Only an AVR has more than one.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum AddressSpace {
     /// The data memory, which ordinary loads and stores access.

@@ -6,7 +6,8 @@ use std::rc::Rc;
 
 use c_syntax::ast::{Declarator, Qualifiers};
 
-/// What distinguishes basic types that have the same representation.
+/// The kind of a basic type, which distinguishes types with the same representation, such as `long`
+/// and `long long` in LP64.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Rank {
     /// The `void` to which `nullptr_t` points, which tells it from `void *`.
@@ -17,9 +18,9 @@ pub enum Rank {
     PlainChar,
     /// Any other integer type up to `int`.
     Int,
-    /// `long`.
+    /// `long` or `unsigned long`.
     Long,
-    /// `long long`.
+    /// `long long` or `unsigned long long`.
     LongLong,
 }
 
@@ -110,7 +111,8 @@ impl Qualification {
         Self::Pointer(Qualifiers::default(), self.into())
     }
 
-    /// The result of a dereference.
+    /// The qualification of `*x`, where `x` has this one: that of a pointer's target or an array's
+    /// element. A function stays itself, and a basic type gives the default.
     pub(crate) fn target(&self) -> Self {
         match self {
             Self::Basic(..) => Self::default(),
@@ -128,7 +130,8 @@ impl Qualification {
         }
     }
 
-    /// The result of pointer arithmetic or `?:` with two operands.
+    /// The qualification of the result of pointer arithmetic or `?:` on operands with these two. If
+    /// both are pointers, the target gets the qualifiers of both targets.
     pub(crate) fn join(&self, other: &Self) -> Self {
         match (self.target(), other.target()) {
             _ if matches!((self, other), (Self::Basic(..), Self::Basic(..))) => Self::default(),

@@ -6,11 +6,13 @@ use c_syntax::ast::{Ast, Binary, Decl, Expr, ExprRef, Stmt, Unary};
 
 use crate::model::{DeclarationId, UnitModel};
 
-/// The bounds on the variable with which the body of a quantifier starts.
+/// The bounds on a quantified variable that the quantifier's body starts with, as in
+/// `0 <= i && i < n ==> p`.
 pub struct Bounds {
     /// The lower bounds of the variable, in source order.
     pub starts: Vec<ExprRef>,
-    /// The first comparison with an upper bound, and its truth for the values that matter.
+    /// The first comparison of the variable with an upper bound, and the truth value that the
+    /// comparison has while the variable is within that bound.
     pub limit: Option<(ExprRef, bool)>,
 }
 
@@ -31,7 +33,8 @@ pub fn parts<'a>(ast: &'a Ast<'a>, block: ExprRef) -> Option<(&'a Decl<'a>, Expr
     Some((decl, body))
 }
 
-/// The leading comparisons of a quantifier's variable.
+/// Extracts the bounds of the quantified `variable` from the comparisons at the start of `body`,
+/// such as `0 <= i && i < n`. `is_universal` distinguishes `forall` from `exists`.
 pub fn bounds(
     unit: UnitModel<'_>,
     variable: DeclarationId,

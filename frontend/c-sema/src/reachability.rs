@@ -26,8 +26,8 @@ struct Section<'a> {
 pub struct UnreachableCode {
     /// For each source, the bodies of the removed functions in ascending order.
     pub bodies: Vec<Vec<Range>>,
-    /// A text for each fact about a symbol to which the expressions in the removed bodies may
-    /// contribute.
+    /// Descriptions of the facts about symbols that the removed bodies may still affect, such as
+    /// that a symbol's address is taken.
     pub effects: BTreeSet<String>,
 }
 
@@ -56,8 +56,9 @@ impl UnreachableCode {
 }
 
 /// Reduces unreachable functions to declarations and removes unreachable initialised objects. The
-/// external symbols `roots` count as reachable, and all others do if an undefined function is reachable
-/// that `may_name_program`. Returns the removed function bodies of each unit.
+/// external symbols `roots` count as reachable. All external symbols do if a reachable undefined
+/// function satisfies `may_name_program`, that is, may refer to the program's symbols by name.
+/// Returns the removed function bodies of each unit.
 pub fn prune<'a>(
     asts: &mut [Ast<'a>],
     symbols: &Symbols<'a>,
@@ -120,7 +121,7 @@ fn is_called(ast: &Ast<'_>, name: &str) -> bool {
     ast.exprs.iter().any(|(expr, _)| matches!(*expr, Expr::Call(callee, ..) if is_name(callee)))
 }
 
-/// The sections of a unit in source order.
+/// The function bodies and file-scope initialisers of the unit `file`, in source order.
 fn sections<'a>(file: usize, ast: &Ast<'a>, symbols: &Symbols<'a>) -> Vec<Section<'a>> {
     let mut found = Vec::new();
     let mut add = |declarator: &Declarator<'a>, range, is_function: bool| {

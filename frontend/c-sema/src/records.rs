@@ -10,7 +10,8 @@ use crate::layout::{Attributes, Member, Record, lay_out};
 use crate::model::{CHECK_THE_MODEL, Tag};
 use crate::types::Type;
 
-/// Declares an incomplete structure or union in the current scope.
+/// Declares an incomplete structure or union in the current scope, and returns its index in the
+/// table of records.
 pub(crate) fn declare<'a>(cx: &mut Analyser<'_, 'a>, union: bool, tag: Option<&'a str>) -> usize {
     let index = cx.records.len();
     cx.records.push(Record { union, members: None, layout: None });

@@ -64,8 +64,9 @@ fn selected(
     Some(value)
 }
 
-/// The type that is compared with the associations, if it is known. A type as the operand (C2y)
-/// keeps its qualifiers and does not decay.
+/// The type of `control`, the controlling operand of `_Generic`, as it is compared with the
+/// associations; `None` if unknown. A type as the operand (C2y) keeps its qualifiers and does not
+/// decay.
 fn controlling_type(cx: UnitModel<'_>, control: ExprRef) -> Option<WrittenType> {
     if cx.ast().controlling_types.contains(&control) {
         let WrittenType { ty, qualification } = cx.written_type(control)?;
@@ -88,7 +89,8 @@ fn controlling_type(cx: UnitModel<'_>, control: ExprRef) -> Option<WrittenType> 
     Some(WrittenType { ty, qualification })
 }
 
-/// The rank of an arithmetic expression.
+/// The `Rank` of the type of the arithmetic expression `at`, by which `_Generic` tells `long` from
+/// `long long`, for example; `None` if unknown. `depth` is the current depth of recursion.
 fn rank_of(cx: UnitModel<'_>, at: ExprRef, depth: u32) -> Option<Rank> {
     use Binary::{Add, BitAnd, BitOr, BitXor, Div, Mul, Rem, Shl, Shr, Sub};
     if depth > MAX_DEPTH || cx.has_bit_field_type(at) {

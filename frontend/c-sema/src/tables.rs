@@ -12,7 +12,8 @@ use crate::layout::size_align;
 use crate::model::UnitModel;
 use crate::types::Type;
 
-/// With no more non-zero scalars than this, an object is initialised by stores.
+/// A static object with at most this many non-zero scalars is initialised by stores rather than by
+/// a constant table.
 const MAX_STORES: u64 = 4096;
 /// An object with more bytes than this for each non-zero scalar is sparse, and is initialised by
 /// stores.
@@ -41,7 +42,8 @@ pub fn evaluate(cx: UnitModel<'_>, ty: &Type, init: ExprRef, size: u64) -> Optio
     is_dense(scalars?).then(|| table.into())
 }
 
-/// Returns the number of non-zero scalars that the step has written.
+/// Writes one `step` of an initialiser for the subobject `part` into `table`. Returns the number of
+/// non-zero scalars written, or `None` if a table cannot represent the step.
 fn apply(
     cx: UnitModel<'_>,
     table: &mut Table,
@@ -90,7 +92,8 @@ fn apply(
     Some((value != 0).into())
 }
 
-/// The bits of a literal or an enumeration constant after its conversion to a type.
+/// The bits of `init` after conversion to `ty`. `None` unless `init` is a possibly negated literal
+/// or an enumeration constant whose conversion passes the selected checks.
 fn number(cx: UnitModel<'_>, init: ExprRef, ty: &Type) -> Option<i128> {
     let is_literal = |at| matches!(cx.ast().expr(at), Expr::Number(_) | Expr::Char(_));
     let is_plain = match *cx.ast().expr(init) {

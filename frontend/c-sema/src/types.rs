@@ -22,7 +22,7 @@ pub enum Type {
     /// `_BitInt` of up to 64 bits, with its exact width. For gcc, also the type of the value of a
     /// bit-field that is wider than `int`.
     BitInt(IntTy),
-    /// A floating-point type with its size and alignment.
+    /// A floating-point type, as (size, alignment) in bytes.
     Float(u64, u64),
     /// `__int128`.
     Int128 {
@@ -39,7 +39,7 @@ pub enum Type {
     Array(Rc<Type>, Option<u64>),
     /// An array whose length is not a known constant, with the expression that gives it.
     Vla(Rc<Type>, ExprRef),
-    /// Index in the table of structures and unions.
+    /// A structure or union, by its index in the table of records.
     Record(usize),
     /// A function.
     Function(Rc<FunctionType>),
@@ -63,7 +63,7 @@ pub struct FunctionType {
 }
 
 impl FunctionType {
-    /// The type `ret ()`.
+    /// The type of a function that returns `ret` and has no prototype, as in `int f();`.
     pub fn unprototyped(ret: Type) -> Self {
         Self { ret, params: Vec::new(), unspecified: true, variadic: false }
     }
@@ -83,12 +83,14 @@ pub fn double_format(machine: MachineModel) -> FloatTy {
 }
 
 impl Type {
-    /// `int`.
+    /// The target's type `int`.
     pub fn int(machine: MachineModel) -> Type {
         Type::Int(machine.int())
     }
 
-    /// The type of the variable that holds a value of this type.
+    /// The integer type of the CFA variable that holds a value of this type; pointers and
+    /// floating-point values are held as their bits. `None` if no single variable can hold the
+    /// value, as for records, arrays and multiword types.
     pub fn storage(&self, machine: MachineModel) -> Option<IntTy> {
         match self {
             Type::Bool => Some(IntTy { bits: 8, signed: false }),
@@ -110,7 +112,8 @@ impl Type {
         }
     }
 
-    /// The type without its outer array derivations.
+    /// The element type below all array dimensions, such as `int` for `int[2][3]`. A type that is
+    /// no array is returned as it is.
     pub fn innermost_element(&self) -> &Type {
         match self {
             Type::Array(element, _) | Type::Vla(element, _) => element.innermost_element(),
@@ -169,7 +172,7 @@ impl Type {
         }
     }
 
-    /// `double`.
+    /// The target's type `double`, which has only 32 bits on some targets.
     pub fn double(machine: MachineModel) -> Type {
         Type::of_format(double_format(machine), machine)
     }
@@ -296,7 +299,8 @@ pub(crate) fn bit_precise(bits: i128, signed: bool, machine: MachineModel) -> Ty
     }
 }
 
-/// The type of an integer made of keywords such as `unsigned long`; `words` may come in any order.
+/// The basic type that keywords such as `unsigned long`, `double` or `void` spell, in any order;
+/// `None` for an unknown combination.
 pub fn keyword_type(words: &[&str], machine: MachineModel) -> Option<Type> {
     let count = |word: &str| words.iter().filter(|w| **w == word).count();
     let has = |word: &str| count(word) > 0;
@@ -333,7 +337,8 @@ pub fn keyword_type(words: &[&str], machine: MachineModel) -> Option<Type> {
     Some(int(bits, signed))
 }
 
-/// Builtin type names, which a typedef may override.
+/// The type of a name that is known without a declaration, such as `size_t` or `uint8_t`; `None`
+/// for other names. A typedef of the program takes precedence.
 pub fn named_type(name: &str, machine: MachineModel) -> Option<Type> {
     let word = machine.pointer_bits;
     Some(match name {

@@ -10,7 +10,8 @@ use c_syntax::tokens::{Token, tokenize};
 /// The operators that look like calls, and take names other than those of objects.
 const NAME_OPERATORS: [&str; 3] = ["offsetof", "__builtin_offsetof", "__builtin_has_attribute"];
 
-/// Whether an identifier that is used at an offset of a unit may be valid, although no scope binds it.
+/// Whether the use of `name` at the offset `at` may be valid C although name resolution found no
+/// declaration. Examples are an implicitly declared function and a member name in `offsetof`.
 pub fn may_be_declared(ast: &Ast<'_>, text: &str, name: &str, at: u32) -> bool {
     let explains = |(expr, range): &(Expr<'_>, Range)| {
         let Expr::Call(callee, _) = *expr else { return false };
@@ -48,7 +49,8 @@ fn is_use(ast: &Ast<'_>, at: u32) -> bool {
     ast.exprs.iter().any(|(expr, range)| matches!(expr, Expr::Ident(_)) && contains(*range, at))
 }
 
-/// Whether a block contains a declaration, but not a use.
+/// Whether some block or `for` statement contains the offset `declaration` but not the offset
+/// `used`, so that the declaration is not visible at the use.
 fn is_out_of_scope(ast: &Ast<'_>, declaration: u32, used: u32) -> bool {
     ast.stmts.iter().any(|(stmt, range)| {
         matches!(stmt, Stmt::Block(_) | Stmt::For { .. })

@@ -12,7 +12,7 @@ pub struct Entry {
     pub parameters: Vec<String>,
     /// How many of `parameters` precede `...`; all of them if there is none.
     pub required: usize,
-    /// Whether the head has `...`.
+    /// Whether the parameter list of the entry has `...`.
     pub is_variadic: bool,
     /// What a call requires and does.
     pub clauses: Vec<Clause>,
@@ -36,7 +36,7 @@ impl Entry {
         all
     }
 
-    /// Whether every call has an implicit effect, whatever its arguments.
+    /// Whether the entry lists the given `effect` unconditionally, that is, outside of any `when`.
     pub fn has_effect(&self, effect: Implicit) -> bool {
         self.clauses.contains(&Clause::Implicit(effect))
     }
@@ -47,11 +47,12 @@ impl Entry {
     }
 }
 
-/// A parameter, by its position in the head, counted from 0.
+/// A parameter, by its zero-based position in the entry's parameter list.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Parameter(pub usize);
 
-/// A value that a function is given, directly or in memory. It is taken before the call.
+/// An argument, or a value in the memory that an argument points to. Operands are evaluated before
+/// the call.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Operand {
     /// `p`: the argument itself.
@@ -98,9 +99,9 @@ pub enum Extent {
     Object,
     /// `p[SIZE]`: `SIZE` elements.
     Elements(Expr),
-    /// `p[SIZE bytes]`
+    /// `p[SIZE bytes]`: `SIZE` bytes, whatever the element type.
     Bytes(Expr),
-    /// `string p`, or `string p[SIZE]`
+    /// `string p`: a string with its terminator; `string p[SIZE]` limits it to `SIZE` characters.
     String(Option<Expr>),
     /// `strings p`: a vector of strings that ends with a null pointer.
     Strings,
@@ -198,11 +199,11 @@ pub enum Value {
     Static(Storage),
     /// `new string`, `new object`, `new [SIZE]`: storage that the caller passes to `free`.
     New(Storage),
-    /// `new handle NAME`
+    /// `new handle NAME`: a new opaque object of the kind `NAME`, which the program must release.
     NewHandle(String),
-    /// `new stream`
+    /// `new stream`: a newly opened `FILE`.
     NewStream,
-    /// `any`
+    /// `any`: any value of the type.
     Any,
 }
 
@@ -211,11 +212,11 @@ pub enum Value {
 pub enum Storage {
     /// `string`, or `string[MAX]` for at most `MAX` characters.
     String(Option<Expr>),
-    /// `strings`
+    /// `strings`: an array of strings that ends with a null pointer.
     Strings,
-    /// `object`
+    /// `object`: one object of the type that the pointer points to.
     Object,
-    /// `[SIZE]`
+    /// `[SIZE]`: an array of `SIZE` elements.
     Elements(Expr),
 }
 
@@ -224,20 +225,20 @@ pub enum Storage {
 pub enum Resource {
     /// A block from `malloc`.
     Block,
-    /// `stream`
+    /// `stream`: a `FILE`.
     Stream,
-    /// `handle NAME`
+    /// `handle NAME`: an opaque library object of the kind `NAME`, such as a `DIR`.
     Handle(String),
 }
 
-/// What the library keeps for later calls.
+/// A pointer argument that the library retains after the call, by what later calls may do with it.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Keeping {
-    /// `readable PLACE`
+    /// `readable PLACE`: later calls may read the memory.
     Readable(Place),
-    /// `writable PLACE`
+    /// `writable PLACE`: later calls may write the memory.
     Writable(Place),
-    /// `p`: a cookie that is only handed back.
+    /// `p`: the library stores the pointer and hands it back, but never dereferences it.
     Cookie(Operand),
 }
 
@@ -255,17 +256,17 @@ pub enum Timing {
 /// State of the process that models track.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum State {
-    /// `descriptors`
+    /// `descriptors`: the open file descriptors.
     Descriptors,
-    /// `streams`
+    /// `streams`: the state of `FILE` streams.
     Streams,
-    /// `environment`
+    /// `environment`: the environment variables.
     Environment,
     /// `locale`
     Locale,
-    /// `signals`
+    /// `signals`: the signal handlers and the signal mask.
     Signals,
-    /// `rounding`
+    /// `rounding`: the floating-point rounding mode.
     Rounding,
     /// `process`: the call may return in a new child process.
     Process,
@@ -274,9 +275,11 @@ pub enum State {
 /// One statement of an entry.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Clause {
-    /// `reads PLACE`
+    /// `reads PLACE`: the call reads the place, all of which must be accessible.
     Reads(Place),
-    /// `writes PLACE`, with the condition under which it is terminated or its members are in range.
+    /// `writes PLACE if CONDITION`: the call overwrites the place. The optional condition says when
+    /// a written string is terminated and written members are in range, not whether the write
+    /// happens.
     Writes(Place, Option<Expr>),
     /// `updates PLACE`: the call both reads and writes the place.
     Updates(Place, Option<Expr>),
@@ -285,11 +288,13 @@ pub enum Clause {
     /// `may write PLACE`: writes at most the place, so a smaller object need not be an error.
     /// Nothing is promised about the contents.
     MayWrite(Place),
-    /// `reads strings ...`: the variable arguments, up to a null pointer.
+    /// `reads strings ...`: the variable arguments are strings that the call reads, up to a null
+    /// pointer.
     ReadsVariableStrings,
-    /// `returns VALUE or VALUE`
+    /// `returns VALUE or VALUE`: the result is one of the alternatives.
     Returns(Vec<Value>),
-    /// `stores VALUE or VALUE in *p if CONDITION`
+    /// `stores VALUE or VALUE in *p if CONDITION`: the call stores one of the alternatives through
+    /// an output parameter.
     Stores {
         /// The alternatives.
         values: Vec<Value>,
@@ -300,17 +305,18 @@ pub enum Clause {
         /// The condition under which the stored value is one of `values`.
         condition: Option<Expr>,
     },
-    /// `uses stream p`, `uses handle NAME p`
+    /// `uses stream p`, `uses handle NAME p`: `p` must be a live resource of that kind.
     Uses(Resource, Pointer),
     /// `frees p`, `frees stream p`, `frees handle NAME p`, with an optional `if CONDITION`.
     Frees(Resource, Pointer, Option<Expr>),
-    /// `keeps readable PLACE`, `keeps writable PLACE`, `keeps p`
+    /// `keeps readable PLACE`, `keeps writable PLACE`, `keeps p`: the library retains a pointer
+    /// after the call.
     Keeps(Keeping),
     /// `lends NAME`: the static results of the call belong to the storage `NAME`.
     Lends(String),
     /// `invalidates NAME`: may free what earlier calls have lent from that storage.
     Invalidates(String),
-    /// `calls f(VALUE, ..)`
+    /// `calls f(VALUE, ..)`: the library may call the function pointer `f` with such arguments.
     Calls {
         /// When the callback is called.
         timing: Timing,
@@ -319,19 +325,19 @@ pub enum Clause {
         /// The alternatives for each argument.
         arguments: Vec<Vec<Value>>,
     },
-    /// `prints format`
+    /// `prints format`: the argument is a `printf` format for the arguments that follow.
     Prints(Pointer),
-    /// `scans format`
+    /// `scans format`: the argument is a `scanf` format for the arguments that follow.
     Scans(Pointer),
-    /// `requires CONDITION`, with the text of the condition.
+    /// `requires CONDITION`: a precondition that is checked at each call, with its source text.
     Requires(Expr, String),
-    /// `requires disjoint(PLACE, PLACE)`
+    /// `requires disjoint(PLACE, PLACE)`: the precondition that the places do not overlap.
     Disjoint(Place, Place),
-    /// `sets NAME`: a variable of the library.
+    /// `sets NAME`: the call may change the library's global variable `NAME`.
     Sets(String),
-    /// `changes STATE`
+    /// `changes STATE`: the call may change state of the process that models track.
     Changes(State),
-    /// `keeps errno`
+    /// `keeps errno`: the call leaves `errno` unchanged.
     KeepsErrno,
     /// `may block`: the call may wait forever for something that only the program can do.
     MayBlock,
@@ -352,7 +358,7 @@ pub enum Clause {
     },
     /// `unchecked "noun phrase"`: the function requires more than the entry says.
     Unchecked(String),
-    /// `unsupported "noun phrase"`
+    /// `unsupported "noun phrase"`: the call becomes an unsupported edge, with this reason.
     Unsupported(String),
 }
 
@@ -365,7 +371,8 @@ pub struct Case {
     pub clauses: Vec<Clause>,
 }
 
-/// `struct NAME: member VALUE; ..`: what holds whenever the library writes or returns one.
+/// `struct NAME: member VALUE; ..`: the values that the members of a structure have whenever the
+/// library writes or returns that structure.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Structure {
     /// The tag, or the name of a `typedef` of a structure without a tag.
@@ -407,7 +414,7 @@ pub struct Arguments {
     pub arity: usize,
     /// For each parameter of the target, the parameter of the alias that it receives.
     pub passed: Vec<Parameter>,
-    /// Whether the variable arguments follow.
+    /// Whether the alias also passes on its variable arguments, after those in `passed`.
     pub is_variadic: bool,
 }
 

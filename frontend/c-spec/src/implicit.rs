@@ -10,23 +10,25 @@ use crate::{Clause, Error};
 /// An effect that no parameter shows.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Implicit {
-    /// `reads state NAME`: hidden state, without a lock.
+    /// `reads state NAME`: reads hidden library state without a lock, so the call races with
+    /// updates of that state.
     ReadsState(String),
     /// `updates state NAME`: writes hidden state without a lock, so the call races with any other
     /// access to the state.
     UpdatesState(String),
-    /// `guards state NAME`: hidden state that has a lock, or of which each thread has a copy.
+    /// `guards state NAME`: accesses hidden state without a race, because the state has a lock or
+    /// each thread has a copy.
     GuardsState(String),
     /// `translates messages`: outside the locale "C", the function looks for `LANGUAGE` in the
     /// environment.
     TranslatesMessages,
-    /// `uses stdout`
+    /// `uses stdout`: every call uses a standard stream that is not among its arguments.
     UsesStream(StandardStream),
     /// `may use stdout`: only some calls use the stream.
     MayUseStream(StandardStream),
     /// `locks streams`: takes the lock of each stream that it uses, as by `flockfile`.
     LocksStreams,
-    /// `synchronises`: threads can wait for each other with it.
+    /// `synchronises`: threads can use the function to wait for each other.
     Synchronises,
     /// `opens channel`: the program may hold both ends, as with a pipe.
     OpensChannel,
@@ -67,7 +69,8 @@ impl StandardStream {
     }
 }
 
-/// A kind of implicit effect.
+/// A category of implicit effects. A family must list its effects in each category, or state that
+/// it has no others.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Aspect {
     State,
@@ -105,7 +108,8 @@ impl Implicit {
     }
 }
 
-/// `family NAME, ..: EFFECT; ..; no other ASPECT, ..`: what some functions do beyond their entries.
+/// `family NAME, ..: EFFECT; ..; no other ASPECT, ..`: the implicit effects that a group of
+/// functions have in addition to their entries.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Family {
     pub(crate) clauses: Vec<Clause>,

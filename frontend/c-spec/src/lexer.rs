@@ -58,7 +58,8 @@ pub(crate) fn sources<'a>(file: &'a str, text: &'a str) -> Vec<Source<'a>> {
 /// The operators of several characters. Longer symbols precede their prefixes.
 const SYMBOLS: [&str; 9] = ["...", "->", "..", "==", "!=", "<=", ">=", "&&", "||"];
 
-/// Bounds the depth of the parser's recursion, and that of the expressions that it returns.
+/// The maximum number of tokens in one entry, which bounds the depth of the parser's recursion and
+/// of the expressions that it returns.
 const MAX_TOKENS: usize = 2000;
 
 /// Bounds the nesting of parentheses and braces.
@@ -130,7 +131,8 @@ impl<'a> Parser<'a> {
         is_next
     }
 
-    /// Skips `keyword` if a name follows it. Otherwise it is itself the name of a parameter.
+    /// Skips `keyword` if it is the next token and a name or `(*` follows; returns whether it did.
+    /// Otherwise the word is the name of a parameter.
     pub(crate) fn eat_before_name(&mut self, keyword: &str) -> bool {
         let is_name = is_word(self.ahead(1)) && self.ahead(1) != "if";
         let is_pointee = (self.ahead(1), self.ahead(2)) == ("(", "*");
@@ -151,7 +153,8 @@ impl<'a> Parser<'a> {
         Ok(word)
     }
 
-    /// Parses what stands in parentheses or braces.
+    /// Runs `parse` one nesting level deeper, and fails if that exceeds `MAX_DEPTH`. Consumes no
+    /// brackets itself.
     pub(crate) fn nested<T>(
         &mut self,
         parse: impl FnOnce(&mut Self) -> Result<T, Error>,
@@ -165,7 +168,7 @@ impl<'a> Parser<'a> {
         parsed
     }
 
-    /// The text from the token `start` up to the next one, on one line.
+    /// The source text from the token with index `start` up to the current position, on one line.
     pub(crate) fn text_from(&self, start: usize) -> String {
         let mut text = String::new();
         let mut end = self.tokens[start].0;

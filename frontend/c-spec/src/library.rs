@@ -11,7 +11,7 @@ use crate::items::parse_item;
 use crate::lexer::{Parser, Source, is_word, sources, tokens};
 use crate::{Alias, Clause, Entry, Item, Structure};
 
-/// The name and the text of each file of the table.
+/// The name and text of each file of the built-in table of specification entries for the C library.
 pub(crate) const FILES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/files.rs"));
 
 #[derive(Default)]
@@ -111,7 +111,8 @@ pub fn has_header(path: &str) -> bool {
     header.starts_with("bits/") || listed.any(|name| name == header)
 }
 
-/// What a name is an alias of. Its target has an entry, and is not itself an alias.
+/// The built-in alias definition for `name`, if any. The alias's target has an entry, and is not
+/// itself an alias.
 pub fn alias(name: &str) -> Option<&'static Alias> {
     match item(*INDEX.functions.get(name)?) {
         Item::Alias(alias) => Some(alias),

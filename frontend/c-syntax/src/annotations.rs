@@ -7,7 +7,8 @@ use crate::strings::end_of_string;
 use crate::text::{identifier_at, without_comments};
 use crate::tokens::tokenize;
 
-/// An annotation. Those of declarations are attached to their declarators.
+/// An attribute, assembler label, specifier or pragma that affects the meaning of a program. The
+/// annotations of a declaration are attached to its declarators.
 #[expect(missing_docs, reason = "the names are those of the attributes")]
 #[derive(Clone, Debug, PartialEq)]
 pub enum Annotation {
@@ -22,7 +23,8 @@ pub enum Annotation {
     Hook(Hook),
     Interrupt,
     Signal,
-    /// A section that the start-up code does not clear.
+    /// The object lies in a section that the start-up code does not clear, as with the attribute
+    /// `noinit`.
     NoInit,
     Weak,
     Common,
@@ -56,7 +58,8 @@ pub enum Annotation {
     Unsupported(String),
 }
 
-/// The attribute `constructor` or `destructor`.
+/// When a function runs before or after `main` without an explicit call, as with the attributes
+/// `constructor` and `destructor`.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Hook {
     /// Whether the function is a destructor.
@@ -71,8 +74,9 @@ pub struct Hook {
 }
 
 impl Hook {
-    /// The code in a section from `.init0` to `.init9`, which an AVR runs in that order (avr-libc manual, "Memory
-    /// Sections"). The static objects are initialised in `.init4`, and the constructors run in `.init6`.
+    /// The hook for code in the section `name`, one of `.init0` to `.init9`, which an AVR runs in
+    /// that order (avr-libc manual, "Memory Sections"). The static objects are initialised in
+    /// `.init4`, and the constructors run in `.init6`. `None` for `.init6` and for other names.
     fn of_section(name: &str) -> Option<Self> {
         let priority = match name.strip_prefix(".init")?.as_bytes() {
             [digit @ b'0'..=b'5'] => u64::from(digit - b'0'),
@@ -162,7 +166,9 @@ pub(crate) fn read(source: &str, found: &[(usize, usize)]) -> Vec<(u32, Annotati
     links
 }
 
-/// Parses an attribute that calls a function. `rest` follows its name and ends at the offset `end`.
+/// Parses the attribute `name` if it is `cleanup`, `constructor` or `destructor`, which cause
+/// implicit calls; otherwise `None`. `rest` is the text after the name, and ends at the source
+/// offset `end`.
 fn implicit_call(name: &str, rest: &str, end: usize) -> Option<Annotation> {
     let operand = rest.trim_start().strip_prefix('(').map(str::trim_start);
     let found = match name {

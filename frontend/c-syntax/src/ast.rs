@@ -87,7 +87,7 @@ pub enum Expr<'a> {
     SizeofType(Box<TypeName<'a>>),
     AlignofType(Box<TypeName<'a>>),
     AlignofValue(ExprRef),
-    /// An operator on a type, or on the type of an expression.
+    /// `_Countof`, `_Maxof` or `_Minof`, applied to a type or to the type of an expression.
     Query(Query, Box<TypeSpec<'a>>),
     /// `_Generic`; the association `default` has no type.
     Generic(ExprRef, Vec<(Option<TypeName<'a>>, ExprRef)>),
@@ -105,7 +105,7 @@ pub enum Expr<'a> {
     Block(Vec<StmtRef>),
     /// An initialiser in braces.
     Init(Vec<InitItem<'a>>),
-    /// `(T){..}`.
+    /// A compound literal `(T){..}`, with its type and initialiser.
     Compound(Box<TypeName<'a>>, ExprRef),
     Assembly(Box<Assembly<'a>>),
     Other(&'static str),
@@ -119,7 +119,8 @@ pub enum Query {
     Min,
 }
 
-/// GNU inline assembly without labels. Operands are paired with their constraints, and the template refers to them by number.
+/// A GNU inline assembly statement. Operands are paired with their constraints, and the template
+/// refers to them by number. The labels of an `asm goto` are not kept.
 #[derive(Clone, Debug)]
 pub struct Assembly<'a> {
     pub template: String,
@@ -188,7 +189,7 @@ pub enum TypeSpec<'a> {
         /// The minimum alignment of the record, as set by an attribute.
         align: Option<Alignment>,
     },
-    /// A type with `volatile` or `_Atomic`.
+    /// A type with qualifiers, such as `const`, `volatile` or `_Atomic`.
     Qualified(Box<TypeSpec<'a>>, Qualifiers),
     /// `typeof_unqual`.
     Unqualified(Box<TypeSpec<'a>>),
@@ -224,13 +225,15 @@ impl TypeSpec<'_> {
 #[derive(Clone, Debug)]
 pub struct Field<'a> {
     pub spec: TypeSpec<'a>,
-    /// Declarators with the widths of bit-fields; a field without one is an anonymous record.
+    /// The declarators, each with its width if it is a bit-field. The list is empty for an
+    /// anonymous structure or union.
     pub declarators: Vec<(Declarator<'a>, Option<ExprRef>)>,
     /// The layout attributes of each declarator; a single entry if there is no declarator.
     pub attributes: Vec<LayoutAttribute>,
     /// The operands of `_Alignas`; a type `T` appears as `_Alignof(T)`.
     pub alignas: Vec<ExprRef>,
-    /// Whether no attribute changes the layout of the field.
+    /// Whether the field has no unsupported layout attribute. If it has one, the layout of the
+    /// record is unknown.
     pub plain: bool,
 }
 
@@ -299,8 +302,8 @@ pub struct Param<'a> {
 }
 
 impl Param<'_> {
-    /// Sorts parameters in the order in which they come into scope. In `f(a, b, n) int n, a[][n];`
-    /// that is `n`, `a`, and last `b`, which has no declaration.
+    /// A key that sorts parameters in the order in which they come into scope. In
+    /// `f(a, b, n) int n, a[][n];` that is `n`, `a`, and last `b`, which has no declaration.
     pub fn order(&self) -> (bool, u32) {
         let name = self.declarator.name().map(|(_, (start, _))| start);
         (name == Some(self.at), name.unwrap_or(self.at))
@@ -319,7 +322,7 @@ pub enum Storage {
 pub struct Decl<'a> {
     pub storage: Storage,
     pub spec: TypeSpec<'a>,
-    /// Declarators with their initialisers.
+    /// The declarators, each with its initialiser, if any, and its source range.
     pub items: Vec<(Declarator<'a>, Option<ExprRef>, Range)>,
 }
 
@@ -369,8 +372,8 @@ pub enum Stmt<'a> {
     /// `break` or `continue`.
     Jump {
         jump: Jump,
-        /// The number of enclosing statements that could be targets of the jump and lie within its
-        /// actual target.
+        /// The number of inner loops (for `break`, also `switch` statements) that a named jump such
+        /// as `break outer;` passes over before it reaches its target. 0 for an ordinary jump.
         skipped: usize,
         /// Whether a label names the target.
         is_named: bool,
@@ -410,7 +413,8 @@ pub struct Ast<'a> {
     pub exprs: Vec<(Expr<'a>, Range)>,
     pub stmts: Vec<(Stmt<'a>, Range)>,
     pub items: Vec<Item<'a>>,
-    /// The symbol annotations, by offset.
+    /// The attributes, assembler labels and pragmas of the unit, each with its source offset,
+    /// whether or not they belong to a declarator.
     pub links: Vec<(u32, Annotation)>,
     /// The annotations of declarators, by the offset of the declared name.
     pub annotations: FxHashMap<u32, Vec<Annotation>>,
@@ -422,7 +426,8 @@ pub struct Ast<'a> {
     pub tail_calls: FxHashSet<ExprRef>,
     /// The constructors and destructors.
     pub hooks: Vec<(&'a str, Hook)>,
-    /// The interrupt handlers, each with whether it has the attribute `interrupt`.
+    /// The names of the functions that an attribute makes interrupt handlers, each with `true` for
+    /// `interrupt` and `false` for `signal`.
     pub handlers: Vec<(&'a str, bool)>,
     /// The static objects that keep their values over a reset.
     pub uninitialised: Vec<&'a str>,
@@ -450,7 +455,8 @@ pub struct Ast<'a> {
     pub taken_in_removed_code: Vec<&'a str>,
     /// The pragmas that switch checks; the parser leaves them to its caller.
     pub check_pragmas: crate::check_pragmas::CheckPragmas,
-    /// An error for each pair of braces that has been left empty and has no [`Stmt::Unparsed`].
+    /// An error for each function body that was skipped or could not be parsed, and that is empty
+    /// in the tree without a [`Stmt::Unparsed`].
     pub errors: Vec<ParseError>,
 }
 
@@ -469,7 +475,8 @@ impl<'a> Ast<'a> {
         )
     }
 
-    /// The count of the member that is declared at an offset.
+    /// The attribute `counted_by` or `sized_by` of the member whose name is declared at the source
+    /// offset `member`.
     pub fn count_of(&self, member: u32) -> Option<&Count> {
         self.promises(member).find_map(|promise| match promise {
             Promise::Count(count) => Some(count),
@@ -508,8 +515,9 @@ impl<'a> Ast<'a> {
         found
     }
 
-    /// Empties the expressions and statements at the offsets of removed code, since whole-program
-    /// analyses scan the arenas.
+    /// Replaces each expression and statement whose start offset satisfies `is_removed` by a
+    /// placeholder, and drops the cleanups and errors there. Analyses that scan all nodes of the
+    /// tree then do not see the removed code.
     pub fn erase(&mut self, is_removed: impl Fn(u32) -> bool) {
         for (expr, _) in self.exprs.iter_mut().filter(|(_, range)| is_removed(range.0)) {
             *expr = Expr::Other("unreachable code");
@@ -522,7 +530,8 @@ impl<'a> Ast<'a> {
         self.errors.retain(|error| !is_removed(error.at));
     }
 
-    /// Whether the unit defines or declares the function `name` at file scope.
+    /// Whether the unit declares or defines `name` at file scope. Callers pass the name of a
+    /// function; the kind of the declaration is not checked.
     pub fn declares_function(&self, name: &str) -> bool {
         let is_it =
             |declarator: &Declarator<'_>| declarator.name().is_some_and(|(own, _)| own == name);

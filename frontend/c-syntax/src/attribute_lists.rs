@@ -57,7 +57,8 @@ pub fn find<'a, 't>(tokens: &'a [Token<'t>]) -> Vec<Attribute<'a, 't>> {
     found
 }
 
-/// The contents of the strings and the commas up to the first closing parenthesis.
+/// The comma-separated options in the string operands of an attribute or pragma, up to the first
+/// closing parenthesis: `("a", "b")` gives `a,b`.
 pub fn options_in(tokens: &[Token<'_>]) -> String {
     let operands = tokens.iter().map(|token| token.text).take_while(|&text| text != ")");
     operands

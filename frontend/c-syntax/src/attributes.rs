@@ -19,7 +19,8 @@ pub struct LayoutAttribute {
     pub other: bool,
 }
 
-/// The width of an integer, or the derivation of a complex or vector type.
+/// How an attribute such as `mode` or `vector_size` changes a type: to an integer of another width,
+/// or to a complex or vector type.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Mode {
     /// An integer of this many bits.
@@ -113,7 +114,8 @@ impl LayoutAttribute {
             .map(|bytes| if bytes == GREATEST { machine.greatest_align.into() } else { bytes })
     }
 
-    /// Combines two attributes.
+    /// Merges two sets of layout attributes. Conflicting modes or alignments make the result
+    /// unsupported (`other`).
     pub(crate) fn and(self, other: LayoutAttribute) -> LayoutAttribute {
         // Compilers take the last one.
         let contradict = (self.mode.is_some() && other.mode.is_some())
@@ -183,7 +185,8 @@ fn blanks(text: &[u8], at: &mut usize) {
     *at += text[*at..].iter().take_while(|byte| byte.is_ascii_whitespace()).count();
 }
 
-/// Precedence climbing: `level` 0 is `<<`, 1 is `+` and `-`, 2 is `*`.
+/// Parses and evaluates a constant expression at `text[*at..]` by precedence climbing, and advances
+/// `at`. `level` is the lowest precedence to accept: 0 is `<<`, 1 is `+` and `-`, 2 is `*`.
 fn sum(text: &[u8], at: &mut usize, level: u32) -> Option<u64> {
     if level == 3 {
         return operand(text, at);

@@ -24,7 +24,8 @@ const CHECKS: [(&str, &[Fault]); 9] = [
 /// Whether each check that a pragma has named is on.
 type Settings = BTreeMap<Fault, bool>;
 
-/// The pragmas of one translation unit.
+/// The `#pragma CPROVER check` directives of one translation unit, which switch checks on or off
+/// for parts of the code.
 #[derive(Clone, Default, Debug)]
 pub struct CheckPragmas {
     /// The settings from each offset on, in ascending order.
@@ -74,13 +75,14 @@ impl CheckPragmas {
         Ok(pragmas)
     }
 
-    /// Whether a check is on at an offset, if a pragma says so.
+    /// Whether the pragmas before `offset` have switched the check for `fault` on or off; `None` if
+    /// no pragma applies.
     pub fn setting(&self, fault: Fault, offset: u32) -> Option<bool> {
         let before = &self.changes[..self.changes.partition_point(|it| it.0 < offset)];
         before.last()?.1.get(&fault).copied()
     }
 
-    /// The checks that are on somewhere.
+    /// The checks that a pragma switches on anywhere in the unit.
     pub fn enabled(&self) -> Faults {
         let settings = self.changes.iter().flat_map(|it| &it.1);
         settings.filter(|(_, is_on)| **is_on).map(|(fault, _)| *fault).collect()

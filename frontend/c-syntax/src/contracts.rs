@@ -65,9 +65,9 @@ pub struct Clause {
 /// An expression of a clause.
 #[derive(Clone, Copy, Debug)]
 pub struct Operand {
-    /// The condition of a target, if it has one.
+    /// For a conditional target of `assigns` or `frees`, as in `c: x`, the condition `c`.
     pub condition: Option<ExprRef>,
-    /// The expression.
+    /// The condition, ranking term or target itself.
     pub value: ExprRef,
 }
 

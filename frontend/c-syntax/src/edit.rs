@@ -26,8 +26,9 @@ pub struct Wrapper {
     pub close: String,
 }
 
-/// The insertions of properly nested wrappers, in the order of the text. Of those around the same
-/// range, the earlier ones are further out.
+/// The edits that insert the opening and closing texts of `wrappers`, sorted by offset. The ranges
+/// must be properly nested. Of the wrappers around the same range, the earlier ones are further
+/// out.
 pub fn wrapping<'w>(wrappers: impl IntoIterator<Item = &'w Wrapper>) -> Vec<Edit> {
     let mut wrappers = Vec::from_iter(wrappers);
     wrappers.sort_by_key(|wrapper| (wrapper.range.start, Reverse(wrapper.range.end)));

@@ -45,7 +45,7 @@ pub enum LoadError {
     /// A file of specifications has a mistake; the text says where, and what to do.
     #[error("{0}")]
     Specification(String),
-    /// A source file is too long.
+    /// The named source file has 2 GiB or more.
     #[error("{0}: the file has 2 GiB or more")]
     TooLong(String),
 }

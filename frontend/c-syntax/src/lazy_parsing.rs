@@ -16,7 +16,8 @@ use crate::{ParseTree, parallel, prepass};
 /// The parts of a unit that are not parsed. All others keep their offsets.
 #[derive(Clone, Default)]
 pub struct Skipped {
-    /// The result of [`crate::unused_declarations::find`].
+    /// The source ranges of the unused declarations, as found by
+    /// [`crate::unused_declarations::find`].
     pub declarations: Vec<Range>,
     /// The function bodies that are read as empty.
     pub(crate) bodies: Vec<Range>,
@@ -31,8 +32,8 @@ impl Skipped {
         Self { declarations, ..Self::default() }
     }
 
-    /// Skips the whole parse if an earlier `tree` has all that is needed. It must be a tree of the
-    /// same text.
+    /// Uses the earlier `tree` in place of a new parse, provided that the tree lacks nothing but
+    /// the declarations that are skipped now. The tree must be of the same text.
     #[must_use]
     pub fn reusing(self, tree: Option<Arc<ParseTree>>) -> Self {
         Self { tree: tree.filter(|tree| tree.lacks_only(&self.declarations)), ..self }

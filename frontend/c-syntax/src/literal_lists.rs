@@ -33,7 +33,8 @@ pub(crate) fn closing_brace(text: &[u8], start: usize) -> Option<usize> {
     }
 }
 
-/// Adds the expression that follows `start` in a list that [`closing_brace`] accepts.
+/// Parses the literal or braced list at the offset `start` directly from `text`, adds it to `ast`
+/// and returns it. The text must lie in a list that [`closing_brace`] accepts.
 pub(crate) fn build<'a>(ast: &mut Ast<'a>, text: &'a str, start: usize) -> ExprRef {
     let next = |at| token(text.as_bytes(), at).expect("`closing_brace` has read the list");
     let end_of = |ast: &Ast<'_>, expr| ast.expr_range(expr).1 as usize;

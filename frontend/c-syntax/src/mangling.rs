@@ -4,7 +4,7 @@
 //! As with `goto-cc --export-file-local-symbols`, `__CPROVER_file_local_list_c_grow` denotes the
 //! static function `grow` that is written in `list.c`.
 
-/// The prefix of a mangled name.
+/// The prefix of CBMC's mangled names, by which other files can refer to a `static` function.
 pub const MANGLED: &str = "__CPROVER_file_local_";
 
 /// The mangled name of a static function that is written in the file with this path.

@@ -17,7 +17,8 @@ use crate::tree::Tree;
 /// The maximum nesting depth, which bounds recursion in the lowering.
 pub(crate) const NESTING_LIMIT: u32 = 1000;
 
-/// The maximum number of repair iterations. Real programs need two.
+/// The maximum number of times that a file is parsed while misparses, such as a cast taken for an
+/// expression, are repaired. Real programs need two.
 const MAX_ITERATIONS: u32 = 12;
 
 /// A parsed source file.
@@ -34,7 +35,9 @@ pub(crate) struct Parsed {
     pub(crate) typeofs: Option<Box<Parsed>>,
 }
 
-/// Parses a source with predeclared typedef names. `depth` is the nesting depth of `typeof`.
+/// Parses `source`, without its `skipped` parts, into a concrete syntax tree, repairing misparses
+/// and parsing again until none is left. `known` has predeclared typedef names, and `depth` is the
+/// nesting depth of `typeof`.
 pub(crate) fn parse<'s>(
     source: &'s str,
     skipped: &Skipped,
@@ -123,8 +126,9 @@ fn edited(mut tree: tree_sitter::Tree, old: &[u8], new: &[u8]) -> Option<tree_si
     Some(tree)
 }
 
-/// Rewrites `typeof(..)` to `sizeof(..);` and blanks everything before them, preserving offsets. Both
-/// operators accept an expression or a type.
+/// A text in which to parse the operands of `typeofs`: each `typeof(..)` becomes `sizeof(..);` at
+/// the same offset, and all else is blank. Both operators accept an expression or a type. `None` if
+/// the list is empty.
 fn fragments(source: &str, typeofs: &[(usize, usize, usize)]) -> Option<String> {
     let last_close = typeofs.iter().map(|&(.., close)| close).max()?;
     let mut text = vec![b' '; last_close + 1];

@@ -40,19 +40,23 @@ const UNKNOWN_PACKING: Option<u64> = Some(0);
 /// A run of blanks that is skipped at once. The text for the operands of `typeof` is nearly all blank.
 const BLANKS: [u8; 16] = [b' '; 16];
 
-/// The result of the pre-pass.
+/// The result of the pre-pass, a scan that hides or rewrites the constructs which the tree-sitter
+/// grammar lacks and records their meaning.
 pub(crate) struct Prepass {
-    /// The text with the same offsets as the source.
+    /// The source after the rewrites that preserve offsets, such as the blanking of comments and
+    /// attributes.
     pub(crate) base: Vec<u8>,
-    /// Insertions.
+    /// The insertions and replacements that are still to be applied to `base`.
     pub(crate) edits: Edits,
     /// Attributes that change the size or layout of types, by their offsets.
     pub(crate) layout_attributes: Vec<(u32, LayoutAttribute)>,
     /// The alignment limits of `#pragma pack` in bytes, by offset; 0 for an unparsable pragma.
     pub(crate) packs: Vec<(u32, Option<u64>)>,
-    /// The offsets of each rewritten `typeof` and of its parentheses.
+    /// For each operand that is parsed separately, as that of `typeof` is, the offsets (start of
+    /// the keyword, end of the keyword, end of the closing parenthesis).
     pub(crate) typeofs: Vec<(usize, usize, usize)>,
-    /// The symbol annotations, by offset.
+    /// The attributes, assembler labels and pragmas that affect the program, each with its source
+    /// offset.
     pub(crate) links: Vec<(u32, Annotation)>,
     /// The `__label__` declarations.
     pub(crate) labels: Vec<LocalLabels>,
@@ -64,7 +68,8 @@ pub(crate) struct Prepass {
     pub(crate) bodies: Vec<(u32, u32)>,
 }
 
-/// Scans a source as if the ranges `unused`, which are ascending, were blank.
+/// Runs the pre-pass, which prepares `source` for the tree-sitter grammar. The ascending ranges
+/// `unused` are treated as blank.
 pub(crate) fn scan(source: &str, unused: &[(u32, u32)]) -> Result<Prepass, ParseError> {
     let mut scanner = Scanner {
         src: source.as_bytes(),
@@ -185,7 +190,7 @@ struct Scanner<'s> {
     declared_keywords: FxHashSet<Vec<u8>>,
     /// The stack of unclosed brackets.
     open: Vec<OpenBracket>,
-    /// The lookbehind of three tokens, most recent first.
+    /// The token before the cursor. `before` has the two tokens before that, the most recent first.
     previous: Token,
     before: [Token; 2],
 }
@@ -370,7 +375,9 @@ impl Scanner<'_> {
         Ok(())
     }
 
-    /// The limit after a `#pragma pack` that goes on with these tokens.
+    /// Interprets the `tokens` that follow `#pragma pack`, including `push` and `pop`. Returns the
+    /// new alignment limit in bytes: `None` for no limit, and `UNKNOWN_PACKING` if the pragma is
+    /// not understood.
     fn pack(&mut self, tokens: &[&str]) -> Option<u64> {
         let now = self.packs.last().and_then(|(_, limit)| *limit);
         let ["(", inside @ .., ")"] = tokens else { return UNKNOWN_PACKING };

@@ -47,17 +47,19 @@ pub fn is_promise(name: &str) -> bool {
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Position(pub usize);
 
-/// The first operand of `access`.
+/// The first operand of gcc's attribute `access`: how a function accesses the memory behind a
+/// pointer argument.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub enum AccessMode {
-    /// `read_only`
+    /// `read_only`: the function only reads the memory.
     Read,
-    /// `write_only` or `read_write`
+    /// `write_only` or `read_write`: the function may write the memory.
     Write,
-    /// `none`
+    /// `none`: the function does not access the memory.
     None,
 }
 
+/// An attribute that names the member which holds the length of an array or pointer member:
 /// `counted_by`, `sized_by`, or one of them with the suffix `_or_null`.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Count {
@@ -69,14 +71,16 @@ pub struct Count {
     pub may_be_null: bool,
 }
 
-/// One attribute with its operands.
+/// A parsed attribute that states something about calls, arguments or the lengths of members, such
+/// as `nonnull(1)`.
 #[derive(Clone, PartialEq, Debug)]
 pub enum Promise {
     /// `access(mode, pointer, size)`
     Access(AccessMode, Position, Option<Position>),
     /// `nonnull(pointer, ..)`; without operands it concerns all pointers.
     Nonnull(Vec<Position>),
-    /// `nonnull_if_nonzero(pointer, size, ..)`
+    /// `nonnull_if_nonzero(pointer, size, ..)`: the pointer argument may be null only if one of the
+    /// sizes is 0.
     NonnullIfNonzero(Position, Vec<Position>),
     /// clang's `_Nullable` at a parameter.
     Nullable(Position),
@@ -86,19 +90,20 @@ pub enum Promise {
     ReturnsNonnull,
     /// `returns_twice`
     ReturnsTwice,
-    /// `malloc` without operands.
+    /// `malloc` without operands: no other pointer points to the object of the result.
     Malloc,
-    /// `malloc(deallocator, pointer)`
+    /// `malloc(deallocator, pointer)`: the named function releases the result, which it takes at
+    /// this position.
     Deallocator(String, Position),
-    /// `alloc_size(factor, ..)`
+    /// `alloc_size(factor, ..)`: the size of the returned object is the product of these arguments.
     AllocSize(Vec<Position>),
-    /// The number of elements of a member.
+    /// `counted_by` or a similar attribute, which names the member that holds this member's length.
     Count(Count),
     /// `strict_flex_array(level)`
     StrictFlexArray(FlexibleArrays),
     /// `assume(condition)`, with the offset of the word `assume`.
     Assume(u32),
-    /// `musttail`
+    /// `musttail`: the call in a `return` statement must be a tail call.
     MustTail,
     /// The named attribute is not modelled, at least not with its operands.
     Other(&'static str),

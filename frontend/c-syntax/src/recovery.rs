@@ -37,7 +37,9 @@ impl ParseTree {
         self.skipped_bodies.is_empty() && self.skipped_declarations.iter().all(is_unused)
     }
 
-    /// Accounts for the bodies that are empty in a syntax tree which was built from this one.
+    /// Marks the function bodies that were read as empty in `ast`, which was built from this tree.
+    /// A body with a syntax error gets a `Stmt::Unparsed` unless it has contract clauses; all
+    /// others get an entry in `ast.errors`.
     fn mark_empty_bodies<'a>(&self, ast: &mut Ast<'a>, text: &'a str) {
         for body in &self.skipped_bodies {
             ast.errors.push(ParseError::new(body.0, "a skipped body", "parse it"));
@@ -58,7 +60,8 @@ impl ParseTree {
     }
 }
 
-/// Puts a [`Stmt::Unparsed`] into an empty body. Words in strings count too, as assembly has them.
+/// Puts a [`Stmt::Unparsed`] with `error` and all words of the body's text into the empty `body`.
+/// Words in strings count too, since inline assembly may name functions there.
 fn mark_unparsed<'a>(ast: &mut Ast<'a>, text: &'a str, body: StmtRef, error: ParseError) {
     let word_at =
         |at: u32| if text.is_char_boundary(at as usize) { identifier_at(text, at) } else { "" };

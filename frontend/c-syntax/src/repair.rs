@@ -38,7 +38,7 @@ pub(crate) const BUILTIN_TYPES: [&str; 20] = [
     "_Decimal128",
 ];
 
-/// The check that applies to a node kind.
+/// A class of tree-sitter node kinds, which decides how the search for misparses treats a node.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Role {
     Plain,
@@ -108,8 +108,10 @@ impl Role {
 /// The typedef names of the file, in any scope.
 pub(crate) type TypeNames<'s> = Vec<&'s str>;
 
-/// Checks a tree for misparses; `known` holds predeclared typedef names. `fragments` says that the
-/// text consists of the operands of `typeof`.
+/// Searches `tree` for misparses, such as a variable taken for a type, and adds `edits` that repair
+/// them. Returns the typedef names of the file, or an empty list if the text was edited and must be
+/// parsed again. `known` holds predeclared typedef names, and `fragments` says that the text
+/// consists of the operands of `typeof`.
 pub(crate) fn check<'s>(
     tree: &Tree,
     text: &Text,
@@ -205,7 +207,7 @@ impl<'s, 't> Checker<'_, 's, 't> {
         Ok(())
     }
 
-    /// Pops ancestors while they satisfy `wanted`.
+    /// Pops ancestors while they satisfy `wanted`, and ends the scopes that they have opened.
     fn leave_ancestors(&mut self, wanted: impl Fn(Node<'t>) -> bool) {
         while let Some(above) = self.ancestors.pop_if(|above| wanted(above.node)) {
             if above.role.is_scope() && !(above.role == Role::Parameters && self.is_of_definition())
@@ -606,8 +608,8 @@ impl<'s, 't> Checker<'_, 's, 't> {
         Ok(false)
     }
 
-    /// Whether all declarators of a would-be declaration `a * b` are plain names, so that it reads
-    /// as an expression.
+    /// Whether `declaration` has the form `a * b;`, with a single declarator around a plain name,
+    /// so that it can also be read as an expression statement.
     fn errors_allow_statement(&self, declaration: Node<'t>) -> bool {
         declaration.named_children().count() == 2
             && declaration
@@ -616,8 +618,8 @@ impl<'s, 't> Checker<'_, 's, 't> {
                 .is_some_and(|d| d.kind() == "identifier")
     }
 
-    /// `sizeof(int)+1` read as `sizeof((int)(+1))`: a cast is never the operand of `sizeof` without
-    /// parentheses.
+    /// Repairs `sizeof(int)+1`, misparsed as `sizeof((int)(+1))`, by putting parentheses around the
+    /// `sizeof`. A cast is never the operand of `sizeof` without parentheses.
     fn cast_below_sizeof(&mut self, node: Node<'t>) -> Result<(), ParseError> {
         let Some(cast) =
             node.child_by_field("value").filter(|value| value.kind() == "cast_expression")
@@ -630,8 +632,9 @@ impl<'s, 't> Checker<'_, 's, 't> {
         self.edit(node, close + 1, close + 1, ")")
     }
 
-    /// A case label as an unbraced branch: tree-sitter puts all statements up to the next label
-    /// below the branch.
+    /// Rejects a case label that is the unbraced body of an `if` or a loop, where tree-sitter would
+    /// put all statements up to the next label into that body. A case label after an ordinary label
+    /// in a block is repaired by inserting `;`.
     fn case_as_branch(&mut self, node: Node<'t>) -> Result<(), ParseError> {
         let Some(parent) = self.parent() else { return Ok(()) };
         let branch = matches!(

@@ -9,7 +9,8 @@ use crate::ast::{self, Ast, Expr, ExprRef, Stmt, StmtRef};
 use crate::text::identifier_at;
 use crate::tokens::tokenize;
 
-/// A construct with the byte offset by which SV-COMP witnesses name it.
+/// A statement, branch or call to which an SV-COMP witness can refer, with the byte offset that
+/// identifies it.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Site {
     /// The start of a statement, the keyword or `?` of a branch, or the `)` of a call.
@@ -17,7 +18,7 @@ pub struct Site {
     /// The text of the statement, the condition or the call. It is empty in `for (;;)`, and is the
     /// first condition if the statement is a branch.
     pub range: Range<usize>,
-    /// The construct.
+    /// Whether the site is a statement, branch, `switch` or call, with the details for that kind.
     pub kind: SiteKind,
 }
 
@@ -34,13 +35,14 @@ pub enum SiteKind {
     },
     /// The condition of `if`, a loop or `?:`.
     Branch,
-    /// The operand of `switch`, with the least and greatest value of each case.
+    /// The operand of `switch`, with the source ranges of the lower and upper bound of each case
+    /// label. The two are equal except in `case a ... b`.
     Switch(Vec<[Range<usize>; 2]>),
     /// A call.
     Call {
         /// The function, if it is called by name.
         callee: Option<String>,
-        /// The arguments.
+        /// The source range of each argument.
         arguments: Vec<Range<usize>>,
     },
 }

@@ -93,7 +93,8 @@ pub fn spliced(text: &str) -> std::borrow::Cow<'_, str> {
     text.into()
 }
 
-/// The offset of the closing quote.
+/// The offset of the first unescaped `"` in `text`, which starts just after the opening quote of a
+/// string literal.
 pub(crate) fn end_of_string(text: &str) -> Option<usize> {
     let mut escaped = false;
     for (at, byte) in text.bytes().enumerate() {

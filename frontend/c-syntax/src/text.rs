@@ -14,7 +14,9 @@ pub(crate) struct Edits {
 }
 
 impl Edits {
-    /// Replaces `start..end`, which may be empty. Returns `false` if the edit was made before.
+    /// Records the replacement of `start..end`, which may be empty, by `text`. Does nothing and
+    /// returns `false` if `start` already has an edit of the same kind (insertion or replacement),
+    /// or had a replacement that was retracted.
     pub(crate) fn replace(&mut self, start: u32, end: u32, text: &str) -> bool {
         // An insertion precedes a replacement at the same offset.
         let key = (start, u32::from(end > start));
@@ -48,7 +50,8 @@ const LONG_BLANK: usize = 12;
 /// The bytes of edited text for each entry in the index of its pieces.
 const BLOCK: usize = 64;
 
-/// The edited text.
+/// The text that the parser sees after all edits, with a map from its offsets back to those of the
+/// source.
 #[derive(Clone, Debug)]
 pub(crate) struct Text {
     pub(crate) bytes: Vec<u8>,
@@ -96,7 +99,8 @@ impl Text {
             + self.pieces[earlier + 1..].iter().take_while(|piece| piece.0 as usize <= at).count()
     }
 
-    /// Appends bytes that stand at an offset of the source.
+    /// Appends `bytes`, which start at the offset `source` of the source, and shortens long runs of
+    /// white space to one byte.
     fn append(&mut self, mut bytes: &[u8], mut source: u32) {
         while !bytes.is_empty() {
             let mut rest = bytes;
@@ -146,7 +150,8 @@ pub(crate) fn identifier_at(text: &str, at: u32) -> &str {
     &text[at as usize..at as usize + length]
 }
 
-/// A piece of source with blanks for comments, line splices and directives after its first line.
+/// A copy of `text` in which spaces replace the comments, the backslashes of line splices, and the
+/// directives that start after the first line. Offsets are preserved.
 pub(crate) fn without_comments(text: &[u8]) -> String {
     let (mut bytes, mut at) = (text.to_vec(), 0);
     while at < text.len() {

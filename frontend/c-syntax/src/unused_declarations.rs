@@ -203,7 +203,8 @@ fn split_at_group<'a, 't>(
     Some((&tokens[..open], &tokens[open + 1..end - 1], &tokens[end..]))
 }
 
-/// Whether some tokens are words, of which there is at least one, and stars.
+/// Whether `tokens` look like declaration specifiers and pointer stars, as in `const char *`: a
+/// word, followed only by words and `*`.
 fn are_specifiers(tokens: &[&str]) -> bool {
     tokens.first().is_some_and(|first| is_name(first))
         && tokens.iter().all(|&token| is_name(token) || token == "*")
@@ -290,7 +291,8 @@ fn unused_in(text: &str, roots: &FxHashSet<&str>) -> Vec<Range> {
     ranges
 }
 
-/// The unused parts of each source in ascending order, found on at most `cores` cores.
+/// For each source, the ascending byte ranges of the declarations at file scope that nothing uses,
+/// so that the parser can skip them. Uses at most `cores` cores.
 ///
 /// A declaration of one of the `roots` counts as used. So does a function whose name ends a mangled
 /// name in the roots or in any source.

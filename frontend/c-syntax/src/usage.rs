@@ -3,7 +3,7 @@
 
 use crate::ast::{Ast, Binary, Expr, ExprRef, Stmt, Unary};
 
-/// What is observed of a result, in ascending order.
+/// How much of a call's result the program observes, from least to most.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Usage {
     /// The result is not observed.

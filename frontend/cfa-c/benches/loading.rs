@@ -7,7 +7,8 @@ use std::hint::black_box;
 use cfa::{Options, Source};
 use criterion::{BenchmarkId, Criterion, Throughput};
 
-/// A state machine as a chain of conditions.
+/// Generates a C program of about `lines` lines: a state machine written as a chain of `if`
+/// statements.
 fn automaton(lines: usize) -> String {
     let mut text = String::from(
         "int input(void); int a, b, c, d; void error(void) { while (1) ; }\nint step(int i) {\n",
@@ -29,7 +30,8 @@ fn automaton(lines: usize) -> String {
     text
 }
 
-/// Functions on lists of structures.
+/// Generates a C program of about `lines` lines, with many small functions that work on linked
+/// lists.
 fn driver(lines: usize) -> String {
     let mut text = String::from(
         "typedef unsigned int size_t; typedef struct entry { struct entry *next; unsigned char data[8]; int key; } entry;\n\

@@ -41,7 +41,7 @@ pub fn load(sources: &[Source], options: &Options) -> Result<Program, LoadError>
     load_module(sources, options).map(Loaded::into_program)
 }
 
-/// Like [`load`], but the program is built only on demand.
+/// Like [`load`], but stops at the module, and flattens it to a `Program` only on demand.
 ///
 /// # Errors
 ///
@@ -90,8 +90,8 @@ pub fn lower(linked: Linked<'_>) -> Result<Loaded, LoadError> {
     lower_then(linked, load_lowered)
 }
 
-/// Like [`lower()`], and also lowers the units for execution with a C library that has the functions which
-/// `is_provided` accepts. A program that starts threads cannot be executed so.
+/// Like [`lower()`], and also lowers the units for concrete execution with a C library that has the
+/// functions which `is_provided` accepts. The executable is `None` if the program starts threads.
 ///
 /// # Errors
 ///
@@ -123,7 +123,8 @@ fn executable(
     lower::lower_for_execution(units, &options, is_provided).map(Some)
 }
 
-/// The module for execution of one preprocessed unit for x86-64, with the default checks.
+/// Lowers one preprocessed, single-threaded unit for concrete execution on x86-64, with the default
+/// checks. `is_provided` says which functions the concrete C library has.
 ///
 /// # Errors
 ///

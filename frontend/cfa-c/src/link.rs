@@ -25,8 +25,9 @@ use c_syntax::lazy_parsing::{self, Skipped};
 use cfa::firmware::{Firmware, SYSTEM_INIT};
 use cfa::{Options, Source};
 
-/// What is `skipped` of each source, and a guess at the function bodies that neither the entry function
-/// nor one of `roots` reaches. If [`link`] fails without them, they must be parsed after all.
+/// Extends `skipped`, the parts of each source that the parser ignores, by the function bodies that
+/// neither the entry function nor one of `roots` seems to reach. This is a guess: if [`link`] fails
+/// without those bodies, they must be parsed after all.
 ///
 /// # Errors
 ///
@@ -103,7 +104,7 @@ pub fn parse<'a>(
     Ok(asts)
 }
 
-/// Whether a unit declares a function with a name, or gives that to a symbol by an assembler label.
+/// Whether a unit declares a function called `name`, or uses `name` as an assembler label.
 fn declares(ast: &ast::Ast<'_>, source: &Source, name: &str) -> bool {
     let is_label = |annotation: &Annotation| {
         matches!(*annotation, Annotation::Label((start, end))
@@ -119,7 +120,8 @@ fn defines(asts: &[ast::Ast<'_>], name: &str) -> bool {
     })
 }
 
-/// Makes constructors of the functions that start-up code in assembly calls.
+/// Registers the functions that firmware's start-up code in assembly calls, such as `SystemInit`,
+/// as constructors, so that they run before `main`.
 fn add_startup_calls<'a>(asts: &mut [ast::Ast<'a>], sources: &[Source], options: &'a Options) {
     let calls_main = |ast: &ast::Ast<'_>| {
         ast.exprs.iter().any(|(expr, _)| matches!(expr, ast::Expr::Ident("main")))
@@ -225,7 +227,7 @@ fn mistake_in_body<'t>(ast: &'t ast::Ast<'_>, name: &str) -> Option<&'t ParseErr
 }
 
 impl Linked<'_> {
-    /// The code that is left out.
+    /// The code that linking has dropped as unreachable.
     pub fn unreachable_code(&self) -> reachability::UnreachableCode {
         reachability::UnreachableCode::new(&self.asts, &self.symbols, self.removed.clone())
     }

@@ -20,11 +20,11 @@ use rustc_hash::{FxHashMap, FxHashSet};
 pub struct BumpAllocators {
     /// The edges that add a size to a cursor from which the result is computed.
     pub bumps: FxHashSet<EdgeId>,
-    /// The variables whose values may be returned as they are.
+    /// The variables whose values a bump allocator may return unchanged.
     pub results: FxHashSet<VarId>,
 }
 
-/// What a value is computed from.
+/// A variable or structure member from which a value in a possible bump allocator is computed.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 enum Input {
     Variable(VarId),

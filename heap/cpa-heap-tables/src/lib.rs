@@ -39,10 +39,11 @@ pub use crate::scans::Scan;
 /// The most global variables whose values at the entry of a function are remembered.
 const MAX_RESTORED: usize = 2;
 
-/// A call of the function that runs any number of signal or interrupt handlers.
+/// A call of a dispatcher, the generated function that runs any number of signal or interrupt
+/// handlers.
 #[derive(Clone, Copy)]
 pub struct Interrupt {
-    /// The call.
+    /// The edge that calls the dispatcher.
     pub edge: EdgeId,
     /// The called function, which runs the handlers.
     pub dispatcher: FuncId,
@@ -56,8 +57,8 @@ impl Interrupt {
     }
 }
 
-/// The properties of one module. Vectors and bit sets are indexed by its variables, expressions, edges or
-/// functions.
+/// Syntactic facts about one module, precomputed for the heap passes. Vectors and bit sets are
+/// indexed by its variables, expressions, edges or functions.
 pub struct Tables {
     /// Whether each variable occurs with pointer type.
     pub is_pointer: Vec<bool>,
@@ -66,7 +67,8 @@ pub struct Tables {
     pub is_stored: FixedBitSet,
     /// Whether the user's code assigns to each variable after the start of the program.
     pub is_users: Vec<bool>,
-    /// Each expression, or its original in [`Module::unplaced`].
+    /// For each expression, its smaller original from before the rewriting for all placements of
+    /// objects ([`Module::unplaced`]), or the expression itself if it was not rewritten.
     pub unplaced: Vec<ExprId>,
     /// The number of nodes of each expression in `unplaced`, with shared parts counted each time.
     pub tree_sizes: Vec<u32>,
@@ -89,7 +91,7 @@ pub struct Tables {
     pub manages_objects: FixedBitSet,
     /// The declared local objects of each function.
     pub locals: Vec<Vec<ObjectId>>,
-    /// The allocations on the stack.
+    /// The edges that allocate on the stack, by the variable (slot) into which they allocate.
     pub slots: StackSlots,
     /// The functions that may return an object that they have allocated, or a block of an arena.
     pub allocators: FxHashSet<FuncId>,
@@ -127,7 +129,7 @@ pub struct Tables {
 }
 
 impl Tables {
-    /// The properties of the module of a program, in time that is about linear in its size.
+    /// Computes the tables for `checked`, in time that is about linear in the size of the module.
     pub fn new(checked: &CheckedModule) -> Self {
         let module = &checked.module;
         let edges = module.reachable_edges();

@@ -16,7 +16,8 @@ use crate::classes::Site;
 use crate::entries::UnitFlags;
 use crate::heap::{Field, Heap};
 
-/// Two heaps have made guesses that exclude each other.
+/// The error that two forks of a heap cannot be merged, because they have made incompatible
+/// guesses, such as different tags for one class.
 pub struct Conflict;
 
 /// The numbers that one heap, the *receiver*, has for the units, classes and fields of another.
@@ -24,7 +25,7 @@ pub struct Renaming {
     units: Vec<Unit>,
     classes: Vec<Class>,
     fields: Vec<FieldId>,
-    /// The number of fields at the start that keep their numbers.
+    /// The number of leading field ids that are the same in both heaps.
     common_fields: usize,
     /// The sets of targets that have been renamed so far.
     sets: FxHashMap<TargetSet, TargetSet>,
@@ -50,7 +51,8 @@ impl Renaming {
         Place { class: self.class(place.class), ..place }
     }
 
-    /// The receiver's number for a set of the other heap, given the sets of both.
+    /// Translates the target set `set` from the table `other` to the table `receiver`, adding it
+    /// there if necessary.
     pub fn set(
         &mut self,
         set: TargetSet,
@@ -144,8 +146,9 @@ impl Heap {
         own
     }
 
-    /// Joins all unknowns of `other` into the unknowns of this heap. `units` maps each unit of
-    /// `other` to a unit of this heap.
+    /// Joins all unknowns of `other` into those of this heap, and returns the translation of the
+    /// ids of `other`. `units` maps each unit of `other` to a unit of this heap. Fails if the heaps
+    /// have made incompatible guesses.
     ///
     /// # Errors
     /// If they have different tags for a class. Some unknowns may then have grown, which is sound.
@@ -206,7 +209,8 @@ impl Heap {
         variants.into_iter().for_each(|variant| self.add_variant(own, variant));
     }
 
-    /// Exposes what another heap has exposed.
+    /// Adds the exposure of another heap: its exposed `classes`, all objects if `is_total`, and
+    /// whatever exposed objects point to if `is_transitive`.
     pub(crate) fn absorb_exposure(
         &mut self,
         classes: impl Iterator<Item = Class>,
@@ -222,7 +226,8 @@ impl Heap {
         }
     }
 
-    /// Takes over what has been computed about initialisers, which only saves time.
+    /// Copies the cached results of `other` about the initial contents of static objects, which
+    /// only saves time.
     pub fn absorb_caches(&mut self, other: &Self, renaming: &mut Renaming) {
         for (&place, &values) in &other.fixed_values {
             if !self.fixed_values.contains_key(&place) {

@@ -89,7 +89,7 @@ pub struct ClassData {
     pub tag: Option<Tag>,
 }
 
-/// What tells the classes of allocated objects apart.
+/// An allocation edge in its calling context. Each site has its own class of objects.
 #[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Site {
     /// The edge that allocates.
@@ -98,12 +98,12 @@ pub struct Site {
     pub unit: Unit,
     /// The calls that are active within the unit at the allocation, innermost first.
     pub calls: Vec<EdgeId>,
-    /// What the edge allocates.
+    /// The kind of storage that the edge allocates, such as heap or stack.
     pub how: AllocKind,
 }
 
 impl Site {
-    /// The site for all objects of an edge.
+    /// The context-insensitive site that stands for all objects that `edge` allocates.
     pub fn of(edge: EdgeId, how: AllocKind) -> Self {
         Self { edge, unit: Unit::START, calls: Vec::new(), how }
     }
@@ -178,7 +178,8 @@ pub(crate) fn declared_classes(module: &Module, tables: &Tables) -> Vec<ClassDat
     classes
 }
 
-/// The most calls that tell the objects of one allocation edge apart.
+/// The maximum number of enclosing calls, such as those of `malloc` wrappers, that distinguish the
+/// classes of one allocation edge.
 const MAX_WRAPPERS: usize = 6;
 /// The number of updates that a non-constant allocation size counts as for widening, since such a
 /// size is likely to grow again.
@@ -274,7 +275,7 @@ impl Heap {
         class
     }
 
-    /// The class of the objects of a site.
+    /// The class of the objects allocated at `site`, created on first use.
     pub fn class_of_site(&mut self, site: Site) -> Class {
         if let Some(&class) = self.sites.get(&site) {
             return class;
@@ -306,7 +307,8 @@ impl Heap {
         })
     }
 
-    /// The sizes of the objects of a class.
+    /// The range of the sizes in bytes of the objects of `class`. The current unit becomes stale if
+    /// the range grows.
     pub fn size(&mut self, class: Class) -> Interval {
         let data = &mut self.classes[class.index()];
         if matches!(data.origin, Some(Origin::Allocated(_))) {
@@ -366,7 +368,8 @@ impl Heap {
         }
     }
 
-    /// Whether a write may hit a zero byte that ends a string.
+    /// Whether a write to `place` may overwrite a zero byte that the analysis relies on as the end
+    /// of a string.
     pub fn may_hit_terminator(&mut self, place: Place) -> bool {
         let data = &mut self.classes[place.class.index()];
         self.schedule.read(&mut data.readers);

@@ -12,7 +12,8 @@ use numeric::Interval;
 use crate::heap::{Field, Heap};
 
 impl Heap {
-    /// Notes that the current edge may tell the name of the member at a place.
+    /// If the current edge is a load in the user's code, remembers its source span, from which
+    /// reports take the name of the field at `place`.
     pub fn note_name(&mut self, place: Place) {
         let edge = &self.module().graph.edges[self.edge.index()];
         let span = matches!(edge.op, Op::Load { .. }).then_some(edge.span);
@@ -69,7 +70,8 @@ impl Heap {
         Some(self.located(checked, relation.fields, condition))
     }
 
-    /// The conditions under which a member of a tagged union is a pointer to a live object.
+    /// Describes, as C conditions with source spans, for which tag values the union member `field`
+    /// points to a live object.
     fn describe_variants(&self, checked: &CheckedModule, field: FieldId) -> Vec<(Span, String)> {
         let Field { place, hull, variants, .. } = self.field(field);
         let class = self.class(place.class);
@@ -120,7 +122,8 @@ impl Heap {
         (span.unwrap_or(self.module().funcs[self.module().main.index()].span), text)
     }
 
-    /// The relations that hold, each with a place where one of its fields is read.
+    /// Describes the relations between fields and the variants of tagged unions as C conditions,
+    /// each with a source span at which one of its fields is read.
     pub fn invariants(&self, checked: &CheckedModule) -> Vec<(Span, String)> {
         let described = self.relations.iter().filter_map(|it| self.describe(checked, it));
         let fields = (0..self.fields.len() as u32).map(FieldId);

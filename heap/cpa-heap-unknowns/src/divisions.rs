@@ -14,7 +14,7 @@ use rustc_hash::{FxBuildHasher, FxHashMap};
 use crate::classes::Kind;
 use crate::heap::Heap;
 
-/// How the objects of a class are divided.
+/// How the objects of a pool or arena class are divided into parts that count as separate objects.
 #[derive(Clone, Copy)]
 pub enum Division {
     /// The pool has one part, which starts at the address `offset` bytes into the pool, rounded
@@ -45,7 +45,8 @@ pub struct Arena {
     pub status: FieldId,
 }
 
-/// The divisions, by the classes of the wholes. Most programs have none.
+/// Records which classes are pools or arenas, and how each is divided into parts. Most programs
+/// have none.
 #[derive(Clone, Default)]
 pub struct Divisions {
     /// How each class is divided into parts, including divisions that have been abandoned.
@@ -65,15 +66,17 @@ impl Heap {
         self.schedule.stale.insert_range(..);
     }
 
-    /// Gives up the division of a class for good, if it has one.
+    /// Permanently stops treating the parts of the pool or arena `whole` as separate objects. Does
+    /// nothing if the class is not divided.
     pub fn abandon(&mut self, whole: Class) {
         if !matches!(self.divisions.of.get(&whole), None | Some(Division::Abandoned)) {
             self.divide(whole, Division::Abandoned);
         }
     }
 
-    /// Notes that the objects of `class` may be accessed without a pointer to them. Such an access
-    /// could reach a block of an arena that counts as private.
+    /// Abandons the division of `class` and of each pool or arena that contains it, because its
+    /// objects may be accessed without a pointer to them. Such an access could reach a block that
+    /// counts as private.
     pub fn abandon_around(&mut self, class: Class) {
         for whole in self.class(class).wholes.clone().into_iter().chain([class]) {
             self.abandon(whole);

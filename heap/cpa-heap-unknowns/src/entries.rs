@@ -52,13 +52,14 @@ impl NewFields {
 }
 
 impl Heap {
-    /// Makes room for the next unit, which is not stale.
+    /// Adds the flag and scheduling entries for a new unit, which is not stale at first.
     pub fn add_unit(&mut self) {
         self.flags.push(UnitFlags::default());
         self.schedule.add_unit();
     }
 
-    /// Ends a round of the fixpoint. If no unit is stale afterwards, all fields have their first flags.
+    /// Ends a round of the fixpoint by adding the delayed initial flags of new fields to the
+    /// program's entry. If no unit is stale afterwards, no such flags are outstanding.
     pub fn end_round(&mut self) {
         loop {
             let latest = std::mem::take(&mut self.new_fields.of_this_round);
@@ -70,7 +71,8 @@ impl Heap {
         }
     }
 
-    /// Notes that the current unit calls `callee` after the flag changes `changes`.
+    /// Records that the current unit calls `callee` after the flag changes `changes`, and extends
+    /// the entry flags of `callee` accordingly.
     pub fn note_call(&mut self, callee: Unit, changes: &Changes) {
         let caller = &mut self.flags[self.schedule.current.index()];
         let known = caller.calls.entry(callee).or_insert_with(|| changes.clone());

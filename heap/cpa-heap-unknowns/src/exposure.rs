@@ -52,7 +52,7 @@ impl Heap {
         self.exposure.is_total || self.class(class).is_exposed
     }
 
-    /// Whether a number may be the address of any object.
+    /// Whether at least one object is exposed, so that a number may be an address.
     pub fn has_exposed(&mut self) -> bool {
         self.schedule.read(&mut self.exposure.readers);
         self.exposure.is_total || !self.exposure.classes.is_empty()
@@ -64,7 +64,7 @@ impl Heap {
         flags.intersects(Flags::WILD) && self.exposure.is_total
     }
 
-    /// Lets numbers be the addresses of all objects.
+    /// Exposes all objects: a number may from now on be the address of any object.
     pub fn expose_all(&mut self) {
         if !std::mem::replace(&mut self.exposure.is_total, true) {
             self.schedule.wake(&mut self.exposure.readers);

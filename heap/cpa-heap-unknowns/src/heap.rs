@@ -26,14 +26,16 @@ use crate::entries::{NewFields, UnitFlags};
 use crate::exposure::Exposure;
 use crate::relations::RelationId;
 
-/// The distance between the fields of [`Class::GLOBALS`].
+/// The distance in bytes between consecutive global variables in the pseudo-object
+/// [`Class::GLOBALS`].
 const VARIABLE_STRIDE: i64 = 16;
 /// The number of fields in a class at which memory copies stop adding further fields.
 const MANY_FIELDS: usize = 48;
 /// The number of extensions after which a bound is widened to infinity instead of to a threshold (a
 /// landmark).
 pub(crate) const LAST_LANDMARKS: u32 = 8;
-/// The weight of the growths by one edge from which an invariant is widened; see [`Source::weight`].
+/// The accumulated [`Source::weight`] of one edge's enlarging writes from which a field's invariant
+/// is widened instead of joined.
 const WIDENING_WEIGHT: u32 = 16;
 /// The accumulated weight of growths from which the widening of a field invariant ignores its
 /// thresholds (landmarks).
@@ -61,7 +63,8 @@ impl Source {
     }
 }
 
-/// What is known of some bytes in all objects of a class.
+/// The flow-insensitive information about the bytes at one place in all objects of a class: their
+/// invariant, relations and variants.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Field {
     /// The bytes that the field covers. `place.bytes` is 0 for the status field of a class.
@@ -109,10 +112,11 @@ impl Field {
     }
 }
 
-/// All unknowns of one pass, other than the entry and exit states of its units.
+/// The flow-insensitive unknowns of one heap pass: classes, field invariants, relations and
+/// exposure, with the units that read them. Excludes the entry and exit states of units.
 #[derive(Clone)]
 pub struct Heap {
-    /// The module, and how the program is derived from it.
+    /// The analysed module with its guards.
     pub ir: Arc<CheckedModule>,
     /// The static properties of the module.
     pub tables: Arc<Tables>,
@@ -129,7 +133,7 @@ pub struct Heap {
     pub fields: Vec<Field>,
     /// The relations between fields, in the order in which they were proposed.
     pub relations: Vec<Relation>,
-    /// The field that has each place.
+    /// Maps each place seen so far to the field that covers it.
     pub known: FxHashMap<Place, FieldId>,
     pub(crate) fixed_values: FxHashMap<Place, Values>,
     pub(crate) fixed_offsets: FxHashMap<(Place, u8), Option<Interval>>,
@@ -233,7 +237,8 @@ impl Heap {
             .fold(0, |bits, var| bits.rotate_left(1) | u64::from(is_set(var)))
     }
 
-    /// All fields of a class.
+    /// All fields of `class` so far. The current unit becomes stale if the class gets another
+    /// field.
     pub fn fields_of(&mut self, class: Class) -> Vec<FieldId> {
         steps::charge(Cost::HEAP_FIELD, 1 + self.classes[class.index()].fields.len());
         let data = &mut self.classes[class.index()];
@@ -247,7 +252,8 @@ impl Heap {
         self.fields_of(class)
     }
 
-    /// The fields that may point to an object of a class.
+    /// The fields that may point to an object of `class`. The current unit becomes stale if there
+    /// are more later.
     pub fn holders(&mut self, class: Class) -> Vec<FieldId> {
         let data = &mut self.classes[class.index()];
         self.schedule.read(&mut data.holder_readers);
@@ -280,7 +286,8 @@ impl Heap {
         self.new_field(Place::scalar(class, 0, 0))
     }
 
-    /// The pseudo-field that describes a class as a whole.
+    /// The status field of `class`, whose flags describe the class as a whole. The field is created
+    /// on first use.
     pub fn status(&mut self, class: Class) -> FieldId {
         if let Some(field) = self.class(class).status {
             return field;
@@ -308,12 +315,13 @@ impl Heap {
         self.known.get(&place).copied()
     }
 
-    /// Whether a place would be one more field in a class that has many.
+    /// Whether `place` has no field yet and its class already has at least `MANY_FIELDS` fields.
     pub fn is_crowded(&self, place: Place) -> bool {
         self.class(place.class).fields.len() >= MANY_FIELDS && self.known_field(place).is_none()
     }
 
-    /// A field that has all elements of a place. An array grows if the place overlaps it.
+    /// The field that covers all elements of `place`. Extends an overlapping array field of the
+    /// same layout, or creates a field, if necessary.
     pub fn field_at(&mut self, place: Place) -> FieldId {
         if let Some(field) = self.known_field(place) {
             return field;
@@ -377,7 +385,8 @@ impl Heap {
         }
     }
 
-    /// Makes the units stale that have written to the bytes of a new or extended field.
+    /// Registers a new or extended `field`: records the fields that it overlaps, makes the units
+    /// stale that have written to its bytes, and adds its initial values.
     fn announce(&mut self, field: FieldId) {
         let place = self.field(field).place;
         for other in self.class(place.class).fields.clone() {
@@ -420,7 +429,8 @@ impl Heap {
         self.schedule.stale.grow_and_insert(self.schedule.current.index());
     }
 
-    /// The values that a field has at the start of the program, if its object exists then.
+    /// The values of `field` at the start of the program: the initial contents of a static object,
+    /// and otherwise indeterminate. `None` for allocated objects and pseudo-fields.
     pub(crate) fn first_values(&mut self, field: FieldId) -> Option<Values> {
         let place = self.field(field).place;
         match self.class(place.class).origin {
@@ -464,8 +474,8 @@ impl Heap {
         values
     }
 
-    /// An interval around the offsets of `place` that may hold `byte`. The class of the place must
-    /// have fixed contents.
+    /// An interval around the offsets of `place` that may hold `byte`, or `None` if no offset may.
+    /// The class of the place must have fixed contents.
     pub fn offsets_of_byte(&mut self, place: Place, byte: u8) -> Option<Interval> {
         if let Some(&known) = self.fixed_offsets.get(&(place, byte)) {
             return known;
@@ -516,7 +526,7 @@ impl Heap {
         self.fields[field.index()].is_written = true;
     }
 
-    /// The invariant of a field.
+    /// The invariant of `field`. The current unit becomes stale if the invariant grows.
     #[inline]
     pub fn hull(&mut self, field: FieldId) -> Hull {
         let data = &mut self.fields[field.index()];
@@ -524,7 +534,8 @@ impl Heap {
         data.hull
     }
 
-    /// Makes the invariant of a field include the values that an edge writes.
+    /// Makes the invariant of `field` include the values `new` that `edge` writes. Widens once
+    /// `edge` has enlarged the invariant often enough, as weighted by `source`.
     pub fn extend(&mut self, field: FieldId, new: &Hull, source: Source, edge: EdgeId) {
         let data = &mut self.fields[field.index()];
         let (old, mut grown) = (data.hull, data.hull.join(new, &mut self.sets));
@@ -590,7 +601,8 @@ impl Heap {
         }
     }
 
-    /// Records the current edge as the cause of some flags of a field, unless they have one.
+    /// Records `cause`, or by default the current edge in the user's code, as the edge that has set
+    /// each of `flags` in `field`. A flag keeps its first cause.
     pub fn note_cause(&mut self, field: FieldId, flags: Flags, cause: Option<EdgeId>) {
         let (causes, mut bits) = (&mut self.fields[field.index()].causes, flags.bits());
         while bits != 0 {

@@ -15,7 +15,7 @@ use crate::heap::Heap;
 /// The maximum number of relations of one field, counting relations that have been given up.
 const MAX_PER_FIELD: usize = 8;
 
-/// The number of a relation. Later ones are greater.
+/// The index of a relation between fields. Relations that are proposed later have greater indices.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Debug)]
 pub struct RelationId(pub u32);
 
@@ -43,7 +43,8 @@ impl Heap {
         all.filter(|&id| !self.relation(id).is_given_up()).collect()
     }
 
-    /// Adds a relation unless it is known. All units that write its fields must then run again.
+    /// Adds a candidate relation between `fields`, unless they have one of this kind or a field has
+    /// reached `MAX_PER_FIELD`. All units that write the fields must then be analysed again.
     pub fn propose(&mut self, fields: [FieldId; 2], template: Template) {
         let is_same = |&id: &RelationId| {
             let known = self.relation(id);

@@ -19,7 +19,8 @@ use crate::classes::{ClassData, Kind, Site};
 use crate::divisions::Division;
 use crate::heap::{Field, Heap};
 
-/// The unknowns of a [`Heap`], without their readers.
+/// A snapshot of the unknowns of a [`Heap`] for reuse in a later run, without the record of which
+/// units have read them.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct SavedHeap {
     classes: Vec<ClassData>,
@@ -34,7 +35,7 @@ pub struct SavedHeap {
 }
 
 impl SavedHeap {
-    /// The unknowns of a heap.
+    /// Takes a snapshot of the unknowns of `heap`.
     pub fn of(heap: &Heap) -> Self {
         let divisions = heap.divisions.of.iter();
         let abandoned = divisions.filter(|(_, division)| matches!(division, Division::Abandoned));
@@ -63,8 +64,8 @@ impl SavedHeap {
     }
 }
 
-/// The restoration of a [`SavedHeap`] into the heap for an edited program. First come the units, in their
-/// order, then [the unknowns](Self::restore_unknowns), and then states can be restated.
+/// Translates a [`SavedHeap`] into the heap of an edited program. The units must be restored first,
+/// in their order, then [the unknowns](Self::restore_unknowns), and only then the states.
 pub struct Restoration<'a> {
     saved: &'a SavedHeap,
     /// The correspondence between the earlier program and the edited one.

@@ -10,13 +10,15 @@ use numeric::Interval;
 use crate::absorption::Conflict;
 use crate::heap::Heap;
 
-/// The most variants of a field. Further ones hold for all tags.
+/// The number of variants of a field from which writes under further tag values go into one variant
+/// for all tag values.
 const MAX_VARIANTS: usize = 32;
 /// The flags that writes to other objects set, and which no variant therefore excludes.
 pub const UNTRACKED: Flags = Flags::UNTERMINATED.union(Flags::SUPERSEDED);
 
 impl Heap {
-    /// Gives a class a tag. All units that access it must then run again.
+    /// Makes `place` the tag of its class, which is from now on treated as a tagged union. All
+    /// units that access the class become stale.
     pub fn propose_tag(&mut self, place: Place) {
         let (class, mut place) = (place.class, place);
         if !place.is_scalar() {
@@ -127,7 +129,8 @@ impl Heap {
         self.wake_readers(field);
     }
 
-    /// The variants that describe what `field` may hold while its tag lies in `tags`.
+    /// The variants that describe what `field` may hold while its tag lies in `tags`. `None` if the
+    /// class has no tag, or if the tag may have got such a value without an update of the variants.
     pub fn variant(
         &self,
         field: FieldId,

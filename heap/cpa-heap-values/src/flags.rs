@@ -63,7 +63,8 @@ impl Flags {
     pub const CLOBBERED: Self = Self::OVERWRITTEN.union(Self::NO_TERMINATOR);
 }
 
-/// A set of bytes at the same offsets in all objects of a class, or the state of the class itself.
+/// The index of a field: either bytes at the same offsets in all objects of a class, or a
+/// pseudo-field that describes the class itself.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct FieldId(pub u32);
 
@@ -82,7 +83,8 @@ impl FieldId {
     }
 }
 
-/// Flags for each field. It has no trailing zeros, and is copied on write.
+/// A map from fields to their flags, packed as one byte per field. The vector has no trailing zero
+/// words, and is copied on write.
 #[derive(Clone, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
 pub struct FlagVector(Arc<Vec<u64>>);
 
@@ -135,7 +137,7 @@ impl FlagVector {
         self.set(field, self.get(field) | flags);
     }
 
-    /// Whether `other` has each of these flags.
+    /// Whether each flag of each field in `self` is also set in `other`.
     #[inline]
     pub fn is_subset(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.0, &other.0)
@@ -223,21 +225,22 @@ impl Changes {
         self.set.add(field, flags);
     }
 
-    /// The field no longer has these flags, whatever it had at the entry.
+    /// Clears `flags` in `field`, whatever the field had at the entry.
     #[inline]
     pub fn remove(&mut self, field: FieldId, flags: Flags) {
         self.set.set(field, self.set.get(field) - flags);
         self.cleared.add(field, flags);
     }
 
-    /// A strong update.
+    /// A strong update: `field` has exactly `flags`, whatever it had at the entry.
     #[inline]
     pub fn assign(&mut self, field: FieldId, flags: Flags) {
         self.set.set(field, flags);
         self.cleared.set(field, Flags::all());
     }
 
-    /// The changes of either of two paths.
+    /// The changes after two paths meet: a flag may be set if either path sets it, and is cleared
+    /// only if both clear it.
     #[inline]
     pub fn join(&self, other: &Self) -> Self {
         Self { set: self.set.union(&other.set), cleared: self.cleared.intersection(&other.cleared) }

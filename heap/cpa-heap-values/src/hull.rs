@@ -41,8 +41,8 @@ impl Hull {
         }
     }
 
-    /// Widening. Repeated widening terminates once `uses_landmarks`, which enables thresholds, is
-    /// false.
+    /// Widens this hull, of a field of `bytes` bytes, to include `new`. Repeated widening
+    /// terminates once `uses_landmarks`, which enables thresholds, is false.
     pub fn widen(
         &self,
         new: &Self,
@@ -72,7 +72,8 @@ impl Hull {
     }
 }
 
-/// A set of values.
+/// The possible values of a field or of a store: flags for special values such as zero, and a hull
+/// for the rest.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Values {
     /// The kinds of values, of which [`Flags::VALUE`] stands for the hull.
@@ -85,7 +86,7 @@ impl Values {
     /// The empty set.
     pub const NONE: Self = Self::only(Flags::empty());
 
-    /// The values that need no hull, such as zero.
+    /// The set of only the special values that `flags` describe, such as zero, with an empty hull.
     pub const fn only(flags: Flags) -> Self {
         Self { flags, hull: Hull::EMPTY }
     }

@@ -11,7 +11,7 @@ use crate::flags::Flags;
 use crate::hull::{Hull, Values};
 use crate::targets::{Class, Place, TargetSets};
 
-/// What a static initialiser stores.
+/// A number or address that a static initialiser stores.
 #[derive(Clone, Copy, Debug)]
 enum Scalar {
     Number(i128),
@@ -29,7 +29,7 @@ pub struct InitialContents {
     is_continued: bool,
 }
 
-/// A view of the first contents of all static objects.
+/// Gives access to the contents of all static objects at the start of the program.
 pub struct Initialisers<'a> {
     /// The module that declares the objects.
     pub module: &'a Module,
@@ -126,7 +126,8 @@ impl Initialisers<'_> {
         values
     }
 
-    /// The first values at a place in a static object.
+    /// The values that the elements of `place` in the static `object` have at the start of the
+    /// program.
     pub fn values(&self, object: ObjectId, place: Place, sets: &mut TargetSets) -> Values {
         let declared = &self.module.objects[object.index()];
         let mut last = place.last.min(declared.size as i64 - place.bytes);

@@ -104,7 +104,7 @@ impl Offsets {
         Self::new(self.range.meet(range).non_empty()?, self.stride, self.phase)
     }
 
-    /// The least set of this shape that includes both.
+    /// The least strided interval that includes both `self` and `other`.
     #[inline]
     pub fn join(self, other: Self) -> Self {
         let stride = gcd(gcd(self.stride, other.stride), self.phase - other.phase);
@@ -156,7 +156,8 @@ impl Place {
         Some(Self { class, first, last, stride: stride.min(END.into()) as i64, bytes, run: 1 })
     }
 
-    /// A place that includes the runs at some offsets, without the elements at negative offsets.
+    /// A place that covers `run` adjacent elements of `bytes` bytes at each of the offsets
+    /// `starts`. Elements at negative offsets are left out; `None` if no element remains.
     pub fn of_runs(class: Class, starts: Offsets, bytes: i64, run: i64) -> Option<Self> {
         let (size, span) = (i128::from(bytes), i128::from(bytes) * i128::from(run));
         if starts.range.low >= 0 && starts.stride > span && starts.stride % size == 0 {
@@ -174,7 +175,7 @@ impl Place {
         Self { last: self.last + (END - 1 - self.last) / self.stride * self.stride, ..self }
     }
 
-    /// The offsets of the runs.
+    /// The offsets at which the runs of adjacent elements start.
     #[inline]
     pub fn starts(self) -> Offsets {
         let range = Interval::new(self.first.into(), self.last.into());
@@ -245,7 +246,7 @@ pub struct Target {
     pub offsets: Offsets,
 }
 
-/// The number of a set of targets in [`TargetSets`].
+/// The id of a set of pointer targets that is interned in [`TargetSets`].
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Default, Debug, Serialize, Deserialize)]
 pub struct TargetSet(u32);
 
@@ -282,7 +283,7 @@ impl Default for TargetSets {
     }
 }
 
-/// The sets by their numbers.
+/// Lists the targets of each interned set, indexed by the set's id.
 impl From<TargetSets> for Vec<Vec<Target>> {
     fn from(all: TargetSets) -> Self {
         all.sets.iter().map(|set| set.to_vec()).collect()
@@ -310,7 +311,8 @@ impl TargetSets {
         self.digests[set.0 as usize].1
     }
 
-    /// A set that includes some targets.
+    /// Interns a set that includes all `targets`. Offsets within one class may be merged into a
+    /// larger strided interval.
     pub fn of(&mut self, mut targets: Vec<Target>) -> TargetSet {
         targets.sort_unstable();
         let mut merged = Vec::with_capacity(targets.len());
@@ -337,7 +339,8 @@ impl TargetSets {
         self.number_of(targets)
     }
 
-    /// The number of a set whose targets are sorted and merged.
+    /// Interns the targets `merged`, which must be sorted and merged already, and returns the id of
+    /// the set.
     fn number_of(&mut self, merged: Vec<Target>) -> TargetSet {
         if let Some(index) = self.sets.get_index_of(&merged[..]) {
             return TargetSet(index as u32);
@@ -380,7 +383,8 @@ impl TargetSets {
         union
     }
 
-    /// A union in which the bounds that `new` has moved are given up.
+    /// Widens the target set `old` to include `new`. Offset bounds that have grown jump to 0 or to
+    /// infinity.
     pub fn widen(&mut self, old: TargetSet, new: TargetSet) -> TargetSet {
         let union = self.union(old, new);
         if union == old {
@@ -406,7 +410,7 @@ impl TargetSets {
         self.of(targets)
     }
 
-    /// The targets after an addition of some bytes.
+    /// The targets of `set` after `bytes` is added to each offset, as by pointer arithmetic.
     pub fn moved(&mut self, set: TargetSet, bytes: Offsets) -> TargetSet {
         if bytes == Offsets::constant(0) || set.is_empty() {
             return set;
@@ -420,7 +424,8 @@ impl TargetSets {
         result
     }
 
-    /// Restricts or removes each target.
+    /// The set in which each target of `set` is replaced by its result under `restrict`, or dropped
+    /// if that is `None`.
     pub fn restricted(
         &mut self,
         set: TargetSet,
@@ -445,7 +450,7 @@ impl TargetSets {
             && (one == other || self.get(one).iter().any(|it| self.has_class(other, it.class)))
     }
 
-    /// The class of a set that has only one.
+    /// The class of all targets in `set`; `None` if the set is empty or has several classes.
     #[inline]
     pub fn only_class(&self, set: TargetSet) -> Option<Class> {
         let targets = self.get(set);

@@ -18,7 +18,8 @@ pub const MAX_EXCESS: i128 = 1 << 12;
 /// the bound is given up.
 const MAX_GROWTHS: u32 = 4;
 
-/// What a relation compares.
+/// The shape of a relation between two fields: their types, and whether they are two numbers, a
+/// count and a buffer, or two pointers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Template {
     /// The types of the lesser field and of the greater one.
@@ -39,7 +40,7 @@ pub enum Compared {
 }
 
 impl Template {
-    /// The size of the elements, if the lesser field counts some.
+    /// The element size in bytes for a capacity relation, and `None` for other relations.
     pub fn element(self) -> Option<i128> {
         match self.kind {
             Compared::Capacity(element) => Some(element),
@@ -47,8 +48,8 @@ impl Template {
         }
     }
 
-    /// By how much the quantity `lesser` exceeds `greater`; `None` if the difference is not a short
-    /// linear form.
+    /// The form `lesser - greater`, where a capacity relation first scales `lesser` by the element
+    /// size. `None` if the result is not a short linear form.
     pub fn excess(self, lesser: &Form, greater: &Form) -> Option<Form> {
         lesser.times(self.element().unwrap_or(1))?.minus(greater)
     }
@@ -64,7 +65,8 @@ impl Template {
     }
 }
 
-/// What one field of an object contributes to a relation.
+/// The number that one field of an object contributes to a relation: an integer's value or a
+/// pointer's room.
 #[derive(Clone, Copy)]
 pub struct Quantity {
     /// The value of a number or, for a pointer, the bytes up to the end of its object. `None` if
@@ -96,7 +98,7 @@ impl Quantity {
 /// An upper bound of a quantity in all objects.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum Bound {
-    /// No object has the quantity so far.
+    /// No object to which the bound applies has been seen so far. This is the strongest bound.
     Vacuous,
     /// The quantity never exceeds this bound.
     AtMost(i128),
@@ -104,7 +106,8 @@ pub enum Bound {
     Unbounded,
 }
 
-/// What is known about two fields.
+/// The upper bounds that make up a relation between two fields, such as the 0 in
+/// `length - capacity <= 0`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Bounds {
     /// By how much the lesser field may exceed the greater one. For a capacity, by how much the
@@ -116,7 +119,7 @@ pub struct Bounds {
 }
 
 impl Bound {
-    /// A bound, which is given up beyond [`MAX_EXCESS`].
+    /// The bound `AtMost(most)`, or `Unbounded` if `most` exceeds [`MAX_EXCESS`].
     pub fn at_most(most: i128) -> Self {
         if most > MAX_EXCESS { Self::Unbounded } else { Self::AtMost(most) }
     }
@@ -186,13 +189,13 @@ pub struct Relation {
     pub fields: [FieldId; 2],
     /// What the relation compares.
     pub template: Template,
-    /// What holds in all objects so far.
+    /// The bounds that hold for the two fields in all objects seen so far.
     pub bounds: Bounds,
     growths: u32,
 }
 
 impl Relation {
-    /// A relation that no object has so far.
+    /// A new relation with vacuous bounds, which later writes to the fields weaken.
     pub fn new(fields: [FieldId; 2], template: Template) -> Self {
         Self { fields, template, bounds: Bounds::VACUOUS, growths: 0 }
     }

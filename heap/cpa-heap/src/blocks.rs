@@ -14,7 +14,8 @@ use crate::cells::Places;
 use crate::commits::Write;
 use crate::state::{ObjectIndex, Pending, State};
 
-/// A valid range of bytes.
+/// A range of bytes in an object, with symbolic offset and length, that an operation such as a copy
+/// or fill accesses. The access is taken to be valid.
 #[derive(Clone, Copy)]
 pub(crate) struct Block {
     pub(crate) object: ObjectIndex,
@@ -29,7 +30,7 @@ struct Length {
     bounds: Interval,
     /// The length is a multiple of this number of bytes.
     unit: i128,
-    /// Whether the block ends with its object.
+    /// Whether the block certainly extends to the end of its object.
     reaches_end: bool,
 }
 
@@ -176,7 +177,7 @@ impl State {
         }
     }
 
-    /// Writes the same values to each byte of a block.
+    /// Writes one of the values `byte` to each byte of `block`, as `memset` does.
     pub(crate) fn fill(&mut self, heap: &mut Heap, block: Block, byte: Values) {
         let length = self.length_of(&block, 1);
         if length.bounds.is_empty() || length.bounds.high == 0 {

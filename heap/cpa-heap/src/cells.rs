@@ -20,15 +20,17 @@ use smallvec::SmallVec;
 use crate::state::{Cell, Object, ObjectIndex, Provenance, Sharing, State, Value, worst};
 use crate::unpacking::Location;
 
-/// The most cells of a state.
+/// The maximum number of memory cells that a state caches.
 const MAX_CELLS: usize = 48;
-/// The most elements of an array within the elements of another.
+/// The maximum length of an inner array, such as `marks` in `table[i].marks[j]`, that a place
+/// describes as a run of elements.
 const MAX_RUN: i64 = 1 << 16;
 
 pub(crate) type Places = SmallVec<[Place; 2]>;
 
 impl State {
-    /// The places of a valid access at a distance from the anchor of an object.
+    /// The places, in the classes that `object` may belong to, that a valid access of `bytes` bytes
+    /// at `offset` from its anchor may touch.
     pub(crate) fn places(
         &self,
         heap: &mut Heap,
@@ -128,7 +130,8 @@ impl State {
             && !is_younger(b, one)
     }
 
-    /// Whether a cell may share bytes with a range of an object, which lies within `places`.
+    /// Whether `cell` may overlap the `bytes` bytes at `offset` from the anchor of `object`.
+    /// `places` must cover that range.
     pub(crate) fn overlaps(
         &self,
         heap: &mut Heap,
@@ -198,8 +201,8 @@ impl State {
         }
     }
 
-    /// Removes the cells in the C library's own variables that say no more than their fields do. They would
-    /// make up half of a state.
+    /// Removes the cells of the C library's own variables that say no more than their fields do.
+    /// Such cells would otherwise make up half of a state.
     pub(crate) fn evict_library_cells(&mut self, heap: &mut Heap) {
         self.evict_cells(heap, |state, heap, cell| {
             let (Some(class), Some(offset)) =
@@ -284,7 +287,8 @@ impl State {
         }
     }
 
-    /// The values that the flags and the invariant allow at a place.
+    /// The values that the flags and the invariant allow at `place`, regardless of cells, and the
+    /// field that covers `place`. A class with fixed contents has no field.
     pub(crate) fn values_at(&self, heap: &mut Heap, place: Place) -> (Values, Option<FieldId>) {
         if heap.class(place.class).is_fixed {
             return (heap.fixed_values(place), None);
@@ -322,7 +326,9 @@ impl State {
         self.cells.iter().rposition(is_same)
     }
 
-    /// The value at a valid distance from the anchor of an object.
+    /// Reads a value of type `ty` at `offset` from the anchor of `object`, from a cell or else from
+    /// the field invariants. The access must have been checked. `is_pointer` says whether a pointer
+    /// is expected.
     pub(crate) fn load(
         &mut self,
         heap: &mut Heap,
@@ -475,7 +481,8 @@ impl State {
         self.cells.push(cell);
     }
 
-    /// Writes a value at a valid distance from the anchor of an object.
+    /// Writes `value` at `offset` from the anchor of `object`, as a dirty cell. The access must
+    /// have been checked.
     pub(crate) fn store(
         &mut self,
         heap: &mut Heap,
@@ -563,8 +570,8 @@ impl State {
         Ok(())
     }
 
-    /// Anticipates the strong update of the flags that the commit of a cell will make, so that the
-    /// entries of callees do not get the old ones.
+    /// Strongly updates the flags of the field at `place` to those of `value` before the cell is
+    /// committed, so that the entries of callees do not get the old flags.
     fn update_flags(&mut self, heap: &mut Heap, place: Place, value: &Value) {
         let field = heap.field_at(place);
         let flags = self.abstracted(heap, value).flags;

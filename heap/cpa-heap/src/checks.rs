@@ -19,7 +19,8 @@ use crate::state::{ObjectIndex, State, Value, worst};
 const NO_OBJECT: [Fault; 3] =
     [Fault::NullDereference, Fault::InvalidPointer, Fault::UnknownPointer];
 
-/// The most bytes by which an access exceeds its object if a bound is off by one element.
+/// The maximum number of bytes by which an access may exceed its object for the alarm to be
+/// reported as a slightly wrong bound.
 const SMALL_EXCESS: i128 = 64;
 
 /// The offsets at which the address of a 64-bit pointer cannot wrap around, wherever its object is
@@ -51,7 +52,8 @@ impl State {
             || data.terminator.is_some_and(|zero| self.numbers.is_at_most(end, &zero.shifted(1)))
     }
 
-    /// Whether a pointer lies within its object or at its end, if it has one.
+    /// Whether `pointer` provably lies within its object or just past its end, supposing that its
+    /// anchor points into an object. `false` for a plain number.
     pub(crate) fn is_within_object(&self, pointer: &Value) -> bool {
         pointer.object.is_some_and(|object| {
             self.starts_within(object, &pointer.form) && self.ends_within(object, &pointer.form)
@@ -158,7 +160,9 @@ impl State {
         heap.sets.get(self.object(object).targets).iter().any(|it| is_wanted(heap.class(it.class)))
     }
 
-    /// Checks an access, and returns its object and its distance from the anchor.
+    /// Raises alarms if an access of `bytes` bytes at `pointer` may be invalid, and then assumes
+    /// that it is valid. Returns the object and the distance from its anchor, or `Infeasible` if
+    /// the access always fails.
     pub(crate) fn check_access(
         &mut self,
         heap: &mut Heap,
@@ -246,7 +250,8 @@ impl State {
         if is_evidence { Cause::SmallExcess } else { Cause::Range }
     }
 
-    /// Bounds the offset, the room and the terminator of an anchor that certainly has an object.
+    /// Bounds the offset, the room and the terminator of `object` by the sizes of its classes. The
+    /// anchor must certainly point into an object.
     pub(crate) fn limit_room(&mut self, heap: &mut Heap, object: ObjectIndex) {
         let (data, most) =
             (*self.object(object), i128::from(heap.module().machine.largest_object()));
@@ -296,7 +301,8 @@ impl State {
         Ok(())
     }
 
-    /// Checks the argument of `free`, and returns its object unless it is null.
+    /// Raises alarms if `free(pointer)` may be invalid, and narrows `pointer` to what can be freed.
+    /// Returns its object, or `None` for a null pointer.
     pub(crate) fn check_free(
         &mut self,
         heap: &mut Heap,
@@ -347,7 +353,8 @@ impl State {
         Ok(Some(object))
     }
 
-    /// Appends the states after a check.
+    /// Raises an alarm if `check` may fail, and appends the states in which execution continues to
+    /// `next`. Checks for initialisation and leaks are ignored.
     pub(crate) fn check(
         mut self,
         heap: &mut Heap,
@@ -506,7 +513,8 @@ impl State {
         Ok(())
     }
 
-    /// Checks that two pointers have the same object. The case that both are null goes to `next`.
+    /// Raises an alarm if `pointers` may point into different objects, and then assumes that they
+    /// do not. The case in which both are null is appended to `next` as a separate state.
     fn check_relation(
         &mut self,
         heap: &mut Heap,
@@ -612,7 +620,8 @@ impl State {
         if may_be_same { self.have_same_object(heap, both).then_some(true) } else { Some(false) }
     }
 
-    /// The answer to a question about a pointer.
+    /// Evaluates `query`, such as the offset of `pointer` or the size of its object, to a number of
+    /// pointer width.
     pub(crate) fn answer(
         &mut self,
         heap: &mut Heap,

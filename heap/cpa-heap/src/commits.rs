@@ -31,7 +31,8 @@ impl Write {
 }
 
 impl State {
-    /// Makes the invariants of the fields of a dirty cell include its value.
+    /// Commits the dirty cell at index `at`: adds its value to the flags and invariants of the
+    /// fields that it may lie in, and makes it clean.
     pub(crate) fn commit(&mut self, heap: &mut Heap, at: usize) {
         let cell = self.cells[at];
         self.settle_if_single(heap, cell.object);
@@ -92,7 +93,8 @@ impl State {
         }
     }
 
-    /// Updates the flags and the invariants of the fields that overlap a place of a cell.
+    /// Commits `values`, the abstraction of `cell`, to each field that overlaps `place`, and
+    /// weakens the relations of those fields as needed.
     fn write(&mut self, heap: &mut Heap, cell: &Cell, place: Place, values: &Values, how: Write) {
         if heap.class(place.class).is_fixed {
             // Only an initialiser gets here, whose effect is not among the fixed contents.
@@ -149,7 +151,8 @@ impl State {
         }
     }
 
-    /// Lets other pointers refer to an object.
+    /// Ends the private status of the new `object`, so that other pointers may refer to it, and
+    /// settles its pending contents. Does nothing if the object is not private.
     pub(crate) fn publish(&mut self, heap: &mut Heap, object: ObjectIndex) {
         if self.object(object).is_private() {
             self.settle(heap, object);
@@ -157,7 +160,8 @@ impl State {
         }
     }
 
-    /// Sets the flags that the pending contents of an object give to its fields.
+    /// Adds the pending initial contents of the new `object` to the flags of its fields, so that it
+    /// is no longer pending.
     pub(crate) fn settle(&mut self, heap: &mut Heap, object: ObjectIndex) {
         let Some(pending) = self.object_mut(object).pending.take() else { return };
         let data = *self.object(object);

@@ -82,9 +82,9 @@ impl State {
         Ok(())
     }
 
-    /// The values of the operands of a comparison. Comparing an address with a number reveals bits
-    /// of the address. The type of an operand does not matter, since a union gives a variable
-    /// several types.
+    /// Evaluates the `operands` of a comparison, and exposes the object of a pointer if comparing
+    /// it with a number may reveal bits of its address. The type of an operand does not matter,
+    /// since a union gives a variable several types.
     pub(crate) fn compared(
         &mut self,
         heap: &mut Heap,
@@ -108,13 +108,14 @@ impl State {
         Ok(values)
     }
 
-    /// The exact difference of two numbers.
+    /// The form `left - right` over the integers, after both numbers are wrapped into the type of
+    /// `left`. `None` if the form would be too large.
     fn difference(&mut self, left: Value, right: Value) -> Option<Form> {
         let (a, b) = (self.exact(left.form, left.ty), self.exact(right.form, left.ty));
         a.minus(&b)
     }
 
-    /// Decides `difference op 0`.
+    /// The truth of `difference op 0`, or `None` if the state does not decide it.
     fn decide(&self, op: CmpOp, difference: &Form) -> Option<bool> {
         let above = |least| self.numbers.entails(&difference.negated().shifted(least));
         let below = |most: i128| self.numbers.entails(&difference.shifted(-most));
@@ -130,7 +131,7 @@ impl State {
         }
     }
 
-    /// Decides a comparison without restricting the state.
+    /// The truth of `left op right`, or `None` if it is undecided. Does not restrict the state.
     pub(crate) fn compare(
         &mut self,
         heap: &mut Heap,
@@ -329,8 +330,9 @@ impl State {
         self.select_holders(heap, |cell| cell.value.object == Some(object), may_hold)
     }
 
-    /// Removes the targets of objects at which a tested cell cannot have its value. So a test of a tag,
-    /// or a call through a table of functions, tells the classes of an object apart.
+    /// For each clean cell that `is_tested` selects, removes the targets of its object whose field
+    /// cannot hold the cell's value according to `may_hold`. A test of a tag, or a call through a
+    /// table of functions, thus tells the classes of an object apart.
     fn select_holders(
         &mut self,
         heap: &mut Heap,

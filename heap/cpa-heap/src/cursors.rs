@@ -61,8 +61,8 @@ impl State {
             && self.numbers.is_at_most(&lesser.value.form, &greater.value.form)
     }
 
-    /// Assumes the relation between the cells at two locations, if they are clean. `is_new` says which of
-    /// them have just been loaded.
+    /// Assumes the relation `bounds` between the pointers in the cells at `locations` (lesser,
+    /// greater), if both cells are clean. `is_new` says which of them have just been loaded.
     pub(crate) fn assume_cursors(
         &mut self,
         heap: &mut Heap,

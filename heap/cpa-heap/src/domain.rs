@@ -34,13 +34,14 @@ const REQUIRED_CHECKS: [Fault; 9] = [
 ];
 /// The number of symbols or objects beyond which a state is garbage-collected.
 const MAX_GARBAGE: usize = 250;
-/// The number of widenings at a loop head from which a widening counts as late. Few loops need this
-/// many.
+/// The number of widenings at a loop head from which each result is normalised by a further join,
+/// so that the inclusion test recognises the fixpoint. Few loops need this many.
 const LATE_WIDENING: u32 = 6;
 /// The number of widenings after which a loop invariant drops all cells and keeps only variables.
 const LAST_CELLS: u32 = 24;
 
-/// The domain for one module. Its states are meaningful only with it, and within one pass.
+/// The abstract domain that describes the heap of one module by invariants of fields. A state is
+/// meaningful only with the domain that made it, and within one pass.
 #[derive(Clone)]
 pub struct HeapDomain {
     pub(crate) cfg: Cfg,
@@ -55,7 +56,8 @@ pub struct HeapDomain {
 }
 
 impl HeapDomain {
-    /// The domain for the module of a program; `None` unless its memory accesses are checked.
+    /// Creates the domain for the module `checked`. `None` unless the module checks all faults in
+    /// `REQUIRED_CHECKS`.
     pub fn of(checked: &Arc<CheckedModule>) -> Option<Self> {
         if !REQUIRED_CHECKS.iter().all(|fault| checked.options.faults.contains(fault)) {
             return None;
@@ -159,8 +161,8 @@ impl Domain for HeapDomain {
         &self.cfg
     }
 
-    /// The domain has no state that leaves the heap unconstrained, so a pass that asks for top
-    /// proves nothing.
+    /// Marks the pass as given up and returns a placeholder, because the domain has no state that
+    /// leaves the heap unconstrained.
     fn top(&mut self) -> State {
         self.heap.has_given_up = true;
         State::empty(2)

@@ -12,14 +12,17 @@ use numeric::Interval;
 
 use crate::state::{ObjectIndex, Operation, State, Value};
 
-/// The most operations that a state remembers.
+/// The maximum number of nonlinear operations and conversions whose result symbols a state
+/// remembers.
 const MAX_OPERATIONS: usize = 12;
 /// The size beyond which only the variables of an expression are visited, since such an expression
 /// may have shared parts.
 const LARGE_EXPRESSION: u32 = 3000;
-/// A quotient is related to its dividend up to this divisor.
+/// The largest constant divisor for which a quotient is related to its dividend, and the largest
+/// alignment that is recognised in a mask.
 const MAX_DIVISOR: i128 = 4096;
-/// The most symbols in a value.
+/// The maximum number of symbols in the linear form of a value. A longer form gets a symbol of its
+/// own.
 const MAX_TERMS: usize = 2;
 
 /// Shifts `form` into the values of `ty`, if the same multiple of `2^bits` does so for its whole
@@ -100,8 +103,8 @@ impl State {
         Ok(())
     }
 
-    /// A form that is congruent to `value`. A pointer yields an arbitrary address, and its object
-    /// becomes exposed.
+    /// Converts `value` to a form that equals it modulo `2^bits`. A pointer gives an arbitrary
+    /// number, and its object becomes exposed.
     pub(crate) fn as_number(&mut self, heap: &mut Heap, value: Value) -> Form {
         let value = self.resolved(value);
         let Some(object) = value.object else { return value.form };
@@ -109,7 +112,8 @@ impl State {
         self.any_number(value.ty).form
     }
 
-    /// Lets numbers be addresses within an object.
+    /// Exposes the classes of `object`, so that a number may from now on be an address within it. A
+    /// foreign pointer exposes all objects.
     fn expose(&mut self, heap: &mut Heap, object: ObjectIndex) {
         self.publish(heap, object);
         heap.expose(self.object(object).targets);
@@ -123,13 +127,15 @@ impl State {
         Ok(self.as_number(heap, value))
     }
 
-    /// The exact value of an expression that is used as a number.
+    /// Evaluates the expression `id` as a number, to a linear form that equals its value and not
+    /// just modulo `2^bits`.
     pub(crate) fn exact_value(&mut self, heap: &mut Heap, id: ExprId) -> Result<Form, Infeasible> {
         let form = self.number(heap, id)?;
         Ok(self.exact(form, heap.module().exprs.ty(id)))
     }
 
-    /// Any result of an expression that is not interpreted.
+    /// An arbitrary value for the expression `id`, which is not interpreted. Exposes all objects
+    /// whose addresses the expression may use.
     fn opaque(&mut self, heap: &mut Heap, id: ExprId) -> Result<Value, Infeasible> {
         let (exprs, mut objects) = (&heap.module().exprs, Vec::new());
         let (ty, is_truth, vars) = (exprs.ty(id), exprs.is_truth(id), exprs.vars(id));
@@ -271,7 +277,7 @@ impl State {
         })
     }
 
-    /// Any multiple of a stride.
+    /// A form over a fresh symbol that stands for an arbitrary multiple of `stride`.
     pub(crate) fn any_distance(&mut self, stride: i128) -> Form {
         let steps = self.numbers.any_in(Interval::new(-FAR, FAR));
         steps.times(stride).unwrap_or(steps)
@@ -297,7 +303,8 @@ impl State {
         Value { form, is_displaced: pointer.is_displaced || is_moved, ..pointer }
     }
 
-    /// A form with one symbol that equals a longer one.
+    /// Shortens `form` to an equal form with one symbol, which constraints tie to the original
+    /// terms.
     fn named(&mut self, form: &Form) -> Form {
         let stride = form.content();
         let multiples = form.linear().divided(stride).expect("the content divides");
@@ -377,7 +384,8 @@ impl State {
         self.remembered(Some(op), ty, operands, |state| state.nonlinear(op, ty, operands))
     }
 
-    /// The greatest multiple of a power of two that is at most a number.
+    /// A form for `number` rounded down to a multiple of `alignment`, a power of two. `None` if the
+    /// form would be too large.
     pub(crate) fn rounded_down(&mut self, number: Form, alignment: i128) -> Option<Form> {
         if number.content() % alignment == 0 {
             return Some(number.shifted(-number.constant.rem_euclid(alignment)));
@@ -396,7 +404,8 @@ impl State {
         multiples.times(alignment)
     }
 
-    /// A small form that is congruent to the given one.
+    /// A form that equals `form` modulo `2^bits` of `ty` and has few terms and a moderate range.
+    /// May introduce a new symbol.
     pub(crate) fn simplified(&mut self, form: Form, ty: IntTy) -> Form {
         if let Some(value) = form.as_constant() {
             return Form::constant(ty.wrap(value));
@@ -471,7 +480,8 @@ impl State {
         result
     }
 
-    /// Names the result of an operator on exact operands, and relates it to them.
+    /// A form for the result of the nonlinear operation `a op b`, whose operands must already lie
+    /// in `ty`. Adds linear constraints that relate the result to the operands.
     fn nonlinear(&mut self, op: BinOp, ty: IntTy, [a, b]: [Form; 2]) -> Form {
         let limits = Interval::of_type(ty);
         let [left, right] = [&a, &b].map(|form| self.numbers.range(form));

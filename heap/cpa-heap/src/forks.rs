@@ -19,7 +19,8 @@ use crate::state::State;
 use crate::units::Updates;
 
 impl State {
-    /// Restates a state of a fork for a heap that has absorbed it.
+    /// Translates the ids of units, fields and target sets in this state from the heap `fork` to
+    /// `receiver`, which has absorbed that heap.
     fn rename(&mut self, renaming: &mut Renaming, receiver: &mut Heap, fork: &Heap) {
         self.unit = renaming.unit(self.unit);
         self.changes = renaming.changes(&self.changes);
@@ -87,7 +88,8 @@ impl Merge<'_> {
         exits == *data.exits && uses == data.uses
     }
 
-    /// The exit states of a unit in the fork, and the fields that it uses.
+    /// The exit states of the fork's `unit` and the fields that it uses, translated to the ids of
+    /// the receiving domain.
     fn renamed_exits(&mut self, unit: Unit) -> (BTreeMap<u64, State>, Option<FlagVector>) {
         let data = &self.fork.units[unit.index()];
         let uses = data.uses.as_ref().map(|uses| self.renaming.flags(uses));

@@ -33,7 +33,8 @@ const PREPAID_ROUNDS: usize = 2;
 /// What an object of a joined state corresponds to in one operand of the join.
 #[derive(Clone, Copy, PartialEq, Debug)]
 enum Side {
-    /// An object, whose anchor is moved by some bytes.
+    /// An object of the operand, and the distance in bytes from its anchor there to the anchor in
+    /// the joined state.
     Object(ObjectIndex, Form),
     /// A number or an uninitialised variable, with its flags as a pointer.
     Number(Flags),
@@ -129,13 +130,14 @@ impl State {
         result
     }
 
-    /// The state without garbage.
+    /// This state without unused objects and symbols, computed by joining the state with itself.
     pub(crate) fn collected(mut self, heap: &mut Heap, purpose: Purpose) -> Self {
         let mut copy = self.clone();
         Self::join(heap, [&mut self, &mut copy], purpose)
     }
 
-    /// Whether this state, which is the result of a join, includes another one.
+    /// Whether this state, which must be the result of a join, includes `other`. May commit cells
+    /// of `other`. `is_interface` says whether the states are entry or exit states of a unit.
     pub(crate) fn includes(&self, heap: &mut Heap, other: &mut Self, is_interface: bool) -> bool {
         Self::join(heap, [&mut self.clone(), other], Purpose::Inclusion(is_interface)) == *self
     }
@@ -182,9 +184,9 @@ impl State {
     }
 }
 
-/// In each operand of a join, takes an object from its owner if the paired object in the other
-/// operand is unowned. The first node of a list needs this if a loop frees one node after the
-/// other.
+/// Takes an object in the first operand of a join from its owning field if the paired object in the
+/// second operand is shared and unowned. The first node of a list needs this if a loop frees one
+/// node after the other.
 fn acquire_alike(heap: &mut Heap, sides: &mut [&mut State; 2], pairs: &[[Side; 2]]) {
     for pair in pairs {
         let [Some(one), Some(other)] = pair.map(Side::index) else { continue };
@@ -366,7 +368,8 @@ impl Join<'_> {
         !self.sides[side].object(object).targets.is_empty()
     }
 
-    /// The object of the result for two values.
+    /// Finds or adds the object of the joined state that corresponds to the objects of the two
+    /// `values`. `otherwise` stands in for a missing value.
     fn pair(&mut self, values: [Option<Value>; 2], otherwise: Side) -> ObjectIndex {
         let mut pair = [0, 1].map(|side| match values[side] {
             None => otherwise,
@@ -523,7 +526,8 @@ impl Join<'_> {
         guesses
     }
 
-    /// The distances between the pointers in cells that have the same object.
+    /// Differences between pointers in cells that point into the same object, as forms for which
+    /// the join seeks bounds. Empty for inclusion tests and later widenings.
     fn distances(&self) -> Vec<Form> {
         if matches!(self.purpose, Purpose::Inclusion(_)) || self.purpose.widenings() > Some(0) {
             return Vec::new();

@@ -20,7 +20,8 @@ const MAX_CLONED_EDGES: usize = 600;
 /// pass a temporary object, as variadic calls do. Joining such calls would lose the types of the
 /// arguments.
 const MAX_VARIADIC_EDGES: usize = 40_000;
-/// The most edges of a function whose calls are told apart by null pointers.
+/// The maximum number of edges of a function that gets separate units depending on which of its
+/// arguments may be null.
 const MAX_NULL_CONTEXT_EDGES: usize = 100;
 /// The most combinations of masks for which a dispatcher has a unit.
 const MAX_MASK_CONTEXTS: usize = 16;
@@ -40,13 +41,14 @@ pub(crate) enum Passed {
 
 pub(crate) type Context = smallvec::SmallVec<[Passed; 4]>;
 
-/// What tells a unit from all others.
+/// Identifies an analysis unit: the program start, a function in a calling context, or one call of
+/// a library model.
 #[derive(Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) enum Key {
     /// The start of the program.
     #[default]
     Start,
-    /// A function, for the calls that have a context.
+    /// The function `func`, for the calls whose arguments have the properties in `context`.
     Function { func: FuncId, context: Context },
     /// A library model, for one call by the user in the unit `owner`.
     Model { func: FuncId, call: EdgeId, owner: Unit },

@@ -142,14 +142,16 @@ impl State {
         self.exact(form, IntTy { signed: false, ..value.ty })
     }
 
-    /// Any number from 0 to `most`, which is not negative.
+    /// A fresh symbol constrained to `0..=most`, where `most` must not be negative. `None` if the
+    /// constraint is infeasible.
     fn any_up_to(&mut self, most: &Form) -> Option<Form> {
         let number = self.numbers.any_in(Interval::new(0, self.numbers.bounds(most).high.max(0)));
         self.numbers.assume_at_most(&number, most).ok()?;
         Some(number)
     }
 
-    /// The bytes at a pointer, if they can certainly be written.
+    /// The block of `length` bytes at `pointer`, if it provably lies within a live, writable
+    /// object.
     fn writable(&mut self, heap: &mut Heap, pointer: Value, length: Form) -> Option<Block> {
         let object = self.live_object(heap, pointer)?;
         self.access_whole(heap, object, (&pointer.form, &length));

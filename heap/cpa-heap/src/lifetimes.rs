@@ -26,7 +26,8 @@ const FOREIGN_WRITE: Flags = Flags::VALUE;
 const FOREIGN_RELEASE: Flags = Flags::ZERO;
 
 impl State {
-    /// A pointer to a new object of a class, whose bytes have some flags.
+    /// Adds a new private object of `class` with `size` bytes, and returns a pointer to its start.
+    /// `flags` describe its initial contents, such as zero or indeterminate.
     pub(crate) fn allocate(
         &mut self,
         heap: &mut Heap,
@@ -95,7 +96,8 @@ impl State {
         }
     }
 
-    /// Gives all fields of the only object of a class the same flags.
+    /// Strongly updates all fields of `class`, which must have only one object, to hold only the
+    /// special values `flags`.
     fn reset(&mut self, heap: &mut Heap, class: Class, flags: Flags) {
         for field in heap.fields_of(class) {
             self.update(
@@ -130,7 +132,9 @@ impl State {
         self.reset(heap, class, Flags::UNDEFINED);
     }
 
-    /// Adds a flag to a field that may point to an object with this `sharing`.
+    /// Adds `flag`, such as `DANGLING`, to `field` if the field may currently point to the affected
+    /// object. If `sharing` says that the object is younger than the unit's entry, only writes
+    /// since the entry count.
     pub(crate) fn taint_holder(
         &mut self,
         heap: &mut Heap,
@@ -264,7 +268,8 @@ impl State {
         }
     }
 
-    /// Ends the lifetimes of the objects that this activation has allocated into a slot.
+    /// Ends the lifetimes of the stack objects that the current call has allocated into the
+    /// variable `slot`.
     pub(crate) fn end_slot(&mut self, heap: &mut Heap, slot: VarId) {
         for &edge in Arc::clone(&heap.tables).slots.allocations(slot) {
             let Op::Alloc { kind, .. } = heap.module().graph.edges[edge.index()].op else {
@@ -292,7 +297,8 @@ impl State {
         }
     }
 
-    /// The effect of a write through a pointer with some wild flags.
+    /// Applies a write through a pointer that is a number or foreign, as `wild` says: all objects
+    /// that such a pointer may reach get arbitrary contents.
     pub(crate) fn clobber_exposed(&mut self, heap: &mut Heap, wild: Flags) {
         let classes = heap.reachable_by(wild);
         let flags = if wild.contains(Flags::FOREIGN) { Flags::WILD } else { Flags::NUMBER };
@@ -340,7 +346,9 @@ impl State {
         }
     }
 
-    /// The effect of a call of code that is not analysed.
+    /// Applies a call of unanalysed code: exposes all objects, gives arbitrary contents to what
+    /// `damage` may change, and treats allocated objects as possibly freed. `closes_streams` says
+    /// whether the call may close streams.
     pub(crate) fn pass_call(&mut self, heap: &mut Heap, damage: Damage, closes_streams: bool) {
         self.indices().for_each(|index| self.publish(heap, index));
         heap.expose_all();
@@ -361,7 +369,8 @@ impl State {
         }
     }
 
-    /// Lets the selected fields of some classes hold anything.
+    /// Adds the wild `flags` to the fields of `classes` that `is_selected` accepts, so that they
+    /// may hold anything. Drops the cells and terminators of those classes.
     fn clobber(
         &mut self,
         heap: &mut Heap,

@@ -22,7 +22,8 @@ use numeric::Interval;
 use crate::HeapDomain;
 use crate::state::{Cell, Frame, Object, ObjectIndex, State, Value};
 
-/// The most elements of an array that are compared.
+/// The maximum number of elements of a concrete array that the self-check compares with the
+/// invariant of its field.
 const MAX_ELEMENTS: usize = 8;
 /// The most bytes that are searched for the end of a string.
 const MAX_STRING: i128 = 256;
@@ -140,7 +141,8 @@ impl Membership<'_> {
         self.solve()
     }
 
-    /// Matches the cells whose addresses are known. Each may reveal the addresses of others.
+    /// Tests each cell whose concrete address is known against the concrete memory. A matched
+    /// pointer may reveal the addresses of further cells.
     fn cells(&mut self) -> Result<(), Mismatch> {
         let mut waiting = self.state.cells.clone();
         while let Some((at, concrete)) =
@@ -163,7 +165,8 @@ impl Membership<'_> {
         self.execution.load(instance, offset, cell.value.bytes())
     }
 
-    /// The live object and the offset at a distance from an anchor, if they are known.
+    /// The concrete object and offset at `distance` from the anchor of `object`. `None` if either
+    /// is unknown or the object is not live.
     fn address(&self, object: ObjectIndex, distance: &Form) -> Option<(Instance, i128)> {
         let instance = self.instances[object.index()].filter(|&it| self.execution.is_live(it))?;
         let offset = self.state.object(object).before.plus(1, distance)?;
@@ -247,13 +250,14 @@ impl Membership<'_> {
         }
     }
 
-    /// Whether an object is live. No pointer to a declared one is used after its lifetime.
+    /// Whether the concrete object `instance` counts as live. A declared object always does, since
+    /// no pointer to one is used after its lifetime.
     fn is_live(&self, instance: Instance) -> bool {
         self.execution.is_live(instance)
             || matches!(self.execution.creator(instance), Creator::Declaration(_))
     }
 
-    /// The classes of some targets to which an object may belong.
+    /// The classes in `targets` to which the concrete object `instance` may belong.
     fn classes_of(&self, instance: Instance, targets: TargetSet) -> Vec<Class> {
         let mut classes = Vec::from_iter(self.heap.sets.get(targets).iter().map(|it| it.class));
         classes.dedup();
@@ -399,7 +403,8 @@ impl Membership<'_> {
         require(variants.any(admits), || format!("does not fit its tag {value}"))
     }
 
-    /// Tests the relations in which a field of an object is the lesser one.
+    /// Tests that the concrete memory satisfies the relations in which `field` of `instance` is the
+    /// lesser field. `instance` is `None` for a global variable.
     fn relations_of(&self, instance: Option<Instance>, field: FieldId) -> Result<(), Mismatch> {
         for id in self.heap.relations_of(field) {
             let Relation { fields, template, bounds, .. } = self.heap.relation(id);

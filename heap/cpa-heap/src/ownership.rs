@@ -42,7 +42,8 @@ impl State {
         places.iter().all(is_in_owning_field) && !self.may_be_covered(heap, cell)
     }
 
-    /// The position of the cell that owns an object.
+    /// The index of the clean cell in an owning field that points to `object`, if the state has
+    /// one.
     pub(crate) fn owner(&self, heap: &mut Heap, object: ObjectIndex) -> Option<usize> {
         let points_to_it = |cell: &Cell| cell.value.object == Some(object);
         self.cells.iter().rposition(|cell| points_to_it(cell) && self.is_owner(heap, cell))
@@ -98,7 +99,9 @@ impl State {
         overwritten.filter(|old| old.value.object == Some(source.object)).map(|_| at)
     }
 
-    /// Updates ownership when `value` is committed to `places`.
+    /// Updates ownership when the pointer `value` is committed to `places`. If `value` is the start
+    /// of an unowned object, an owning field takes the object; otherwise the fields become
+    /// borrowing.
     pub(crate) fn hand_over(&mut self, heap: &mut Heap, value: &Value, places: &Places) {
         let Some(object) = value.object else { return };
         let data = *self.object(object);

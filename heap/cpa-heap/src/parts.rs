@@ -57,7 +57,8 @@ impl State {
         }
     }
 
-    /// Notes an access of a range, which may hit a part if the object is a whole.
+    /// Handles an access of `bytes` bytes at `offset` in `object`, if that is a pool or arena:
+    /// abandons its division if the access may touch a part.
     pub(crate) fn access_whole(
         &self,
         heap: &mut Heap,
@@ -96,7 +97,8 @@ impl State {
         }
     }
 
-    /// The pointer for an address whose low bits are cleared, if that stays in its object.
+    /// Rounds `pointer` down to a multiple of `alignment`, as `p & ~7` does for 8. `None` unless
+    /// the result is known to stay in the pointer's object.
     pub(crate) fn aligned_down(
         &mut self,
         heap: &mut Heap,
@@ -128,9 +130,9 @@ impl State {
         self.instance(heap, values, pointer.ty, true).ok()
     }
 
-    /// Notes a write to `places` of `holder`, or of any object if `holder` is `None`, that may move
-    /// the cursor of an arena back. A write of exactly the cursor is ignored if `is_spared` accepts
-    /// the arena.
+    /// Abandons each arena with blocks whose cursor may be overwritten by a write to `places` of
+    /// `holder`, or of any object if `holder` is `None`. A write of exactly the cursor is ignored
+    /// if `is_spared` accepts the arena.
     pub(crate) fn overwrite_cursors(
         &mut self,
         heap: &mut Heap,
@@ -155,8 +157,8 @@ impl State {
         }
     }
 
-    /// Notes a write to all bytes of the objects of `class`, which may move the cursor of an arena
-    /// back.
+    /// Handles a write to all bytes of an object of `class`, which is `holder` if known: abandons
+    /// each arena with blocks whose cursor the write may overwrite.
     pub(crate) fn reset_cursors(
         &mut self,
         heap: &mut Heap,

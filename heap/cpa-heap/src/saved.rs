@@ -21,7 +21,7 @@ use crate::HeapDomain;
 use crate::keys::{Context, Key, Passed};
 use crate::state::{Provenance, State};
 
-/// The summary of a unit.
+/// The key, entry state and exit states of a unit, as saved for a later run.
 #[derive(Clone, Serialize, Deserialize)]
 struct SavedUnit {
     key: Key,
@@ -49,7 +49,8 @@ pub struct FixpointStore {
 }
 
 impl FixpointStore {
-    /// A store that keeps the first fixpoint of each precision.
+    /// An empty store that saves the first coarse and the first precise fixpoint of the passes over
+    /// `checked`.
     pub fn empty(checked: &Arc<CheckedModule>) -> Self {
         Self { ir: Arc::clone(checked), edit: None, fixpoints: Mutex::default() }
     }
@@ -123,7 +124,8 @@ impl State {
 }
 
 impl Key {
-    /// The key of the same unit in the edited program.
+    /// Translates this saved key to the edited program; `None` if something that it mentions has no
+    /// counterpart.
     fn restored(&self, heap: &mut Heap, restoration: &Restoration<'_>) -> Option<Self> {
         let edit = restoration.edit;
         Some(match self {

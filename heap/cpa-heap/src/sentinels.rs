@@ -14,7 +14,8 @@ use crate::cells::Places;
 use crate::state::{Cell, ObjectIndex, State};
 
 impl State {
-    /// Notes that the nonzero `cell` is not the zero element (sentinel) that ends its array.
+    /// Given that `cell` is nonzero, assumes that its offset differs from that of the zero element
+    /// (sentinel) that ends its array, such as the null pointer that ends `argv`.
     pub(crate) fn exclude_sentinel(
         &mut self,
         heap: &mut Heap,
@@ -87,7 +88,8 @@ impl State {
         offset.plus(1, bytes).is_some_and(|end| self.numbers.is_at_most(&end, &last))
     }
 
-    /// Notes a write of a range, which lies within `places`, that may overwrite the end of `argv`.
+    /// If a write of `range` (offset and length) in `object` may hit the null pointer that ends
+    /// `argv`, records that `argv` may be unterminated. `places` must cover the range.
     pub(crate) fn overwrite_sentinel(
         &mut self,
         heap: &mut Heap,

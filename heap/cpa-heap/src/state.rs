@@ -148,7 +148,8 @@ impl Object {
         self.sharing == Sharing::Private
     }
 
-    /// Adds flags that an edge has caused.
+    /// Adds `flags` to the anchor. If that changes its most harmful flag, records `cause` as the
+    /// edge to blame in alarms.
     pub(crate) fn taint(&mut self, flags: Flags, cause: Option<EdgeId>) {
         if worst(self.flags | flags) != worst(self.flags) {
             self.provenance.cause = cause;
@@ -177,7 +178,8 @@ pub(crate) struct Cell {
     pub(crate) provenance: Provenance,
 }
 
-/// A nonlinear operation, or with `None` a reduction into a type, and the symbol for its result.
+/// A remembered nonlinear operation with the symbol for its result, so that repeating the operation
+/// gives the same symbol. The operator `None` stands for wrap-around into a type.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(crate) struct Operation {
     pub(crate) op: Option<BinOp>,
@@ -189,8 +191,10 @@ pub(crate) struct Operation {
 /// The variables of one call, in ascending order. An absent one is uninitialised, or any number.
 pub(crate) type Frame = Vec<(VarId, Value)>;
 
-/// The concrete states in which all these facts hold, and in which each field of each live object holds
-/// a value that its flags and its invariant allow, unless a dirty cell or pending contents cover it.
+/// An abstract state of the heap domain: local variables, objects, cached cells, numeric
+/// constraints and flag changes. Stands for the concrete states in which these facts hold, and in
+/// which each field of each live object holds a value that its flags and invariant allow, unless a
+/// dirty cell or pending contents cover it.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct State {
     /// The unit in whose analysis the state occurs. The flag changes of the state are relative to
@@ -278,7 +282,8 @@ impl State {
         self.indices().find(|&index| self.object(index).declared == Some(class))
     }
 
-    /// The object for a declared class.
+    /// The index of the state's object whose anchor is the start of the declared object `class`.
+    /// Adds that object if it is missing.
     pub(crate) fn declared(&mut self, heap: &mut Heap, class: Class) -> ObjectIndex {
         if let Some(index) = self.find_declared(class) {
             return index;
@@ -299,7 +304,8 @@ impl State {
         })
     }
 
-    /// The flags that a field has here.
+    /// The flags of `field` in this state. Records the read, so that the current unit becomes stale
+    /// if the field's entry flags grow.
     pub(crate) fn flags_of(&self, heap: &mut Heap, field: FieldId) -> Flags {
         heap.note_use(field);
         let unit = &mut heap.flags[heap.schedule.current.index()];
@@ -317,7 +323,7 @@ impl State {
         Value::number(self.numbers.any_in(Interval::of_type(ty)), ty)
     }
 
-    /// The flags of a value as a pointer.
+    /// The flags that `value` has if it is used as a pointer, such as possibly null or dangling.
     pub(crate) fn pointer_flags(&self, value: &Value) -> Flags {
         let Some(object) = value.object else {
             let range = self.numbers.range(&value.form);
@@ -331,7 +337,7 @@ impl State {
         }
     }
 
-    /// The value, as 0 if it is certainly a null pointer.
+    /// The constant 0 if `value` is certainly a null pointer, and otherwise `value` itself.
     pub(crate) fn resolved(&self, value: Value) -> Value {
         match value.object.map(|object| self.object(object)) {
             Some(Object { flags: Flags::ZERO, targets: TargetSet::EMPTY, .. })
@@ -343,7 +349,7 @@ impl State {
         }
     }
 
-    /// The values of a form, with their stride.
+    /// A strided interval that includes all values of `form`.
     pub(crate) fn offsets(&self, form: &Form) -> Offsets {
         if let Some(offset) = form.as_constant() {
             return Offsets::constant(offset);
@@ -375,7 +381,8 @@ impl State {
         })
     }
 
-    /// A set without symbols that includes a value.
+    /// Over-approximates the symbolic `value` by flags and a hull, the form in which fields store
+    /// values.
     pub(crate) fn abstracted(&mut self, heap: &mut Heap, value: &Value) -> Values {
         let value = self.resolved(*value);
         let Some(index) = value.object else {
@@ -494,7 +501,8 @@ impl State {
         Value::pointer(self.add_object(object), Form::ZERO, ty)
     }
 
-    /// Any one of some offsets.
+    /// A constant, or a form over a fresh symbol, that stands for an arbitrary member of the given
+    /// offsets.
     pub(crate) fn any_offset(&mut self, Offsets { range, stride, phase }: Offsets) -> Form {
         if stride == 0 {
             return Form::constant(phase);

@@ -19,7 +19,8 @@ use crate::unpacking::Location;
 const MAX_SCAN: i64 = 256;
 
 impl State {
-    /// The distance from the anchor of an object to a zero byte in it.
+    /// The distance from the anchor of the object at `index` to a zero byte in it, if one is known.
+    /// If the state has none, tries to derive one from the fields and remembers it.
     pub(crate) fn terminator(&mut self, heap: &mut Heap, index: ObjectIndex) -> Option<Form> {
         let object = *self.object(index);
         let has_fields = object.pending.is_none() && !object.flags.contains(Flags::SUPERSEDED);
@@ -73,7 +74,8 @@ impl State {
         is_before
     }
 
-    /// The characters at a pointer without their terminator, if it certainly points to a string.
+    /// The block of the characters of the string at `pointer`, without the terminator. `None`
+    /// unless `pointer` provably points to a terminated string in a live object.
     pub(crate) fn read_string(&mut self, heap: &mut Heap, pointer: Value) -> Option<Block> {
         let (object, start) = (self.live_object(heap, pointer)?, pointer.form);
         let most = self.terminator(heap, object)?.minus(&start)?;
@@ -98,7 +100,8 @@ impl State {
         Some(Block { object, offset: start, length })
     }
 
-    /// Notes a write that starts at a distance from an anchor, lies within `places`, and may store zeros.
+    /// Handles a write at `offset` in the object at `index` that may store zeros within `places`:
+    /// known terminators remain, but may no longer be the first zero bytes.
     pub(crate) fn shorten_strings(
         &mut self,
         heap: &mut Heap,
@@ -142,8 +145,9 @@ impl State {
         }
     }
 
-    /// Looks for the terminators of the declared strings that a later state knows, since a loop has
-    /// begun to scan them.
+    /// Derives in this state the terminator of each declared character array that has one in
+    /// `later`, where a loop has begun to scan the array. A join of both states can then keep the
+    /// terminator.
     pub(crate) fn adopt_texts(&mut self, heap: &mut Heap, later: &Self) {
         let strings = later.objects.iter().filter(|object| object.terminator.is_some());
         for class in strings.filter_map(|object| object.declared) {
@@ -226,7 +230,8 @@ impl State {
             && self.numbers.excludes_zero(&value.form)
     }
 
-    /// Draws the conclusions from the cells that a test of `tested` has found to be zero or not.
+    /// After a test of the form `tested`, updates what is known about the ends of strings and
+    /// arrays from the cells that the test has shown to be zero or nonzero.
     pub(crate) fn locate_terminators(
         &mut self,
         heap: &mut Heap,
@@ -252,7 +257,8 @@ impl State {
         Ok(())
     }
 
-    /// Notes that a character has been found to be zero.
+    /// Given that the character in `cell` is zero, assumes that it is not before the first zero
+    /// byte of its string, or else considers it as the object's terminator.
     fn locate_zero(&mut self, heap: &mut Heap, cell: &Cell) -> Result<(), Infeasible> {
         match self.object(cell.object).terminator {
             Some(end) if self.rely_on_first_zero(heap, cell.object, &cell.offset) => {

@@ -23,7 +23,8 @@ use crate::state::{State, Value};
 /// The number of cases at which conditions within an expression stop splitting the state.
 const MAX_CASES: usize = 4;
 
-/// The transfer along the current edge of a heap.
+/// The heap, environment and output with which the transfer function of the current edge is
+/// applied.
 pub(crate) struct Transfer<'a, 'e> {
     pub(crate) heap: &'a mut Heap,
     pub(crate) env: &'a mut Env<'e>,
@@ -32,7 +33,8 @@ pub(crate) struct Transfer<'a, 'e> {
 }
 
 impl State {
-    /// Appends the value of an expression, by cases if it is a truth value or a conditional.
+    /// Evaluates the expression `id`, and appends pairs of a state and a value to `cases`. Truth
+    /// values and conditionals such as `c ? a : b` split the state, up to a limit.
     pub(crate) fn cases(mut self, heap: &mut Heap, id: ExprId, cases: &mut Vec<(Self, Value)>) {
         let (exprs, id) = (&heap.module().exprs, heap.tables.unplaced[id.index()]);
         let ty = exprs.ty(id);
@@ -145,7 +147,8 @@ impl Transfer<'_, '_> {
         Ok(())
     }
 
-    /// Completes an assignment or a store.
+    /// Executes the assignment or store `op`, whose right-hand side has been evaluated to `value`.
+    /// The address of a store is checked first.
     fn put(&mut self, op: &Op, state: &mut State, value: Value) -> Result<(), Infeasible> {
         let heap = &mut *self.heap;
         match *op {
@@ -182,7 +185,8 @@ impl Transfer<'_, '_> {
         state.allocate(heap, class, size, flags)
     }
 
-    /// The value of a havoc.
+    /// A fresh value for a havoc of `var`. Depending on `origin` and the type, the value is
+    /// indeterminate, any number, or a foreign pointer.
     fn arbitrary(&mut self, state: &mut State, var: VarId, origin: &HavocOrigin) -> Value {
         let heap = &mut *self.heap;
         let ty = heap.module().vars[var.index()].ty;

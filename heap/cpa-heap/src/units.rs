@@ -22,7 +22,7 @@ use crate::state::{Cell, Frame, Object, ObjectIndex, Sharing, State, Value};
 /// How often one call may enlarge the entry state of a unit before the state is widened. Exit
 /// states have the same delay.
 const WIDENING_DELAY: u32 = 2;
-/// The most cells that are passed to a function, and back.
+/// The maximum number of clean cells in the entry state or an exit state of a unit.
 const MAX_PASSED_CELLS: usize = 16;
 /// The maximum number of cells that are passed to a function, and back, in a coarse pass.
 const FEW_PASSED_CELLS: usize = 2;
@@ -64,7 +64,7 @@ impl State {
         self.frames.iter().all(Vec::is_empty) && self.objects.is_empty() && self.cells.is_empty()
     }
 
-    /// Whether a cell lies in one of some fields.
+    /// Whether `cell` may overlap a field that has one of `flags` in the vector `fields`.
     fn is_among(&self, heap: &mut Heap, cell: &Cell, fields: &FlagVector, flags: Flags) -> bool {
         self.places_of(heap, cell).into_iter().any(|place| {
             !heap.class(place.class).is_fixed
@@ -82,7 +82,8 @@ impl State {
             && self.frames[0].iter().any(|entry| is_its_own(entry.0))
     }
 
-    /// Removes the oldest cells, which must be clean, and all at variable offsets.
+    /// Removes the clean cells at variable offsets, and the oldest clean cells beyond the number
+    /// that is passed across a call. Dirty cells stay.
     fn keep_latest_cells(&mut self, heap: &Heap) {
         let mut cells = std::mem::take(&mut self.cells);
         cells.sort_by_key(|cell| self.is_remembered(cell));
@@ -260,7 +261,8 @@ impl Import<'_> {
         known.unwrap_or_else(|| self.caller.numbers.any_in(self.exit.numbers.interval(form)))
     }
 
-    /// Notes that a form of the exit state equals one of the caller.
+    /// Equates the form `own` of the exit state with the caller's form `theirs`, by binding a
+    /// symbol of `own` or else by constraining the caller.
     fn equate(&mut self, own: &Form, theirs: &Form) -> Result<(), Infeasible> {
         if let Some((symbol, coefficient)) = own.as_term()
             && self.symbols[symbol.index()].is_none()
@@ -274,7 +276,7 @@ impl Import<'_> {
             .map_or(Ok(()), |it| self.caller.numbers.assume_within(&it, Interval::constant(0)))
     }
 
-    /// Restricts the value of a symbol to its range.
+    /// Constrains the caller's form `value` to the range that `symbol` has in the exit state.
     fn restrict(&mut self, symbol: Symbol, value: &Form) -> Result<(), Infeasible> {
         let (range, numbers) = (self.exit.numbers.ranges[symbol.index()], &mut self.caller.numbers);
         let known = numbers.interval(value);
@@ -290,7 +292,8 @@ impl Import<'_> {
         Ok(())
     }
 
-    /// Notes that a value of the exit state is an argument of the caller.
+    /// Equates `own`, the entry value of a parameter as the exit state records it, with the
+    /// caller's `argument`. Fails if the exit state is infeasible for that argument.
     fn bind(&mut self, own: Value, argument: Value) -> Result<(), Infeasible> {
         let argument = self.caller.resolved(argument);
         let (Some(index), Some(theirs)) = (own.object, argument.object) else {

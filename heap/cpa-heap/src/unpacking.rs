@@ -40,7 +40,8 @@ impl Cell {
 
 /// A relation that holds between a location and another one, whatever the class of their object is.
 struct Link {
-    /// The position of the first location in the relation.
+    /// The side of the accessed location in the relation: 0 for the lesser field, 1 for the
+    /// greater.
     side: usize,
     other: Location,
     template: Template,
@@ -148,7 +149,8 @@ impl State {
             })
     }
 
-    /// The relations that all places of a location have.
+    /// The relations that hold between `location` and another location, whichever class its object
+    /// belongs to.
     fn links(&mut self, heap: &mut Heap, location: Location) -> Vec<Link> {
         let object = self.object(location.object);
         if !self.may_have_relations(heap, location.object)
@@ -202,8 +204,8 @@ impl State {
         common.unwrap_or_default()
     }
 
-    /// Loads the fields that are related to a valid location, and assumes the relations between those
-    /// that are clean.
+    /// Loads the fields that are related to the valid location `first` into cells, transitively,
+    /// and assumes the relations between the clean ones, such as `length <= capacity`.
     pub(crate) fn unpack(&mut self, heap: &mut Heap, first: Location) -> Result<(), Infeasible> {
         let (mut locations, mut done) = (SmallVec::<[Location; 4]>::from_iter([first]), 0);
         while let Some(&location) = locations.get(done) {
@@ -223,7 +225,8 @@ impl State {
         Ok(())
     }
 
-    /// The flags that one side of a link, which is at `location`, has now.
+    /// The current flags of the fields on `side` of `link` (0 for the lesser, 1 for the greater),
+    /// considering the pending contents of the object of `location`.
     fn flags_of_side(
         &self,
         heap: &mut Heap,
@@ -336,9 +339,9 @@ impl State {
         values
     }
 
-    /// Checks the relations of `field` when it receives `values`, in an object with the given
-    /// `pending` contents. The fields for which `is_alike` holds receive the same values at the
-    /// same time.
+    /// Weakens the relations of `field` so that they still hold after it receives `values`, in an
+    /// object with the given `pending` contents. The fields for which `is_alike` holds receive the
+    /// same values at the same time.
     pub(crate) fn check_write(
         &mut self,
         heap: &mut Heap,
@@ -359,7 +362,8 @@ impl State {
         }
     }
 
-    /// Checks the relations of a field that has got the value of a cell. Related cells are committed too.
+    /// Weakens the relations of `field` so that they hold for the committed value of `cell`. Dirty
+    /// cells of the related fields are committed too.
     pub(crate) fn check_commit(&mut self, heap: &mut Heap, field: FieldId, cell: &Cell) {
         for id in Self::checked_relations(heap, field) {
             let relation = heap.relation(id);
@@ -437,9 +441,9 @@ impl State {
         }
     }
 
-    /// The relation that the state suggests between two cells. Either a number was written together
-    /// with a pointer and depends on the pointer's room, or a number is bounded by such a capacity,
-    /// which lies at `place`.
+    /// Guesses a relation between two cells: two pointers that look like cursors, a number that was
+    /// written together with a pointer and depends on the pointer's room, or a number that is
+    /// bounded by such a capacity, which lies at `place`.
     fn likely_template(
         &self,
         heap: &Heap,

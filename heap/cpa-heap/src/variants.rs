@@ -41,7 +41,8 @@ impl State {
         }
     }
 
-    /// Restricts the values that a location has in a field to the variants of its tag.
+    /// Narrows `values`, which are read from `field` at `location`, to the variants for the current
+    /// value of the tag. Does nothing unless the tag has a clean cell.
     pub(crate) fn select_variant(
         &self,
         heap: &mut Heap,
@@ -116,7 +117,8 @@ impl State {
         if is_included { own } else { all }
     }
 
-    /// The values that the tags in a new object have.
+    /// The range of the tags in the new `object`, from its cells and its `pending` contents. `None`
+    /// if `class` has no tag.
     pub(crate) fn pending_tags(
         &self,
         heap: &mut Heap,

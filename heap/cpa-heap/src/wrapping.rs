@@ -30,7 +30,8 @@ fn short_moves(heap: &Heap) -> Interval {
 }
 
 impl State {
-    /// A pointer or a number plus some bytes, modulo 2^w.
+    /// Adds `bytes` to a pointer or number, modulo the size of the address space. If the offset may
+    /// wrap around, only its alignment stays known.
     pub(crate) fn wrapping_add(&mut self, heap: &Heap, pointer: Value, bytes: Form) -> Value {
         let sum = self.displaced(pointer, bytes);
         let words = Interval::of_type(heap.signed_word());
@@ -76,7 +77,8 @@ impl State {
         self.has_offset_in(pointer, short_moves(heap)) || self.is_near(heap, pointer)
     }
 
-    /// Whether the offset of a pointer lies in a range, if it has an object.
+    /// Whether the offset of `pointer` in its object provably lies in `range`. `true` if the value
+    /// points to no object.
     fn has_offset_in(&self, pointer: &Value, range: Interval) -> bool {
         let Some(object) = pointer.object.map(|object| self.object(object)) else { return true };
         object.targets.is_empty()

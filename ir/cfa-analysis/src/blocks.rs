@@ -192,7 +192,7 @@ impl Blocks {
         id
     }
 
-    /// A block.
+    /// The block with the given id.
     pub fn get(&self, id: BlockId) -> &Block {
         &self.blocks[id.index()]
     }
@@ -207,17 +207,19 @@ impl Blocks {
         self.main
     }
 
-    /// The block of a function, if it is one.
+    /// The block formed by the body of `func`; `None` if the partitioning does not make that
+    /// function a block.
     pub fn of_function(&self, func: FuncId) -> Option<BlockId> {
         self.functions.get(&func).copied()
     }
 
-    /// The block that begins at a loop head, if the loop is one.
+    /// The block formed by the loop at `head`; `None` if no loop block begins there.
     pub fn of_head(&self, head: NodeId) -> Option<BlockId> {
         self.heads.get(&head).copied()
     }
 
-    /// The block that a call edge runs, if the called function is one.
+    /// The block of the function that `edge` calls; `None` if the edge is not a call or the callee
+    /// is not a block.
     pub fn of_call(&self, program: &Program, edge: EdgeId) -> Option<BlockId> {
         match program.edge(edge).op {
             Op::Call { callee, .. } => self.of_function(callee),

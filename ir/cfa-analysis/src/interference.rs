@@ -48,14 +48,16 @@ impl Damage {
     }
 }
 
-/// What code outside the graph of a module can do.
+/// Which globals and objects unanalysed code, such as a library, thread or handler, may change, and
+/// which functions of the module it may call.
 pub struct Interference {
     /// The lowest [`Damage`] level that may change each global variable.
     variables: Vec<Damage>,
     /// The lowest [`Damage`] level that may change each declared object.
     objects: Vec<Damage>,
     callable: BTreeSet<FuncId>,
-    /// The functions that may be entered after a construct that lets callable functions run.
+    /// The functions that may be called after a construct, such as the start of a thread, that lets
+    /// outside code run functions of the program at any time.
     later: BTreeSet<FuncId>,
     has_start: bool,
     may_free: bool,
@@ -219,8 +221,9 @@ impl Interference {
         }
     }
 
-    /// Whether a construct lets callable functions run at any later time, and does no more than
-    /// [`Damage::Call`] then.
+    /// Whether an unsupported construct lets outside code call functions of the program at any
+    /// later time, as starting a thread does. The effects at those times are at most
+    /// [`Damage::Call`].
     pub fn is_start(construct: &Construct) -> bool {
         construct.may_interfere() && construct.is_call()
             || matches!(construct, Construct::Asynchronous(_))
@@ -242,8 +245,8 @@ impl Interference {
         self.callable.contains(&func)
     }
 
-    /// The functions that may run without a call: the callable ones, if there is a
-    /// [start](Interference::is_start).
+    /// The functions that may run asynchronously, without a call edge: all that outside code can
+    /// call if the module has a [start](Interference::is_start), and otherwise none.
     pub fn concurrent(&self) -> impl Iterator<Item = FuncId> {
         self.has_start.then_some(&self.callable).into_iter().flatten().copied()
     }
@@ -317,7 +320,8 @@ fn external_functions(module: &Module) -> impl Iterator<Item = FuncId> {
     users_functions(module).filter(|func| module.funcs[func.index()].linkage == Linkage::External)
 }
 
-/// The functions whose addresses are taken. They are the objects without a size.
+/// The functions whose addresses are taken. The module has an object of size 0 with the name of
+/// each such function.
 fn taken_functions(module: &Module) -> Vec<FuncId> {
     let objects = module.objects.iter().filter(|object| object.size == 0);
     let names = FxHashSet::from_iter(objects.map(|object| &object.name));

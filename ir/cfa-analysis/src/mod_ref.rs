@@ -94,7 +94,8 @@ impl Effects {
     }
 }
 
-/// The effects of all functions.
+/// A mod/ref analysis: the variables and regions that each function may read and write, and the
+/// call graph with which to include callees.
 #[derive(Clone, Debug)]
 pub struct ModRef {
     call_graph: CallGraph,
@@ -102,7 +103,7 @@ pub struct ModRef {
 }
 
 impl ModRef {
-    /// Analyses a program.
+    /// Computes what each function of `program` may read and write.
     pub fn new(program: &Program) -> Self {
         Self::from_operations(program.funcs.len(), &program.exprs, program.operations())
     }
@@ -133,8 +134,8 @@ impl ModRef {
         &self.call_graph
     }
 
-    /// The effects of calling some functions. They and their transitive callees are the callees of
-    /// the result.
+    /// The combined effects of the functions `callees` and all their transitive callees. The field
+    /// `callees` of the result lists all these functions.
     pub fn of_calls(&self, callees: impl IntoIterator<Item = FuncId>) -> Effects {
         let mut effects = Effects::default();
         for func in self.call_graph.reachable(callees) {
@@ -144,7 +145,8 @@ impl ModRef {
         effects
     }
 
-    /// The effects of the bodies of some functions, which are the callees of the result.
+    /// The combined effects of the bodies of `funcs`, excluding the functions that they call. The
+    /// field `callees` of the result lists exactly `funcs`.
     pub fn of_bodies(&self, funcs: impl IntoIterator<Item = FuncId>) -> Effects {
         let (mut effects, callees) = (Effects::default(), BTreeSet::from_iter(funcs));
         callees.iter().for_each(|func| effects.add(&self.direct[func.index()]));

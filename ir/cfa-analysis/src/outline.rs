@@ -26,14 +26,15 @@ use cfa::{CheckedModule, EdgeId, FuncId, ObjectId, VarId};
 use rustc_hash::{FxHashMap, FxHashSet};
 use serde::{Deserialize, Serialize};
 
-/// A hash of what describes an entity. It is the same in all runs of one build.
+/// A hash that identifies a function, variable, object or edge across versions of a program,
+/// independently of its id. The hash is the same in all runs of one build of the verifier.
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug, Serialize, Deserialize,
 )]
 pub struct Name(u64);
 
 impl Name {
-    /// The name that all entities with a description share.
+    /// Hashes `description` into a name. Equal descriptions give equal names.
     pub fn of(description: impl Hash) -> Self {
         let mut hasher = DefaultHasher::new();
         description.hash(&mut hasher);
@@ -48,7 +49,8 @@ pub struct Namer {
 }
 
 impl Namer {
-    /// The name of the next entity.
+    /// A unique name, made from `description` and the number of times that this description has
+    /// been named before.
     pub fn name(&mut self, description: impl Hash) -> Name {
         let shared = Name::of(description);
         let occurrence = self.occurrences.entry(shared).or_default();
@@ -57,7 +59,8 @@ impl Namer {
     }
 }
 
-/// The names of the entities of a module, by their numbers.
+/// Hashes that identify the functions, variables, objects and edges of a module independently of
+/// their ids. Comparing two outlines matches the entities of two versions of a program.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Outline {
     functions: Vec<Name>,
@@ -70,8 +73,9 @@ pub struct Outline {
 }
 
 impl Outline {
-    /// The outline of the module of a program. A variable keeps its name only with its type, an object
-    /// with its size and alignment, and an edge with its function and its operation.
+    /// Computes the identifying hashes of a module's entities. The hash of a variable includes its
+    /// type, that of an object its size and alignment, and that of an edge its function and
+    /// operation.
     pub fn of(checked: &CheckedModule) -> Self {
         let (module, mut namer) = (&checked.module, Namer::default());
         let functions = module.funcs.iter().map(|func| namer.name(("function", &func.name)));
@@ -141,7 +145,8 @@ impl Correspondence {
         }
     }
 
-    /// The new number of a function, whether or not it was edited.
+    /// The id in the new version of the function `old`, whether or not it was edited; `None` if it
+    /// was removed.
     pub fn function(&self, old: FuncId) -> Option<FuncId> {
         *self.functions.get(old.index())?
     }
@@ -156,17 +161,17 @@ impl Correspondence {
         (0..self.is_unchanged.len()).map(FuncId::new).filter(|&func| !self.is_unchanged(func))
     }
 
-    /// The new number of a variable.
+    /// The id in the new version of the variable `old`; `None` if no variable matches.
     pub fn variable(&self, old: VarId) -> Option<VarId> {
         self.variables[old.index()]
     }
 
-    /// The new number of a declared object.
+    /// The id in the new version of the declared object `old`; `None` if no object matches.
     pub fn object(&self, old: ObjectId) -> Option<ObjectId> {
         self.objects[old.index()]
     }
 
-    /// The new number of an edge of the module.
+    /// The id in the new version of the edge `old`; `None` if no edge matches.
     pub fn edge(&self, old: EdgeId) -> Option<EdgeId> {
         self.edges.get(&old).copied()
     }

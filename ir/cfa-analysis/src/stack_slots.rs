@@ -16,7 +16,8 @@ use rustc_hash::FxHashSet;
 pub struct StackSlots(BTreeMap<VarId, Vec<EdgeId>>);
 
 impl StackSlots {
-    /// Finds the slots. The objects that are allocated before the entry function have none, and never end.
+    /// Finds the variables that receive the addresses of stack allocations. Allocations before the
+    /// entry function are left out, since their lifetimes never end.
     pub fn new(module: &Module) -> Self {
         let startup = std::cell::LazyCell::new(|| FxHashSet::from_iter(module.startup_edges()));
         let mut slots: BTreeMap<VarId, Vec<EdgeId>> = BTreeMap::new();

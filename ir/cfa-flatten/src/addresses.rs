@@ -15,7 +15,8 @@ pub(crate) struct Flat {
     pub(crate) pointers: Vec<Option<PointerExpr>>,
 }
 
-/// Replaces all pointer expressions by integer arithmetic, in a new store.
+/// Replaces all pointer expressions of `module` by integer arithmetic. Rebuilds the module's
+/// expression table, and returns the mapping between old and new expressions.
 pub(crate) fn flatten(module: &mut Module) -> Flat {
     let old = std::mem::take(&mut module.exprs);
     module.exprs = Exprs::with_capacity(old.len());

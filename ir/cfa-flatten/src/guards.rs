@@ -15,7 +15,8 @@ use rustc_hash::FxHashMap;
 
 use cfa::cursor::Builder;
 
-/// The branches that have replaced the reachable operations, in the order of their edges.
+/// The guards and conditional unsupported constructs that flattening has turned into explicit
+/// branches, in the order of their edges.
 pub(crate) struct Expansion {
     /// The guards, each with its edge.
     pub(crate) guards: Vec<(Guard, usize)>,
@@ -23,12 +24,16 @@ pub(crate) struct Expansion {
     pub(crate) unsupported: Vec<Option<NodeId>>,
 }
 
-/// Whether a guard keeps a branch past it, even if it always fails.
+/// Whether a guard keeps a branch to the code after it even if the guard always fails. This holds
+/// for fatal guards, and for faults that only mark operations which other proofs assume to be
+/// harmless.
 pub(crate) fn needs_branch(fault: Fault, is_fatal: bool) -> bool {
     is_fatal || fault.is_reservation()
 }
 
-/// Removes all operations of the object-level IR.
+/// Eliminates the operations that only a module may have (`Op::Object`), turning guards and
+/// conditional operations into ordinary branches. Returns the nodes created for guards and
+/// unsupported constructs.
 pub(crate) fn expand(module: &mut Module) -> Expansion {
     let (mut reachable, edges) = (vec![false; module.graph.edges.len()], module.reachable_edges());
     edges.iter().for_each(|&at| reachable[at] = true);
@@ -89,7 +94,8 @@ pub(crate) fn expand(module: &mut Module) -> Expansion {
     Expansion { guards, unsupported }
 }
 
-/// The calls that lead into library models.
+/// Tracks which calls in the user's code lead into each library model, so that a guard that fails
+/// in a model is reported at the user's call.
 pub(crate) struct Models {
     /// The call edges of each function.
     calls: FxHashMap<FuncId, Vec<usize>>,
@@ -120,8 +126,9 @@ impl Models {
         }
     }
 
-    /// Connects `failed` to the targets of a guard, and those targets to `next` unless the guard is
-    /// fatal.
+    /// Connects the node `failed`, at which `guard` has failed, to one new target for each calling
+    /// context, and those targets to `next` unless the guard is fatal. Returns a copy of the guard
+    /// for each target, located at the user's call if the guard is in a library model.
     fn dispatch(
         &mut self,
         module: &mut Module,

@@ -12,7 +12,8 @@ use crate::addresses::Folder;
 use crate::guards::{Models, needs_branch};
 use crate::shadow::Instrumenter;
 
-/// What a [`cfa::CheckedModule`] knows about its program.
+/// The flow graph, guards and unsupported constructs of a module, listed before it is flattened.
+/// They become part of a [`cfa::CheckedModule`].
 pub struct Listing {
     /// The control flow, with a branch for each guard that may fail.
     pub flow: FlowGraph,
@@ -20,9 +21,9 @@ pub struct Listing {
     pub guards: Vec<ListedGuard>,
     /// The unsupported constructs, each with the point before it.
     pub unsupported: Vec<(Construct, PointId, Span)>,
-    /// The named nodes to which a path leads.
+    /// The reachable call sites, labels and marks, with their nodes.
     pub sites: Sites,
-    /// What the checks assume.
+    /// The assumptions on which the checks rest, as text for the report.
     pub assumptions: Vec<String>,
 }
 
@@ -47,7 +48,9 @@ struct Lister<'m> {
     points: UnsupportedPoints,
 }
 
-/// Lists the checks of a module whose guards are stated. See [`crate::Input`] for the other arguments.
+/// Builds the flow graph of the instrumenter's module, and lists its guards and unsupported
+/// constructs. Also returns the points of those constructs, which are needed to build the program.
+/// See [`crate::Input`] for the other arguments.
 pub(crate) fn list(
     instrumenter: &Instrumenter,
     mut sites: Sites,
@@ -84,7 +87,9 @@ pub(crate) fn list(
 }
 
 impl Lister<'_> {
-    /// Lists a check if it is a guard. The instrumentation has stated the other checks as guards.
+    /// Adds `check` on `edge` to the list of guards, with a branch in the flow graph if it may
+    /// fail. Ignores checks other than `Check::Guard`, which the instrumentation has already
+    /// translated into guards.
     fn add_guard(&mut self, edge: EdgeId, check: Check) {
         let Check::Guard { fault, span, cond, operands, is_fatal } = check else { return };
         let (module, truth, before) =

@@ -29,15 +29,15 @@ pub struct Input {
     pub partition: Partition,
     /// Points-to sets to be [updated](Provenance::update). They may be empty.
     pub provenance: Provenance,
-    /// What the module's checks of memory depend on.
+    /// The facts about the C source, such as scopes and lvalues, that the memory checks need.
     pub annotations: Annotations,
-    /// What only the program needs.
+    /// The data besides the code that is carried over to the flattened program.
     pub details: Details,
 }
 
 /// What is carried over to the program besides the code.
 pub struct Details {
-    /// The named nodes.
+    /// The call sites, labels and marks, with their nodes.
     pub sites: Sites,
     /// For each access that is tested for device memory, the node before the test.
     pub device_tests: FxHashMap<usize, NodeId>,
@@ -47,9 +47,9 @@ pub struct Details {
     pub has_memory: bool,
     /// Whether skip edges stay in the graph.
     pub keeps_skips: bool,
-    /// The statements of the loop heads.
+    /// The source statement of each loop, with its head node.
     pub loop_statements: Vec<LoopStatement>,
-    /// Makes the loop sites.
+    /// The function that builds `Program::loop_sites` once the final graph is known.
     pub loop_sites: LoopSitesBuilder,
 }
 
@@ -201,7 +201,8 @@ fn assert_listed(program: &Program) {
     }
 }
 
-/// The havocs and allocations of a module, by the edges that they have become.
+/// Maps each edge of the finished program that comes from a havoc or allocation of `module` to the
+/// index of the original edge.
 fn input_edges(module: &Module, finished: &Finished) -> FxHashMap<EdgeId, usize> {
     let mut edges = FxHashMap::default();
     for (at, edge) in module.graph.edges.iter().enumerate() {

@@ -38,7 +38,7 @@ fn code(program: &Program) -> Rc<Code> {
     Rc::new(Code::new(program, &setup).expect("it is small enough"))
 }
 
-/// A function with many statements.
+/// Generates a C program whose `main` has `lines` consecutive `if` statements.
 fn long(lines: usize) -> String {
     let mut text = String::from("int main(void) { unsigned a = 1, b = 2, c = 3;\n");
     for at in 0..lines {

@@ -29,7 +29,8 @@ impl Inputs for Numbers {
     }
 }
 
-/// The run of the program.
+/// Runs `program` until it reaches an error, and returns the run as a counterexample with the
+/// target that it reached.
 fn run(program: &Program) -> (Counterexample, NodeId) {
     let targets = program.targets(&Property::default_errors());
     let setup = Setup { steps: true, ..Setup::new(&targets, Storage::Inputs) };

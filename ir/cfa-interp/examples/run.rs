@@ -102,7 +102,8 @@ fn describe(program: &Program, targets: &BTreeSet<NodeId>, end: Option<End>) -> 
     }
 }
 
-/// Mostly small numbers, the same ones as the compiled program gets.
+/// A source of pseudo-random inputs. It yields mostly small numbers, the same ones that the
+/// natively compiled program gets.
 struct Random<'p> {
     program: &'p Program,
     state: u64,

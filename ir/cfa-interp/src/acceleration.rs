@@ -12,13 +12,15 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::code::{Instr, Reg, RegTy};
 use crate::interpreter::{Interpreter, divide, shift_amount};
 
-/// Unrolling factors, which make conditions such as `i % 3 == 0` constant.
+/// The numbers of consecutive loop iterations that acceleration tries to treat as one. Such
+/// unrolling makes conditions like `i % 3 == 0` constant.
 const PASSES: [u32; 6] = [1, 2, 3, 4, 6, 12];
-/// The greatest number of instructions of an iteration.
+/// The maximum number of instructions that acceleration traces for one (unrolled) loop iteration.
 const MAX_INSTRS: u32 = 4096;
 /// Below this many iterations, acceleration does not pay.
 const MIN_ITERATIONS: i128 = 16;
-/// A steeper slope overflows within [`MIN_ITERATIONS`]. The bound keeps `i128` arithmetic exact.
+/// The greatest change per iteration that a register may have in an accelerated loop. A steeper
+/// slope overflows within [`MIN_ITERATIONS`]. The bound keeps `i128` arithmetic exact.
 const MAX_SLOPE: i128 = (1 << 64) / MIN_ITERATIONS;
 
 /// The content of a register, as a signed number, in iteration t: `base + slope * t`.
@@ -66,7 +68,8 @@ impl Affine {
     }
 }
 
-/// Symbolic execution of one iteration.
+/// The symbolic execution of one loop iteration for acceleration, in which each register is an
+/// affine function of the iteration number.
 struct Trace<'m> {
     interpreter: &'m Interpreter,
     /// The increment of each register per iteration; 0 if absent.
@@ -103,7 +106,8 @@ impl<'m> Trace<'m> {
         };
     }
 
-    /// Reduces a function modulo 2^bits into `low..low + 2^bits`.
+    /// Shifts `affine` by a multiple of 2^bits so that its value in iteration 0 lies in
+    /// `low..low + 2^bits`. Limits the trace to the iterations before the value leaves that range.
     fn within(&mut self, affine: Affine, low: i128, bits: u32) -> Affine {
         let base = low + (affine.base - low).rem_euclid(1 << bits);
         let affine = Affine { base, slope: affine.slope };
@@ -112,7 +116,8 @@ impl<'m> Trace<'m> {
         affine
     }
 
-    /// Wraps a function into the register representation of a type.
+    /// Wraps `affine` into the register representation of the type `kind`, and limits the trace to
+    /// the iterations before the value would wrap again.
     fn wrap(&mut self, kind: RegTy, affine: Affine) -> Affine {
         match kind {
             // Registers are read as signed numbers.
@@ -121,7 +126,7 @@ impl<'m> Trace<'m> {
         }
     }
 
-    /// The value of a register at the given type.
+    /// Reads `reg` as an affine function of the iteration number, interpreted in the type `kind`.
     fn value(&mut self, kind: RegTy, reg: Reg) -> Affine {
         let affine = self.read(reg);
         if kind == RegTy::U64 { self.within(affine, 0, 64) } else { affine }
@@ -191,7 +196,9 @@ impl<'m> Trace<'m> {
         Some(self.wrap(kind, product))
     }
 
-    /// The result of a non-branching instruction, if it is affine.
+    /// Evaluates a non-branching instruction symbolically. Returns its destination register and the
+    /// result as an affine function of the iteration number; `None` if the instruction cannot be
+    /// accelerated.
     fn result(&mut self, instr: Instr) -> Option<(Reg, Affine)> {
         let truth = |truth: bool| Affine::constant(i128::from(truth));
         Some(match instr {
@@ -280,8 +287,9 @@ impl<'m> Trace<'m> {
         self.is_less(a, b, or_equal)
     }
 
-    /// Traces `passes` iterations. Fails on a loop exit or an instruction that cannot be
-    /// accelerated.
+    /// Executes `passes` loop iterations symbolically, and returns whether the loop head is reached
+    /// again. Returns `false` on a loop exit, at an instruction that cannot be accelerated, or if
+    /// the path is valid for too few iterations.
     fn follow(&mut self, passes: u32) -> bool {
         let (interpreter, start) = (self.interpreter, self.interpreter.pc);
         let (mut pc, mut left) = (start, passes);
@@ -338,7 +346,7 @@ impl<'m> Trace<'m> {
     }
 }
 
-/// A constant function.
+/// The affine function that has the register value `content`, read as signed, in every iteration.
 fn constant(content: u64) -> Affine {
     Affine::constant(i128::from(content as i64))
 }
@@ -349,7 +357,8 @@ pub(crate) struct Acceleration {
     pub(crate) steps: u64,
 }
 
-/// Accelerates the loop at the program counter for as long as it follows one path.
+/// Computes in closed form the effect of all further iterations of the current loop that follow the
+/// same path. `None` if the loop cannot be accelerated. The caller applies the result.
 pub(crate) fn accelerate(interpreter: &Interpreter) -> Option<Acceleration> {
     PASSES.iter().find_map(|&passes| iterations(interpreter, passes))
 }

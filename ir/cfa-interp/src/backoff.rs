@@ -3,11 +3,12 @@
 
 /// Back jumps before the first attempt at acceleration.
 const INITIAL_DELAY: u64 = 1 << 12;
-/// The limit of the exponential back-off.
+/// The maximum number of back jumps between two attempts at loop acceleration.
 const MAX_DELAY: u64 = 1 << 20;
-/// The delay after a successful attempt.
+/// The number of back jumps between a successful loop acceleration and the next attempt.
 const DELAY_AFTER_SUCCESS: u64 = 1 << 6;
-/// After a failure: the number and spacing of quick retries, which reach enclosing loops.
+/// The number of quick retries after loop acceleration has failed, before the delay is doubled. The
+/// retries are `RETRY_DELAY` back jumps apart, so that some reach an enclosing loop.
 const RETRIES: u32 = 32;
 const RETRY_DELAY: u64 = 6;
 
@@ -33,7 +34,8 @@ impl Backoff {
         }
     }
 
-    /// Records the outcome of an attempt.
+    /// Records whether loop acceleration at the program counter `pc` succeeded, and sets the delay
+    /// until the next attempt.
     pub(crate) fn record(&mut self, pc: usize, succeeded: bool) {
         if succeeded {
             *self = Backoff {

@@ -19,7 +19,7 @@ pub(crate) type Reg = u16;
 /// How many registers there are; all register numbers are valid.
 pub(crate) const REGISTERS: usize = 1 << 16;
 
-/// An integer type in one byte.
+/// The width and signedness of an integer operand, encoded in one byte to keep instructions small.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum RegTy {
     I8,
@@ -148,7 +148,8 @@ pub(crate) enum Instr {
     JumpLeU(Reg, Reg, u32),
     /// Jumps if the inputs choose this edge of a nondeterministic branch.
     JumpTaken(EdgeId, u32),
-    /// Faults unless the address is in the indexed range.
+    /// A bounds check: ends the run with an invalid access unless the address in the register lies
+    /// in the entry of `Code::ranges` with the given index.
     Within(Reg, u32),
     Load(RegTy, Reg, Reg),
     /// As `Load`, but bytes without a defined value make the flag in the third register 0.
@@ -165,14 +166,16 @@ pub(crate) enum Instr {
     /// Allocates an object. The fields are the target register, the register with the size, and
     /// whether the object is on the heap.
     Alloc(Reg, Reg, bool),
-    /// Finds a leaked object, in the given function.
+    /// Sets the register to the address of a heap object that is unreachable from the roots, or
+    /// to 0. The last field is the function that executes the instruction.
     FindLeak(Reg, Roots, FuncId),
-    /// Initialises `argv`: pointer type, address, size.
+    /// Creates the argument strings and stores their addresses in `argv`. The fields are the
+    /// pointer type and the registers with the vector's address and size in bytes.
     Arguments(RegTy, Reg, Reg),
     Free(Reg),
     /// Sets a range of memory to 0. The registers hold the address and the size.
     Zero(Reg, Reg),
-    /// An input for a variable of the given type.
+    /// Requests an input of the given type and puts it in the register.
     Input(RegTy, Reg),
     /// Ends the run if the variable's initialisation flag is 0.
     NeedValue(Reg, VarId),
@@ -189,7 +192,8 @@ pub(crate) enum Instr {
     /// Calls the code at the operand.
     Call(u32),
     Return,
-    /// Records a step.
+    /// Counts the CFA step, and appends it to the run's path unless the limit of recorded steps is
+    /// reached.
     Step(Step),
     /// Counts the branch with this number.
     Cover(u32),
@@ -198,7 +202,7 @@ pub(crate) enum Instr {
     Target(NodeId),
     Halt(NodeId),
     Unsupported,
-    /// A loop that does nothing.
+    /// Stands for an endless loop without effects, and ends the run as diverging.
     Idle,
 }
 

@@ -19,7 +19,7 @@ use crate::leaks::RootTable;
 use crate::variables::Variables;
 use crate::{NanSign, Setup, Storage, TooLarge};
 
-/// A compiled program.
+/// A program translated into the register bytecode of the interpreter.
 #[derive(Clone, Debug)]
 pub struct Code {
     pub(crate) instrs: Vec<Instr>,
@@ -34,7 +34,8 @@ pub struct Code {
     pub(crate) tables: Vec<(u64, std::sync::Arc<cfa::Table>)>,
     /// The objects with fixed addresses of each function.
     pub(crate) local_objects: Vec<Vec<(u64, u64)>>,
-    /// The first and last address of accesses that must stay in an object.
+    /// The lowest and highest address at which an access may start, for each bounds check
+    /// `Instr::Within`.
     pub(crate) ranges: Vec<(u64, u64)>,
     pub(crate) roots: RootTable,
     pub(crate) storage: Storage,
@@ -44,7 +45,8 @@ pub struct Code {
     pub(crate) branches: Vec<EdgeId>,
     /// The number of [`Instr::Margin`]s.
     pub(crate) margins: u32,
-    /// Whether the code behind the targets is compiled.
+    /// Whether the code that follows the targets is compiled, so that a run can continue after
+    /// reaching one.
     pub(crate) passes_targets: bool,
     /// The pause locations, sorted by code offset.
     pub(crate) pauses: Vec<(u32, NodeId)>,
@@ -85,12 +87,14 @@ pub(crate) struct Compiler<'p> {
     local_objects: Vec<Vec<(u64, u64)>>,
     /// The variables of each function that have an initialisation flag.
     flagged_locals: Vec<Vec<VarId>>,
-    /// The edge into the body of `main` when the program starts.
+    /// The last edge of the initialisation of globals, which enters the body of `main`. Constant
+    /// objects become read-only there.
     sealing: Option<EdgeId>,
     edge: EdgeId,
     /// The possibly uninitialised variables that the current edge reads.
     pub(crate) uninit_reads: Vec<VarId>,
-    /// Values that were computed for the edge.
+    /// The registers that hold expressions already computed for the current edge, for reuse as
+    /// common subexpressions.
     pub(crate) memo: FxHashMap<ExprId, Reg>,
     pub(crate) journal: Vec<ExprId>,
     pub(crate) conditions: u32,
@@ -233,7 +237,9 @@ impl<'p> Compiler<'p> {
         calls.clone().find(is_own).or_else(|| calls.next()).unwrap_or(self.edge)
     }
 
-    /// Emits the function prologue.
+    /// Emits the code at the entry of `func`, which starts the lifetimes of its local objects and
+    /// marks its locals as uninitialised. A recursive function with local objects at fixed
+    /// addresses is unsupported.
     fn prologue(&mut self, func: FuncId) -> Result<(), TooLarge> {
         let program = self.program;
         if !self.local_objects[func.index()].is_empty() {
@@ -254,7 +260,7 @@ impl<'p> Compiler<'p> {
         Ok(())
     }
 
-    /// The code of all locations that are reached inside a function.
+    /// Emits bytecode for all locations that are reachable from `start` within its function.
     fn locations(&mut self, start: NodeId) -> Result<(), TooLarge> {
         let mut branches: Vec<(Label, EdgeId)> = Vec::new();
         let mut next = Some(start);
@@ -295,7 +301,9 @@ impl<'p> Compiler<'p> {
         self.program.edge(edge).dst
     }
 
-    /// Compiles a location and its leaving edges; returns the fall-through location.
+    /// Compiles `node` and its leaving edges, and returns the location to compile next; `None` if
+    /// the path ends. A branch that is jumped to is added to `branches`, with its label, to be
+    /// compiled later.
     fn location(
         &mut self,
         node: NodeId,
@@ -373,7 +381,8 @@ impl<'p> Compiler<'p> {
             read.filter(|var| self.assigned.is_maybe_uninit(self.program, edge, *var)).collect();
     }
 
-    /// Sets the initialisation flag of a variable.
+    /// Emits code that sets the initialisation flag of `var` to `has_value`, if the variable has a
+    /// flag.
     fn mark(&mut self, var: VarId, has_value: bool) -> Result<(), TooLarge> {
         if let Some(flag) = self.registers.flag(var) {
             let value = self.registers.constant(u64::from(has_value))?;

@@ -31,8 +31,8 @@ impl Coverage {
         }
     }
 
-    /// The number of each branch that was taken, and how often, up to 255. Left out are the
-    /// branches of checks, and those that only lead to another branch.
+    /// Pairs of the index of each taken branch and its count, which saturates at 255. The branches
+    /// of checks, and those that only lead to another branch, are left out.
     pub fn branches(&self) -> impl Iterator<Item = (usize, u8)> {
         self.taken.iter().map(|&branch| (branch as usize, self.counts[branch as usize]))
     }

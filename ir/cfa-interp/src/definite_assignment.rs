@@ -15,10 +15,12 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::variables::Variables;
 use crate::{Setup, Storage};
 
-/// A bit set of a function's variables, followed by the masks of those tracked per bit.
+/// The data-flow facts at a location: a bit set of the function's definitely initialised variables,
+/// followed by a mask of initialised bits for each variable that is tracked per bit.
 type Set = Vec<u64>;
 
-/// All bits are known. Bits above the width of a type are always known.
+/// The mask of a fully initialised value. Bits above the width of a type always count as
+/// initialised.
 const ALL: u64 = u64::MAX;
 
 fn contains(set: &Set, at: usize) -> bool {
@@ -33,7 +35,8 @@ fn change(set: &mut Set, at: usize, member: bool) {
     }
 }
 
-/// The result of the analysis.
+/// The result of definite-assignment analysis: which reads may see uninitialised variables, and so
+/// need a test at run time.
 pub(crate) struct DefiniteAssignment<'s> {
     setup: &'s Setup<'s>,
     /// Variables that need an initialisation flag.
@@ -89,7 +92,8 @@ impl<'s> DefiniteAssignment<'s> {
         result
     }
 
-    /// Whether the edge uses only initialised bits.
+    /// Whether the edge reads possibly uninitialised variables, but is known to use only their
+    /// initialised bits.
     pub(crate) fn is_complete(&self, edge: EdgeId) -> bool {
         self.complete.contains(&edge)
     }
@@ -119,7 +123,8 @@ pub(crate) fn gives_value(origin: &HavocOrigin, setup: &Setup<'_>) -> bool {
     }
 }
 
-/// The assigned expression, if the assignment propagates poison.
+/// The right-hand side of `op`, if `op` assigns to a local an expression that cannot fail. Such an
+/// assignment passes poison on instead of ending the run.
 pub(crate) fn lazy_value(program: &Program, op: &Op) -> Option<ExprId> {
     let Op::Assign { var, value } = op else { return None };
     let is_local = matches!(program.var(*var).scope, Scope::Local(_));
@@ -187,7 +192,7 @@ fn maybe_uninit_globals(program: &Program, setup: &Setup<'_>) -> impl Iterator<I
         .filter(move |var| global(var) && !assigned.contains(var))
 }
 
-/// The analysis of one function.
+/// The definite-assignment data-flow analysis of one function.
 struct Flow<'v> {
     variables: &'v Variables,
     func: FuncId,
@@ -233,7 +238,7 @@ impl<'v> Flow<'v> {
         Flow { variables, func, positions, masks, words }
     }
 
-    /// The bits of a variable that are known.
+    /// The mask of the bits of `var` that are definitely initialised according to the facts `set`.
     fn known_bits(
         &self,
         program: &Program,
@@ -260,7 +265,8 @@ impl<'v> Flow<'v> {
         }
     }
 
-    /// The bits of an expression that do not depend on unknown bits.
+    /// The mask of the bits of the expression `id` that do not depend on possibly uninitialised
+    /// bits, according to the facts `set`.
     fn known(
         &self,
         program: &Program,
@@ -324,7 +330,9 @@ impl<'v> Flow<'v> {
         known
     }
 
-    /// Adds what is found to the result.
+    /// Solves the definite-assignment analysis of the function, whose locations are `nodes`. Adds
+    /// to `result` the possibly uninitialised reads, and whether the function may return without a
+    /// value.
     fn run(&self, program: &Program, result: &mut DefiniteAssignment<'_>, nodes: &[NodeId]) {
         let body = program.func(self.func).body.expect("it has a body");
         let mut params: Set = vec![0; self.words];
@@ -384,7 +392,9 @@ impl<'v> Flow<'v> {
         }
     }
 
-    /// Joins `set` into the facts at a node; returns whether the caller must continue from it.
+    /// At a join node, intersects `set` with the facts in `known`, adds the node to `todo` if they
+    /// changed, and returns `false`. At any other node returns `true`: the caller must continue
+    /// along the path itself.
     fn arrive(
         &self,
         program: &Program,
@@ -416,7 +426,7 @@ impl<'v> Flow<'v> {
         false
     }
 
-    /// The transfer function.
+    /// Updates `set`, the definitely initialised variables and bits, with the effect of `edge`.
     fn apply(
         &self,
         program: &Program,
@@ -442,7 +452,7 @@ impl<'v> Flow<'v> {
         self.learn(set, var, if has_value { ALL } else { 0 });
     }
 
-    /// Whether all variables of an expression have values.
+    /// Whether all variables of `expr` are definitely and fully initialised according to `set`.
     fn all_known(
         &self,
         program: &Program,

@@ -86,7 +86,7 @@ impl Interpreter {
     }
 }
 
-/// What tainted values have decided in one run.
+/// How unmodelled values, tracked as taint, have influenced the branches and operations of one run.
 struct Path {
     needs: Vec<Need>,
     /// The number of tainted branches.
@@ -106,7 +106,9 @@ struct Explorer<'a> {
 }
 
 impl Explorer<'_> {
-    /// Whether each combination of the outcomes of tainted branches leads to the target.
+    /// Repeats the run `first` with every combination of outcomes of the branches that depend on
+    /// unmodelled values, and returns whether all reach the target. Also `false` if there are too
+    /// many combinations, or such a value matters outside a branch.
     fn all_paths_arrive(&mut self, first: &Path) -> bool {
         let inverting_one_more = |inverted: &[usize], path: &Path| {
             let next = inverted.last().map_or(0, |last| last + 1);
@@ -187,7 +189,8 @@ enum Origin {
 /// An address in a shadow region or in the memory of the program.
 type Location = (Option<RegionId>, u64);
 
-/// Follows the taint through one run.
+/// Dynamic taint tracking for one run: records which registers and bytes depend on unmodelled
+/// values, and where those affect the run.
 struct Tracker<'a> {
     machine: &'a mut Interpreter,
     program: &'a Program,
@@ -222,7 +225,7 @@ impl Tracker<'_> {
         Path { needs: needs.collect(), branches, has_tainted_operand }
     }
 
-    /// Executes an instruction.
+    /// Executes one instruction, and propagates the taint of its operands to its result.
     fn step(&mut self) {
         use Instr::*;
         let edge = self.machine.code.places[self.machine.pc];
@@ -340,7 +343,9 @@ impl Tracker<'_> {
         self.registers[target as usize] = self.union(taints);
     }
 
-    /// A conjunction or a disjunction, which an untainted operand with the value `deciding` settles.
+    /// Sets the taint of `target`, the result of a logical AND (`deciding` is false) or OR
+    /// (`deciding` is true). The result is untainted if an untainted operand has the truth value
+    /// `deciding`.
     fn connect(&mut self, target: Reg, operands: [Reg; 2], deciding: bool) {
         let is_settled = operands.iter().any(|&operand| {
             self.registers[operand as usize].is_none()
@@ -364,7 +369,8 @@ impl Tracker<'_> {
         self.assign(target, &[condition, chosen]);
     }
 
-    /// Records that the operation has another effect, or none, for another value of the register.
+    /// Records that the run depends on the exact value of `operand`, such as an address, and hence
+    /// on the unmodelled values that taint it. Does nothing for an untainted register.
     fn require(&mut self, operand: Reg) {
         if let Some(taint) = self.registers[operand as usize] {
             self.mark(taint);
@@ -392,7 +398,8 @@ impl Tracker<'_> {
         }
     }
 
-    /// Executes a conditional jump to `destination`.
+    /// Executes a conditional jump to `destination`. If the `operands` are tainted, records the
+    /// dependence, and takes the other way if this branch is among those to be inverted.
     fn branch(&mut self, operands: &[Reg], destination: u32) {
         let (next, destination) = (self.machine.pc + 1, destination as usize);
         let edge = self.machine.code.places[self.machine.pc];
@@ -409,7 +416,8 @@ impl Tracker<'_> {
         self.branches += 1;
     }
 
-    /// Executes the request for an input.
+    /// Executes an input instruction of `edge`. The register `target` gets a new taint if the value
+    /// is unmodelled, and is untainted otherwise.
     fn input(&mut self, edge: EdgeId, kind: RegTy, target: Reg) {
         self.machine.single_step(&mut self.inputs);
         self.registers[target as usize] = None;
@@ -422,7 +430,9 @@ impl Tracker<'_> {
         }
     }
 
-    /// The locations of an access.
+    /// The byte locations of an access of type `kind` through the register `address`, in a shadow
+    /// `region` or, for `None`, in program memory. Also records that the run depends on the
+    /// address.
     fn access(
         &mut self,
         kind: RegTy,

@@ -18,7 +18,8 @@ fn keeps_register(from: IntTy, to: IntTy) -> bool {
 }
 
 impl Compiler<'_> {
-    /// Whether the expression can be evaluated speculatively.
+    /// Whether the expression may be evaluated even where the program would skip it: it cannot
+    /// fail, and reads no possibly uninitialised variable.
     fn is_speculatable(&self, id: ExprId) -> bool {
         let exprs = &self.program.exprs;
         exprs.is_total(id)
@@ -26,8 +27,8 @@ impl Compiler<'_> {
                 || !self.variables.of(id).iter().any(|var| self.uninit_reads.contains(var)))
     }
 
-    /// Whether an expression chooses among several others, as a table does. Evaluating all of them
-    /// would be slow.
+    /// Whether the expression is a nested conditional, such as `a ? x : b ? y : z`, that should be
+    /// compiled to jumps. Evaluating all alternatives would be slow.
     fn is_nested_choice(&self, id: ExprId) -> bool {
         let exprs = &self.program.exprs;
         let is_choice = |id| matches!(exprs.get(id).kind, ExprKind::Ite(..));
@@ -36,7 +37,8 @@ impl Compiler<'_> {
             && self.conditions < MAX_CONDITIONS
     }
 
-    /// The register with the value of the expression.
+    /// Emits code that evaluates the expression `id`, unless its value is available already, and
+    /// returns the register that holds the value.
     pub(crate) fn value(&mut self, id: ExprId) -> Result<Reg, TooLarge> {
         let expr = self.program.exprs.get(id);
         match expr.kind {
@@ -100,8 +102,8 @@ impl Compiler<'_> {
         result
     }
 
-    /// Computes an expression with operands; only the last instruction writes to the target, except
-    /// for logical operators that are not straight.
+    /// Emits code that evaluates the compound expression `id` into `target`. Only the last
+    /// instruction writes `target`, except for `&&`, `||` and `?:` when they are compiled to jumps.
     fn compute(&mut self, id: ExprId, target: Reg) -> Result<(), TooLarge> {
         let expr = self.program.exprs.get(id);
         let kind = RegTy::of(expr.ty);
@@ -254,7 +256,8 @@ impl Compiler<'_> {
         Ok(())
     }
 
-    /// Jumps to the label if the truth value is `truth`, and falls through otherwise.
+    /// Emits code that jumps to `label` if the expression `id` has the truth value `truth`, and
+    /// falls through otherwise.
     pub(crate) fn condition(
         &mut self,
         id: ExprId,

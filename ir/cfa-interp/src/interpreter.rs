@@ -23,7 +23,8 @@ use crate::{AccessError, Code, Coverage, End, Fault, InputRequest, Inputs, Stora
 
 /// The maximum call depth.
 const MAX_CALLS: usize = 4_000_000;
-/// Limits on the number and length of materialised `argv` strings.
+/// The maximum number of `argv` strings that the interpreter creates. `MAX_CHARACTERS` limits their
+/// length.
 const MAX_ARGUMENTS: u64 = 1 << 6;
 const MAX_CHARACTERS: usize = 1 << 8;
 /// The maximum number of saved registers.
@@ -32,7 +33,8 @@ const MAX_SAVED: usize = 1 << 25;
 /// Runs with less fuel are not accelerated, so that they pause at exact iterations.
 const MIN_FUEL: u64 = 1 << 10;
 
-/// A running program.
+/// An interpreter for a compiled program, with the registers, memory and call stack of one
+/// resumable run.
 pub struct Interpreter {
     pub(crate) code: Rc<Code>,
     pub(crate) registers: Box<[u64; REGISTERS]>,
@@ -55,7 +57,7 @@ pub struct Interpreter {
     backoff: Backoff,
 }
 
-/// The state at the destination of a jump backwards.
+/// A saved state at the destination of a back jump. Cycle detection compares later states with it.
 struct Snapshot {
     at: u32,
     registers: Vec<u64>,
@@ -71,7 +73,8 @@ enum Pause {
 }
 
 impl Interpreter {
-    /// Starts at the program entry, with about `max_bytes` of program memory.
+    /// Creates an interpreter at the program entry. The program may use about `max_bytes` of
+    /// memory.
     pub fn new(code: Rc<Code>, max_bytes: usize) -> Self {
         let registers = vec![0u64; REGISTERS]
             .into_boxed_slice()
@@ -109,7 +112,8 @@ impl Interpreter {
         &self.steps
     }
 
-    /// The saturating number of steps; requires [`crate::Setup::steps`].
+    /// The number of CFA steps executed so far, whether recorded or not, saturating at `u64::MAX`.
+    /// Requires [`crate::Setup::steps`].
     pub fn step_count(&self) -> u64 {
         self.step_count
     }
@@ -219,7 +223,8 @@ impl Interpreter {
         self.end.clone()
     }
 
-    /// Executes with loop acceleration.
+    /// Runs until the program ends or `fuel` is used up, and periodically tries to skip loop
+    /// iterations by acceleration. `WATCH` enables cycle detection.
     fn advance<const WATCH: bool>(&mut self, inputs: &mut dyn Inputs, mut fuel: u64) -> Pause {
         while fuel >= MIN_FUEL && fuel > self.backoff.until_next {
             if let Pause::Ended(end) = self.burn::<WATCH>(inputs, self.backoff.until_next) {
@@ -240,7 +245,8 @@ impl Interpreter {
         self.burn::<WATCH>(inputs, fuel)
     }
 
-    /// Executes without acceleration, and counts the fuel.
+    /// Runs without loop acceleration until the program ends or `fuel` is used up, and adds the
+    /// consumed fuel to the run's total.
     fn burn<const WATCH: bool>(&mut self, inputs: &mut dyn Inputs, fuel: u64) -> Pause {
         let mut left = fuel;
         let pause = self.execute::<WATCH, false>(inputs, &mut left);
@@ -341,7 +347,8 @@ impl Interpreter {
         }
     }
 
-    /// A new object.
+    /// Allocates `size` bytes for the instruction at `pc` and returns the address, which `inputs`
+    /// may choose. Ends the run if that address is invalid or memory is exhausted.
     fn alloc(
         &mut self,
         pc: usize,

@@ -17,7 +17,8 @@ pub(crate) struct RootTable {
 
 #[derive(Clone, Copy, Debug)]
 enum Role {
-    /// A variable of the source. Temporaries hold stale pointers.
+    /// The register holds a variable of the C source with this scope. Temporaries are not roots,
+    /// since they may hold stale pointers.
     Variable(Scope),
     /// The address of an object on the stack of a function.
     StackObject(FuncId),

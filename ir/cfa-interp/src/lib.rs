@@ -76,7 +76,7 @@ pub enum NanSign {
     Negative,
 }
 
-/// Compilation options.
+/// The options for compiling a program to the interpreter's bytecode.
 #[derive(Clone, Copy, Debug)]
 pub struct Setup<'a> {
     /// Locations that end the run with [`End::Target`].
@@ -128,7 +128,8 @@ pub struct InputRequest {
     pub step: u64,
 }
 
-/// The source of nondeterministic values. `None` ends the run with [`End::NeedsInput`].
+/// The source of a run's nondeterministic values. If `value` or `byte` returns `None`, the run ends
+/// with [`End::NeedsInput`].
 pub trait Inputs {
     /// The value for a havoc edge; it is wrapped into the type of the variable.
     fn value(&mut self, request: InputRequest, ty: IntTy) -> Option<i128>;
@@ -142,7 +143,7 @@ pub trait Inputs {
         None
     }
 
-    /// Is told the address that an allocation has got.
+    /// Called after each allocation with the address of the new object.
     fn allocated(&mut self, _request: InputRequest, _address: u64) {}
 
     /// The next character of an `argv` string, 0 at its end. `None` leaves `argv` uninitialised.
@@ -195,7 +196,7 @@ pub enum End {
 /// Why an operation is undefined.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
 pub enum Fault {
-    /// An expression has no value.
+    /// Evaluating an expression is undefined, as for a division by zero.
     #[error(transparent)]
     Value(#[from] Undefined),
     /// An access to memory is not allowed.

@@ -37,7 +37,7 @@ pub enum AccessError {
     /// The bytes belong to no live object.
     #[error("access outside of all objects")]
     Outside,
-    /// The bytes belong to several objects.
+    /// The access starts in a live object but extends past the object's end.
     #[error("access across the end of an object")]
     Across,
     /// The access is outside the bounds of its base object.
@@ -152,7 +152,8 @@ impl Memory {
         self.pages.get_mut(&number).map(Rc::make_mut)
     }
 
-    /// The page of the number, made if it is missing.
+    /// The page with the given number, which is created if necessary. Fails if that would exceed
+    /// the memory limit.
     fn page_or_new(&mut self, number: u64) -> Result<&mut Page, OutOfMemory> {
         if self.page(number).is_none() {
             if self.pages.len() + self.shadow.bytes() / (2 * PAGE) >= self.max_pages {
@@ -185,7 +186,9 @@ impl Memory {
         Self::parts(addr, from - addr).chain(Self::parts(to, addr + size - to))
     }
 
-    /// Unmaps the inner pages of an object, and gives their bytes a state unless the object ends.
+    /// Discards the contents of all pages of a large object except its first and last. With a
+    /// `state`, the pages are mapped on demand with these flags for each byte; `None` is for the
+    /// end of the object's lifetime.
     fn reset_inner_pages(&mut self, addr: u64, size: u64, state: Option<u8>) {
         let Some(inner) = Self::inner_pages(addr, size) else { return };
         if inner.end - inner.start < self.pages.len() as u64 {
@@ -199,7 +202,8 @@ impl Memory {
         };
     }
 
-    /// The initialised words of `bits` bits in an object, at any alignment.
+    /// The non-zero, initialised words of `bits` bits in the object at `addr`, at any alignment.
+    /// The leak check treats them as possible pointers.
     pub(crate) fn words(&self, addr: u64, size: u64, bits: u32) -> impl Iterator<Item = u64> {
         let inner = Self::inner_pages(addr, size).into_iter().flat_map(|inner| {
             self.pages.keys().filter(move |at| inner.contains(at)).map(|&at| (at, 0, PAGE))
@@ -270,7 +274,9 @@ impl Memory {
         }
     }
 
-    /// A new object; the address is chosen here if none is given.
+    /// Allocates an uninitialised object of `size` bytes at `wanted`, or else at the next free
+    /// address, and returns the address. The inner error means that `wanted` is misaligned, out of
+    /// range or already used.
     pub(crate) fn alloc(
         &mut self,
         size: u64,
@@ -362,8 +368,8 @@ impl Memory {
         self.page_mut(number)
     }
 
-    /// Whether an access may happen: all bytes live, have the bits of `need`, and are of one
-    /// object.
+    /// Checks that the `size` bytes at `addr` lie in one live object and have the state flags
+    /// `need`, such as `WRITABLE`.
     fn check(&self, addr: u64, size: usize, need: u8) -> Result<(), AccessError> {
         if addr < 256 {
             return Err(AccessError::Null);
@@ -456,7 +462,8 @@ impl Memory {
         bytes.any(|(_, state)| state & (DEFINED | POISONED) == POISONED)
     }
 
-    /// Initialises the uninitialised bytes of a range; fails if `byte` does.
+    /// Initialises each uninitialised byte of the range with the value that `byte` gives for its
+    /// address. Returns `None` as soon as `byte` does.
     pub(crate) fn fill(
         &mut self,
         addr: u64,
@@ -517,7 +524,7 @@ fn number_of<const N: usize>(bytes: &[u8; N]) -> u64 {
     u64::from_le_bytes(all)
 }
 
-/// `N` times the same byte.
+/// A word whose lowest `N` bytes all equal `byte`, and whose other bytes are 0.
 const fn pattern<const N: usize>(byte: u8) -> u64 {
     let all = 0x0101_0101_0101_0101 * byte as u64;
     if N >= 8 { all } else { all & ((1 << (8 * N)) - 1) }

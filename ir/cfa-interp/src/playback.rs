@@ -10,7 +10,7 @@ use cpa_core::{Counterexample, Cx, Rest, Step, Stop};
 
 /// The maximum number of steps listed in a counterexample.
 const MAX_STEPS: usize = 100_000;
-/// Longer counterexamples list only this many initial steps.
+/// The number of initial steps that a counterexample lists if it has more than `MAX_STEPS`.
 const FIRST_STEPS: usize = 10_000;
 /// Back edges and calls between two budget checks.
 const SLICE: u64 = 1 << 16;

@@ -38,7 +38,7 @@ pub enum ReplayError {
     Disconnected {
         /// Position of the step.
         index: usize,
-        /// The step.
+        /// The step that does not continue the path.
         step: Step,
         /// Where the step before ended.
         at: NodeId,
@@ -48,23 +48,23 @@ pub enum ReplayError {
     WrongKind {
         /// Position of the step.
         index: usize,
-        /// The step.
+        /// The step whose kind does not fit its edge.
         step: Step,
     },
-    /// A function returns to another call.
+    /// A return step does not match the innermost active call.
     #[error("step {index} ({step}) does not fit to the calls before it")]
     Calls {
         /// Position of the step.
         index: usize,
-        /// The step.
+        /// The return step that does not match.
         step: Step,
     },
-    /// An assumption does not hold.
+    /// The path takes a branch whose condition is false for the given inputs.
     #[error("{place}: the branch is not taken (step {index}, {step})")]
     Assumption {
         /// Position of the step.
         index: usize,
-        /// The step.
+        /// The step whose condition is false.
         step: Step,
         /// The source location.
         place: String,
@@ -80,7 +80,7 @@ pub enum ReplayError {
     /// An uninitialised variable is read.
     #[error("{place}: '{name}' is read before it is written")]
     Unwritten {
-        /// The variable.
+        /// The name of the uninitialised variable.
         name: String,
         /// The source location.
         place: String,
@@ -88,7 +88,7 @@ pub enum ReplayError {
     /// The run depends on an unmodelled value.
     #[error("{place}: it depends on what is not modelled ({what})")]
     Unmodelled {
-        /// The value: "result of 'sin'".
+        /// A description of the unmodelled value, such as "result of 'sin'".
         what: String,
         /// The source location.
         place: String,
@@ -103,12 +103,12 @@ pub enum ReplayError {
         /// The source location.
         place: String,
     },
-    /// A value is outside of the range of its variable.
+    /// An input value does not fit the type of the variable that receives it.
     #[error("{place}: {value} is no value of '{name}'")]
     Range {
-        /// The variable.
+        /// The name of the variable that receives the input.
         name: String,
-        /// The value.
+        /// The input value that is out of range.
         value: i128,
         /// The source location.
         place: String,
@@ -116,7 +116,7 @@ pub enum ReplayError {
     /// The path goes through a construct that is not supported.
     #[error("{place}: not supported: {construct}")]
     Unsupported {
-        /// The construct.
+        /// A description of the unsupported construct.
         construct: String,
         /// The source location.
         place: String,
@@ -146,7 +146,7 @@ pub enum ReplayError {
         /// The source location of the last step of the run on the module.
         place: String,
     },
-    /// The path ends somewhere else.
+    /// The path ends at a location other than the target.
     #[error("the path ends at {end} instead of {target}")]
     WrongEnd {
         /// The location at which the path ends.
@@ -157,7 +157,8 @@ pub enum ReplayError {
 }
 
 impl ReplayError {
-    /// The rejected `run`, if nothing is wrong with it but that it needs certain unmodelled values.
+    /// Turns the rejected `run` into a possible violation, if this error says that the run reaches
+    /// its target for certain unmodelled values. Otherwise returns `None`.
     pub fn possible_violation(&self, run: Counterexample) -> Option<PossibleViolation> {
         match self {
             Self::Unmodelled { needs, .. } if !needs.is_empty() => {
@@ -167,7 +168,8 @@ impl ReplayError {
         }
     }
 
-    /// The error for a run that depends on a value, and is not known to reach its target.
+    /// The error for a run that uses the unmodelled value `what` at the source location `place`,
+    /// and is not known to reach its target.
     pub(crate) fn unmodelled(what: impl Into<String>, place: String) -> Self {
         Self::Unmodelled { what: what.into(), place, needs: Vec::new() }
     }
@@ -221,7 +223,7 @@ pub fn replay(program: &Program, cex: &Counterexample, target: NodeId) -> Result
 
 /// A run that has taken the steps of a counterexample.
 struct Replayed {
-    /// The run has stopped at the target.
+    /// The interpreter, stopped at the target.
     interpreter: Interpreter,
     inputs: RunInputs,
 }
@@ -439,11 +441,13 @@ fn written(program: &Program, edge: EdgeId) -> String {
 struct ReplayInputs<'a> {
     program: &'a Program,
     cex: &'a Counterexample,
-    /// See [`Setup::chooses_unmodelled`].
+    /// Whether unmodelled values are taken from the counterexample like inputs; see
+    /// [`Setup::chooses_unmodelled`].
     chooses_unmodelled: bool,
     /// How many inputs of the listed steps are used.
     used: usize,
-    /// How many inputs of the other steps are used.
+    /// The number of inputs consumed so far from `Counterexample::rest`, the part of a long run
+    /// whose steps are not listed.
     used_of_rest: usize,
     /// The array of the program's arguments: where it begins, and how many bytes it has.
     arguments: Option<(u64, u64)>,
@@ -491,7 +495,8 @@ impl<'a> ReplayInputs<'a> {
         }
     }
 
-    /// Whether the byte is consistent with `argv`, in which exactly the last pointer is null.
+    /// Records that `byte` was read at `addr`, and returns whether that is consistent with an
+    /// `argv` in which exactly the last pointer is null. Always true for addresses outside `argv`.
     fn may_be_argument(&mut self, addr: u64, byte: u8) -> bool {
         let Some((start, size)) = self.arguments else { return true };
         let Some(offset) = addr.checked_sub(start).filter(|offset| *offset < size) else {

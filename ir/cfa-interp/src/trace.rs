@@ -11,7 +11,8 @@ use rustc_hash::FxHashMap;
 use crate::code::{Instr, Reg, RegTy};
 use crate::{Inputs, Interpreter};
 
-/// A trace ends after this many instructions or terms.
+/// The maximum number of instructions that a symbolic trace covers. `MAX_TERMS` also limits its
+/// length.
 const MAX_INSTRUCTIONS: u64 = 1 << 18;
 const MAX_TERMS: usize = 1 << 16;
 /// The most entries that a lookup table in a symbolic trace may have.
@@ -23,9 +24,10 @@ pub type TermId = usize;
 /// An operation on words of 64 bits.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum TermKind {
-    /// A number.
+    /// A constant, whose value is in `Term::value`.
     Constant,
-    /// The answer to the request with this number; values and bytes are counted together, from 0.
+    /// A symbolic input of the given type, identified by the position of its request in the run.
+    /// Requests for values and for bytes are counted together, from 0.
     Input(usize, IntTy),
     /// The low bits of a word, extended as a value of the type.
     Wrap(IntTy, TermId),
@@ -52,7 +54,7 @@ impl TermKind {
     }
 }
 
-/// A value that a run has computed.
+/// A symbolic expression over the inputs of a concolic run, with its concrete value in that run.
 #[derive(Clone, Copy, Debug)]
 pub struct Term {
     /// How the term is computed.
@@ -66,7 +68,7 @@ pub struct Term {
 /// A conditional jump that depends on inputs.
 #[derive(Clone, Copy, Debug)]
 pub struct Decision {
-    /// A [`TermKind::Compare`].
+    /// The term that the jump tests, which is a [`TermKind::Compare`].
     pub condition: TermId,
     /// Identifies the jump.
     pub site: u32,
@@ -89,7 +91,8 @@ pub struct Trace {
 }
 
 impl Interpreter {
-    /// Runs the program past all targets and traces it. The symbolic inputs are the uninitialised
+    /// Runs the program concolically, past all targets, and returns the symbolic terms and path
+    /// condition. The trace of a long run is cut off. The symbolic inputs are the uninitialised
     /// bytes, and the values of the edges that `is_symbolic` accepts.
     pub fn trace(
         &mut self,
@@ -250,19 +253,23 @@ impl Tracer<'_> {
         self.trace.terms.len() - 1
     }
 
-    /// The term for the current request.
+    /// Creates the symbolic term for the input that is being requested, which has the type `kind`
+    /// and the concrete `value`.
     fn input(&mut self, kind: RegTy, value: u64) -> TermId {
         self.symbols += 1;
         self.push(TermKind::Input(self.requests, kind.ty()), value)
     }
 
-    /// The terms of operands, unless all are concrete.
+    /// The terms of `operands`, with new constant terms for the concrete ones. `None` if all
+    /// operands are concrete.
     fn terms<const N: usize>(&mut self, operands: [Operand; N]) -> Option<[TermId; N]> {
         operands.iter().find(|operand| operand.term.is_some())?;
         Some(operands.map(|it| it.term.unwrap_or_else(|| self.push(TermKind::Constant, it.value))))
     }
 
-    /// Executes an instruction that writes `target`. `term` gets its operands and its result.
+    /// Executes an instruction that writes `target`. If an operand is symbolic, `term` builds the
+    /// term of the result from the operands' terms and the concrete result. `None` if the run has
+    /// ended.
     fn assign<const N: usize>(
         &mut self,
         target: Reg,
@@ -396,7 +403,9 @@ impl Tracer<'_> {
         Some(())
     }
 
-    /// The table for the loads of a type from the static object around an address.
+    /// The index in the trace of the lookup table for loads of type `kind` from the global object
+    /// that contains `address`. The table is built on first use. `None` if there is no such object
+    /// or it is too large.
     fn table(&mut self, kind: RegTy, address: u64) -> Option<usize> {
         let (objects, width) = (&self.machine.code.global_objects, kind.bytes() as u64);
         let &(start, size) = objects[..objects.partition_point(|it| it.0 <= address)].last()?;
@@ -413,7 +422,8 @@ impl Tracer<'_> {
         }))
     }
 
-    /// The term for a loaded value, some of whose bytes are those of stored terms.
+    /// Builds the term for a loaded word with the concrete `value`. For each symbolic byte,
+    /// `stored` gives the term that was stored there and the byte's position in that term.
     fn assemble(&mut self, value: u64, stored: [Option<(TermId, u64)>; 8]) -> TermId {
         let parts = (0..).step_by(8).zip(stored).filter_map(|(to, part)| Some((to, part?)));
         let concrete = parts.clone().fold(value, |rest, (to, _)| rest & !(0xff << to));

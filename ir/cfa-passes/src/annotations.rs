@@ -17,11 +17,11 @@ use crate::{
 /// these facts true; what it finds out itself goes into the `Results` of the pipeline.
 #[derive(Clone, Default)]
 pub struct Annotations {
-    /// The blocks of the locals.
+    /// The source blocks in which locals are declared, which determine their lifetimes.
     pub scopes: Scopes,
     /// The evaluations whose order is unspecified.
     pub sequencing: Sequencing,
-    /// The use of hardware. The pass `hardware` takes it.
+    /// How the source uses hardware. The pass `hardware` consumes this field.
     pub firmware: cfa_firmware::Annotations,
     /// The symbols and sections of the linker.
     pub linker: Linker,
@@ -29,7 +29,7 @@ pub struct Annotations {
     pub stubs: Vec<Stub>,
     /// What types say about the memory that code outside the program is given.
     pub pointees: Arc<cfa::pointees::Pointees>,
-    /// How functions may get to code outside the program.
+    /// The ways in which code outside the program may obtain and call the program's functions.
     pub callbacks: Callbacks,
     /// The frame conditions of contracts, if there are any.
     pub frames: Option<Frames>,
@@ -39,7 +39,7 @@ pub struct Annotations {
     pub measures: Vec<Measure>,
     /// The failures of assertions that end an execution.
     pub failures: Vec<Failure>,
-    /// The lvalues.
+    /// The source spans of the lvalues, by the expression for their address.
     pub lvalues: cfa::lvalues::Lvalues,
     /// The accesses to bit-fields, if the program has threads.
     pub bit_fields: Vec<BitFieldAccess>,

@@ -18,8 +18,8 @@ const MAX_SIZE: i128 = 1 << 17;
 /// The most `argv` strings that are created without a loop.
 const MAX_UNROLLED: i128 = 16;
 
-/// Creates the `argv` strings after `edge`, which has allocated and terminated the vector. Returns
-/// what that assumes.
+/// Inserts code that creates arbitrary `argv` strings after `edge`, where the vector has been
+/// allocated and terminated. Returns the assumed limits on the arguments, as text for the report.
 pub(crate) fn create_strings(module: &mut Module, edge: EdgeId) -> String {
     let params = &module.funcs[module.main.index()].params;
     let (argc, argv, word) = (params[0], params[1], module.machine.size_type());

@@ -14,13 +14,14 @@ use crate::Sites;
 pub struct Failure {
     /// The call site that marks the failure.
     pub site: NodeId,
-    /// Where an execution would go on.
+    /// The node at which an execution would continue if the failure did not end it.
     pub next: NodeId,
-    /// The assertion.
+    /// The source span of the assertion.
     pub span: Span,
 }
 
-/// Connects each failure to what follows it, if that has checks to which no other path leads.
+/// Adds a branch that is never taken from each assertion failure to the code after it, if that code
+/// has checks to which no other path leads. The checks after `assert(0)` thus stay in the graph.
 pub(crate) fn keep_continuations(module: &mut Module, failures: &[Failure], sites: &Sites) {
     if failures.is_empty() {
         return;

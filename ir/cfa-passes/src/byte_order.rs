@@ -9,8 +9,9 @@ use cfa_analysis::memory::Partition;
 
 use crate::orders::Expansions;
 
-/// Reverses the bytes of the accesses among the first `count` edges, unless all accesses of their
-/// memory have the same width and alignment.
+/// Models a big-endian target by swapping the bytes of the values that the first `count` edges load
+/// and store. Skips `copies`, and regions whose accesses all have the same width and alignment,
+/// where the byte order cannot be observed.
 pub(crate) fn reverse(
     module: &mut Module,
     count: usize,

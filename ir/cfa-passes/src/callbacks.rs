@@ -33,7 +33,7 @@ use crate::{Annotations, copies};
 /// The most hooks that an assumption lists.
 const MAX_NAMES: usize = 8;
 
-/// How functions may get to code outside the program.
+/// The ways in which code outside the program may obtain and call the program's functions.
 #[derive(Clone, Default)]
 pub struct Callbacks {
     /// The functions whose addresses are taken, by their objects.
@@ -90,8 +90,9 @@ pub struct AssumedCall {
     pub edge: EdgeId,
 }
 
-/// Adds calls until each function of the user that an opaque call can reach has one. Returns what is
-/// assumed about hooks, if there are any.
+/// Adds calls of the user's functions that unanalysed code may call back, and repeats until no
+/// further function becomes reachable. If there are hooks, returns what is assumed about them as
+/// text for the report.
 pub(crate) fn add(
     module: &mut Module,
     annotations: &mut Annotations,
@@ -174,7 +175,7 @@ fn may_be_hook(module: &Module, func: FuncId) -> bool {
 struct Hooks {
     /// An edge in the function that may call each hook once.
     dispatch: usize,
-    /// Whether any hook has been given to a function without a body.
+    /// The ghost variable that says whether any hook has been given to a function without a body.
     has_any: VarId,
     /// For each hook, the variable that says whether the hook has been given to a function without
     /// a body.
@@ -184,7 +185,8 @@ struct Hooks {
 }
 
 impl Hooks {
-    /// Lets all assumed `calls` call the hooks, of which there is none yet.
+    /// Creates an initially empty function that calls the hooks, and makes each of `calls` whose
+    /// effects are assumed call that function.
     fn new(module: &mut Module, calls: &[OpaqueCall]) -> Self {
         let span = module.funcs[module.main.index()].span;
         let (dispatcher, body) = module.add_function("(hooks)", span);
@@ -236,7 +238,8 @@ impl Hooks {
         code.flow_to(head);
     }
 
-    /// Records that the call at an edge is given a hook. Returns the stub of that call.
+    /// Inserts code at the call edge `at` that marks `hook` as given, after which functions without
+    /// a body may call it with any arguments. Returns the stub of that call, if it has one.
     fn give(&mut self, module: &mut Module, at: usize, hook: FuncId) -> Option<FuncId> {
         let is_given = *self.is_given.entry(hook).or_insert_with(|| {
             let name = format!("({} is given)", module.funcs[hook.index()].name);
@@ -292,7 +295,7 @@ pub(crate) fn refused_calls(module: &Module, is_of_kind: fn(&Construct) -> bool)
     (0..module.graph.edges.len()).filter(is_wanted).collect()
 }
 
-/// A global variable that starts as 0.
+/// Adds a global ghost variable that is set to 0 at startup.
 fn new_flag(module: &mut Module, name: &str) -> VarId {
     let var = module.ghost(name, IntTy::INT, Scope::Global);
     let value = module.exprs.constant(IntTy::INT, 0);
@@ -300,7 +303,8 @@ fn new_flag(module: &mut Module, name: &str) -> VarId {
     var
 }
 
-/// Adds a call that no execution makes after the edge with the index `at`.
+/// Adds a call of `callee` after the edge `at`, on a branch that no execution takes. The call keeps
+/// the function and its checks reachable in the graph.
 pub(crate) fn keep_after(module: &mut Module, at: usize, callee: FuncId) {
     Builder::after(module, at, |code| {
         let never = code.never();
@@ -308,7 +312,9 @@ pub(crate) fn keep_after(module: &mut Module, at: usize, callee: FuncId) {
     });
 }
 
-/// Adds a call of each function that the client at an edge can name or obtain.
+/// Keeps the functions that unknown code at the edge `at` may call reachable in the graph, by calls
+/// on branches that are never taken. These are the user's functions that are external or have their
+/// address taken, except the entry function.
 fn call_library(module: &mut Module, callbacks: &Callbacks, at: usize) {
     let taken = FxHashSet::from_iter(callbacks.functions.values().copied());
     let is_callable = |func: &FuncId| {
@@ -327,9 +333,10 @@ fn call_library(module: &mut Module, callbacks: &Callbacks, at: usize) {
     });
 }
 
-/// The functions that the opaque calls on `reachable` edges can reach, each paired with the index
-/// of its call. The result is empty if types exclude that an opaque call runs a function, and all
-/// the functions are in `called` anyway.
+/// The functions that unanalysed code can find from the arguments of the calls on `reachable`
+/// edges, each paired with the index of its call in `Callbacks::calls`. As a shortcut, the result
+/// is empty if the argument types rule out callbacks and all candidate functions are already in
+/// `called`.
 fn reached(
     module: &Module,
     annotations: &Annotations,
@@ -365,7 +372,8 @@ fn reached(
     indices.into_iter().zip(found).flat_map(of_call).collect()
 }
 
-/// Whether the types of an argument permit that a function is found from it.
+/// Whether, judging by types, outside code may reach a function pointer by following pointers from
+/// an argument that points to `start`.
 fn may_find_functions(pointees: &Pointees, start: PointeeId) -> bool {
     let nodes = cfa::reachable([start], |id| pointees[id].links().iter().map(|link| link.target));
     nodes.into_iter().any(|id| match &pointees[id] {

@@ -14,7 +14,8 @@ use crate::orders::Expansions;
 /// The most iterations of an expanded copy or fill that are unrolled.
 const MAX_UNROLLED: i128 = 64;
 
-/// Expands fills and the copies of units, which the points-to analysis then sees as accesses.
+/// Replaces fills, and copies that proceed in fixed-size units, by loads and stores, which the
+/// points-to analysis then sees. Returns the range of new edges for each replaced edge.
 pub(crate) fn expand_units(module: &mut Module) -> Expansions {
     let edges = 0..module.graph.edges.len();
     edges.filter_map(|at| Some((at, expand_unit(module, at)?))).collect()
@@ -51,7 +52,8 @@ pub(crate) fn expand_unit(module: &mut Module, at: usize) -> Option<Range<usize>
     Some(first..module.graph.edges.len())
 }
 
-/// The next value that a fill stores.
+/// The value for the next unit of a fill: the given byte, or a fresh unmodelled value whose havoc
+/// is emitted into `code`. In a partial fill, the value may also be uninitialised.
 fn next(code: &mut Builder<'_>, filling: Filling) -> ExprId {
     let (what, unit, is_partial) = match filling {
         Filling::Byte(value) => return value,
@@ -68,8 +70,8 @@ fn next(code: &mut Builder<'_>, filling: Filling) -> ExprId {
     code.module.read(var)
 }
 
-/// Expands the copies of prefixes. Each byte stays in its region, so the types through which the
-/// program accesses the objects do not matter.
+/// Replaces each copy of an object's leading bytes, as in `realloc`, by loads and stores. Each byte
+/// stays in its region, so the types through which the program accesses the objects do not matter.
 pub(crate) fn expand_prefixes(module: &mut Module, regions: &[Region]) {
     for at in 0..module.graph.edges.len() {
         let op = module.graph.edges[at].op.as_object().cloned();
@@ -89,7 +91,8 @@ fn copy_cell(code: &mut Builder<'_>, pointers: [ExprId; 2], element: ExprId, cel
     code.emit(Op::Store { addr, value, region: cell.region });
 }
 
-/// A unit in which a region is accessed.
+/// One scalar within each element of an object, with the width and region by which it is loaded and
+/// stored.
 #[derive(Clone, Copy)]
 pub(crate) struct Cell {
     /// The cell's distance in bytes from the start of its element.
@@ -99,7 +102,8 @@ pub(crate) struct Cell {
 }
 
 impl Cell {
-    /// The cell's address in the element at a byte offset of an object.
+    /// Builds the address of this cell in the element that starts `element` bytes after the pointer
+    /// `object`.
     pub(crate) fn address(self, module: &mut Module, object: ExprId, element: ExprId) -> ExprId {
         let element = module.exprs.offset(object, element, 1);
         module.exprs.displace(element, self.offset.into())
@@ -111,8 +115,9 @@ impl Cell {
     }
 }
 
-/// Builds `act` for each cell of the regions `ids` of one class that lies within the first `size`
-/// bytes of an object. It is given the byte offset of the cell's element.
+/// Emits code that visits every cell within the first `size` bytes of an object, whose fields have
+/// the regions `ids`. `act` emits the code for one cell, given the byte offset of the cell's
+/// element.
 pub(crate) fn for_each_cell(
     code: &mut Builder<'_>,
     size: ExprId,

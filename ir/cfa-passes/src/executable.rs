@@ -21,11 +21,12 @@ use crate::{Annotations, lifetimes};
 pub struct Executable {
     /// The functions and the objects.
     pub module: Module,
-    /// The source text of the module's accesses.
+    /// The source spans of the lvalues, by the expression for their address.
     pub lvalues: Lvalues,
     /// The function that each object stands for, if the address of that function is taken.
     pub functions: BTreeMap<ObjectId, FuncId>,
-    /// What the linker knows.
+    /// The external definitions, library variables, constructors and destructors that a run needs
+    /// to link the program with the C library.
     pub symbols: LinkedSymbols,
 }
 
@@ -54,8 +55,9 @@ pub enum Storage {
 }
 
 impl Executable {
-    /// The function of the library that is told of a member array which an argument of the next call points into.
-    /// It takes that pointer, and the number of bytes from there to the end of the member.
+    /// The name of an internal library function, which announces that an argument of the next call
+    /// points into a member array, as in `strcpy(s.name, text)`. The function takes that pointer
+    /// and the number of bytes from there to the end of the member.
     pub const MEMBER_BOUNDS: &str = "__cpa_member_bounds";
 
     /// Completes a module that the front end has lowered for execution.

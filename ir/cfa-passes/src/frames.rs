@@ -22,7 +22,8 @@ use crate::{Annotations, Sites};
 /// The frame conditions of a module, and the writes that are compared with them.
 #[derive(Clone)]
 pub struct Frames {
-    /// The variables that the front end reads too.
+    /// The ghost variables that describe the current frame, which code from the front end reads
+    /// too.
     pub state: FrameState,
     /// The frames. Each frame precedes the frames that are nested in it.
     pub frames: Vec<Frame>,
@@ -42,7 +43,8 @@ impl Frames {
 /// The global ghost variables that describe the current frame. They are initially 0.
 #[derive(Clone, Copy)]
 pub struct FrameState {
-    /// The object that was allocated when the current frame began; 0 if there is no frame.
+    /// The address of a marker object that was allocated when the current frame began; 0 if there
+    /// is no frame. Objects at higher addresses are newer than the frame, and may be written.
     pub begin: VarId,
     /// Whether the current frame, or an enclosing frame, belongs to a loop.
     pub is_in_loop: VarId,
@@ -53,7 +55,8 @@ pub struct FrameState {
 /// What a frame belongs to.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum FrameKind {
-    /// A call, or the evaluation of clauses.
+    /// The frame applies during a call of a function with a contract, or during the evaluation of
+    /// contract clauses.
     Call,
     /// A loop with a clause `assigns`.
     Loop,
@@ -62,7 +65,8 @@ pub enum FrameKind {
     InferredLoop,
 }
 
-/// A frame condition.
+/// A frame condition: the memory that a function or loop with a contract may write or free, and the
+/// edges between which this restriction applies.
 #[derive(Clone)]
 pub struct Frame {
     /// What the frame belongs to.
@@ -82,7 +86,7 @@ pub struct Frame {
 /// The permission to write some bytes, or to free an object.
 #[derive(Clone, Copy)]
 pub struct Permit {
-    /// The address.
+    /// The address of the first writable byte, or of the object that may be freed.
     pub start: ExprId,
     /// The number of bytes; `None` for freeing.
     pub size: Option<ExprId>,
@@ -115,7 +119,8 @@ impl BitField {
 /// A test of whether the current frame permits a write or a deallocation.
 #[derive(Clone)]
 pub struct FrameTest {
-    /// The index of an assignment, whose value becomes whether the permission is missing.
+    /// A placeholder assignment. The pass replaces its value by the condition that the current
+    /// frame lacks the permission.
     pub edge: EdgeId,
     /// The permission that is needed.
     pub needed: Permit,
@@ -130,7 +135,8 @@ struct Slot {
     bit_field: Option<VarId>,
 }
 
-/// All variables of the current frame.
+/// The ghost variables that hold the current frame condition at run time, with one slot for each
+/// permitted range.
 pub(crate) struct Slots {
     state: FrameState,
     slots: Vec<Slot>,
@@ -227,7 +233,8 @@ impl AlwaysPermitted {
     }
 }
 
-/// The constant that an expression is after an edge, if it is one or a local with one reaching definition.
+/// The constant value of the expression `id` after `edge`, if `id` is a constant or a local whose
+/// only reaching definition assigns a constant. `entering` has the edges into each node.
 fn value_after(module: &Module, entering: &Adjacency, edge: usize, id: ExprId) -> Option<ExprId> {
     let var = match module.exprs.get(id).kind {
         ExprKind::Var(var) if module.vars[var.index()].scope != Scope::Global => var,
@@ -267,7 +274,8 @@ impl Slots {
         Self { state: frames.state, slots }
     }
 
-    /// Makes a frame the current one. Returns the operations that restore the one before.
+    /// Emits code that makes `frame` the current frame condition. Returns the operations that
+    /// restore the previous one.
     fn begin(&self, code: &mut Builder<'_>, frame: &Frame) -> Vec<Op> {
         let FrameState { begin, is_in_loop, is_inferred } = self.state;
         let (word, func) = (code.module.machine.size_type(), code.module.graph.func(code.current));
@@ -322,7 +330,8 @@ impl Slots {
         restoring
     }
 
-    /// Whether the current frame forbids writes to the global variables, which are not in memory.
+    /// Builds the run-time condition that the current frame forbids writes to global variables that
+    /// are not in memory. Every frame does so, except that of a loop without an `assigns` clause.
     pub(crate) fn forbids_variables(&self, code: &mut Builder<'_>) -> ExprId {
         let [begin, is_inferred] =
             [self.state.begin, self.state.is_inferred].map(|var| code.module.read(var));
@@ -330,7 +339,8 @@ impl Slots {
         code.module.exprs.and(begin, is_listed)
     }
 
-    /// Whether the current frame lacks a permission.
+    /// Emits code that tests the write or free `needed` against the current frame, and returns the
+    /// condition that it is not permitted.
     pub(crate) fn is_outside(&self, code: &mut Builder<'_>, needed: Permit) -> ExprId {
         let Permit { start: pointer, size, bit_field } = needed;
         let bit_field = bit_field.filter(|_| self.slots.iter().any(|it| it.bit_field.is_some()));

@@ -14,14 +14,16 @@ use crate::{Annotations, NeedsExternalsInMemory};
 
 const FUZZ_TARGET: &str = "LLVMFuzzerTestOneInput";
 
-/// The size of the largest points-to set for which a write is guarded.
+/// A write is checked for modifying the input of a fuzz target only if its pointer has at most this
+/// many possible objects.
 const MAX_TARGETS: usize = 4;
 
 /// An operation that writes memory.
 struct Write {
     edge: usize,
     pointer: ExprId,
-    /// The number of bytes, if that may be 0.
+    /// The size of the write in bytes if it may be 0, as for a copy or fill; `None` if the write is
+    /// never empty.
     bytes: Option<ExprId>,
 }
 
@@ -43,8 +45,9 @@ impl Write {
     }
 }
 
-/// Guards the writes to the input, if the entry function is a harness that calls a fuzz target.
-/// Returns what is assumed about the other writes.
+/// If the entry function is a harness that calls a fuzz target, adds guards that fail when the
+/// program writes to the target's read-only input. If some writes have too many possible objects to
+/// be guarded, returns the text of the assumption that they leave the input alone.
 pub(crate) fn protect(
     module: &mut Module,
     annotations: &Annotations,
@@ -100,7 +103,8 @@ fn call_of_target(module: &Module) -> Option<(usize, ExprId)> {
     })
 }
 
-/// Adds the guard after a write, so that an invalid write is still reported as such.
+/// Adds a guard that fails if `write` goes to the object that the variable `input` points into. The
+/// guard follows the write, so that an invalid write is still reported as such.
 fn guard(module: &mut Module, write: &Write, input: VarId) {
     let span = module.graph.edges[write.edge].span;
     Builder::after(module, write.edge, |code| {

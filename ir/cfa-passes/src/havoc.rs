@@ -6,12 +6,14 @@ use cfa::{ExprId, Exprs, FuncId, HavocOrigin, IntTy, Module, Op, Scope, VarId};
 use fixedbitset::FixedBitSet;
 use rustc_hash::FxHashMap;
 
-/// The rewriting of the outgoing edges of one node.
+/// The context for rewriting the expressions on one node's outgoing edges. It collects the havocs
+/// and other operations that must run before those edges.
 pub(crate) struct Rewrite<'m> {
     /// The module that has the node.
     pub(crate) module: &'m mut Module,
     func: FuncId,
-    /// Memoised rewrites, by expression and mode.
+    /// The rewritten form of each expression so far. The flag lets a pass keep two forms, such as
+    /// for a value whose bits are or are not observed.
     pub(crate) rewritten: FxHashMap<(ExprId, bool), ExprId>,
     /// The operations to insert before the node's edges.
     pub(crate) prelude: Vec<Op>,

@@ -73,8 +73,9 @@ pub(crate) fn mark_ends(
     }
 }
 
-/// Inserts an [`ObjectOp::StorageDead`] for each slot of a function where its body ends, by a return or
-/// by a long jump.
+/// Ends the lifetimes of each function's stack allocations, by inserting an
+/// [`ObjectOp::StorageDead`] for each stack slot where the function returns or is left by a long
+/// jump.
 pub(crate) fn end_frames(module: &mut Module, scopes: &Scopes) {
     let mut ends: BTreeMap<FuncId, Vec<Op>> = BTreeMap::new();
     for (slot, allocations) in StackSlots::new(module).iter() {
@@ -106,7 +107,8 @@ pub(crate) fn end_frames(module: &mut Module, scopes: &Scopes) {
     }
 }
 
-/// Allocates declared locals dynamically. Returns the expression that replaces each existing one.
+/// Turns the declared local `objects` into stack allocations, so that each lifetime gets a new
+/// address. Returns the replacement of every existing expression, indexed by its id.
 pub(crate) fn allocate_dynamically(module: &mut Module, objects: &[ObjectId]) -> Vec<ExprId> {
     let (word, mut vars) = (module.machine.size_type(), FxHashMap::default());
     for &id in objects {

@@ -49,8 +49,9 @@ struct Suspect {
     objects: Vec<ObjectId>,
 }
 
-/// Inserts unsupported edges for the uses of `undefined` objects to which only a linker gives a
-/// meaning. The accesses on `valid` edges need none.
+/// Inserts unsupported edges where the program uses an `undefined` object as a linker symbol and
+/// not as a C variable, as in `&_end - &_start` or an access beyond the object. The accesses on
+/// `valid` edges need none.
 pub(crate) fn confine(
     module: &mut Module,
     undefined: &BTreeSet<ObjectId>,
@@ -89,7 +90,8 @@ pub(crate) fn confine(
     }
 }
 
-/// Finds the suspect uses by the points-to sets.
+/// Uses points-to sets to find the operations that may treat an undefined object as a linker
+/// symbol.
 struct Finder<'p> {
     provenance: &'p Provenance,
     /// The abstract objects of the undefined objects.
@@ -217,7 +219,8 @@ fn uses(module: &mut Module, op: &Op) -> Vec<(ExprId, Use)> {
     found
 }
 
-/// Leads the executions in which a use is unsupported over an edge that says so.
+/// Emits a run-time test for whether the suspect use treats one of its undefined objects as a
+/// linker symbol, and an unsupported edge for that case.
 fn refuse(code: &mut Builder<'_>, &Suspect { pointer, usage, ref objects }: &Suspect) {
     let end = code.fresh();
     let what = match usage {
@@ -263,7 +266,8 @@ fn as_word(code: &mut Builder<'_>, value: ExprId) -> ExprId {
     code.module.exprs.cast(value, word)
 }
 
-/// Continues if some of the bytes at a pointer lie outside of its object.
+/// Emits a branch that falls through if the range of `bytes` bytes at `pointer` exceeds its object,
+/// and jumps to `otherwise` if not.
 fn continue_if_outside(code: &mut Builder<'_>, pointer: ExprId, bytes: ExprId, otherwise: NodeId) {
     let [offset, size] = [Query::Offset, Query::Size].map(|query| code.query(query, pointer));
     let bytes = as_word(code, bytes);
@@ -275,7 +279,8 @@ fn continue_if_outside(code: &mut Builder<'_>, pointer: ExprId, bytes: ExprId, o
     code.branch(is_outside, otherwise);
 }
 
-/// Continues if two pointers are not null and have different objects.
+/// Emits branches that fall through if both `pointers` are non-null and point into different
+/// objects, and jump to `otherwise` if not.
 fn continue_if_unrelated(code: &mut Builder<'_>, pointers: [ExprId; 2], otherwise: NodeId) {
     let pointers = pointers.map(|pointer| as_word(code, pointer));
     let (var, zero, one) = (ghost_word(code), code.module.word(0), code.module.word(1));

@@ -21,7 +21,8 @@ pub const OVERLAP_OF_LITERALS: &str = "whether literals share their storage";
 /// With more literals than this, a pointer is tested against one range that includes them all.
 const MAX_RANGES: usize = 8;
 
-/// An object that may share its storage with others.
+/// A string literal or constant compound literal, which C permits to share its storage with other
+/// literals.
 #[derive(Clone)]
 pub struct Literal {
     /// The literal's contents, if they are known.
@@ -49,13 +50,14 @@ impl Literal {
 struct Target<'l> {
     object: ObjectId,
     literal: &'l Literal,
-    /// The result of [`Literal::as_string`].
+    /// The literal's contents, if they are one null-terminated string; see [`Literal::as_string`].
     string: Option<&'l [u8]>,
 }
 
 impl Target<'_> {
-    /// A byte that the literal shares with an overlapping literal, if both have one: the first
-    /// common byte at a known `distance`, and otherwise the last character of a string.
+    /// A byte that any overlapping literal must have too, used as a key to find candidates quickly:
+    /// the first common byte if the other literal starts `distance` bytes later, or for an unknown
+    /// distance the last character of a string. `None` if no such byte is known.
     fn shared_byte(&self, distance: Option<i128>) -> Option<u8> {
         match distance {
             Some(distance) => {
@@ -195,7 +197,9 @@ fn with_overlaps(rewrite: &mut Rewrite<'_>, overlaps: &Overlaps, id: ExprId) -> 
     expr
 }
 
-/// Any value if the pointers lie in different ones of their `objects`, and otherwise 0.
+/// Builds the condition that two `pointers` are equal because literals share their storage. It is
+/// an unmodelled choice if each pointer lies in one of its `objects` and the two objects differ,
+/// and is false otherwise.
 fn coincidence(
     rewrite: &mut Rewrite<'_>,
     pointers: [ExprId; 2],
@@ -217,7 +221,8 @@ fn coincidence(
     read
 }
 
-/// Whether a pointer may lie in or at the end of one of some objects, which are in ascending order.
+/// Builds the condition that `pointer` lies in or at the end of one of `objects`, which are in
+/// ascending order. With many objects, the condition tests one range that spans them all.
 fn lies_in(rewrite: &mut Rewrite<'_>, pointer: ExprId, objects: &[ObjectId]) -> ExprId {
     let group_size = if objects.len() > MAX_RANGES { objects.len() } else { 1 };
     let mut result = rewrite.module.exprs.truth_const(false);

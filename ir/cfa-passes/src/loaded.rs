@@ -33,7 +33,8 @@ impl Loaded {
         Self { checked: checked.into(), lowered: lowered.map(Arc::new), deferred: deferred.into() }
     }
 
-    /// Adds further assumptions to the loaded module.
+    /// Adds texts to the list of assumptions that the report shows. The code of the module is
+    /// unchanged.
     ///
     /// # Panics
     ///
@@ -46,7 +47,7 @@ impl Loaded {
         self
     }
 
-    /// The module.
+    /// The module after all passes, with its guards and flow graph.
     pub fn checked(&self) -> &Arc<CheckedModule> {
         &self.checked
     }
@@ -69,7 +70,7 @@ impl Loaded {
         self.deferred.program.get()
     }
 
-    /// The program alone.
+    /// Returns the flattened program by value, and builds it first if necessary.
     pub fn into_program(self) -> Program {
         let program = Arc::clone(self.program());
         drop(self);
@@ -78,7 +79,8 @@ impl Loaded {
 }
 
 impl From<&Arc<Program>> for Loaded {
-    /// A program that is built already. Its loops cannot get guessed contracts.
+    /// Wraps a program that is already built. The input of the passes is not available, so its
+    /// loops cannot get guessed contracts.
     fn from(program: &Arc<Program>) -> Self {
         let deferred =
             Deferred { flattening: Mutex::new(None), program: Arc::clone(program).into() };

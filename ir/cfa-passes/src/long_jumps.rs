@@ -26,9 +26,10 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::Annotations;
 use crate::callbacks::refused_calls;
 
-/// The type of the numbers of activations, which never wrap around.
+/// The type of the serial number that identifies each activation of a function that calls `setjmp`.
+/// It is wide enough never to wrap around.
 const ACTIVATION: IntTy = IntTy { bits: 64, signed: false };
-/// The type of the numbers of calls, which start at 1.
+/// The type of the numbers, starting at 1, that identify the call sites of `setjmp` and `longjmp`.
 const CALL: IntTy = IntTy { bits: 32, signed: false };
 const FLAG: IntTy = IntTy { bits: 8, signed: false };
 
@@ -39,7 +40,7 @@ pub struct LongJumps {
     pub targets: Vec<JumpCall<VarId>>,
     /// The calls of `longjmp`, each with its second argument.
     pub jumps: Vec<JumpCall<ExprId>>,
-    /// The volatile local variables, which keep their values.
+    /// The volatile local variables, which keep their values after a `longjmp`.
     pub volatile: FxHashSet<VarId>,
     /// The targets at which all local variables keep their values: the calls of GCC's `__builtin_setjmp`.
     pub keeping_locals: FxHashSet<EdgeId>,
@@ -52,21 +53,22 @@ pub struct JumpCall<T> {
     pub edge: EdgeId,
     /// The address of the `jmp_buf`.
     pub buffer: ExprId,
-    /// The `int` that is passed.
+    /// For `setjmp`, the variable that receives the result; for `longjmp`, the second argument.
     pub value: T,
 }
 
 /// The global variables that describe the jump in progress.
 struct Unwinding {
-    /// The number of the call of `longjmp`; 0 if there is no jump.
+    /// The variable that identifies the `longjmp` call site at which the jump began; it holds 0 if
+    /// no jump is in progress.
     origin: VarId,
     activation: VarId,
-    /// The number of the call of `setjmp`.
+    /// The variable that identifies the `setjmp` call site to which the jump leads.
     target: VarId,
     value: VarId,
 }
 
-/// Where a function continues after a jump.
+/// The point after a call of `setjmp` at which a `longjmp` to that call resumes execution.
 struct Landing {
     /// The number of the call of `setjmp`.
     number: i128,
@@ -78,7 +80,8 @@ struct Landing {
 /// The code that stands for the calls of `setjmp` and `longjmp`.
 pub(crate) struct Expansion {
     exits: Exits,
-    /// The edges of the calls after which a jump goes on.
+    /// The call edges whose callees may be left by a `longjmp`. Each is followed by code that
+    /// continues the unwinding.
     calls: BTreeSet<usize>,
     /// The edges that write the number of activations, which the program cannot observe.
     pub(crate) numbering: FxHashSet<usize>,
@@ -98,7 +101,8 @@ impl Expansion {
         self.exits.landings.keys().copied()
     }
 
-    /// Takes note of copies of functions. Each map leads from the original to its copy.
+    /// Extends the records of `setjmp` landings and unwinding edges to functions that another pass
+    /// has copied. Each map leads from the original to its copy.
     pub(crate) fn add_copies(
         &mut self,
         funcs: &BTreeMap<FuncId, FuncId>,
@@ -128,9 +132,10 @@ impl Expansion {
         }
     }
 
-    /// Continues the jumps out of the functions that run handlers, in all that call them.
+    /// Lets a `longjmp` leave a signal or interrupt handler: adds unwinding code after each call
+    /// that leads, directly or indirectly, to one of the `dispatchers`.
     ///
-    /// Returns the new edges by which jumps land.
+    /// Returns the new edges by which jumps arrive at a `setjmp`.
     pub(crate) fn leave_handlers(
         &self,
         module: &mut Module,
@@ -147,7 +152,8 @@ impl Expansion {
     }
 }
 
-/// Expands the calls, if there are any.
+/// Translates the calls of `setjmp` and `longjmp` into assignments, branches and early returns.
+/// Returns a description of the new code; `None` if the module has no such calls.
 pub(crate) fn expand(
     module: &mut Module,
     annotations: &Annotations,
@@ -240,7 +246,8 @@ pub(crate) fn expand(
     Some(Expansion { exits, calls, numbering, local_writes, assumptions })
 }
 
-/// The edges after which code without a body may have jumped, each with the origin of that choice.
+/// The edges at which code without a body may call `longjmp`, each with the origin of the havoc
+/// that chooses whether it does.
 fn unknown_jumps(module: &Module, annotations: &Annotations) -> Vec<(usize, HavocOrigin)> {
     let mut refused = refused_calls(module, Construct::may_jump);
     refused.extend(annotations.callbacks.clients.iter().map(|edge| edge.index()));
@@ -264,7 +271,8 @@ fn unknown_jumps(module: &Module, annotations: &Annotations) -> Vec<(usize, Havo
     found
 }
 
-/// The edges of the calls that a jump out of one of the `origins` may leave.
+/// The call edges through which a `longjmp` may unwind: those whose callee is one of the functions
+/// `origins`, or calls one directly or indirectly.
 fn unwinding_calls(module: &Module, origins: impl IntoIterator<Item = FuncId>) -> BTreeSet<usize> {
     let callee = |at: usize| match module.graph.edges[at].op {
         Op::Call { callee, .. } => Some((at, callee)),
@@ -340,7 +348,8 @@ fn at_entry(module: &mut Module, func: FuncId, build: impl FnOnce(&mut Builder<'
     code.flow_to(body);
 }
 
-/// Adds a local variable with the number of the activation. The edges for that go to `numbering`.
+/// Inserts code at the entry of `func` that gives each activation a unique number from the global
+/// `counter`, and returns the new local that holds it. Adds the new edges to `numbering`.
 fn number_activations(
     module: &mut Module,
     func: FuncId,
@@ -359,8 +368,9 @@ fn number_activations(
     var
 }
 
-/// Keeps the exit handlers, which are called at the end of `main`, from jumping into it. Returns the
-/// edges that end its `activation`.
+/// If `func` is the entry function and there are exit handlers, invalidates its `activation` number
+/// when its body ends, so that a handler cannot `longjmp` back into it. Returns the inserted
+/// assignments.
 fn end_activation_of_main(
     module: &mut Module,
     annotations: &Annotations,
@@ -423,7 +433,8 @@ fn set_jump(
 }
 
 impl Unwinding {
-    /// Starts the jump of the call of `longjmp` with the given `number`.
+    /// Emits the start of a `longjmp`: sets the global jump state from the buffer and value of
+    /// `call`, with 1 in place of the value 0. `number` identifies the call site.
     fn start(&self, code: &mut Builder<'_>, call: &JumpCall<ExprId>, number: i128) {
         let [activation, target] = fields(code.module, call.buffer);
         let activation = code.load(activation, ACTIVATION, RegionId::SHARED);
@@ -439,7 +450,8 @@ impl Unwinding {
         code.emit(Op::Assign { var: self.value, value });
     }
 
-    /// Starts a jump with any target and any value. `number` is that of no call of `longjmp`.
+    /// Emits the start of a `longjmp` by unknown code, with an arbitrary target and value. `number`
+    /// must differ from the numbers of all `longjmp` call sites.
     fn start_anywhere(&self, code: &mut Builder<'_>, number: i128) {
         assign(code, self.origin, number);
         for var in [self.activation, self.target, self.value] {
@@ -452,11 +464,12 @@ fn unknown_jump() -> HavocOrigin {
     HavocOrigin::Unmodelled { what: "'longjmp' by a function without a body".into() }
 }
 
-/// The ways in which a jump leaves a location.
+/// The data needed to emit the unwinding code of `longjmp`, which either resumes at a `setjmp` of
+/// the current function or returns to its caller.
 struct Exits {
     unwinding: Unwinding,
     landings: BTreeMap<FuncId, Vec<Landing>>,
-    /// The calls of `longjmp`.
+    /// The source spans of the calls of `longjmp`, in the order of their numbers.
     origins: Vec<Span>,
     /// Whether a jump without a target is a fault. In a program that calls its entry function,
     /// the target may still be further up.
@@ -464,7 +477,8 @@ struct Exits {
 }
 
 impl Exits {
-    /// Continues a jump that has left the call on an edge.
+    /// Inserts a test after the edge `call` that continues the unwinding if the callee was left by
+    /// a `longjmp`.
     fn unwind_after(&self, module: &mut Module, call: usize) {
         let start = module.graph.node(module.func_of(call), false);
         let edge = &mut module.graph.edges[call];
@@ -475,7 +489,9 @@ impl Exits {
         self.unwind(code);
     }
 
-    /// Continues a jump: it lands in the current function or leaves it. What follows is unreachable.
+    /// Emits one step of `longjmp` unwinding: execution resumes at the matching `setjmp` if it
+    /// belongs to this activation, and otherwise leaves the function. Code emitted afterwards is
+    /// unreachable.
     fn unwind(&self, code: &mut Builder<'_>) {
         let func = code.module.graph.func(code.current);
         for landing in self.landings.get(&func).into_iter().flatten() {
@@ -501,7 +517,8 @@ impl Exits {
         code.current = code.fresh();
     }
 
-    /// Ends a jump that has found no target.
+    /// Emits the code for a `longjmp` that has found no active `setjmp`: a failing precondition
+    /// guard if that is checked, and otherwise an unsupported edge.
     fn reject(&self, code: &mut Builder<'_>) {
         if self.is_checked || self.origins.is_empty() {
             for (number, &span) in (1..).zip(&self.origins) {

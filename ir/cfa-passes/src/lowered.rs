@@ -11,7 +11,8 @@ use cfa_flatten::{Details, Flattening, Input, LoopSitesBuilder, shadow};
 use crate::pipeline::{Results, State};
 use crate::{Annotations, Loaded, NeedsExternalsInMemory, Sites, iteration, regions};
 
-/// What the front end makes of a program. See [`CheckedModule`] for the fields that it has too.
+/// The output of the front end and input of the passes: a module with its annotations and options.
+/// See [`CheckedModule`] for the fields that both types have.
 #[derive(Clone)]
 #[expect(missing_docs, reason = "those fields")]
 pub struct Lowered {
@@ -21,7 +22,8 @@ pub struct Lowered {
     pub options: Options,
     pub sources: Vec<Source>,
     pub assumptions: Vec<String>,
-    /// Further assumptions, each with the first place that relies on it.
+    /// The texts of further assumptions for the report, each with the first place that relies on
+    /// it.
     pub relied_on: Vec<(String, Span)>,
     /// The first expression of which only one evaluation order is lowered.
     pub one_order: Option<Span>,

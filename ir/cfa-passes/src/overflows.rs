@@ -9,10 +9,13 @@ use cfa::objects::Check;
 use cfa::{ExprId, ExprKind, Exprs, Fault, FuncId, Module, NodeId, ObjectOp, Op, Scope, VarId};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-/// The most locations that are visited for one guard.
+/// The maximum number of locations that constant propagation visits to decide whether one overflow
+/// guard always fails.
 const MAX_STEPS: usize = 500;
 
-/// Makes the guards of overflows non-fatal if they fail whenever they are reached.
+/// Lets execution continue with the wrapped result after an overflow that constant propagation
+/// shows to be certain, such as `INT_MAX + 1`. The guard still fails, but does not block the later
+/// checks.
 pub(crate) fn continue_if_certain(module: &mut Module) {
     let reachable = module.reachable_edges();
     let mut guards = Vec::new();

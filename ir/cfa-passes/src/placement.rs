@@ -109,7 +109,9 @@ fn abstracted(rewrite: &mut Rewrite<'_>, dependences: &Dependences, id: ExprId) 
     expr
 }
 
-/// Over-approximates `exact`, which is the operator of `id` on operands of which one is an address.
+/// Over-approximates a placement-dependent expression so that it covers every placement. `exact` is
+/// the operator of `id` applied to the rewritten `operands`, of which the one at `position` is the
+/// address.
 fn with_address(
     rewrite: &mut Rewrite<'_>,
     dependence: &Dependence,
@@ -164,7 +166,9 @@ fn offset_of(rewrite: &mut Rewrite<'_>, address: ExprId) -> ExprId {
     rewrite.module.exprs.cast(offset, rewrite.module.exprs.ty(address))
 }
 
-/// The order or distance of two pointers: exact within one object, and otherwise arbitrary.
+/// Over-approximates `exact`, an ordering comparison or difference of the two `pointers`. The
+/// result equals `exact` if they point into the same object at run time, and is arbitrary
+/// otherwise.
 fn relation(
     rewrite: &mut Rewrite<'_>,
     dependence: &Dependence,

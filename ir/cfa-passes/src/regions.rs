@@ -11,8 +11,9 @@ use cfa::{
 use cfa_analysis::memory::{Partition, UnknownAccess};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-/// Together with `MAX_PUBLIC`, bounds the size of the guard of an access through a pointer from the
-/// environment. Omitting objects only rejects more counterexamples.
+/// The maximum number of address intervals that are tested before an access through a pointer from
+/// the environment; `MAX_PUBLIC` likewise limits the public objects. Omitting objects only rejects
+/// more counterexamples.
 const MAX_INTERVALS: usize = 32;
 const MAX_PUBLIC: usize = 4;
 /// Guards with more intervals test a copy of the address, so that they share their expressions.
@@ -94,7 +95,9 @@ pub(crate) fn assign(module: &mut Module, partition: &Partition) -> Vec<(usize, 
     dead
 }
 
-/// Guards the accesses through pointers from the environment. Returns the variables of the guards.
+/// Inserts a test before each access through a pointer from the environment, so that a
+/// counterexample cannot rely on guessing an object's address. Proofs are unaffected. Returns the
+/// ghost variables of these tests.
 pub(crate) fn guard_unknown_accesses(
     module: &mut Module,
     accesses: &[UnknownAccess],
@@ -175,8 +178,9 @@ fn guard_unknown_access(
     graph.chain(branch, vec![Op::Assume { cond, truth: false }], span);
 }
 
-/// Redirects control flow around the guards that use `variables`. These guards only concern
-/// counterexamples, and may make up half of the edges of a module.
+/// Redirects control flow around the tests that `guard_unknown_accesses` has inserted, which are
+/// recognised by their ghost `variables`. These tests only concern counterexamples, and may make up
+/// half of the edges of a module.
 pub(crate) fn bypass_guards(module: &mut Module, variables: &FxHashSet<VarId>) {
     let (leaving, edges) = (module.graph.leaving(), &mut module.graph.edges);
     let mut shortcuts = Vec::new();
@@ -209,8 +213,9 @@ pub struct ArgumentVector {
     pub size: ExprId,
 }
 
-/// Instantiates, at each load in `main` from the argument vector, the fact that `argv[i]` is not null
-/// for `i < argc` (C17 5.1.2.2.1). It holds if the program modifies none of them.
+/// After each load in `main` from the argument vector, inserts the constraint that `argv[i]` is not
+/// null for `i < argc` (C17 5.1.2.2.1). This is done only if the program modifies neither `argc`,
+/// `argv` nor the vector.
 pub(crate) fn assume_arguments_exist(module: &mut Module, vector: ArgumentVector) {
     let (startup, mut modified) = (module.funcs[module.main.index()].span, Vec::<RegionId>::new());
     for edge in module.graph.edges.iter().filter(|edge| edge.span != startup) {

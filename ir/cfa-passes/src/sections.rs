@@ -30,7 +30,8 @@ const ALIGNMENT: u64 = 4;
 /// What the front end knows about the linker's work.
 #[derive(Clone, Default)]
 pub struct Linker {
-    /// The global variable that holds the address of each symbol, and its meaning.
+    /// For each linker symbol, such as `_sbss`: the global variable that holds its address, its
+    /// section, and its position in that section.
     pub symbols: Vec<(VarId, Section, Position)>,
     /// The objects that an attribute puts into a section, each with the name of its section.
     pub members: Vec<(String, ObjectId)>,
@@ -50,8 +51,8 @@ pub(crate) struct Sections {
     pub(crate) assumptions: BTreeSet<String>,
 }
 
-/// Creates the sections whose symbols the program uses, and defines those symbols, ahead of all
-/// initialisers.
+/// Inserts startup code, ahead of all initialisers, that allocates an object for each linker
+/// section whose symbols the program uses, and points those symbols (such as `_sbss`) into it.
 pub(crate) fn allocate(module: &mut Module, linker: &Linker) -> Sections {
     let mut sections = Sections::default();
     if linker.symbols.is_empty() {
@@ -131,7 +132,8 @@ fn assumption(Section { name, contents, size }: &Section, members: usize) -> Opt
     })
 }
 
-/// The ends of the initialised objects, of the gap after them, and of the cleared objects.
+/// Emits unmodelled sizes for the three parts of a section whose layout is unknown: initialised
+/// data, a gap, and zeroed data. Returns the end offset of each part in bytes.
 fn unknown_parts(code: &mut Builder<'_>) -> [ExprId; 3] {
     let (word, mut end) = (code.module.machine.size_type(), code.module.word(0));
     // Three parts of so many words leave room for the other objects.
@@ -147,7 +149,8 @@ fn unknown_parts(code: &mut Builder<'_>) -> [ExprId; 3] {
     })
 }
 
-/// The offsets of some objects that lie one after another, and their end.
+/// Lays out `members` one after another, each suitably aligned. Returns their byte offsets and the
+/// total size.
 fn offsets(module: &Module, members: &[ObjectId]) -> (Vec<u64>, u64) {
     let (mut offsets, mut end) = (Vec::new(), 0u64);
     for object in members.iter().map(|it| &module.objects[it.index()]) {
@@ -157,7 +160,8 @@ fn offsets(module: &Module, members: &[ObjectId]) -> (Vec<u64>, u64) {
     (offsets, end)
 }
 
-/// Repeats the initialisers of the `members` for a table at `base`, in which they then live.
+/// Emits code that initialises the linker section at `base` as a table of its `members`, by
+/// repeating their initialisers from the `startup` edges at their offsets in the section.
 fn fill_table(code: &mut Builder<'_>, base: ExprId, members: &[ObjectId], startup: &[usize]) {
     let module = &*code.module;
     let member_of =
@@ -357,7 +361,7 @@ fn initialised(module: &Module, startup: &[usize]) -> BTreeSet<Static> {
     startup.iter().filter_map(target).collect()
 }
 
-/// What an operation does with memory.
+/// The size of a memory access, and whether it is a write.
 #[derive(Clone, Copy)]
 struct Access {
     size: Size,
@@ -388,7 +392,9 @@ fn accesses(op: &Op) -> Vec<(ExprId, Access)> {
     }
 }
 
-/// Emits the tests of an access that may go to a section, which is given by its variable.
+/// Emits run-time tests that make an access through `pointer` unsupported if it uses a linker
+/// section in a way that is not modelled. The variable `section` holds the section's address;
+/// `are_used` says whether the program's static objects are in use yet.
 fn confine_access(
     code: &mut Builder<'_>,
     pointer: ExprId,

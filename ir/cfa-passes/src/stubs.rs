@@ -23,9 +23,11 @@ pub struct Stub {
     pub func: FuncId,
     /// The values that the unanalysed code is given.
     pub arguments: Vec<StubArgument>,
-    /// The origin of the values that the unanalysed code certainly may write.
+    /// The havoc origin for the values written to memory that an argument points to directly. These
+    /// values are inputs, which a counterexample may choose.
     pub input: HavocOrigin,
-    /// The origin of the values that the unanalysed code possibly may write.
+    /// The havoc origin for the values written to memory that the unanalysed code only possibly
+    /// reaches. No counterexample may depend on these values.
     pub unmodelled: HavocOrigin,
     /// The name of the function that the stub stands for; `None` for assembly, which is assumed not
     /// to call back, and whose writes are never certain.
@@ -34,7 +36,8 @@ pub struct Stub {
     pub modelled_callbacks: Vec<ObjectId>,
 }
 
-/// A value that may be an address.
+/// An argument of unanalysed code that may be an address, and so may give that code memory to
+/// write.
 #[derive(Clone)]
 pub struct StubArgument {
     /// What the argument gives access to. Within the stub, its pointer is a constant or a
@@ -46,8 +49,9 @@ pub struct StubArgument {
     pub booleans: Vec<u64>,
 }
 
-/// Turns the constant arguments of stubs into parameters where their `images` are no constants any
-/// more, since their objects are now allocated dynamically.
+/// Updates the stubs after locals have been made dynamic allocations. An argument that was the
+/// constant address of such a local becomes a parameter of the stub. `images` has the replacement
+/// of each expression.
 pub(crate) fn substitute(module: &mut Module, stubs: &mut [Stub], images: &[ExprId]) {
     for stub in stubs {
         for StubArgument { escape, .. } in &mut stub.arguments {
@@ -59,8 +63,8 @@ pub(crate) fn substitute(module: &mut Module, stubs: &mut [Stub], images: &[Expr
     }
 }
 
-/// The value of a pointer within `func`. If the pointer is local to a function that calls `func`,
-/// directly or not, it becomes a new parameter.
+/// Makes `pointer`, an expression over the locals of a direct or indirect caller, available in
+/// `func` by adding a parameter along the call chain. Returns the expression to use in `func`.
 fn pass_on(module: &mut Module, func: FuncId, pointer: ExprId) -> ExprId {
     let is_local = |var: &VarId| module.vars[var.index()].scope == Scope::Local(func);
     if module.exprs.vars(pointer).iter().all(is_local) {
@@ -81,7 +85,8 @@ fn pass_on(module: &mut Module, func: FuncId, pointer: ExprId) -> ExprId {
     value
 }
 
-/// Generates the bodies of the stubs, and removes those without an effect.
+/// Generates the bodies of the stubs, which havoc the memory that their arguments reach. Calls of
+/// stubs without any effect become skip edges.
 pub(crate) fn define(
     module: &mut Module,
     stubs: &[Stub],
@@ -152,7 +157,8 @@ fn build_body(
     }
 }
 
-/// How the objects of a class are overwritten.
+/// Emits the part of a stub that havocs the objects of one points-to class which an argument
+/// reaches.
 struct Overwrite<'s> {
     stub: &'s Stub,
     argument: &'s StubArgument,
@@ -197,7 +203,9 @@ impl Overwrite<'_> {
         });
     }
 
-    /// Overwrites the cells of an object that the program may read, or those of the argument's member.
+    /// Emits a havoc of the cells that the program may read in the object at `base`, which has
+    /// `size` bytes. If the argument is confined to a member of this object, only that member is
+    /// havocked.
     fn object(&self, code: &mut Builder<'_>, base: ExprId, size: ExprId) {
         let (regions, ids) = (self.regions, &self.targets.regions);
         match self.argument.escape.member_size {
@@ -208,7 +216,8 @@ impl Overwrite<'_> {
         }
     }
 
-    /// Overwrites the cells of an object that overlap `bytes` bytes at the argument.
+    /// Emits a havoc of those cells of the object at `base` that overlap the `bytes` bytes which
+    /// the stub's argument points to. `size` is the size of the whole object.
     fn member(&self, code: &mut Builder<'_>, base: ExprId, size: ExprId, bytes: u64) {
         let (regions, ids) = (self.regions, &self.targets.regions);
         let pointer = self.argument.escape.pointer;
@@ -240,7 +249,8 @@ impl Overwrite<'_> {
         });
     }
 
-    /// Overwrites a cell of the element at a byte offset from `base`.
+    /// Emits a store of an arbitrary value to `cell` in the element that starts `element` bytes
+    /// after `base`. A `_Bool` gets only 0 or 1.
     fn cell(&self, code: &mut Builder<'_>, base: ExprId, element: ExprId, cell: Cell) {
         let Self { stub, argument, targets, .. } = *self;
         let is_certain = stub.callee.is_some() && targets.direct && argument.is_pointer;
@@ -274,7 +284,8 @@ fn any(exprs: &mut cfa::Exprs, conditions: &[ExprId]) -> ExprId {
     }
 }
 
-/// Overwrites any number of cells of a region, wherever they are.
+/// Emits a loop that stores unmodelled values at unmodelled addresses of `region`, any number of
+/// times.
 fn overwrite_region(code: &mut Builder<'_>, stub: &Stub, region: RegionId, regions: &[Region]) {
     let (head, after) = (code.fresh(), code.fresh());
     code.flow_to(head);

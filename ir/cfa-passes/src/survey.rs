@@ -6,7 +6,8 @@ use cfa_analysis::memory::{self, Survey};
 
 use crate::{Annotations, NeedsExternalsInMemory, copies, regions, stubs};
 
-/// Runs the passes `copies`, `points_to`, `stubs` and `regions` on a copy of a module.
+/// Computes what each edge of `original` accesses, for passes that run before the real points-to
+/// analysis. Runs the passes `copies`, `points_to`, `stubs` and `regions` on a copy of the module.
 pub(crate) fn survey(
     original: &Module,
     annotations: &Annotations,

@@ -14,7 +14,8 @@ use cfa::ids::{ExprId, FuncId, NodeId, VarId};
 use cfa::ir::{AllocKind, Body, ExprKind, Op, Scope as VarScope};
 use rustc_hash::FxHashSet;
 
-/// Turns tail-recursive functions other than `main` into loops.
+/// Turns functions whose self-calls are all tail calls into loops. Skips the entry function,
+/// functions with local objects in memory, and functions that compute only with integers.
 pub(crate) fn eliminate(module: &mut Module) {
     let main = module.main;
     let mut own_calls: BTreeMap<FuncId, Vec<usize>> = BTreeMap::new();
@@ -99,7 +100,8 @@ fn is_tail_call(
     module.funcs[func.index()].ret.is_none_or(|var| same.contains(&var))
 }
 
-/// Replaces a call by a jump to the start of the body.
+/// Replaces the recursive tail call on the edge `call` by assignments of the arguments to the
+/// parameters of `func`, and a jump to `start`, the start of its body.
 fn jump_to_entry(module: &mut Module, func: FuncId, call: usize, start: NodeId) {
     let mut end = module.graph.node(func, false);
     let edge = &mut module.graph.edges[call];

@@ -15,7 +15,8 @@ use crate::{Annotations, Sites};
 /// By the convention of SV-COMP, the body of a function whose name starts with this is atomic.
 const ATOMIC_FUNCTION: &str = "__VERIFIER_atomic_";
 
-/// What is assumed about the stubs, whose accesses are not marked.
+/// The text for the report of what is assumed about stubs, whose accesses are not checked for data
+/// races.
 pub(crate) const STUBS: &str =
     "code without a body makes no access that races, and does not synchronise threads";
 
@@ -103,7 +104,8 @@ pub(crate) fn mark_accesses(
     }
 }
 
-/// The accesses of an edge. The check of a range that is read stands for the library function that reads it.
+/// The memory accesses of the edge `at` that race detection must consider. A check that a range is
+/// readable counts as the read by the library function that it guards.
 fn accesses(module: &mut Module, at: usize) -> Vec<SharedAccess> {
     let access = |address, bytes, kind| SharedAccess { address, bytes, kind };
     let op = module.graph.edges[at].op.clone();
@@ -131,7 +133,9 @@ fn accesses(module: &mut Module, at: usize) -> Vec<SharedAccess> {
     }
 }
 
-/// Whether an address may be that of an object which one thread writes and another accesses.
+/// Whether `address` may lie in an object that one thread writes and another accesses. This
+/// excludes declared locals, constants, and addresses based on the variables `fresh`, which point
+/// to new library objects.
 fn may_be_shared(module: &Module, fresh: &BTreeSet<VarId>, mut address: ExprId) -> bool {
     use cfa::{ExprKind, PointerExpr};
     while let ExprKind::Pointer(PointerExpr::Offset { base, .. }) = module.exprs.get(address).kind {

@@ -5,10 +5,10 @@ use cpa_core::domain::{Domain, Product};
 
 use crate::Execution;
 
-/// The fact of an abstract state that an execution contradicts, as a phrase.
+/// A message that describes a fact of an abstract state which a concrete execution contradicts.
 pub type Mismatch = String;
 
-/// Tests one fact.
+/// Returns `Ok` if `holds`, and otherwise the mismatch that `otherwise` describes.
 ///
 /// # Errors
 /// The phrase for that fact, unless it holds.

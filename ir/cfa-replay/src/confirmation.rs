@@ -13,7 +13,7 @@ use cfa::{CheckedModule, EdgeId, Fault, HavocOrigin, NodeId, ObjectOp, Program, 
 
 use crate::machine::{MAX_STEPS, Machine, Stop};
 
-/// Why the module does not confirm a counterexample.
+/// Why a counterexample of the flattened program failed its independent replay on the module.
 #[derive(Debug)]
 pub enum Rejection {
     /// The module's run ends at this place, which is not the target.
@@ -22,9 +22,13 @@ pub enum Rejection {
     Unmodelled(String, Span),
 }
 
-/// Checks that the module reaches what `target` stands for. `inputs` are the values of the havocs and
-/// allocations of the program's run, and `memory` is its uninitialised memory. `length` is the number
-/// of its steps.
+/// Replays a counterexample of the flattened `program` on its module, independently of regions and
+/// shadow state, and checks that the module reaches what `target` stands for. `inputs` are the
+/// values of the run's havocs and allocations, `memory` its uninitialised memory, and `length` its
+/// number of steps.
+///
+/// Succeeds without a full replay if the program has no memory or is not `is_exact`, the target's
+/// fault is not conclusive, or the run is too long.
 ///
 /// # Errors
 ///

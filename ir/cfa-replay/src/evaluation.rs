@@ -9,7 +9,7 @@ use crate::objects::{Byte, Objects, Provenance, Range, Value};
 use crate::open_inputs::{InputId, OpenInputs, Source};
 
 impl Machine<'_> {
-    /// The open input that a value is, with the table that has it.
+    /// If `value` is an open input, returns its id and the table of all open inputs.
     fn as_input(&self, value: Value) -> Option<(InputId, &OpenInputs)> {
         let Provenance::Input(input) = value.provenance else { return None };
         Some((input, self.open_inputs.as_ref()?))
@@ -49,7 +49,8 @@ impl Machine<'_> {
         Ok(self.exact(value)?.number)
     }
 
-    /// The value of an expression whose object matters.
+    /// Evaluates an expression that is used as a pointer. Stops as unmodelled if the value is an
+    /// open input other than uninitialised storage, since its object would be unknown.
     pub(crate) fn pointer(&mut self, id: ExprId) -> Result<Value, Stop> {
         let value = self.eval(id)?;
         match self.as_input(value) {
@@ -124,7 +125,8 @@ impl Machine<'_> {
         Ok(value)
     }
 
-    /// The result of the operator of an expression.
+    /// Applies the outermost operator of the expression `id` to the evaluated `operands`, and
+    /// computes the provenance and padding bits of the result too.
     fn apply(&self, id: ExprId, mut operands: [Value; 2]) -> Result<Value, Stop> {
         let expr = self.module.exprs.get(id);
         if self.open_inputs.is_some() {
@@ -149,7 +151,8 @@ impl Machine<'_> {
         Ok(Value { number: number.map_err(|_| Stop::Undefined)?, provenance, padding })
     }
 
-    /// Stops unless an operator gives the same result for all the identifiers that threads may really have.
+    /// Checks an operator that has a thread identifier as an operand. Stops as unmodelled if the
+    /// result could depend on the numbers that a real thread library assigns.
     fn check_use_of_identifier(&self, id: ExprId, operands: [Value; 2]) -> Result<(), Stop> {
         let exprs = &self.module.exprs;
         let is_whole = |id| exprs.ty(id).bits == self.module.machine.pointer_bits;
@@ -179,8 +182,9 @@ impl Machine<'_> {
         }
     }
 
-    /// The result of an operator, if that needs no exact value of an open input. Otherwise the `operands`
-    /// are replaced by numbers that give the same result.
+    /// Handles open inputs among the `operands` of `expr`. Returns the result if no exact value is
+    /// needed, as for a comparison that all remaining values decide alike. Otherwise replaces the
+    /// inputs by numbers that give the same result and returns `None`, or stops with a question.
     fn apply_to_inputs(
         &self,
         expr: &cfa::Expr,
@@ -225,7 +229,8 @@ impl Machine<'_> {
         Ok(None)
     }
 
-    /// A byte of the source of a copy.
+    /// The byte at `index` in `from`, as a copy should store it. With open inputs, an uninitialised
+    /// byte is copied as an unmodelled one.
     pub(crate) fn byte_to_copy(&self, from: Range, index: u64) -> Byte {
         match self.objects.defined(from, index) {
             // The copy may differ from the original, so no violation may depend on it.

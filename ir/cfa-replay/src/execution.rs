@@ -18,7 +18,8 @@ pub struct RunInputs {
     pub memory: BTreeMap<u64, u8>,
 }
 
-/// One lifetime of an object.
+/// Identifies one run-time instance of an object. Each allocation, and each lifetime of a local, is
+/// a separate instance.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Instance(usize);
 
@@ -64,7 +65,8 @@ pub enum Advance {
     Ended,
 }
 
-/// An execution of the module that abstract interpretation analyses. No input is an address.
+/// A concrete execution of a module that can be stepped and inspected, so that the self-check can
+/// compare it with abstract states. Inputs are plain numbers and never point to objects.
 pub struct Execution<'p> {
     machine: Machine<'p>,
     leaving: &'p Adjacency,
@@ -74,7 +76,8 @@ pub struct Execution<'p> {
 }
 
 impl<'p> Execution<'p> {
-    /// An execution at the start of the module of a program, whose graph has the edges `leaving`.
+    /// Starts an execution of the module of `program` with the `inputs` of a run of that program.
+    /// `leaving` has the edges that leave each node of the module.
     pub fn new(program: &'p Program, leaving: &'p Adjacency, inputs: &'p RunInputs) -> Self {
         let graph = &program.checked.module.graph;
         Self::start(Machine::new(program, graph, &inputs.values, &inputs.memory), leaving)

@@ -16,7 +16,8 @@ use crate::objects::{Kind, Objects, Provenance, Range, Value};
 use crate::open_inputs::{OpenInputs, Question, Source};
 use crate::stack::{Slots, Stack};
 
-/// After this many steps and copied bytes the run is accepted as the program's own replay found it.
+/// The limit on the steps of a replay on the module, and on the bytes of one copy or fill. A longer
+/// run is accepted on the evidence of its replay on the flattened program.
 pub(crate) const MAX_STEPS: u64 = 1 << 22;
 
 /// The distance in bytes between objects for which the inputs have no address.
@@ -49,7 +50,7 @@ pub(crate) struct Machine<'p> {
     pub(crate) slots: Slots,
     pub(crate) stack: Stack,
     pub(crate) objects: Objects<'p>,
-    /// The values that each edge takes in turn.
+    /// For each havoc or allocation edge, the queue of input values that its executions consume.
     inputs: FxHashMap<usize, VecDeque<i128>>,
     /// The number of input values that have not been consumed yet.
     pub(crate) unused: usize,
@@ -81,7 +82,9 @@ fn require(holds: bool, fault: Fault) -> Result<(), Stop> {
 }
 
 impl<'p> Machine<'p> {
-    /// A machine for one of the two graphs of a module. The inputs are `given` for edges of the program.
+    /// Creates an interpreter for `graph`, which is the main graph or the replay graph of the
+    /// module of `program`. The inputs are `given` by edges of the flattened program; `memory` has
+    /// the contents of uninitialised memory.
     pub(crate) fn new(
         program: &'p Program,
         graph: &'p RawGraph,
@@ -165,8 +168,10 @@ impl<'p> Machine<'p> {
         Ok(None)
     }
 
-    /// Whether padding decides if or where an operation takes place. A check matters only if it is to
-    /// fail: otherwise some padding passes it, and any other ends the run at an earlier violation.
+    /// Whether a branch condition, address or other controlling operand of `op` depends on
+    /// unspecified padding. Copying padding does not count. A check counts only if it is the one
+    /// expected to fail (`is_failing`): otherwise some padding passes it, and any other ends the
+    /// run at an earlier violation.
     pub(crate) fn depends_on_padding(&mut self, op: &Op, is_failing: bool) -> bool {
         if !self.has_padding {
             return false;
@@ -266,7 +271,8 @@ impl<'p> Machine<'p> {
         args.iter().map(|&arg| self.eval(arg)).collect()
     }
 
-    /// Starts an activation of a function, and returns its entry.
+    /// Pushes a frame for `callee`, binds its parameters to `args`, and returns its entry node.
+    /// `call` is the call edge; `None` for the first function of a thread.
     pub(crate) fn enter(&mut self, call: Option<usize>, callee: FuncId, args: &[Value]) -> NodeId {
         self.stack.push(&self.slots, call, callee);
         let function = &self.module.funcs[callee.index()];
@@ -276,7 +282,8 @@ impl<'p> Machine<'p> {
         function.body.expect("only functions with a body are called").entry
     }
 
-    /// Returns to the caller if `node` is the exit of a called function.
+    /// If `node` is the exit of a called function, pops its frame, passes on its result and returns
+    /// the node after the call. Otherwise returns `None`.
     pub(crate) fn leave(&mut self, node: NodeId) -> Option<NodeId> {
         let function = &self.module.funcs[self.graph.func(node).index()];
         if function.body?.exit != node {

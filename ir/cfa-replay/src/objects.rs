@@ -44,7 +44,8 @@ impl Value {
         Self { number, ..Self::default() }
     }
 
-    /// The value of a type with some bytes, which are counted from the least significant one.
+    /// Assembles a value of type `ty` from the bytes that `byte` gives for each index, least
+    /// significant first. Bytes of different provenance yield `Provenance::ByAddress`.
     pub(crate) fn of_bytes(ty: IntTy, byte: impl Fn(u32) -> Byte) -> Self {
         let mut value = Self::default();
         for index in 0..ty.bits / 8 {
@@ -78,7 +79,7 @@ pub(crate) enum Kind {
     Supplied,
 }
 
-/// One lifetime of an object.
+/// One run-time instance of an object, with its address, size, liveness and contents.
 #[derive(Clone)]
 pub(crate) struct Object {
     pub(crate) address: u64,
@@ -120,7 +121,7 @@ pub(crate) struct Byte {
     pub(crate) provenance: Provenance,
 }
 
-/// A range within a live object.
+/// The start of an access: a live object and a byte offset in it. The length is not stored.
 #[derive(Clone, Copy)]
 pub(crate) struct Range {
     pub(crate) object: usize,
@@ -176,7 +177,8 @@ impl<'c> Objects<'c> {
         object
     }
 
-    /// An object that is about to change.
+    /// Gives mutable access to an object. Copies the object first if another state shares it, and
+    /// discards its cached hash.
     pub(crate) fn get_mut(&mut self, object: usize) -> &mut Object {
         let object = Rc::make_mut(&mut self.all[object]);
         object.digest.take();
@@ -212,7 +214,8 @@ impl<'c> Objects<'c> {
         Some((object, offset(object)))
     }
 
-    /// The start of `bytes` bytes at a pointer.
+    /// Checks a read, or a write if `writes`, of `bytes` bytes at `pointer`. Returns the object and
+    /// offset, or the fault if the access is invalid.
     ///
     /// # Errors
     /// Why they may not be accessed.

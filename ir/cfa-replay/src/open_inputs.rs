@@ -14,7 +14,8 @@ use cfa::{CmpOp, HavocOrigin, IntTy};
 use numeric::Interval;
 use steps::Cost;
 
-/// An input of one execution. They are counted in the order in which they are read.
+/// Identifies an open input of one execution. Inputs are numbered in the order in which they are
+/// read.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) struct InputId(u32);
 
@@ -46,7 +47,7 @@ impl Source {
     }
 }
 
-/// The values that an input may have: those of a congruence class between two of its elements.
+/// The values that an open input may still have: `low`, `low + step`, and so on up to `high`.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Values {
     low: i128,
@@ -125,8 +126,8 @@ pub struct Question {
 }
 
 impl Question {
-    /// A few parts of the values, each of which answers the question, the simplest first; `None` if only single
-    /// values do.
+    /// Splits the input's values into a few subsets, each of which decides the question. Small
+    /// non-negative values come first. `None` if the question asks for the exact value.
     pub fn answers(&self) -> Option<Vec<Values>> {
         let mut parts = match self.asked {
             Asked::IsAtMost(bound) => self.values.split_at(bound).into(),
@@ -160,7 +161,8 @@ pub(crate) struct OpenInputs {
 }
 
 impl OpenInputs {
-    /// Inputs that have these values.
+    /// Creates the inputs for a replay, in which the n-th input that is read has the value
+    /// `given[n]`. Unmodelled inputs stay open.
     pub(crate) fn fixed(given: &[i128]) -> Self {
         Self { given: given.into(), ..Self::default() }
     }
@@ -173,7 +175,8 @@ impl OpenInputs {
         Rc::make_mut(&mut self.all)
     }
 
-    /// A new input.
+    /// Creates the open input that `edge` reads. It may have any value of `ty`, unless a replay has
+    /// fixed its value.
     pub(crate) fn read(&mut self, ty: IntTy, source: Source, edge: usize) -> InputId {
         let id = self.all.len();
         let range = match self.given.get(id) {
@@ -194,12 +197,14 @@ impl OpenInputs {
         self.all[input.0 as usize]
     }
 
-    /// Each input with the simplest of its values.
+    /// Each input with a representative value: the least non-negative one that it may have, or else
+    /// the greatest.
     pub(crate) fn values(&self) -> impl Iterator<Item = (OpenInput, i128)> {
         self.all.iter().map(|&input| (input, input.values.simplest()))
     }
 
-    /// Answers a question by some of the values of its input.
+    /// Restricts `input` to the subset `values`, to answer a question. If no violation may depend
+    /// on that choice, records this in `doubt`.
     pub(crate) fn narrow(&mut self, input: InputId, values: Values) {
         let input = &mut self.all_mut()[input.0 as usize];
         (input.values, input.is_narrowed) = (values, true);
@@ -211,7 +216,8 @@ impl OpenInputs {
         }
     }
 
-    /// Treats an input as one that is not modelled.
+    /// Treats `input` as an unmodelled value from now on, so that the execution no longer counts as
+    /// a violation.
     pub(crate) fn generalise(&mut self, input: InputId) {
         let input = &mut self.all_mut()[input.0 as usize];
         input.source = Source::Unmodelled;
@@ -226,7 +232,8 @@ impl OpenInputs {
         Question { input, asked, edge, values, prefers_zero, can_be_generalised }
     }
 
-    /// The value of an input.
+    /// The value of `input` if only one is left; otherwise the question that must be answered
+    /// first.
     pub(crate) fn exact(&self, input: InputId) -> Result<i128, Question> {
         self.get(input)
             .values
@@ -240,7 +247,8 @@ impl OpenInputs {
         known.ok_or_else(|| self.question(input, Asked::IsAtMost(bound)))
     }
 
-    /// Whether `input op value` holds.
+    /// Whether `input op value` holds, if the input's range decides that; otherwise the question
+    /// that must be answered first.
     pub(crate) fn compare(&self, input: InputId, op: CmpOp, value: i128) -> Result<bool, Question> {
         if let Some(known) = self.get(input).values.range().compare(op, Interval::constant(value)) {
             return Ok(known);
@@ -252,7 +260,8 @@ impl OpenInputs {
         Err(self.question(input, Asked::IsAtMost(value)))
     }
 
-    /// A number that has the sign of an input, and the same remainder by a modulus.
+    /// A value of `input` that has the same remainder by `modulus` as all its other values and, if
+    /// `needs_sign`, the same sign. If the values disagree, returns the question that splits them.
     pub(crate) fn representative(
         &self,
         input: InputId,
@@ -269,7 +278,8 @@ impl OpenInputs {
         Ok(values.low)
     }
 
-    /// Whether a type has the value of an input.
+    /// Whether the value of `input` is representable in `ty`; a question if that holds for only
+    /// some of its values.
     pub(crate) fn fits(&self, input: InputId, ty: IntTy) -> Result<bool, Question> {
         Ok(!self.is_at_most(input, ty.min() - 1)? && self.is_at_most(input, ty.max())?)
     }

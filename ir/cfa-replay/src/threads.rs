@@ -81,7 +81,7 @@ pub enum Pause {
     Obstacle(Obstacle),
 }
 
-/// What an execution with threads cannot pass.
+/// A construct that the interpreter for threads cannot execute, with its location.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Obstacle {
     /// The construct that the execution cannot pass.
@@ -90,7 +90,8 @@ pub struct Obstacle {
     pub span: Span,
 }
 
-/// Runs the threads of a program.
+/// An interpreter for programs with threads. It advances one thread of a `World` at a time, detects
+/// races and deadlocks, and leaves the choice of schedule and inputs to its caller.
 pub struct Runner<'p> {
     program: &'p Program,
     module: &'p Module,
@@ -117,8 +118,8 @@ pub struct Runner<'p> {
 }
 
 impl<'p> Runner<'p> {
-    /// A runner for the module of a program, with no switch points but the primitives. It reports all guards that
-    /// fail, and the other `targets`.
+    /// Creates a runner for the module of `program`. Initially threads switch only at primitives.
+    /// The runner reports every guard that fails, and also arrival at any other of the `targets`.
     pub fn new(program: &'p Program, targets: &BTreeSet<NodeId>) -> Self {
         let module = &program.checked.module;
         let mut machine = Machine::new(program, &module.graph, &[], &NO_CONTENTS);
@@ -147,8 +148,9 @@ impl<'p> Runner<'p> {
         self.initial.clone()
     }
 
-    /// Makes the accesses that have conflicted so far switch points. Returns whether that or anything else
-    /// that the runner has learnt makes earlier worlds, schedules and fingerprints void.
+    /// Turns the accesses that have conflicted so far into switch points. Returns `true` if there
+    /// are new switch points or the lockset information has changed; earlier worlds, schedules and
+    /// fingerprints are then invalid.
     pub fn adopt_switch_points(&mut self) -> bool {
         let known = self.switch_points.len();
         self.switch_points.extend(self.conflicts.drain());
@@ -171,7 +173,8 @@ impl<'p> Runner<'p> {
         !self.switch_points.is_empty()
     }
 
-    /// Whether the runner reports each execution that reaches a target.
+    /// Whether the runner detects every execution that reaches `target`, so that a complete
+    /// exploration can prove the target unreachable.
     pub fn decides(&self, target: NodeId) -> bool {
         self.targets.decides(target)
     }
@@ -193,7 +196,8 @@ impl<'p> Runner<'p> {
         nodes.chain(guards.filter_map(|(guard, _)| guard.node)).collect()
     }
 
-    /// Runs the current thread of a world.
+    /// Runs the current thread of `world` until a thread switch, a question about an input, a
+    /// violation or an obstacle, and returns the reason for pausing.
     pub fn advance(&mut self, world: &mut World<'p>) -> Pause {
         let stale = world.ids().filter(|&id| world.may_reuse_identifier(id));
         self.machine.stale_identifiers = stale.map(|id| FIRST_NUMBER + i128::from(id.0)).collect();
@@ -220,7 +224,8 @@ impl<'p> Runner<'p> {
         machine.relocates_locals = world.current != ThreadId::MAIN;
     }
 
-    /// Takes one edge, or returns from a function.
+    /// Lets the current thread take one edge or return from a function. Returns the reason to
+    /// pause, if the step gives one.
     fn step(&mut self, world: &mut World<'p>) -> Option<Pause> {
         let thread = world.thread_mut();
         let node = thread.node;
@@ -341,14 +346,16 @@ impl<'p> Runner<'p> {
         self.thread_locals = Some(all.into_iter().map(initial).collect());
     }
 
-    /// Stops the current thread at the end of the process.
+    /// Marks the current thread as about to end the process. Other threads may still run first,
+    /// except within an atomic section, where the result is `Pause::Ended`.
     fn halt(&mut self, world: &mut World<'p>) -> Option<Pause> {
         let thread = world.thread_mut();
         thread.status = Status::Halted;
         (thread.sections > 0).then_some(Pause::Ended)
     }
 
-    /// Deals with an edge that has not been completed.
+    /// Handles the reason `stop` for which the edge `at` could not be executed. Returns the
+    /// question, violation or obstacle to report, if any.
     fn stop(&mut self, world: &mut World<'p>, at: usize, stop: Stop) -> Option<Pause> {
         let edge = &self.module.graph.edges[at];
         let construct = match (stop, &edge.op) {
@@ -369,7 +376,8 @@ impl<'p> Runner<'p> {
         Pause::Obstacle(Obstacle { construct, span: self.span_of(self.site(world, at)) })
     }
 
-    /// Deals with an edge that has a fault.
+    /// Handles a `fault` on the edge `at`: records the failure and reports the target of the
+    /// matching guard, if there is one. The thread continues only if the fault is not fatal.
     fn fail(&mut self, world: &mut World<'p>, at: usize, fault: Fault) -> Option<Pause> {
         let (edge, site) = (&self.module.graph.edges[at], self.site(world, at));
         let guard = self.targets.guard(self.module, site, fault);
@@ -403,7 +411,8 @@ impl<'p> Runner<'p> {
         Some(Pause::Reached(Vec::from_iter(guard.target)))
     }
 
-    /// The operands of an operation that has failed, and the object that it accesses.
+    /// The details with which to report the failed operation `op`: the values of its operands if it
+    /// is a guard, and otherwise the object that it accesses, if any.
     fn explain(&mut self, op: &Op) -> (Vec<i128>, Option<usize>) {
         let machine = &mut self.machine;
         if let Some(&ObjectOp::Check(Check::Guard { mut operands, .. })) = op.as_object() {
@@ -421,7 +430,8 @@ impl<'p> Runner<'p> {
         outermost.call.or(world.thread().creation)
     }
 
-    /// An edge that the current thread is at.
+    /// Pairs `edge` with the call in the user's code through which the current thread has entered a
+    /// library model, if it is in one.
     fn site(&self, world: &World<'p>, edge: usize) -> Site {
         Site { edge, call: self.user_call(world) }
     }
@@ -435,7 +445,8 @@ impl<'p> Runner<'p> {
         }
     }
 
-    /// Notes the access that a guard announces, and returns the targets of the races that it completes.
+    /// Passes the shared access of the data-race guard on the edge `at` to race detection. Returns
+    /// the targets of the race checks that this access and an earlier one violate.
     fn access(
         &mut self,
         world: &mut World<'p>,
@@ -488,7 +499,8 @@ impl<'p> Runner<'p> {
         }
     }
 
-    /// Compares an access with the earlier ones, and returns the targets of its races.
+    /// Records an `access` to `object` for the lockset and happens-before analyses, and compares it
+    /// with earlier accesses. Returns the targets of the violated race checks.
     fn compare(&mut self, world: &mut World<'p>, object: usize, access: Access) -> Vec<NodeId> {
         let (own_event, mut reached) = (world.last_event(), Vec::new());
         let found = &self.machine.objects.all[object];
@@ -539,7 +551,8 @@ impl<'p> Runner<'p> {
         })
     }
 
-    /// The targets of the operations at which threads of a world wait for ever.
+    /// Finds the threads of `world` that are blocked for ever, and returns the targets of the
+    /// deadlock checks at which they wait.
     pub fn deadlock(&self, world: &mut World<'p>) -> Vec<NodeId> {
         let mut reached = Vec::new();
         for (thread, site) in world.deadlocked() {
@@ -550,8 +563,8 @@ impl<'p> Runner<'p> {
         reached
     }
 
-    /// The value, if any, on which the execution of `world` depends although no violation may
-    /// depend on it, such as an unmodelled value.
+    /// Why the execution of `world` cannot count as a violation: it depends on a value that no
+    /// counterexample may choose, or has ignored task priorities. `None` if it can count.
     pub fn doubt(&self, world: &World<'p>) -> Option<Obstacle> {
         if world.has_ignored_priorities && world.inputs.doubt.is_none() {
             let construct =
@@ -572,7 +585,8 @@ impl<'p> Runner<'p> {
         Some(Obstacle { construct: what.into(), span: edge.span })
     }
 
-    /// A world whose inputs have the values of those of another one, and which records what its threads do.
+    /// An initial world for a replay, which records what its threads do. Each of `inputs` is fixed
+    /// to one of its remaining values.
     fn start_replay(&self, inputs: &OpenInputs) -> World<'p> {
         let values = Vec::from_iter(inputs.values().map(|(_, value)| value));
         World { inputs: OpenInputs::fixed(&values), history: Some(Box::default()), ..self.start() }

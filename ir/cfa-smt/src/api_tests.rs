@@ -20,7 +20,8 @@ fn program(ty: IntTy) -> (Program, [VarId; 2]) {
     (program, vars)
 }
 
-/// Every operator on variables and constants, also nested so that wrong intervals show.
+/// Builds test expressions that apply every integer operator to the two `vars` and to all constants
+/// of `ty`. Some are nested, to expose wrong bounds of intermediate results.
 fn expressions(program: &mut Program, vars: [VarId; 2], ty: IntTy) -> Vec<ExprId> {
     use BinOp::*;
     let exprs = &mut program.exprs;

@@ -50,7 +50,8 @@ impl Encoder {
     }
 }
 
-/// Whether the product at twice the width is a value of `ty`.
+/// Builds the formula that `left * right` does not overflow `ty`, by multiplying at twice the
+/// width.
 fn product_fits(terms: &mut Terms, ty: cfa::IntTy, left: TermId, right: TermId) -> TermId {
     let extend = if ty.signed { Terms::sext } else { Terms::zext };
     let [left, right] = [left, right].map(|factor| extend(terms, 2 * ty.bits, factor));

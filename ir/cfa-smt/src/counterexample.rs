@@ -118,7 +118,9 @@ impl PathState<'_> {
         byte
     }
 
-    /// Executes a step and returns the input it consumes, if any; `None` if it is undefined.
+    /// Executes `step` concretely; `input` is its value if it is a havoc. The outer `None` means
+    /// that the step is undefined. The inner value is the input that the counterexample must list
+    /// for the step, if any.
     fn step(&mut self, step: Step, input: Option<i128>) -> Option<Option<i128>> {
         let edge = self.program.edge(step.edge());
         match (step, &edge.op) {

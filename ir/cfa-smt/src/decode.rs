@@ -16,7 +16,7 @@ const LONG: IntTy = IntTy { bits: 64, signed: true };
 /// The limit on subformulas visited per formula.
 const MAX_PARTS: usize = 400;
 
-/// Translates terms into a store of expressions.
+/// Translates SMT terms back into program expressions, so that invariants can be exported.
 pub struct Decoder<'a> {
     terms: &'a Terms,
     encoder: &'a Encoder,
@@ -54,7 +54,8 @@ impl<'a> Decoder<'a> {
         found
     }
 
-    /// Collects consequences of `formula` in the given polarity.
+    /// Adds to `found` expressions that follow from `formula`, or from its negation if `positive`
+    /// is false. Conjunctions are split into their parts.
     fn split(&mut self, formula: TermId, positive: bool, found: &mut Vec<ExprId>) {
         let terms = self.terms;
         self.parts += 1;
@@ -67,7 +68,8 @@ impl<'a> Decoder<'a> {
         }
     }
 
-    /// A consequence of `formula` in the given polarity; `None` means true.
+    /// An expression that follows from `formula`, or from its negation if `positive` is false.
+    /// Untranslatable parts are dropped; `None` stands for true.
     fn weakened(&mut self, formula: TermId, positive: bool) -> Option<ExprId> {
         let terms = self.terms;
         self.parts += 1;
@@ -189,7 +191,8 @@ impl<'a> Decoder<'a> {
         }
     }
 
-    /// A bit-vector equality, without casts if the operands are signed values or constants.
+    /// Builds the equality test `left op right` of two decoded bit vectors. If both are constants
+    /// or casts of signed values, they are compared as signed, which removes the casts.
     fn compare(&mut self, op: CmpOp, left: ExprId, right: ExprId) -> ExprId {
         let ty = signed(self.exprs.ty(left).bits);
         let is_signed = |exprs: &Exprs, id| match exprs.get(id).kind {

@@ -8,7 +8,8 @@ use smt::{FpBin, FpCmp, FpUn, Rounding, TermId, Terms};
 use super::{Encoder, Inexact};
 
 impl Encoder {
-    /// The value of a floating-point expression other than a comparison.
+    /// Encodes a floating-point operation or conversion, other than a comparison, as a bit-vector
+    /// term.
     pub(super) fn float_value(
         &mut self,
         terms: &mut Terms,

@@ -19,7 +19,8 @@ struct BoundedTerm {
 }
 
 impl Encoder {
-    /// Encodes the unary operation, binary operation or cast `expr`.
+    /// Encodes the unary operation, binary operation or cast `expr` in linear integer arithmetic,
+    /// with explicit wrap-around. Fails for an operation that is not linear.
     pub(super) fn integer_value(
         &mut self,
         terms: &mut Terms,
@@ -71,7 +72,8 @@ impl Encoder {
     }
 }
 
-/// A value congruent to `left op right` modulo 2^bits.
+/// Encodes `left op right` in linear integer arithmetic, before wrapping: the term is congruent to
+/// the result modulo 2^bits of `ty`. Fails for nonlinear and general bitwise operations.
 fn binary(
     terms: &mut Terms,
     op: BinOp,

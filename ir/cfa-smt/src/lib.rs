@@ -72,7 +72,8 @@ impl From<Inexact> for Stop {
     }
 }
 
-/// A memoising encoder for one program. All calls must use the same [`Terms`].
+/// Translates the expressions and steps of one program into SMT terms, and caches the results. All
+/// calls must use the same [`Terms`].
 pub struct Encoder {
     program: Arc<Program>,
     encoding: Encoding,
@@ -105,7 +106,7 @@ impl Encoder {
         }
     }
 
-    /// The program.
+    /// The program that is being encoded.
     pub fn program(&self) -> &Arc<Program> {
         &self.program
     }
@@ -327,7 +328,9 @@ impl Encoder {
         Ok(term)
     }
 
-    /// Encodes a non-recursive step. Steps from the program entry also initialise memory.
+    /// Translates a step into statements over SMT terms, such as assignments and assumptions. The
+    /// step must not enter or leave a recursive activation. Steps from the program entry also
+    /// initialise memory.
     ///
     /// # Errors
     /// If the integer encoding cannot represent an expression.
@@ -492,7 +495,7 @@ impl Encoder {
         }
     }
 
-    /// A value of type `ty`.
+    /// The constant term for `value` of type `ty`, in the encoding in use.
     pub fn constant(&self, terms: &mut Terms, value: i128, ty: IntTy) -> TermId {
         match self.encoding {
             Encoding::Bitvector => terms.bv(ty.bits, bit_pattern(value, ty)),

@@ -17,7 +17,8 @@ use smt::{BvBin, Sort, SymId, TermId, Terms};
 
 use super::{Encoder, Inexact};
 
-/// The limit on cells zeroed by individual stores.
+/// The maximum number of cells that a zeroing encodes as individual stores. A larger zeroing is
+/// over-approximated by havocking the region.
 const MAX_ZEROS: u128 = 1 << 16;
 
 /// Addresses of new objects are multiples of this.
@@ -247,7 +248,8 @@ fn stored(terms: &mut Terms, cells: Cells, addr: TermId, value: TermId) -> TermI
     memory
 }
 
-/// Advances the bump pointer by `max(size, 1)` bytes, rounded up to [`ALIGNMENT`].
+/// The next free address after an object of `size` bytes at `here`: `here + max(size, 1)`, with the
+/// size rounded up to [`ALIGNMENT`]. `pointer` is the pointer width in bits.
 fn object_end(terms: &mut Terms, here: TermId, size: TermId, pointer: u32) -> TermId {
     let (zero, one) = (terms.bv(pointer, 0), terms.bv(pointer, 1));
     let size = if terms.width(size) < pointer { terms.zext(pointer, size) } else { size };

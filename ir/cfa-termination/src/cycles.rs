@@ -23,7 +23,8 @@ pub(crate) struct Cycle {
     pub(crate) shape: Shape,
 }
 
-/// How an iteration ends. All numbers are those of edges.
+/// Whether a cycle is a loop or a recursion, with the indices of the edges at which its iterations
+/// begin and end.
 pub(crate) enum Shape {
     Loop {
         /// The edges that lead into the loop.
@@ -103,7 +104,8 @@ fn components(module: &Module, edges: &[usize]) -> Vec<Vec<usize>> {
     groups.into_values().sorted().collect()
 }
 
-/// The loop that has the edges of a component.
+/// Describes the strongly connected component with the given `edges` as a loop: chooses its head,
+/// and finds its entry and back edges.
 fn as_loop(module: &Module, [entering, leaving]: [&Adjacency; 2], edges: Vec<usize>) -> Cycle {
     let (all, own) = (&module.graph.edges, FxHashSet::from_iter(edges.iter().copied()));
     let into = |node: NodeId| entering.of(node.index()).iter().map(|&at| at as usize);

@@ -21,7 +21,8 @@ use crate::{Arguments, Overview, callees_of, substituted};
 use cfa::cursor::Builder;
 
 const COUNTER: IntTy = IntTy { bits: 64, signed: false };
-/// No execution that goes around a cycle so often ends in anyone's lifetime.
+/// The number of iterations, or the recursion depth, at which a termination check fails even though
+/// no state has repeated. No real execution gets that far.
 const TOO_MANY: i128 = 1 << 63;
 /// The model that starts a timer.
 const START_TIMER: &str = "__start_timer";
@@ -114,7 +115,8 @@ fn live_at_head(module: &Module, cycle: &Cycle, vars: impl Iterator<Item = VarId
     vars.filter(is_live).collect()
 }
 
-/// The global ghost variables of all lassos.
+/// The global ghost counters that all non-termination checks share: one of side effects, and one of
+/// the depth of each recursion.
 pub(crate) struct Counters {
     effects: VarId,
     /// For each recursive component of the call graph, the number of its calls that have not returned.
@@ -124,7 +126,9 @@ pub(crate) struct Counters {
 }
 
 impl Counters {
-    /// Adds the variables, and counts the effects in all of the user's code that a cycle may run.
+    /// Creates the ghost counters, and inserts code that counts side effects (changes of memory and
+    /// inputs) in all user code that one of `cycles` may run. A state repeats only if this count is
+    /// unchanged.
     pub(crate) fn add(
         module: &mut Module,
         overview: &Overview,
@@ -201,8 +205,9 @@ fn is_effect(op: &Op, options: &Options) -> bool {
     }
 }
 
-/// For the stores among some edges that follow a load of the same number, as in `*left -= count`, the
-/// variable that holds it. Such a store has no effect if its value is the same.
+/// Maps each of `stores` that directly follows a load from the same address, as in
+/// `*left -= count`, to the variable with the loaded value. Such a store has no effect if it writes
+/// that value back.
 fn previous_values(module: &Module, stores: &[usize]) -> FxHashMap<usize, VarId> {
     let edges = &module.graph.edges;
     let entering = edges.iter().enumerate().map(|(at, edge)| (edge.dst, at)).into_group_map();
@@ -235,7 +240,8 @@ fn add_to(code: &mut Builder<'_>, counter: VarId, op: BinOp, amount: ExprId) {
     code.emit(Op::Assign { var: counter, value });
 }
 
-/// The ghost variables of one cycle.
+/// The ghost variables that detect non-termination of one loop or recursion, by saving its state
+/// and testing whether the state recurs.
 pub(crate) struct Lasso {
     cycle: CycleId,
     span: cfa::Span,
@@ -278,8 +284,9 @@ impl Lasso {
         }
     }
 
-    /// Emits the code for the head of the cycle, which saves the state whenever the number of
-    /// iterations is a power of two.
+    /// Emits the code that saves the state at the head of the cycle. A loop saves it when the
+    /// iteration count is 0 or a power of two, and increments the count; a recursion saves it on
+    /// every entry.
     pub(crate) fn save(&self, code: &mut Builder<'_>) {
         let copy_all = |code: &mut Builder<'_>| {
             for &(var, copy) in &self.saved {
@@ -299,7 +306,9 @@ impl Lasso {
         add_to(code, self.counter, BinOp::Add, one);
     }
 
-    /// Whether the state with which the next iteration starts is the saved one.
+    /// Builds the condition that the next iteration starts in the saved state. For a recursion,
+    /// `arguments` has the new values of the parameters. The condition is false if a repetition
+    /// would not prove non-termination.
     fn repeats(&self, module: &mut Module, arguments: &Arguments) -> ExprId {
         let mut all = module.exprs.truth_const(self.is_conclusive);
         for &(var, copy) in &self.saved {
@@ -320,7 +329,9 @@ impl Lasso {
         code.emit(Check::Guard { fault, span, cond, operands, is_fatal: false }.into());
     }
 
-    /// Emits the code for a back edge. After a jump into the body, no state has been saved yet.
+    /// Emits the guard on a back edge that fails if the loop's state equals the saved one, or after
+    /// too many iterations. After a jump into the body, no state has been saved yet, so none is
+    /// compared.
     pub(crate) fn check_iteration(&self, code: &mut Builder<'_>) {
         let is_saved = code.module.read(self.counter);
         let is_same = self.repeats(code.module, &Arguments::default());
@@ -328,7 +339,9 @@ impl Lasso {
         self.guard(code, repeats);
     }
 
-    /// Emits the code before a recursive call. It has `arguments` if it calls its own function.
+    /// Emits the non-termination guard before a recursive call, and increments the recursion depth.
+    /// `arguments` is given only if the function calls itself directly; otherwise just the depth is
+    /// checked.
     pub(crate) fn check_call(&self, code: &mut Builder<'_>, arguments: Option<&Arguments>) {
         let repeats = match arguments {
             Some(arguments) => self.repeats(code.module, arguments),
@@ -339,7 +352,7 @@ impl Lasso {
         add_to(code, self.counter, BinOp::Add, one);
     }
 
-    /// Emits the code after a recursive call.
+    /// Emits the decrement of the recursion depth after a recursive call.
     pub(crate) fn return_from_call(&self, code: &mut Builder<'_>) {
         let one = code.module.exprs.truth_const(true);
         add_to(code, self.counter, BinOp::Sub, one);

@@ -54,11 +54,12 @@ const ACCESSES: &str = "no loop goes on for ever with a pointer that has left it
 
 /// What the pass must know about the source of a module.
 pub struct Annotations<'a> {
-    /// The lvalues, whose text names a quantity.
+    /// The source spans of lvalues, by which reports name a ranking function that is stored in
+    /// memory.
     pub lvalues: &'a cfa::lvalues::Lvalues,
     /// The functions that stand for code without a body.
     pub stubs: FxHashSet<FuncId>,
-    /// The clauses `decreases`.
+    /// The ranking functions that the user states in `decreases` clauses.
     pub measures: &'a [Measure],
 }
 
@@ -68,7 +69,7 @@ pub struct Instrumentation {
     pub cycles: Cycles,
     /// The edges of the added loads. Each follows a test of its address, and needs no check.
     pub loads: Vec<usize>,
-    /// What the proofs assume.
+    /// The assumptions of the termination proofs, as text for the report.
     pub assumptions: Vec<String>,
 }
 
@@ -129,7 +130,8 @@ impl Overview {
             .all(|it| !self.stubs.contains(it) && self.edges[it.index()].iter().all(is_harmless))
     }
 
-    /// The first candidate with which a loop counts, and its direction.
+    /// The first of `candidates` that is a counter which proves that the loop `cycle` terminates,
+    /// with the direction in which it moves.
     fn counter<'c>(
         &self,
         module: &Module,
@@ -201,7 +203,8 @@ fn arguments_of(module: &Module, call: usize) -> Arguments {
     module.funcs[callee.index()].params.iter().copied().zip(args.iter().copied()).collect()
 }
 
-/// Adds the guards and probes of all cycles.
+/// Reduces termination to reachability. Adds to the loops and recursions of `module` guards that
+/// fail if a state repeats, and probes that test guessed ranking functions.
 pub fn instrument(
     module: &mut Module,
     annotations: &Annotations<'_>,
@@ -261,7 +264,8 @@ pub fn instrument(
     }
 }
 
-/// Inserts the code for one cycle. A mutual recursion has the probes of its group.
+/// Inserts the non-termination guard (`lasso`) and the ranking-function `probes` of one loop or
+/// recursion. A mutually recursive function uses the probes of its `group`.
 fn emit(module: &mut Module, cycle: &Cycle, lasso: &Lasso, probes: &Probes, group: Option<&Group>) {
     let (leaving, func) = (module.graph.leaving(), module.graph.func(cycle.head));
     Builder::at_node(module, cycle.head, leaving.of(cycle.head.index()), cycle.span, |code| {

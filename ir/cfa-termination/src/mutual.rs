@@ -34,7 +34,8 @@ pub(crate) struct Member<'c> {
     pub(crate) candidates: Vec<Candidate>,
 }
 
-/// The probes of the functions in one component of the call graph.
+/// A group of mutually recursive functions, with the probes that test guessed ranking functions
+/// across their calls.
 pub(crate) struct Group {
     cycles: BTreeMap<FuncId, (CycleId, Span)>,
     /// The edges of the calls within the group of mutually recursive functions, by caller and
@@ -116,7 +117,8 @@ impl Group {
         (found.len() == self.cycles.len()).then_some(found)
     }
 
-    /// Some sets of calls, such that every cycle through `func` contains a call from each set.
+    /// Sets of caller-callee pairs such that every call cycle through `func` contains a pair from
+    /// each set. A ranking function must make strict progress only on the calls of one such set.
     fn cuts(&self, func: FuncId) -> Vec<BTreeSet<Pair>> {
         let calls =
             |is_cut: &dyn Fn(&Pair) -> bool| self.calls.keys().copied().filter(is_cut).collect();
@@ -129,7 +131,8 @@ impl Group {
         from_one.chain([calls(&|pair| pair.1 == func)]).filter(is_cut).unique().collect()
     }
 
-    /// The ranking functions that the probes can show.
+    /// The guessed ranking functions for the group's functions, each with the probes that must all
+    /// be proved to establish it.
     pub(crate) fn rankings(&self) -> Vec<Ranking> {
         let mut rankings = Vec::new();
         for (&func, &(cycle, _)) in &self.cycles {
@@ -160,7 +163,9 @@ impl Group {
         }
     }
 
-    /// Emits the probes for a call.
+    /// Emits the probes before a call from `caller` to `callee`. They compare each candidate
+    /// quantity at the caller's entry with its value for the callee's `arguments`, in both
+    /// directions.
     pub(crate) fn test(
         &self,
         code: &mut Builder<'_>,

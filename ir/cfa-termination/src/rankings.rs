@@ -23,18 +23,21 @@ use crate::stated::Code;
 use crate::{Arguments, Overview, arguments_of, substituted};
 use cfa::cursor::Builder;
 
-/// The most variables, objects and differences that are tried for one cycle.
+/// The maximum number of variables that are tried as ranking functions for one cycle. The next
+/// constants likewise limit scalars in memory and differences.
 const MAX_VARIABLES: usize = 6;
 const MAX_CELLS: usize = 4;
 const MAX_DIFFERENCES: usize = 2;
 /// The number of leading candidates for a ranking function that are also tried in lexicographic
 /// pairs.
 const MAX_PAIRED: usize = 3;
-/// The most nested calls in which a store is looked for.
+/// The maximum call depth to which the search for ranking-function candidates in memory follows
+/// callees.
 const MAX_CALL_DEPTH: u32 = 3;
 pub(crate) const DIRECTIONS: [Direction; 2] = [Direction::Increases, Direction::Decreases];
 
-/// A quantity, and how it is computed.
+/// A candidate for a ranking function, such as `i` or `n - i`: its description for reports, and the
+/// formula that computes it.
 #[derive(Clone)]
 pub(crate) struct Candidate {
     pub(crate) quantity: Quantity,
@@ -62,7 +65,8 @@ impl Candidate {
         Self { quantity, formula: Formula::Stated(code) }
     }
 
-    /// The candidates for a cycle, the most likely first.
+    /// Guesses the quantities that may serve as ranking functions for `cycle`, the most likely
+    /// first: variables and scalars in memory that it changes, and some sums and differences.
     pub(crate) fn all(
         module: &mut Module,
         annotations: &Annotations<'_>,
@@ -139,7 +143,9 @@ impl Candidate {
         }
     }
 
-    /// What a single scalar becomes in the callee of the call on an edge.
+    /// Translates this candidate into the callee of the edge `call`, by replacing locals with the
+    /// parameters that receive them. `None` if the candidate is not a single scalar or is not
+    /// passed on.
     pub(crate) fn passed_by(&self, module: &mut Module, call: usize) -> Option<Self> {
         let arguments = arguments_of(module, call).into_iter().sorted();
         let parameter = |module: &Module, var: VarId| {
@@ -183,7 +189,9 @@ impl Candidate {
         }
     }
 
-    /// Emits the code that computes the candidate for the next iteration.
+    /// Emits code that evaluates the candidate, and returns its value. Before a recursive call,
+    /// `arguments` replaces the parameters; otherwise it is empty. A pointer yields its offset in
+    /// its object.
     pub(crate) fn value(&self, code: &mut Builder<'_>, arguments: &Arguments) -> ExprId {
         match &self.formula {
             &Formula::Single(counter) => value_of(counter, code, arguments),
@@ -200,7 +208,8 @@ impl Candidate {
     }
 }
 
-/// Emits the code that reads a counter for the next iteration.
+/// Emits code that reads `counter`, with `arguments` in place of the parameters, and returns its
+/// value. A pointer yields its offset in its object.
 fn value_of(counter: Counter, code: &mut Builder<'_>, arguments: &Arguments) -> ExprId {
     let value = match counter.place {
         Place::Variable(var) => {
@@ -233,8 +242,9 @@ pub(crate) fn emit_load(code: &mut Builder<'_>, var: VarId, addr: ExprId) {
     code.when(is_valid, |code| code.emit(Op::Load { var, addr, region: RegionId::SHARED }));
 }
 
-/// The scalars in memory that some edges or their callees both read and write, at addresses that those edges
-/// do not change. Each has the text of a read.
+/// The ranking-function candidates in memory: scalars that `edges`, or their callees up to `depth`
+/// calls deep, both read and write at an address that the edges do not change. Each comes with the
+/// source span of a read.
 fn cells(
     module: &mut Module,
     annotations: &Annotations<'_>,
@@ -334,7 +344,9 @@ struct Claim {
 /// A lexicographic ranking function, by the numbers of its candidates.
 type Guess = Vec<(usize, Direction)>;
 
-/// What must hold for a guess to be right.
+/// The conditions under which `guess` is a lexicographic ranking function. Whenever all earlier
+/// components stay the same, a component must not move the wrong way, and the last must make strict
+/// progress.
 fn claims_of(guess: &Guess) -> impl Iterator<Item = Claim> {
     guess.iter().enumerate().map(|(position, &(candidate, direction))| Claim {
         unchanged: guess[..position].iter().map(|&(earlier, _)| earlier).collect(),
@@ -352,7 +364,8 @@ fn guesses(candidates: Range<usize>) -> Vec<Guess> {
     singles.chain(pairs.map(|(first, second)| vec![first, second])).collect()
 }
 
-/// The probes of one cycle.
+/// The guessed ranking functions of one loop or recursion, and the hidden guards (probes) that test
+/// them.
 pub(crate) struct Probes {
     span: Span,
     /// The candidate quantities, each with the variable for its value at the start of the
@@ -402,7 +415,8 @@ impl Probes {
         ProbeId(self.first + at as u32)
     }
 
-    /// The ranking functions that the probes can show.
+    /// The guessed ranking functions of `cycle`, each with the probes that must all be proved to
+    /// establish it.
     pub(crate) fn rankings(&self, cycle: CycleId) -> impl Iterator<Item = Ranking> {
         self.guesses.iter().map(move |guess| Ranking {
             cycle,
@@ -414,7 +428,8 @@ impl Probes {
         })
     }
 
-    /// Emits the code for an entry of the loop, which may bypass its head.
+    /// Emits code that sets the saved values of the candidates to 0 on entry to the loop, since a
+    /// jump into the body bypasses the head that saves them.
     pub(crate) fn reset(&self, code: &mut Builder<'_>) {
         for &(ref candidate, var) in &self.candidates {
             let value = code.module.exprs.constant(candidate.ty(), 0);
@@ -430,7 +445,9 @@ impl Probes {
         }
     }
 
-    /// Emits the probes for the end of an iteration.
+    /// Emits the probes at the end of an iteration, which fail if the candidates have not made the
+    /// claimed progress since the head. For a recursion, `arguments` has the new values of the
+    /// parameters.
     pub(crate) fn test(&self, code: &mut Builder<'_>, arguments: &Arguments) {
         let mut values = Vec::new();
         for &(ref candidate, var) in &self.candidates {

@@ -36,7 +36,8 @@ pub struct Term {
     pub value: ExprId,
 }
 
-/// The code of a term that has no effect.
+/// The side-effect-free operations that compute one term of a `decreases` clause, kept so that
+/// probes can emit copies of them.
 #[derive(PartialEq)]
 pub(crate) struct Code {
     operations: Vec<(NodeId, Op, NodeId)>,
@@ -46,7 +47,8 @@ pub(crate) struct Code {
     pub(crate) is_pointer: bool,
 }
 
-/// The measures that can be used.
+/// The `decreases` clauses whose terms can all be evaluated without side effects, as candidates for
+/// ranking functions.
 #[derive(Default)]
 pub(crate) struct Stated {
     /// The terms, by the heads of their loops.
@@ -55,7 +57,9 @@ pub(crate) struct Stated {
     pub(crate) texts: Vec<String>,
 }
 
-/// Takes the code of the measures out of a module.
+/// Turns the `decreases` clauses `measures` into candidates for ranking functions, and replaces
+/// their code in `module` by skip edges. A clause with a term that cannot be evaluated safely is
+/// dropped.
 pub(crate) fn extract(module: &mut Module, measures: &[Measure]) -> Stated {
     let mut stated = Stated::default();
     for Measure { head, terms } in measures {
@@ -113,7 +117,8 @@ impl Code {
         Some(Rc::new(Self { operations, ends, value, ty, is_pointer }))
     }
 
-    /// Emits a copy, and returns the value of the term.
+    /// Emits a copy of the term's operations into `code`, and returns the expression for its value.
+    /// A load from an invalid address yields 0.
     pub(crate) fn emit(&self, code: &mut Builder<'_>) -> ExprId {
         let mut copies = FxHashMap::from_iter([(self.ends[0], code.current)]);
         for (src, op, dst) in &self.operations {

@@ -48,7 +48,8 @@ pub enum EmitError {
     UncheckedStore,
 }
 
-/// Prints one file of a program with one strategy for each loop.
+/// Prints one source file as C, with each loop replaced by the summary of the strategy that is
+/// chosen for it.
 pub struct Emitter<'a> {
     program: &'a Program,
     name: &'a str,
@@ -88,7 +89,8 @@ impl<'a> Emitter<'a> {
         Self { violation: Violation::of(property), ..self }
     }
 
-    /// The reference form: the text that the program was loaded from, with the loops replaced.
+    /// The preprocessed text that the program was loaded from, with the loops replaced by their
+    /// summaries. This output is called the *reference form*.
     ///
     /// # Errors
     ///
@@ -139,7 +141,7 @@ impl<'a> Emitter<'a> {
         self.plan.iter().flat_map(|(_, template)| &template.wrappers)
     }
 
-    /// The loops in the text that the program was loaded from.
+    /// Locates the loops to be replaced in the preprocessed text that the program was loaded from.
     fn reference(&self) -> Layout<'_> {
         let locate = |&(span, template)| {
             (clauses_at(&self.file, span).expect("checked as a precondition"), template)
@@ -151,7 +153,9 @@ impl<'a> Emitter<'a> {
         self.prelude() + &layout.edited(&(0..layout.text.len()), &[])
     }
 
-    /// The file with the reference form in place of the lines that contain replaced loops.
+    /// The `original` file, in which only the lines that contain replaced loops are taken from the
+    /// preprocessed output, with macros expanded. `pin_lines` adds `#line` directives that preserve
+    /// line numbers. Returns `None` if the lines cannot be matched.
     fn expanded(&self, original: &File<'_>, pin_lines: bool) -> Option<String> {
         let layout = self.reference();
         let (tokens, file) = (&self.file.tokens, self.plan.first()?.0.file);
@@ -199,7 +203,9 @@ impl<'a> Emitter<'a> {
         Some(text + &original.text[done..])
     }
 
-    /// Finds a loop before preprocessing, by its line and the number of equal keywords before it.
+    /// Finds the loop at `span` in `original`, the file before preprocessing, by its line and the
+    /// number of equal keywords before it on that line. Returns `None` if it is not found or
+    /// contains directives other than loop hints.
     fn locate(&self, original: &File<'_>, span: Span) -> Option<Clauses> {
         let location =
             Some(self.program.location(span)).filter(|location| location.file == self.name)?;
@@ -221,7 +227,8 @@ impl<'a> Emitter<'a> {
         plain.then_some(clauses)
     }
 
-    /// The guard of the data model and the prototypes that the summaries need.
+    /// The C text that precedes the emitted program: a `_Static_assert` of the data model, the
+    /// prototypes that the summaries need, and the functions that check their obligations.
     fn prelude(&self) -> String {
         let model = self.program.machine;
         let [int, long, pointer] =
@@ -246,7 +253,8 @@ impl<'a> Emitter<'a> {
     }
 }
 
-/// A text in which the planned loops have been found.
+/// A source text, original or preprocessed, with the positions of the loops that are to be
+/// replaced.
 struct Layout<'l> {
     text: &'l str,
     /// The loops in textual order, with their summaries.
@@ -256,7 +264,8 @@ struct Layout<'l> {
 }
 
 impl Layout<'_> {
-    /// A part of the text with its loops replaced, and with those of the wrappers that lie in it.
+    /// The bytes `range` of the text, with their loops replaced by summaries and with those
+    /// `wrappers` (checks around stores) applied that lie in the range.
     fn edited(&self, range: &Range<usize>, wrappers: &[&Wrapper]) -> String {
         let mut outside = wrappers.to_vec();
         outside.retain(|wrapper| encloses(range, &wrapper.range));
@@ -278,13 +287,15 @@ impl Layout<'_> {
         if range.start > 0 && edited.starts_with('#') { format!("\n{edited}") } else { edited }
     }
 
-    /// The directive that gives the text at an offset its original line.
+    /// A `#line` directive that restores the original line number at `offset`; empty unless line
+    /// numbers are to be preserved.
     fn pin(&self, offset: usize) -> String {
         let Some(name) = self.pinned else { return String::new() };
         format!("\n#line {} {name:?}\n", self.text[..offset].matches('\n').count() + 1)
     }
 
-    /// The code in place of a loop, which is within loops that have the `outer` wrappers.
+    /// The C code that replaces a loop: `template` with the loop's own clauses filled in. `outer`
+    /// has the checks that the summaries of enclosing loops wrap around stores.
     fn summary(&self, clauses: &Clauses, template: &Template, outer: &[&Wrapper]) -> String {
         let line = self.text[..clauses.whole.start].rsplit('\n').next().unwrap_or("");
         let newline = format!("\n{}", &line[..line.len() - line.trim_start().len()]);

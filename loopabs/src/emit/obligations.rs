@@ -11,7 +11,8 @@ use cfa::{Program, Property, Span};
 /// The function of the C library that reports a failed assertion.
 const ASSERT_FAIL: &str = "__assert_fail";
 
-/// A statement that violates the property that the other verifier checks.
+/// The kind of C statement by which emitted code reports a failed proof obligation. It is chosen to
+/// violate the property for which the emitted program will be verified.
 #[derive(Clone, Debug)]
 pub(super) enum Violation {
     Assertion,

@@ -9,7 +9,8 @@ use std::collections::BTreeMap;
 use cfa::names::Name;
 use cfa::{BinOp, ExprId, ExprKind, Exprs, Program, UnOp, VarId};
 
-/// Like [`cfa::cexpr::expression`], with subtractions.
+/// Like [`cfa::cexpr::expression`], but prints unsigned arithmetic with negative constants as
+/// subtraction: `x - 1U` in place of `x + 4294967295U`.
 pub(super) fn c_expression(
     program: &Program,
     from: &Exprs,

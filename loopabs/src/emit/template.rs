@@ -15,7 +15,8 @@ use crate::summary::{Guard, Stmt, Summary};
 
 const TOO_LARGE: &str = "an expression of the summary is too large";
 
-/// A piece of a template.
+/// A piece of the C code of a summary: literal text, or a placeholder for a clause or the body of
+/// the original loop.
 #[derive(Clone, Debug)]
 pub(crate) enum Piece {
     /// C code; the indentation of the loop is added after each line break.
@@ -26,7 +27,7 @@ pub(crate) enum Piece {
     Body,
 }
 
-/// The C code of a summary.
+/// The C code of a summary, with placeholders for the clauses and the body of the original loop.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Template {
     pub(super) pieces: Vec<Piece>,
@@ -76,7 +77,7 @@ impl<'a> Printer<'a> {
         self.template
     }
 
-    /// Ends code that calls the loop's [`check_function`].
+    /// Finishes the template, and marks it as calling the loop's [`check_function`].
     pub(crate) fn close_with_obligations(self) -> Template {
         Template { has_obligations: true, ..self.close() }
     }
@@ -89,7 +90,8 @@ impl<'a> Printer<'a> {
         self.template.wrappers.push(wrapper);
     }
 
-    /// The last clause of a `for`, if there is one, as the left operand of a comma.
+    /// Appends the third clause of a `for` and a comma, as in `i++, `. Appends nothing if the loop
+    /// has no such clause.
     pub(crate) fn step(&mut self) -> &mut Self {
         if self.has_step { self.hole(Piece::Step).text(", ") } else { self }
     }
@@ -215,7 +217,8 @@ impl<'a> Printer<'a> {
         target.parts.iter().map(assign).collect()
     }
 
-    /// An expression that may have any value of a type.
+    /// A C expression with an arbitrary value of type `ty`, such as `__VERIFIER_nondet_int()`.
+    /// Fails if the program gives that function another meaning.
     pub(crate) fn nondet(&mut self, ty: ScalarType) -> Result<String, String> {
         let c_type = match ty {
             ScalarType::Bool => {
@@ -248,7 +251,9 @@ impl<'a> Printer<'a> {
         Ok(format!("{name}()"))
     }
 
-    /// Makes sure that `name` denotes an external function without parameters at the loop.
+    /// Ensures that emitted code can call the external function `c_type name(void)` at the loop,
+    /// adding a prototype if needed. Fails if the program defines, hides or incompatibly declares
+    /// the name.
     pub(crate) fn require(
         &mut self,
         name: &str,

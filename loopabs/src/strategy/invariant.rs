@@ -83,7 +83,9 @@ fn by_induction(
     Ok(stmts)
 }
 
-/// The naive abstraction with assumptions that nothing in the summary justifies.
+/// Builds the summary of the naive strategy (havoc, then the last iteration), which also assumes
+/// `invariant` and the body's leading `assertions`. The summary does not check these assumptions,
+/// so they must have been proved.
 fn on_trust(
     site: &Site<'_>,
     invariant: Option<Guard>,
@@ -110,7 +112,8 @@ fn on_trust(
     Ok(if_entered(site, block))
 }
 
-/// The leading assertions that C can express at the loop, if they have been proved.
+/// The conditions of the assertions with which the loop body begins, as far as C can express them
+/// at the loop. Empty unless the program has been proved safe and the summary is for emission.
 fn proved_assertions(builder: &Builder<'_>) -> Vec<Guard> {
     let site = builder.site;
     if !site.facts.is_safe || site.facts.purpose != Purpose::Emission {
@@ -123,7 +126,8 @@ fn proved_assertions(builder: &Builder<'_>) -> Vec<Guard> {
         .collect()
 }
 
-/// A formula as a term, unless it is trivial or C cannot express it at the loop.
+/// Copies the formula `id` into the summary. Returns `None` if it is constantly true, mentions an
+/// address, or cannot be written in C at the loop.
 fn express<'b>(builder: &'b Builder<'_>, exprs: &Exprs, id: ExprId) -> Option<Term<'b>> {
     let is_true = exprs.as_const(id).is_some_and(|value| value != 0);
     if is_true || mentions_address(builder.site, exprs, id) {

@@ -19,19 +19,21 @@ use crate::summary::{Guard, Stmt, Summary};
 /// A loop abstraction strategy.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Strategy {
-    /// The loop itself.
+    /// No abstraction: the original loop is kept.
     Base,
     /// Phase extrapolation: accelerates each path through the body, then the loop itself.
     Phases,
-    /// Nondeterministic values that satisfy an invariant, then the last iteration.
+    /// Havocs what the loop modifies, assumes a given loop invariant, and then executes the last
+    /// iteration.
     Invariant,
     /// Output abstraction: accelerates the induction variables, then the last iteration.
     Output,
-    /// Constant extrapolation: the final values in closed form.
+    /// Constant extrapolation: replaces the loop by assignments of the final values, which are
+    /// computed in closed form.
     Constant,
-    /// Nondeterministic values, then the last iteration.
+    /// Havocs what the loop modifies, and then executes the last iteration.
     Naive,
-    /// Nondeterministic values for which the condition does not hold.
+    /// Havocs what the loop modifies, and assumes that the loop condition is false.
     Havoc,
     /// Memory abstraction: any iteration, with a frame and an invariant that are guessed and
     /// asserted; see [`crate::Augmented::with_guesses`] and [`crate::Loops::with_memory`].
@@ -111,7 +113,8 @@ impl fmt::Display for Strategy {
     }
 }
 
-/// Executes `block` if the loop is entered.
+/// Wraps `block` in an `if` on the loop condition. For a `do` loop, which is always entered,
+/// returns `block` itself.
 fn if_entered(site: &Site<'_>, block: Vec<Stmt>) -> Vec<Stmt> {
     match site.statement.kind {
         SiteKind::While | SiteKind::For => vec![Stmt::If(Guard::LoopCondition, block, Vec::new())],
@@ -119,12 +122,14 @@ fn if_entered(site: &Site<'_>, block: Vec<Stmt>) -> Vec<Stmt> {
     }
 }
 
-/// Assigns nondeterministic values to the modified set.
+/// The statements that havoc everything that the loop modifies, or the reason why that is
+/// impossible.
 fn havoc_modified(site: &Site<'_>) -> Result<Vec<Stmt>, String> {
     Ok(site.modified()?.into_iter().map(Stmt::Havoc).collect())
 }
 
-/// The last iteration, from the loop head.
+/// The statements for the last iteration of a loop: assume the condition (except for `do`), execute
+/// the body and the step once, and assume that the condition is false.
 fn last_iteration(site: &Site<'_>) -> Vec<Stmt> {
     match site.statement.kind {
         SiteKind::While | SiteKind::For => {

@@ -47,7 +47,8 @@ pub(super) fn apply(site: &Site<'_>) -> Result<Summary, String> {
     Ok(builder.finish(Fidelity::Exact, block))
 }
 
-/// Performs the next iterations that certainly take the given path.
+/// The statements that accelerate one `path` through the body: they compute how many of the next
+/// iterations certainly take the path, and apply the effect of all those iterations at once.
 fn phase(builder: &Builder<'_>, path: &Path) -> Result<Vec<Stmt>, String> {
     let written = path.written(builder.site);
     if written.is_empty() {
@@ -66,10 +67,12 @@ fn phase(builder: &Builder<'_>, path: &Path) -> Result<Vec<Stmt>, String> {
     Ok(bounds.block)
 }
 
-/// A lower bound on the number of iterations for which a condition holds; `None` if it is valid.
+/// A lower bound on the number of consecutive iterations for which a condition holds; `None` if it
+/// holds for ever.
 type Bound<'b> = Option<Term<'b>>;
 
-/// Generates the code that computes bounds.
+/// Generates the statements that compute for how many iterations the conditions of a path keep
+/// holding.
 struct Bounds<'b, 's> {
     builder: &'b Builder<'s>,
     updates: Updates,
@@ -101,7 +104,8 @@ impl<'b> Bounds<'b, '_> {
         }
     }
 
-    /// The bound for a condition to have the given truth value. Fails if none is known.
+    /// A lower bound on the number of iterations for which `cond` keeps the value `truth`. Fails if
+    /// no bound is known.
     fn of(&mut self, cond: &Cond, truth: bool) -> Result<Bound<'b>, String> {
         match (cond, truth) {
             (Cond::Unknown, _) => Err("a branch condition is not linear".to_owned()),
@@ -185,7 +189,8 @@ impl<'b> Bounds<'b, '_> {
     }
 }
 
-/// The bound of a condition with a constant truth value.
+/// The iteration bound of a constant condition: unlimited (`None`) if it `holds`, and otherwise an
+/// error.
 fn constant<'b>(holds: bool) -> Result<Bound<'b>, String> {
     if holds { Ok(None) } else { Err("a condition never holds".to_owned()) }
 }

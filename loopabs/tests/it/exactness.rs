@@ -19,7 +19,7 @@ fn load(text: &str) -> Program {
     cfa_c::load(&[source], &options).unwrap_or_else(|error| panic!("{error}\n{text}"))
 }
 
-/// Runs a program with a step limit.
+/// Interprets a program on `inputs`, and returns how the run ends; `None` if it runs out of fuel.
 fn execute(program: &Program, inputs: &mut impl Inputs) -> Option<End> {
     let targets = program.targets(&Property::default_errors());
     let setup = Setup::new(&targets, Storage::Inputs);
@@ -27,7 +27,8 @@ fn execute(program: &Program, inputs: &mut impl Inputs) -> Option<End> {
     machine.run(inputs, 1 << 21)
 }
 
-/// Runs the emitted program; if it returns, so must the grafted CFA.
+/// Runs the C text `emitted` and returns how it ends. If it returns normally, asserts that
+/// `grafted`, the CFA with the same summaries, does too.
 fn execute_both(emitted: &str, grafted: &Augmented) -> Option<End> {
     let end = execute(&load(emitted), &mut NoInputs);
     if end == Some(End::Returned) {
@@ -49,7 +50,8 @@ fn renamed(text: &str, from: &str, to: &str) -> String {
     result
 }
 
-/// A loop over `i` and its copy over `j`, from the same values; an error if the results differ.
+/// Generates a C program with a loop over `i` and a copy of it over `j`, which start from the same
+/// values. The program calls `reach_error` if their results differ.
 fn twice(ty: &str, header: &str, body: &str, [start, bound]: [i128; 2]) -> String {
     let copy = |name: &str, sum: &str| {
         let named = |text: &str| renamed(&renamed(text, "i", name), "s", sum);
@@ -69,7 +71,8 @@ fn twice(ty: &str, header: &str, body: &str, [start, bound]: [i128; 2]) -> Strin
     )
 }
 
-/// Compares the summarised second loop with the first; returns whether both terminated.
+/// Summarises the second loop of a program from `twice` with `strategy`, runs the result, and
+/// panics if the two loops disagree. Returns `false` if the run does not end within its fuel.
 fn compare(text: &str, strategy: Strategy) -> bool {
     let program = load(text);
     let loops = Loops::new(&program, &BTreeSet::new(), Purpose::Emission);
@@ -193,7 +196,8 @@ fn phase_extrapolation_is_exact_in_machine_arithmetic() {
     assert!(all > 400 && ended > 250, "{ended} of {all}");
 }
 
-/// Extrapolation alone, with a large trip count: it must terminate quickly with the right values.
+/// Phase extrapolation must turn loops with hundreds of millions of iterations into code that
+/// computes the right values within the interpreter's fuel.
 #[test]
 fn phases_are_made_at_once() {
     for (body, expected) in [
@@ -243,7 +247,7 @@ fn a_loop_that_never_ends_ends_the_execution() {
     assert!(matches!(end, Some(End::Halted(_))), "{end:?}\n{printed}");
 }
 
-/// A test vector.
+/// Supplies the listed values, in order, as the inputs of a run.
 struct Given(Vec<i128>);
 
 impl Inputs for Given {

@@ -27,14 +27,16 @@ fn loops(program: &Program) -> Loops {
     Loops::new(program, &program.targets(&Property::default_errors()), Purpose::Emission)
 }
 
-/// The reasons why strategies do not apply to the loop with the given number.
+/// The report for the loop with the index `site` in the C code `body`: which strategies apply, and
+/// why the others do not.
 fn report(body: &str, site: usize) -> String {
     let program = load(&format!("{HEADER}{body}"));
     let report = &loops(&program).reports(&program)[site];
     report.to_string().split_once(" strategies: ").unwrap().1.to_owned()
 }
 
-/// The program with a strategy for the first loop.
+/// Emits the C program `text` with `strategy` applied to its first loop. Asserts that the output
+/// equals `expected` and can be loaded again.
 fn printed(text: &str, strategy: Strategy, expected: &Expect) {
     let program = load(text);
     let rendered =
@@ -43,7 +45,8 @@ fn printed(text: &str, strategy: Strategy, expected: &Expect) {
     load(&rendered);
 }
 
-/// Figure 1a.
+/// The program of Figure 1a of Beyer, Lingsch Rosenfeld and Spiessl (2022): a loop that counts an
+/// even number down in steps of 2.
 const FIGURE_1: &str = "int main(void) {
   unsigned int x = 0x0ffffff0;
   while (x > 0) {
@@ -130,7 +133,8 @@ fn figure_1d_naive() {
     );
 }
 
-/// Figure 2: a symbolic trip count, and a `for` loop that declares its counter.
+/// Compares the C code that constant extrapolation emits for a `for` loop that declares its counter
+/// and has a symbolic trip count, as in Figure 2 of Beyer, Lingsch Rosenfeld and Spiessl (2022).
 #[test]
 fn figure_2_constant_extrapolation() {
     printed(
@@ -257,7 +261,8 @@ fn writes_through_pointers_count() {
     );
 }
 
-/// Only the lowering knows which variables it made; the source may use any name.
+/// A loop that writes a structure through a byte pointer is refused if the structure has bits that
+/// no lvalue names, such as padding or an unnamed bit-field, since a havoc could not assign them.
 #[test]
 fn what_is_modified_has_no_bits_without_a_name() {
     let said = |members: &str| {
@@ -440,7 +445,8 @@ fn phases_are_computed_in_front_of_the_loop() {
     );
 }
 
-/// The CFA omits these effects, so they prevent emission but not grafting.
+/// Effects that the CFA omits, such as an access to a `_Float128` or a call of a weak function,
+/// prevent the emission of a summary as C, but not its use in the CFA.
 #[test]
 fn effects_that_only_the_source_has() {
     for (declarations, before, body, reason) in [

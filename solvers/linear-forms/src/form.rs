@@ -20,7 +20,8 @@ impl Symbol {
 }
 
 const CAPACITY: usize = 4;
-/// With symbols of at most 2^91, these limits keep every evaluation within `i128`.
+/// The greatest magnitude of a coefficient in a form. With symbols of at most 2^91, this limit and
+/// that on constants keep every evaluation within `i128`.
 pub const MAX_COEFFICIENT: i128 = 1 << 24;
 const MAX_CONSTANT: i128 = 1 << 118;
 

@@ -22,7 +22,8 @@ const LAST_RELATIONS: u32 = 12;
 /// at the entry or exit of a function.
 const MAX_CHANGED: usize = 8;
 const MAX_COMPARED: usize = 16;
-/// The most compared symbols and the most inequalities of a [coarse](Generalisation::coarse) join.
+/// The maximum number of symbols that a [coarse](Generalisation::coarse) join compares pairwise to
+/// guess inequalities.
 const COARSE_COMPARED: usize = 5;
 const COARSE_RELATIONS: usize = 8;
 /// The maximum number of ways in which an inequality of one joined state is rewritten over the
@@ -30,7 +31,8 @@ const COARSE_RELATIONS: usize = 8;
 const MAX_IMAGES: usize = 4;
 /// A guessed inequality is kept only if its constant is at most this.
 const MAX_SLACK: i128 = 1 << 12;
-/// The most by which an inequality is taken to change in each iteration.
+/// The greatest change per loop iteration for which a join extrapolates an inequality with the
+/// iteration counter.
 const MAX_STEP: i128 = 64;
 
 /// What a join is for.
@@ -95,7 +97,8 @@ struct Generalised {
     witnessed: Option<usize>,
 }
 
-/// A join in progress. The caller asks for a form for each pair of values, and then for the constraints.
+/// A join or widening of two states in progress. The caller first obtains a form over new symbols
+/// for each pair of corresponding values, and finally the constraints on these symbols.
 pub struct Generalisation<'a> {
     sides: [&'a Numbers; 2],
     purpose: Purpose,
@@ -139,7 +142,8 @@ impl<'a> Generalisation<'a> {
         form
     }
 
-    /// A form that is not related to any other.
+    /// A fresh symbol of the join's result that ranges over `limits` and is unrelated to all other
+    /// symbols.
     pub fn any(&mut self, limits: Interval) -> Form {
         let instances = [limits.low, limits.high].map(Form::constant);
         self.symbols.push(Generalised { instances, scale: 0, limits, witnessed: None });
@@ -246,7 +250,8 @@ impl<'a> Generalisation<'a> {
         form.terms().iter().any(is_step)
     }
 
-    /// The constraints of the result.
+    /// Completes the join, and returns the ranges of the new symbols and the inequalities between
+    /// them. `guesses` are further inequalities to test.
     pub fn finish(self, guesses: &Guesses) -> Numbers {
         let mut numbers = Numbers {
             ranges: Vec::with_capacity(self.symbols.len() + 16),
@@ -317,7 +322,8 @@ impl<'a> Generalisation<'a> {
         }
     }
 
-    /// Adds the inequalities that hold on both sides.
+    /// Adds to `numbers` inequalities over the new symbols that hold in both joined states.
+    /// Candidates come from the two states, from pairs of the `changed` symbols and from `guesses`.
     fn relate(&self, numbers: &mut Numbers, changed: &[usize], guesses: &Guesses) {
         let only_keeps = match self.purpose {
             Purpose::Inclusion(_) => true,
@@ -507,7 +513,9 @@ impl<'a> Generalisation<'a> {
 mod tests {
     use super::*;
 
-    /// A loop whose counter has reached the end of its type must be found stable.
+    /// Tests that the inclusion test of `i + 1` in `i`, for `i` in `0..=INT_MAX` and within the
+    /// limits of `int`, reproduces the original constraints. Otherwise a loop with such a counter
+    /// would never stabilise.
     #[test]
     fn bits_stay_within_the_limits_of_a_type() {
         let limits = Interval::of_type(cfa::IntTy::INT);

@@ -22,7 +22,8 @@ pub const HUGE: i128 = 1 << 90;
 /// No execution without undefined behaviour moves a pointer by so many elements.
 pub const FAR: i128 = 1 << 66;
 
-/// No execution has the state.
+/// The error that an assumption contradicts the constraints, so that the state describes no
+/// execution.
 #[derive(Clone, Copy, Debug)]
 pub struct Infeasible;
 
@@ -55,7 +56,7 @@ impl PartialEq for Range {
     }
 }
 
-/// The bits that the numbers of an interval may have.
+/// A mask of the low 64 bits that may be 1 in some number of `interval`.
 fn mask_of(interval: Interval) -> u64 {
     match (interval.as_constant(), u64::try_from(interval.high)) {
         (Some(value), _) => value as u64,
@@ -312,7 +313,8 @@ impl Numbers {
         Interval::new(low.min(high), high)
     }
 
-    /// All that is known about the value of a form, given its bounds.
+    /// The range of `form` with the interval `bounds`, completed by what its symbols imply:
+    /// possible bits, exclusion of zero, landmarks and notes for reports.
     pub fn range_with(&self, form: &Form, bounds: Interval) -> Range {
         let mut range = Range::new(bounds);
         let zeros = form.content().trailing_zeros();
@@ -333,7 +335,8 @@ impl Numbers {
         range
     }
 
-    /// The store from which the widest symbol of a form has its range.
+    /// For reports: the store edge from which the symbol of `form` with the widest interval has its
+    /// range, if one is recorded.
     pub fn store_of(&self, form: &Form) -> Option<EdgeId> {
         let ranges = form.terms().iter().map(|term| &self.ranges[term.0.index()]);
         ranges.max_by_key(|range| range.interval.high - range.interval.low)?.store
@@ -344,7 +347,8 @@ impl Numbers {
         form.terms().iter().any(|term| self.ranges[term.0.index()].is_assumed)
     }
 
-    /// Notes that a form has failed a check, after which it is taken to be in range.
+    /// Marks the symbols of `form`, for reports, as bounded only by assuming that an unproved check
+    /// holds. Their values do not change.
     pub fn note_failure(&mut self, form: &Form) {
         form.terms().iter().for_each(|term| self.ranges[term.0.index()].is_assumed = true);
     }
@@ -372,7 +376,8 @@ impl Numbers {
         self.tested_bound(form).map_or(own, |bound| bound.min(own))
     }
 
-    /// The bound that a condition has put on a sum, as `used + size <= 4096` does.
+    /// The upper bound of `form` that a stored inequality over the same sum gives directly, such as
+    /// `used + size <= 4096`. `None` if there is none, or the form has fewer than two terms.
     fn tested_bound(&self, form: &Form) -> Option<i128> {
         if form.terms().len() < 2 {
             return None;
@@ -394,7 +399,7 @@ impl Numbers {
         }
     }
 
-    /// The form without the symbols that have only one value.
+    /// The form with each symbol that has only one possible value replaced by that value.
     pub fn folded(&self, form: &Form) -> Form {
         let value = |symbol: Symbol| self.ranges[symbol.index()].interval.as_constant();
         if form.terms().iter().all(|term| value(term.0).is_none()) {
@@ -501,7 +506,9 @@ impl Numbers {
         Ok(())
     }
 
-    /// Adds a fact that always holds. Ignoring a contradiction only loses precision.
+    /// Assumes that `form` lies in `range`, for a fact that always holds, as opposed to a branch
+    /// condition. Does nothing if `form` is `None`. A contradiction is ignored, which only loses
+    /// precision.
     pub fn learn(&mut self, form: Option<Form>, range: Interval) {
         let Some(form) = form else { return };
         let known = self.interval(&form);

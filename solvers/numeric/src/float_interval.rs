@@ -69,7 +69,8 @@ impl FloatInterval {
         Self::new(ty, convert(values.low), convert(values.high))
     }
 
-    /// Truncates to machine integers.
+    /// The results of casting the elements to `ty`, truncating towards zero. Fails if some element
+    /// is NaN, infinite or out of range.
     ///
     /// # Errors
     /// If some element is NaN or does not fit `ty`.
@@ -120,7 +121,8 @@ impl FloatInterval {
         Self { low: self.low.max(-self.high).max(0.0), high: self.high.max(-self.low), ..self }
     }
 
-    /// A binary operator. `same` states that both operands are the same concrete value.
+    /// Over-approximates the results of `self op right`. `same` states that both operands are the
+    /// same concrete value, as in `x * x`.
     pub fn binary(self, op: FloatOp, right: Self, same: bool) -> Self {
         let Self { ty, low, high, .. } = self;
         let nan = self.nan || right.nan;

@@ -152,7 +152,8 @@ impl Interval {
         }
     }
 
-    /// A binary machine operator on values of `ty`; exact on singletons.
+    /// Over-approximates `self op right` with wrap-around in `ty`; exact on singletons. Fails if
+    /// the operation may be undefined, as for a divisor that may be 0.
     ///
     /// # Errors
     /// If the operation is undefined for some pair of elements.
@@ -214,7 +215,8 @@ impl Interval {
         }
     }
 
-    /// Known-bits reasoning: all elements share the common prefix of the two bounds.
+    /// Over-approximates the bitwise and, or, or exclusive or of two intervals in `ty`, using that
+    /// all elements of an interval share the leading bits in which its bounds agree.
     fn bitwise(self, op: BinOp, ty: IntTy, right: Self) -> Self {
         let mask = (1i128 << ty.bits) - 1;
         let [(x, free_x), (y, free_y)] = [self, right].map(|Self { low, high }| {
@@ -247,7 +249,8 @@ impl Interval {
         }
     }
 
-    /// Whether all elements are non-zero (`true`) or zero (`false`).
+    /// `Some(true)` if no element is zero, `Some(false)` if zero is the only element, and otherwise
+    /// `None`.
     #[inline]
     pub fn truth(self) -> Option<bool> {
         self.compare(CmpOp::Ne, Self::constant(0))

@@ -12,7 +12,7 @@ pub struct IntervalSet {
 }
 
 impl From<Interval> for IntervalSet {
-    /// Requires a non-empty interval.
+    /// The set of all elements of `interval`, which must not be empty.
     fn from(interval: Interval) -> Self {
         let congruence = interval.as_constant().map_or(Congruence::TOP, Congruence::constant);
         Self { intervals: vec![interval], congruence }

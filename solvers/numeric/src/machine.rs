@@ -107,7 +107,8 @@ pub enum CmpOp {
 }
 
 impl CmpOp {
-    /// The comparison that holds where this one has the given truth value.
+    /// The operator and operands of `left self right` if `truth` is true, and otherwise of its
+    /// negation on integers: `!(a < b)` becomes `b <= a`.
     pub fn holding<T>(self, left: T, right: T, truth: bool) -> (CmpOp, T, T) {
         match (self, truth) {
             (_, true) => (self, left, right),

@@ -4,7 +4,8 @@
 use crate::machine::{FloatTy, IntTy};
 use crate::{FloatInterval, Interval};
 
-/// A set of bit patterns of one type, in whichever reading bounds it better.
+/// A set of bit patterns of one type, represented as an interval of either integers or
+/// floating-point numbers.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub enum ValueInterval {
     /// Integers. A floating-point constant takes this form too, which keeps the sign of a zero.
@@ -26,7 +27,7 @@ impl ValueInterval {
         Self::Int(Interval::of_type(ty))
     }
 
-    /// 1, 0, or either.
+    /// The value 1 for `Some(true)`, 0 for `Some(false)`, and both values for `None`.
     #[inline]
     pub fn from_truth(truth: Option<bool>) -> Self {
         truth.map_or(Self::Int(Interval::BOOL), |truth| Self::constant(truth.into()))

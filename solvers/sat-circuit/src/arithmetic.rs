@@ -210,7 +210,8 @@ impl Circuit {
         })
     }
 
-    /// Whether the facts decide a comparison.
+    /// Whether the comparison `a op b` has a constant result, because the operands are the same
+    /// word or by their known bounds and residues.
     fn is_decided(&self, op: Op, a: Word, b: Word) -> bool {
         let facts = self.derive(Kind::Apply(op, a, b), 1);
         a == b || facts.low == facts.high

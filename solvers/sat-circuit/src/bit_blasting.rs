@@ -58,7 +58,8 @@ impl Solver {
         Some(())
     }
 
-    /// After [`Answer::Unsat`], the positions of words that cannot all be 1.
+    /// After [`Answer::Unsat`], the indices into the queried words of an unsatisfiable core: a
+    /// subset that cannot all be 1.
     pub fn core(&self) -> &[usize] {
         &self.core
     }

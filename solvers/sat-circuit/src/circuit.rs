@@ -113,17 +113,19 @@ impl Circuit {
         (low == high).then_some(low)
     }
 
-    /// The low bits of a number.
+    /// The constant word with the low `width` bits of `value`.
     pub fn constant(&mut self, value: u64, width: u32) -> Word {
         self.build(Kind::Const(value & mask(width)), width)
     }
 
-    /// The input with a number and a width.
+    /// The free variable of `width` bits that `number` identifies. Equal arguments give the same
+    /// word.
     pub fn input(&mut self, number: u32, width: u32) -> Word {
         self.build(Kind::Input(number), width)
     }
 
-    /// `base + offset`.
+    /// A word for the address `base + offset`. Unlike a plain sum, it keeps the base recognisable,
+    /// so that the object of an access can be found.
     pub fn address(&mut self, base: u64, offset: Word) -> Word {
         self.build(Kind::Address(base, offset), self.width(offset))
     }

@@ -94,7 +94,8 @@ impl Facts {
 }
 
 impl Circuit {
-    /// The facts of a new word.
+    /// Computes bounds and residues for the result of the operation `kind` from those of its
+    /// operands.
     pub(crate) fn derive(&self, kind: Kind, width: u32) -> Facts {
         let of = |word| self.facts(word);
         if let Some(value) = self.compute(kind, width, |word| self.value(word)) {

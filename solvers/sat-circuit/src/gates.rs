@@ -28,7 +28,7 @@ impl Bit {
         self.0 as usize / 2
     }
 
-    /// Negated once more if `other` is negated.
+    /// This bit, negated if `other` carries a negation.
     fn signed_like(self, other: Bit) -> Bit {
         Bit(self.0 ^ other.0 & 1)
     }
@@ -43,7 +43,8 @@ enum Function {
     Majority,
 }
 
-/// A function and its operands; unused ones are zero.
+/// A logic gate: its Boolean function and up to three operands. Unused operands are the constant
+/// zero.
 type Gate = (Function, [Bit; 3]);
 
 pub(crate) struct Gates {

@@ -4,7 +4,8 @@
 use crate::circuit::mask;
 use crate::{Circuit, Kind, Op, Word};
 
-/// The most case splits for putting bytes together.
+/// The maximum number of if-then-else conditions that are moved outwards when bytes are
+/// concatenated to a word.
 const MAX_SPLITS: u32 = 64;
 
 impl Circuit {

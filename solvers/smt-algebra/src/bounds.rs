@@ -180,7 +180,8 @@ impl Bounds {
         product.leq(all(width, false)).then_some((product.low as u128, product.high as u128))
     }
 
-    /// Distributes an extension over a polynomial that cannot overflow.
+    /// Rewrites the sign or zero extension `t` of a polynomial to the polynomial of the extended
+    /// operands. `None` unless `t` is such an extension and the bounds exclude overflow.
     pub(crate) fn extended(&self, terms: &mut Terms, t: TermId) -> Option<TermId> {
         let (wide, arg, signed) = match *terms.get(t) {
             Term::Sext { width, arg } => (width, arg, true),

@@ -16,7 +16,7 @@ use crate::elimination::Definitions;
 use crate::groebner::Ideal;
 use crate::{MAX_SIZE, equation, linearisation};
 
-/// Maximum number of cases.
+/// The number of cases of one formula beyond which case splitting gives up.
 const MAX_CASES: usize = 64;
 /// Sums with at least this many if-then-elses are split.
 const MIN_ITES: usize = 4;
@@ -98,7 +98,8 @@ fn simplify_case(terms: &mut Terms, formula: TermId) -> TermId {
     formula
 }
 
-/// Distributes extensions and adds the equations that the comparisons imply.
+/// Rewrites a conjunction to an equivalent one using the bounds that its comparisons imply: moves
+/// sign and zero extensions into sums that cannot overflow, and adds implied equations.
 fn apply_bounds(terms: &mut Terms, formula: TermId) -> TermId {
     let mut parts = terms.conjuncts(formula);
     let bounds = Bounds::new(terms, &parts);
@@ -207,7 +208,8 @@ impl CaseRewriter {
         terms.bv_cmp(op, a, b)
     }
 
-    /// Reduces a term if that lowers its degree.
+    /// The bit-vector term `t` reduced modulo the equations of the case, if that lowers its
+    /// polynomial degree; otherwise `t`.
     fn number(&self, terms: &mut Terms, t: TermId) -> TermId {
         let width = terms.width(t);
         let Some(ideal) = self.ideals.get(&width).filter(|_| terms.is_arithmetic(t)) else {

@@ -11,12 +11,13 @@ use smt::term::TermId;
 use smt::term::polynomial::{Monomial, Polynomial, minus, plus, times};
 use smt::term::semantics::inverse_odd;
 
-/// Maximum number of definitions.
+/// The maximum number of variables that are eliminated by solving equations for them.
 const MAX_DEFINITIONS: usize = 40;
-/// Maximum number of remaining equations.
+/// The maximum number of equations that are kept although they cannot be solved for a variable.
 const MAX_REMAINING: usize = 24;
 
-/// A rewrite system derived from polynomial equations.
+/// Polynomial equations modulo `2^width` as a rewrite system: substitutions for the variables that
+/// can be solved for, and the ideal of the other equations.
 pub(crate) struct Definitions {
     width: u32,
     /// Definitions in solved form: no defined variable occurs on a right-hand side.
@@ -74,7 +75,8 @@ impl Definitions {
         self.rules.push((unknown, value));
     }
 
-    /// Solves an equation for some variable.
+    /// Solves `zero = 0` for a variable that occurs only in one linear term with an odd
+    /// coefficient. Returns the variable and its value.
     fn definition(&self, zero: &Polynomial) -> Option<(TermId, Polynomial)> {
         let (unknown, c) = zero.iter().find_map(|(monomial, &c)| {
             let [unknown] = monomial[..] else { return None };
@@ -95,7 +97,8 @@ impl Definitions {
         Some(result)
     }
 
-    /// Substitutes and reduces; `None` if the polynomial becomes too large.
+    /// Replaces the defined variables in `polynomial` and reduces it by the remaining equations;
+    /// `None` if the polynomial becomes too large.
     pub(crate) fn reduce(&self, polynomial: &Polynomial) -> Option<Polynomial> {
         self.ideal.reduce(&self.replaced(polynomial)?)
     }

@@ -12,7 +12,7 @@ use numeric::ring::Modular;
 use smt::term::polynomial::{Monomial, Polynomial, minus, plus};
 use smt::term::semantics::inverse_odd;
 
-/// Maximum size of the basis.
+/// The maximum number of polynomials in a Gröbner basis. At the limit, the basis stays incomplete.
 const MAX_RULES: usize = 24;
 /// Maximum number of critical pairs.
 const MAX_PAIRS: usize = 120;
@@ -21,13 +21,14 @@ const MAX_STEPS: usize = 400;
 /// Maximum degree of an S-polynomial.
 const MAX_DEGREE: usize = 6;
 
-/// A monic element of the basis.
+/// A monic polynomial of a Gröbner basis, used as a rule that rewrites its leading monomial.
 struct Rule {
     leading: Monomial,
     polynomial: Polynomial,
 }
 
-/// A rewrite system derived from polynomial equations.
+/// A possibly incomplete Gröbner basis for polynomial equations modulo `2^width`. A polynomial that
+/// reduces to zero is zero under the equations.
 pub(crate) struct Ideal {
     width: u32,
     rules: Vec<Rule>,

@@ -19,7 +19,8 @@ use smt::solver::Model;
 use smt::term::semantics::{mask, to_signed};
 use smt::term::{BvBin, BvCmp, BvUn, Sort, SymId, Term, TermId, Terms, Value};
 
-/// Bit limits above which values are reduced and multiples abstracted, so that bounds stay finite.
+/// The size in bits above which an integer term is reduced modulo `2^width`, so that its bounds
+/// stay finite. Multiples beyond `MULTIPLE_BITS` are abstracted.
 const MAX_BITS: u32 = 100;
 const MULTIPLE_BITS: u32 = 120;
 /// Wider bit-vectors are not translated.
@@ -69,7 +70,8 @@ impl InIntegers {
     }
 }
 
-/// Int-blasts a formula; `None` if it is too large or has neither arithmetic nor array reads.
+/// Over-approximates a bit-vector formula by one in linear integer arithmetic (int-blasting);
+/// `None` if it is too large or has neither arithmetic nor array reads.
 pub fn in_integers(terms: &mut Terms, formula: TermId) -> Option<InIntegers> {
     let order = terms.subterms(formula);
     let is_reason = |&t: &TermId| {
@@ -135,7 +137,8 @@ struct IntBlaster {
     conditions: FxHashMap<TermId, TermId>,
     /// Side constraints on fresh variables.
     ranges: Vec<TermId>,
-    /// Exact values, by term, width and signedness.
+    /// A cache of integer terms reduced into the range of a machine type, by term, width and
+    /// signedness.
     reduced: FxHashMap<(TermId, u32, bool), BoundedInt>,
     /// The reads of each array variable.
     reads: IndexMap<TermId, Vec<Read>>,

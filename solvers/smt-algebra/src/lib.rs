@@ -41,7 +41,7 @@ pub use product_abstraction::{
     all_without_products, has_product, has_quotient, is_expensive, without_products,
 };
 
-/// Larger formulas are left alone.
+/// The maximum number of subterms in a formula that this crate transforms.
 const MAX_SIZE: usize = 4_000;
 
 /// The sides of a bit-vector equation.

@@ -132,7 +132,8 @@ fn low_bits_among(terms: &mut Terms, nodes: &[TermId]) -> Vec<TermId> {
     products.map(|(width, monomial)| by_low_bits(terms, width, &monomial, bits)).collect()
 }
 
-/// The zero and unit lemmas of a product.
+/// Valid lemmas for each factor of the product `monomial`: if the factor is 0, so is the product,
+/// and if it is 1, the product equals that of the other factors.
 fn by_factors(terms: &mut Terms, width: u32, monomial: &Monomial) -> Vec<TermId> {
     let product = terms.polynomial_term(width, &[(monomial.clone(), 1)].into());
     let (zero, one) = (terms.bv(width, 0), terms.bv(width, 1));
@@ -151,7 +152,8 @@ fn by_factors(terms: &mut Terms, width: u32, monomial: &Monomial) -> Vec<TermId>
     result
 }
 
-/// The number of low bits that a mask or extract selects; 0 for other terms.
+/// The number of low bits that `t` selects if it is a mask such as `x & 3` or an extraction, and
+/// selects at most `LOW_BITS`; otherwise 0.
 fn low_bits(terms: &Terms, t: TermId) -> u32 {
     let bits = match *terms.get(t) {
         Term::BvBin(BvBin::And, a, b) => {
@@ -165,7 +167,8 @@ fn low_bits(terms: &Terms, t: TermId) -> u32 {
     if bits <= LOW_BITS { bits } else { 0 }
 }
 
-/// The lowest bits of a product depend on those of its factors only.
+/// A valid lemma that expresses the lowest `bits` bits of the product `monomial` by the lowest bits
+/// of its factors.
 fn by_low_bits(terms: &mut Terms, width: u32, monomial: &Monomial, bits: u32) -> TermId {
     let bits = bits.min(width);
     let mask = terms.bv(width, (1 << bits) - 1);

@@ -85,7 +85,8 @@ fn is_opaque(terms: &Terms, t: TermId) -> bool {
     }
 }
 
-/// The state of an abstraction.
+/// Replaces nonlinear products, quotients and remainders by fresh variables, the same variable for
+/// equal terms.
 #[derive(Default)]
 pub(crate) struct ProductAbstraction {
     memo: FxHashMap<TermId, TermId>,

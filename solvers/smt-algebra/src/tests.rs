@@ -134,7 +134,7 @@ fn exact_halves_and_definitions() {
     assert!(!proves(&mut n, &facts[1..], goal));
 }
 
-/// Makes formulas from bytes.
+/// A generator of test formulas, which takes its random choices from a byte string.
 struct Maker<'b> {
     bytes: std::slice::Iter<'b, u8>,
     terms: Terms,
@@ -236,7 +236,8 @@ impl Maker<'_> {
         }
     }
 
-    /// An equation of a sum of choices.
+    /// A random equation between a term and a sum of four if-then-else terms, as conditional
+    /// counting produces.
     fn counts(&mut self) -> TermId {
         let mut sum = self.number(NARROW, 0);
         for _ in 0..4 {

@@ -48,7 +48,8 @@ struct Instance {
     first_size: Option<usize>,
 }
 
-/// Instances by their formula and the width of their inputs, the most recently used last.
+/// A cache of incremental SAT instances, keyed by the asserted base formula and the number of bits
+/// of their inputs, the most recently used last.
 pub(crate) struct Instances {
     sums: Sums,
     all: IndexMap<(TermId, u32), Instance, FxBuildHasher>,
@@ -59,8 +60,9 @@ impl Instances {
         Self { sums, all: IndexMap::default() }
     }
 
-    /// Decides `base` and `formulas` for variables below `2^input_bits`; `None` if the effort does
-    /// not suffice.
+    /// Decides the conjunction of `base` and `formulas`, with all variables restricted to values
+    /// below `2^input_bits`, in the cached SAT instance for `base`. `None` if the effort does not
+    /// suffice.
     pub(crate) fn decide(
         &mut self,
         terms: &Terms,
@@ -128,7 +130,8 @@ impl Instance {
         None
     }
 
-    /// Pairs of cells to which a model gives the same index and different values.
+    /// The pairs of reads of one array to which `model` gives the same index but different values,
+    /// which violates the theory of arrays.
     fn conflicting_cells(&self, model: &mut Model) -> Vec<(Cell, Cell)> {
         let mut value = |word| model.value(&self.translator.circuit, word);
         let (mut first_at, mut pairs) = (FxHashMap::default(), Vec::new());

@@ -16,7 +16,7 @@ use crate::translate::Sums;
 const FEW_CONFLICTS: i32 = 1_000;
 /// The widths to which variables are narrowed in the search for a model of a nonlinear formula.
 const NARROW_WIDTHS: [u32; 2] = [3, 8];
-/// The work for a query in linear integer arithmetic.
+/// The step limit of a query in linear integer arithmetic.
 const INTEGER_STEPS: Steps = Steps::mega(300);
 
 /// An incremental solver that is fastest if the first assertion of many queries is the same.
@@ -46,7 +46,9 @@ impl LayeredSolver {
         Self { assertions, scopes, fragments, instances, z3, integers }
     }
 
-    /// Decides a conjunction. A core has positions in `formulas[1..]`.
+    /// Decides the conjunction of `formulas`, trying cheap incomplete procedures before full
+    /// bit-blasting; `None` if the limits stop it. An unsatisfiable core consists of indices into
+    /// `formulas[1..]`.
     fn decide(
         &mut self,
         terms: &mut Terms,

@@ -57,7 +57,8 @@ pub(crate) struct Translator {
     /// The scalar variables with their inputs.
     pub(crate) variables: Vec<(TermId, Word)>,
     pub(crate) cells: Vec<Cell>,
-    /// Higher bits of inputs are zero.
+    /// The number of low bits in which input variables are free. Their higher bits are fixed to
+    /// zero.
     input_bits: u32,
     sums: Sums,
     /// The word of each translated term. Arrays have no word of their own; their entry only marks

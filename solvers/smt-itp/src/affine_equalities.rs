@@ -11,7 +11,8 @@ use std::collections::BTreeMap;
 use crate::samples::State;
 use smt::term::{BvBin, Sort, SymId, TermId, Terms};
 
-/// Maximum number of variables per sort.
+/// The maximum number of variables of one sort among which affine equations are sought. A sort with
+/// more is skipped.
 const MAX_VARIABLES: usize = 10;
 
 /// Equations with larger coefficients are probably coincidental.

@@ -38,7 +38,8 @@ impl Budget {
         (granted > self.needed).then(|| Attempt::new(granted))
     }
 
-    /// Charges for work that the next attempt will continue.
+    /// Counts `steps` as wasted without raising the minimum size of the next attempt, which will
+    /// continue the work.
     pub fn charge(&mut self, steps: Steps) {
         self.wasted += steps;
     }

@@ -19,15 +19,17 @@ pub(crate) enum Rejection {
     /// A term mentions an instance that is not a program variable.
     #[error("interpolant {cut} mentions {name}")]
     Vocabulary { cut: usize, name: String },
-    /// A step is not inductive.
+    /// The interpolant before this block does not imply the interpolant after it.
     #[error("not inductive over block {block}")]
     NotInductive { block: usize },
-    /// The solver could not decide a step.
+    /// The solver could not decide whether this block leads from one interpolant to the next.
     #[error("block {block} could not be checked: {why}")]
     Unknown { block: usize, why: String },
 }
 
-/// Checks a proposal. This is the only constructor of [`Sequence`].
+/// Checks that `proposal` is an inductive interpolant sequence for the task's path: one formula
+/// over program variables per cut, leading block by block from `true` to `false`. This is the only
+/// constructor of [`Sequence`].
 pub(crate) fn check(
     task: &mut Task<'_>,
     proposal: &[TermId],

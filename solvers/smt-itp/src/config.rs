@@ -4,7 +4,7 @@
 use smt_z3::{Z3Config, Z3Logic};
 use steps::Steps;
 
-/// The engines.
+/// An algorithm that proposes interpolants for an infeasible path.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum EngineKind {
     /// Invariants of the path program, by Houdini.

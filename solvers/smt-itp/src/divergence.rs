@@ -17,10 +17,12 @@ use crate::task::Task;
 use smt::path::Stmt;
 use smt::term::{BvBin, Term, TermId, Terms};
 
-/// The cost of a sequence, ordered lexicographically; smaller is better.
+/// How much an interpolant sequence would enlarge the set of tracked predicates. Ordered
+/// lexicographically; smaller is better.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Debug)]
 pub(crate) struct Growth {
-    /// All atoms are already tracked.
+    /// Whether all atoms of the sequence are already tracked, so that refinement would make no
+    /// progress.
     pub(crate) stuck: bool,
     /// New atoms that are unlikely to generalise: members of oversized families that do not occur
     /// in the program, and atoms with if-then-elses or extracts.
@@ -31,7 +33,9 @@ pub(crate) struct Growth {
     pub(crate) size: usize,
 }
 
-/// Rates a sequence. Families with at least `family` members are oversized.
+/// Rates the interpolants `cuts` by the predicates that they would add. If `family` or more atoms
+/// at one location differ only in constants, as in `i == 1`, `i == 2`, the new ones count as
+/// diverging.
 pub(crate) fn growth(task: &mut Task<'_>, cuts: &[TermId], family: usize) -> Growth {
     let mut new: BTreeMap<u32, BTreeSet<TermId>> = BTreeMap::new();
     let mut known: BTreeMap<u32, BTreeSet<TermId>> = BTreeMap::new();
@@ -146,7 +150,8 @@ impl Skeletons {
     }
 }
 
-/// Distinguishes operators with the same discriminant. Integer coefficients are significant.
+/// A number for the attributes of `node` other than its variant and operands, such as its operator,
+/// its width or its integer coefficient.
 fn detail(node: &Term) -> u64 {
     match *node {
         Term::BvUn(op, _) => op as u64,

@@ -103,7 +103,8 @@ impl ComposedPath {
             .collect()
     }
 
-    /// The choices of a model.
+    /// Reads the initial values and the inputs of an execution from `model`; `None` if a value
+    /// cannot be represented.
     pub(crate) fn run(&self, terms: &Terms, model: &Model<'_>) -> Option<TestVector> {
         let initial = self.symbols.iter().map(|&sym| Some((sym, model.value(terms, sym, 0)?)));
         let inputs = self.reads.iter().map(|(&at, &input)| Some((at, model.eval(terms, input)?)));

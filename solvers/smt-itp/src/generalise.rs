@@ -12,7 +12,8 @@ use crate::task::Task;
 use smt::path::PathFormula;
 use smt::term::{SymId, Term, TermId, Terms};
 
-/// Maximum number of cubes in a cover.
+/// The maximum number of cubes (conjunctions of literals) in an interpolant that is built as a
+/// disjunction.
 const MAX_CUBES: usize = 10;
 
 /// Maximum number of values enumerated for a variable.
@@ -36,7 +37,8 @@ pub(crate) struct CutProblem<'a> {
 }
 
 impl CutProblem<'_> {
-    /// A formula over the atoms that holds at the cut and suffices for the goal.
+    /// An interpolant built from `atoms`: a formula that holds after the prefix and guarantees the
+    /// goal after the suffix. `None` if none is found.
     pub(crate) fn solve(&self, task: &mut Task<'_>, atoms: &[TermId]) -> Option<TermId> {
         let literals: Vec<TermId> = atoms.iter().flat_map(|&a| [a, task.terms.not(a)]).collect();
         let mut facts = task.open(self.prefix).implied(&[self.before], &literals);
@@ -72,7 +74,9 @@ impl CutProblem<'_> {
         kept
     }
 
-    /// Covers the reachable states by cubes over `atoms`. `facts` hold in all these states.
+    /// An interpolant in the form of a disjunction of cubes over `atoms`, which covers the states
+    /// reachable at the cut. `facts` hold in all these states. `None` if no small disjunction is
+    /// found.
     fn cubes(&self, task: &mut Task<'_>, atoms: &[TermId], facts: &[TermId]) -> Option<TermId> {
         let mut covered = TermId::FALSE;
         for _ in 0..MAX_CUBES {

@@ -8,7 +8,7 @@ use itertools::Itertools;
 use smt::path::{PathFormula, Stmt};
 use smt::term::{Sort, SymId, TermId, Terms};
 
-/// The useful part of a block as a graph.
+/// The adjacency lists of a block's *useful* edges: those on some path from its entry to its exit.
 #[derive(Debug)]
 pub(crate) struct Graph {
     outs: Adjacency,
@@ -165,7 +165,7 @@ pub(crate) fn extend(
     at.pop().expect("a block has an exit")
 }
 
-/// A preprocessed query.
+/// A path query with the graph and the formula of each of its blocks.
 #[derive(Debug)]
 pub(crate) struct Path<'q> {
     /// The query.

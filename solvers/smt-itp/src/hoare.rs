@@ -25,11 +25,13 @@ pub(crate) enum Violation {
     Unknown(String),
 }
 
-/// A block asserted in a solver scope, which is popped on drop.
+/// Checks Hoare triples for one block. The block's formula is asserted in a solver scope, which is
+/// popped on drop.
 pub(crate) struct HoareChecker<'a> {
     pub(crate) terms: &'a mut Terms,
     solver: &'a mut dyn Solver,
-    /// `None` for a block without executions, which implies everything.
+    /// The formula of the block; `None` for a block without executions, for which every triple is
+    /// valid.
     formula: Option<&'a PathFormula>,
     limits: &'a Limits,
     /// Solver calls that minimising one formula may use.

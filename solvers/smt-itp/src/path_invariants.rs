@@ -18,10 +18,11 @@ use crate::path_program::{Key, PathProgram, Transition};
 use crate::task::{Proposal, Task};
 use crate::templates::{Facts, invariant_candidates};
 
-/// The CPU time for one nonlinear candidate on one transition.
+/// The step limit for checking one nonlinear candidate on one transition.
 const NONLINEAR_STEPS: Steps = Steps::mega(40);
 
-/// The engine. It remembers the invariants of each path program.
+/// The interpolation engine that finds invariants of the path program by Houdini. It caches the
+/// invariants of each path program.
 #[derive(Default)]
 pub(crate) struct PathInvariants {
     known: FxHashMap<Key, Facts>,

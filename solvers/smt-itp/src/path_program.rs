@@ -49,7 +49,8 @@ impl Transition<'_> {
     }
 }
 
-/// The distinct transitions of a path, ordered by their keys.
+/// The program that consists of the distinct blocks of a path, in which visits of the same location
+/// are identified, so that loops reappear. The transitions are ordered by their keys.
 pub(crate) struct PathProgram<'p> {
     pub(crate) transitions: Vec<Transition<'p>>,
 }

@@ -35,7 +35,7 @@ const ENGINE_PARTS: u32 = 8;
 pub struct EngineStats {
     /// The name of the engine.
     pub name: &'static str,
-    /// Invocations.
+    /// How often the engine was run.
     pub asked: u64,
     /// Proposals that the checker accepted.
     pub answered: u64,
@@ -51,7 +51,9 @@ pub struct EngineStats {
     pub steps: Steps,
 }
 
-/// The portfolio. Keeps its solver between calls; all calls must use the same term store.
+/// Decides whether paths are feasible, and runs several interpolation engines to pick the best
+/// interpolants for an infeasible one. Keeps its solver between calls; all calls must use the same
+/// term store.
 pub struct Portfolio {
     config: PortfolioConfig,
     solver: Timed<Box<dyn Solver>>,
@@ -180,7 +182,8 @@ struct Selection<'a> {
 /// One invocation of an engine.
 struct Run {
     engine: usize,
-    /// Whether there was a sequence already.
+    /// Whether a valid interpolant sequence was already known, so that this run only looked for a
+    /// better one.
     is_alternative: bool,
     attempt: Attempt,
     steps: Steps,
@@ -286,7 +289,8 @@ impl Selection<'_> {
         had_steps
     }
 
-    /// Checks, simplifies and rates a proposal.
+    /// Checks that the proposal of `engine` is an interpolant sequence, simplifies it if it
+    /// consists of preconditions, and keeps it if it is rated best so far.
     fn consider(&mut self, task: &mut Task<'_>, engine: usize, proposal: &Proposal) {
         let stats = &mut self.stats[engine];
         let checked = match proposal {

@@ -12,7 +12,8 @@ use itertools::Itertools;
 use smt::solver::{CheckResult, Limits, Solver};
 use smt::term::{BvBin, Sort, SymId, Term, TermId, Terms, Value};
 
-/// Default limit on instances; larger results make poor predicates.
+/// The default limit on the instances whose conjunction replaces a universal quantifier; larger
+/// results make poor predicates.
 pub(crate) const MAX_INSTANCES: usize = 10;
 
 /// A quantifier-free equivalent of `forall var. formula`, where `var` ranges within its bounds;
@@ -55,7 +56,8 @@ fn replace(terms: &mut Terms, var: (SymId, u32), by: TermId, t: TermId) -> TermI
     terms.substitute(t, &mut |_: &mut Terms, sym, index| ((sym, index) == var).then_some(by))
 }
 
-/// The instantiation loop on a body in which the variable occurs.
+/// Eliminates the quantifier of `forall var. body` by conjoining instances of `body` until they
+/// imply it. `None` if `max_instances` do not suffice, the solver gives up, or `var` is an array.
 fn instances(
     terms: &mut Terms,
     solver: &mut dyn Solver,

@@ -113,7 +113,7 @@ pub struct Hints {
 }
 
 impl Hints {
-    /// Whether the path is cut between loop heads, and visits none of those twice.
+    /// Whether some cut is not at a loop head, and no loop head is visited twice.
     pub(crate) fn is_straight(&self) -> bool {
         let heads = self.cuts.iter().filter(|cut| cut.is_loop_head);
         heads.clone().count() < self.cuts.len() && heads.map(|cut| cut.location).all_unique()

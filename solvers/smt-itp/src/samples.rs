@@ -95,7 +95,8 @@ fn runs(task: &mut Task<'_>, composed: &ComposedPath) -> Vec<Witness> {
     found
 }
 
-/// A constant of the variable's sort.
+/// The constant `number` in the sort of `var`, truncated or clamped to its range; `None` for
+/// Booleans and arrays.
 fn value(task: &mut Task<'_>, var: TermId, number: u128) -> Option<TermId> {
     match task.terms.sort(var) {
         Sort::Bool | Sort::Array { .. } => None,

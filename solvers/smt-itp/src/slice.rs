@@ -39,7 +39,8 @@ impl Slice {
         self.keep[block][edge as usize]
     }
 
-    /// The statement of an edge in the slice.
+    /// The statement of an edge as the slice sees it: a dropped assumption becomes a skip, and a
+    /// dropped assignment a havoc.
     pub(crate) fn stmt(&self, path: &Path<'_>, block: usize, edge: u32) -> Stmt {
         match path.dag(block).edges[edge as usize].stmt {
             Stmt::Assume(_) if !self.keeps(block, edge) => Stmt::Skip,

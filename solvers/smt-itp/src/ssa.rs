@@ -18,11 +18,12 @@ use smt::path::PathFormula;
 use smt::path::Stmt;
 use smt::term::{Sort, SymId, TermId, Terms};
 
-/// Names of the symbols that the encoding introduces.
+/// The name of the Boolean symbol whose instances are the activation literals of statements.
 const LABEL: &str = "label!";
 const REACH: &str = "reach!";
 
-/// The label of a statement.
+/// The activation literal of one statement of a path. The statement takes effect only if the
+/// literal is assumed, so an unsatisfiable core selects statements.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Label {
     pub(crate) block: usize,

@@ -76,7 +76,8 @@ fn value_of(terms: &mut Terms, prefix: &PathFormula, sym: SymId) -> Option<TermI
     terms.as_value(value).is_some().then(|| terms.eq(var, value))
 }
 
-/// The precondition of `goal`, generalised with respect to `prefix`.
+/// An interpolant before `block`: a formula that holds after `prefix` and guarantees `goal` after
+/// the block, derived from the weakest precondition of `goal`.
 fn replaced(
     task: &mut Task<'_>,
     block: usize,

@@ -70,7 +70,9 @@ impl<'a> Task<'a> {
         self.attempt = limits.at_most(self.config.attempt_steps);
     }
 
-    /// Asserts a formula for optional queries, until the result is dropped.
+    /// A checker for Hoare triples over `formula`, with the limits of solver calls that only
+    /// improve an answer. `None` stands for a block without executions. The formula stays asserted
+    /// until the checker is dropped.
     pub(crate) fn open<'t>(&'t mut self, formula: Option<&'t PathFormula>) -> HoareChecker<'t> {
         let attempts = self.config.simplify_attempts;
         HoareChecker::new(self.terms, self.solver, formula, &self.attempt, attempts)
@@ -119,9 +121,10 @@ pub(crate) struct SharedResults {
 pub(crate) enum Proposal {
     /// Invariants of the path program, which refute all unwindings of the path.
     Invariants(Vec<TermId>),
-    /// Clauses that must recur verbatim on later paths to give coverage.
+    /// Interpolants made of IC3 lemmas. They are not simplified, since the same clauses must recur
+    /// on later paths for abstract states to be covered.
     Lemmas(Vec<TermId>),
-    /// Formulas that are worth simplifying.
+    /// Interpolants derived from weakest preconditions, which are simplified before use.
     Preconditions(Vec<TermId>),
 }
 

@@ -24,7 +24,7 @@ const MAX_CONDITION: usize = 2000;
 /// Congruences have moduli up to two to this power.
 const MAX_LOW_BITS: u32 = 4;
 
-/// Facts by location.
+/// Invariants or candidate invariants for each location of a path program.
 pub(crate) type Facts = BTreeMap<u32, Vec<TermId>>;
 
 /// The candidates that no sampled execution of the path program refutes.
@@ -163,8 +163,8 @@ fn pool(task: &mut Task<'_>, slice: &Slice) -> Vec<TermId> {
     all.filter(|&t| t != TermId::TRUE && t != TermId::FALSE).unique().collect()
 }
 
-/// Adds the conditions of blocks as they read at block entry, where arguments and loaded values
-/// have no variables yet.
+/// Extends `conditions` by the input-free atoms of each block's path condition, which are expressed
+/// in the values of variables at the block's entry.
 fn with_block_conditions(
     task: &mut Task<'_>,
     mut conditions: BTreeSet<TermId>,

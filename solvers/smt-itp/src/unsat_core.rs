@@ -15,7 +15,7 @@ use crate::ssa::LabelledSsa;
 use smt::solver::{CheckResult, Limits, Solver};
 use smt::term::{SymId, TermId, Terms};
 
-/// Bound on the number of attempts times the number of assertions.
+/// The limit on the work of minimising an unsatisfiable core: solver calls times asserted formulas.
 const MAX_EFFORT: usize = 10_000;
 
 /// Why there is no core.
@@ -32,7 +32,7 @@ struct CoreMinimiser<'a> {
     terms: &'a mut Terms,
     solver: &'a mut dyn Solver,
     labelled: &'a LabelledSsa,
-    /// Limits of an attempt.
+    /// The limits of each solver call that tries to shrink the core.
     limits: &'a Limits,
     attempts_left: usize,
     /// The current core, as ascending label positions.
@@ -84,7 +84,8 @@ pub(crate) fn slice_for(task: &mut Task<'_>, cuts: &[TermId]) -> Option<Slice> {
     Some(slice)
 }
 
-/// Runs a search on a solver that holds the encoding; starts with all labels.
+/// Asserts the `labelled` encoding in a temporary scope, and lets `run` shrink a core that starts
+/// with all labels. Returns the positions of the remaining labels.
 fn with_minimiser(
     terms: &mut Terms,
     solver: &mut dyn Solver,
@@ -208,7 +209,8 @@ impl CoreMinimiser<'_> {
         }
     }
 
-    /// Tries to delete chunks of decreasing size, from the front.
+    /// Shrinks the unsatisfiable core by trying to delete chunks of labels from the front, with
+    /// decreasing chunk sizes down to one.
     fn one_by_one(&mut self) {
         let mut chunk =
             if self.core.len() > self.attempts_left { self.core.len().div_ceil(16) } else { 1 };

@@ -98,13 +98,15 @@ impl<T: RefCounted> Drop for Owned<T> {
 
 /// A Z3 context whose calls can be interrupted.
 pub(crate) struct Context {
-    /// Declared first, so that its thread is joined before the context is deleted.
+    /// Interrupts calls on this context from another thread. Declared first, so that the thread is
+    /// joined before the context is deleted.
     pub(crate) watchdog: Watchdog,
     pub(crate) z3: z3::Context,
 }
 
 impl Context {
-    /// Fails if no memory is left.
+    /// Creates a Z3 context that reports errors instead of exiting the process. Fails if no memory
+    /// is left.
     pub(crate) fn new() -> Result<Self, Error> {
         steps::charge(Cost::Z3_CONTEXT, 1);
         let _guard = CREATION.lock().unwrap_or_else(PoisonError::into_inner);
@@ -142,7 +144,8 @@ impl Context {
         result.ok_or_else(|| Error::Solver("no result".to_owned()))
     }
 
-    /// Takes a reference to a term.
+    /// Wraps the raw term that the last Z3 call returned, incrementing its reference count. Fails
+    /// if that call failed.
     ///
     /// # Safety
     /// `ast` is the result of the last call in this context, and has the sort of `A`.
@@ -151,7 +154,8 @@ impl Context {
         Ok(unsafe { A::wrap(&self.z3, self.checked(ast)?) })
     }
 
-    /// Takes a reference to an object.
+    /// Wraps the raw object that the last Z3 call returned, incrementing its reference count. Fails
+    /// if that call failed.
     ///
     /// # Safety
     /// `object` is the result of the last call in this context.

@@ -18,7 +18,8 @@ pub(crate) const INTERRUPTED: &str = "interrupted";
 /// The value of `rlimit` for a check without a limit.
 const NO_LIMIT: u32 = 0;
 
-/// Reads the count of resources of a context.
+/// Tracks Z3's deterministic work counter (`rlimit count`) of a context, so that the work can be
+/// charged as steps.
 pub(crate) struct ResourceCounter {
     /// A solver for reading the resource count, which Z3 shows only among a solver's statistics.
     /// This solver is never used for checks, so it has few statistics.

@@ -18,7 +18,8 @@ use crate::translate::{Translator, cast};
 
 /// Maximum number of Ackermann constraints per formula.
 const MAX_PAIRS: usize = 50_000;
-/// After this many definitions, none is added to the outermost scope, which is never popped.
+/// The number of proxy definitions for compound assumptions after which none is added to the
+/// outermost scope, which is never popped.
 const MAX_DEFINITIONS: usize = 2000;
 /// Part of the reason that the QF_BV solver gives when it fails to translate a formula to CNF.
 pub(crate) const NOT_TRANSLATED: &str = "sat.giveup";
@@ -44,7 +45,8 @@ struct Trail {
     reduced: IndexSet<TermId, FxBuildHasher>,
     /// Cells whose pairwise consistency is asserted.
     cells: IndexSet<usize, FxBuildHasher>,
-    /// The keys of `is_defined`, each time they were set.
+    /// The compound assumptions whose entries in `is_defined` have been set, in order, so that
+    /// popping a scope can undo the entries.
     assumed: Vec<TermId>,
     /// The lengths of `bounded`, `reduced`, `cells` and `assumed` at each open scope.
     scopes: Vec<[usize; 4]>,

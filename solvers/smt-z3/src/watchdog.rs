@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use z3_sys::{Z3_context, Z3_interrupt};
 
-/// The polling interval.
+/// The interval at which the watchdog thread polls the interrupt flag.
 const PERIOD: Duration = Duration::from_millis(4);
 /// Idle periods before the thread goes to sleep.
 const IDLE: u32 = 25;
@@ -44,7 +44,8 @@ struct Handle(Z3_context);
 // the context does.
 unsafe impl Send for Handle {}
 
-/// The watchdog of one context.
+/// A background thread that interrupts the running Z3 call of one context once the call's interrupt
+/// flag is set.
 pub(crate) struct Watchdog {
     context: Z3_context,
     shared: Arc<Shared>,

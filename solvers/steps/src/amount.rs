@@ -112,12 +112,13 @@ impl fmt::Display for Steps {
     }
 }
 
-/// A text is no amount of work.
+/// The error for a text that is not a valid number of steps, such as `250M`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("expected a number of steps such as 500M or 20G")]
 pub struct ParseStepsError;
 
-/// Every amount but 0 needs a suffix, so that nobody mistakes steps for seconds.
+/// Parses an amount such as `250M` or `1.5G`. Every amount but 0 needs a suffix, so that nobody
+/// mistakes steps for seconds.
 impl FromStr for Steps {
     type Err = ParseStepsError;
 

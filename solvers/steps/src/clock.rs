@@ -13,7 +13,8 @@ thread_local! {
     static CLOCK: Cell<Steps> = const { Cell::new(Steps::ZERO) };
 }
 
-/// Advances the clock of this thread by the cost of `count` operations.
+/// Advances this thread's step clock, its deterministic count of work, by the cost of `count`
+/// operations.
 #[inline]
 pub fn charge(cost: Cost, count: usize) {
     advance(cost.of(count));
@@ -45,7 +46,7 @@ impl Stopwatch {
     }
 }
 
-/// A future reading of the clock of the thread that has set it.
+/// A limit on the further steps of the thread that has set it, independent of wall time.
 #[derive(Clone, Copy, Debug)]
 pub struct Deadline {
     watch: Stopwatch,

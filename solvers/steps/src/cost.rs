@@ -7,7 +7,7 @@
 
 use crate::Steps;
 
-/// The steps of one operation.
+/// The number of steps that one operation of some kind is charged.
 #[derive(Clone, Copy, Debug)]
 pub struct Cost(u64);
 

@@ -15,10 +15,11 @@ use std::str::FromStr;
 use std::time::Duration;
 use std::{env, fs, io};
 
-/// The time that a shard gets for starting.
+/// The start-up allowance that is added to the wall time requested from SLURM for a shard.
 const START_UP: Duration = Duration::from_secs(300);
 
-/// Every `count`-th item of a list. It is written `K/N`, with K from 1.
+/// One of N disjoint parts of a list of runs, written `K/N`: every N-th item, starting with the
+/// K-th, counted from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Shard {
     /// The index of the shard, counted from 0.
@@ -66,7 +67,7 @@ pub struct ArrayJob<'a> {
     pub workers: usize,
     /// The cores of one run.
     pub cores: usize,
-    /// The most bytes of one run; `None` for the default of the cluster.
+    /// The memory limit of one run in bytes; `None` for the default of the cluster.
     pub memory: Option<u64>,
     /// Further options of `sbatch`.
     pub options: &'a [String],

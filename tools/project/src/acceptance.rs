@@ -16,7 +16,8 @@ pub(crate) struct Acceptance {
     pub(crate) obsolete: Vec<Finding>,
 }
 
-/// Whether a run has a result for the proof of a finding, or the project no longer has that proof.
+/// Whether this run replaces the baseline's `finding`: its proof has a result in `outcomes`, or is
+/// no longer among `all` proofs of the project.
 fn is_superseded(finding: &Finding, outcomes: &[Outcome<'_>], all: &[Proof]) -> bool {
     outcomes.iter().any(|outcome| outcome.proof.name == finding.proof && outcome.output.is_ok())
         || all.iter().all(|proof| proof.name != finding.proof)

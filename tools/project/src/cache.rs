@@ -82,7 +82,7 @@ impl Cache {
         serde_json::from_str((checksum == digest([key, text])).then_some(text)?).ok()
     }
 
-    /// Stores a value, or warns.
+    /// Stores `value` atomically under `key`. An I/O error only prints a warning.
     pub fn put(&self, key: &str, value: &impl Serialize) {
         let write = || {
             let text = serde_json::to_string(value)?;
@@ -107,7 +107,9 @@ impl Cache {
         snapshot.is_current(directory, digests).then_some(value)
     }
 
-    /// Stores the result of a command in `directory`, unless a dependency has changed since its start.
+    /// Caches `value`, the result of a command that began at `start` in the working `directory`,
+    /// together with a snapshot of its `dependencies`. Stores nothing if a dependency has changed
+    /// since `start`.
     pub fn put_current(
         &self,
         key: &str,

@@ -26,7 +26,8 @@ const CHECKS: [(&str, &str); 13] = [
 /// The number of entries of `CHECKS` that CBMC enables by default.
 const STANDARD_CHECKS: usize = 6;
 
-/// Options that say what holds here anyway, or only select CBMC's algorithms and output.
+/// The CBMC options that are silently dropped, because they match this verifier's behaviour or only
+/// select CBMC's algorithms and output.
 const NEUTRAL: &str = "--flush --trace --slice-formula --unwinding-assertions --malloc-may-fail \
     --malloc-fail-null --export-file-local-symbols --string-abstraction --z3 --cvc5 --smt2 --bitwuzla \
     --refine --refine-arrays --arrays-uf-always --no-array-field-sensitivity";
@@ -54,7 +55,8 @@ pub(crate) fn translate_compiler_flags<'w>(
     Ok(arguments)
 }
 
-/// The arguments for options of `cbmc` and `goto-instrument`.
+/// Translates options of `cbmc` and `goto-instrument` to arguments of `cpa-verify`. Options that
+/// have no counterpart and are dropped are added to `not_honoured`.
 pub(crate) fn translate<'w>(
     mut words: impl Iterator<Item = &'w str>,
     not_honoured: &mut BTreeSet<String>,

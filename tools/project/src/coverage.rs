@@ -11,7 +11,8 @@ use crate::outcome::Outcome;
 /// For each line with code in a file, the number of proofs that may reach it.
 pub(crate) type Counts = BTreeMap<u32, usize>;
 
-/// The counts of each file, for the proofs that have results.
+/// The line coverage of a project: for each source file and line, the number of proofs that may
+/// reach the line. Proofs without a result are ignored.
 pub(crate) fn by_file(outcomes: &[Outcome<'_>]) -> BTreeMap<PathBuf, Counts> {
     let outputs =
         || outcomes.iter().filter_map(|it| Some((&it.proof.directory, it.output.as_ref().ok()?)));

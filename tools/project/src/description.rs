@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-/// The first line of the output with `--describe`. The verifier goes on if it then reads a line.
+/// The fingerprint of a verification task, with which a project looks up a cached result. The
+/// verifier prints it first with `--describe`, and verifies the task only if it then reads a line
+/// from standard input.
 #[derive(Serialize, Deserialize, Default, Debug)]
 pub struct Description {
     /// A digest of the options, the target and the code that the proof reaches. It depends neither on
@@ -19,7 +21,8 @@ pub struct Description {
     pub unreached: Vec<Body>,
     /// The files that the preprocessor regards as system headers.
     pub system_headers: BTreeSet<String>,
-    /// What the description follows from, besides the arguments; `None` if that is not known.
+    /// The files, directories and programs on which the description depends; `None` if they are not
+    /// known.
     pub dependencies: Option<Dependencies>,
 }
 
@@ -33,7 +36,7 @@ pub struct Layout {
     pub lines: Vec<(usize, u32)>,
 }
 
-/// The body of a function.
+/// The source lines of a function body, for the coverage report.
 #[derive(Serialize, Deserialize, Debug)]
 pub struct Body {
     /// The name of the file that contains the body.

@@ -11,7 +11,8 @@ use crate::runner::first_error;
 
 const FUZZ_TARGET: &str = "LLVMFuzzerTestOneInput";
 
-/// What a table of the project file stands for.
+/// How one TOML table of the project file expands to several proofs: one per function with a
+/// contract, or one per fuzz target.
 #[derive(Deserialize, Clone, Copy, PartialEq, Eq)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Discovery {
@@ -20,7 +21,8 @@ pub(crate) enum Discovery {
 }
 
 impl Discovery {
-    /// The proofs for a table, which has the given `sources`.
+    /// Generates one proof for each contract or fuzz target in `sources`, with the settings of the
+    /// template `table`. Fails if there is none.
     pub(crate) fn proofs(
         self,
         table: &Proof,
@@ -85,7 +87,8 @@ fn fuzz_targets(table: &Proof, sources: &[String]) -> Vec<Proof> {
     targets.iter().map(proof).collect()
 }
 
-/// Whether a body follows the parameters of the fuzz target, rather than a semicolon.
+/// Whether the C source `text` appears to define `LLVMFuzzerTestOneInput`, rather than only declare
+/// it. The test is textual.
 fn defines_target(text: &str) -> bool {
     text.split(FUZZ_TARGET).skip(1).any(|rest| {
         let head = rest.split_once('{').map_or(";", |(head, _)| head);

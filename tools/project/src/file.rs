@@ -19,7 +19,8 @@ struct File {
     proofs: BTreeMap<Spanned<String>, Settings>,
 }
 
-/// The lists of a proof extend those of the defaults; its other settings replace them.
+/// The settings of one proof, or the defaults, in a project file. The lists of a proof extend those
+/// of the defaults; its other settings replace them.
 #[derive(Deserialize, Default)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 struct Settings {
@@ -44,7 +45,7 @@ struct Settings {
     arguments: Vec<String>,
 }
 
-/// One run of the verifier.
+/// A named run of the verifier in a project, with its arguments and working directory.
 #[derive(Clone, Default)]
 pub(crate) struct Proof {
     pub(crate) name: String,
@@ -290,7 +291,8 @@ impl Settings {
     }
 }
 
-/// The arguments other than the sources. With `uses_contracts`, all contracts are used by default.
+/// Translates the `defaults` and a proof's `own` settings to arguments of `cpa-verify`, without the
+/// source files. With `uses_contracts`, all contracts are used by default.
 fn options(defaults: &Settings, own: &Settings, uses_contracts: bool) -> Vec<String> {
     let mut arguments = Vec::new();
     for settings in [defaults, own] {

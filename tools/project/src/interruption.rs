@@ -13,11 +13,11 @@ use signal_hook::consts::{SIGINT, SIGTERM};
 /// How often a proof that runs looks for a signal.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// The signal that has arrived, if one has.
+/// A shared flag that records the arrival of SIGINT or SIGTERM.
 pub struct Interruption(Arc<AtomicUsize>);
 
 impl Interruption {
-    /// Installs the handlers.
+    /// Installs handlers for SIGINT and SIGTERM, and returns the flag that they set.
     ///
     /// # Errors
     /// If the system refuses them.
@@ -30,7 +30,7 @@ impl Interruption {
         Ok(Self(signal))
     }
 
-    /// The exit code that a shell gives to a process which the signal ends.
+    /// 128 plus the number of the received signal, as in a shell; `None` if no signal has arrived.
     pub fn exit_code(&self) -> Option<u8> {
         (self.signal() != 0).then(|| 128 + self.signal() as u8)
     }
@@ -40,7 +40,8 @@ impl Interruption {
         self.0.load(Ordering::Relaxed) as i32
     }
 
-    /// Runs `read`, which waits for the child with an identifier. If a signal arrives meanwhile, the child gets SIGTERM.
+    /// Runs `read`, which waits for the process with the ID `child`. If SIGINT or SIGTERM arrives
+    /// meanwhile, sends SIGTERM to that process.
     pub fn passed_on<T>(&self, child: u32, read: impl FnOnce() -> T) -> T {
         let (pid, (is_reading, has_read)) = (Pid::from_raw(child as i32), mpsc::channel::<()>());
         std::thread::scope(|scope| {

@@ -47,7 +47,8 @@ pub fn run_litani_job(arguments: &[String]) -> Result<u8, String> {
     Ok(0)
 }
 
-/// Gives a file new contents at once, since the Makefile of another proof may be reading it.
+/// Atomically replaces the contents of the file at `path`, since the Makefile of another proof may
+/// be reading it. A file that already has these contents is not touched.
 fn replace(path: &Path, contents: &[u8]) -> std::io::Result<()> {
     if std::fs::read(path).is_ok_and(|old| old == contents) {
         return Ok(());

@@ -33,8 +33,9 @@ pub(crate) struct Answer {
     pub(crate) generated: Vec<String>,
 }
 
-/// Like [`make`], for a goal that prints variables after its prerequisites are made. The targets that
-/// are `ignored` are no files.
+/// Runs [`make`] for a goal that prints variables after building its prerequisites, or takes the
+/// output from `cache`. Targets for which `is_ignored` holds count neither as generated files nor
+/// as dependencies.
 pub(crate) fn query(
     directory: &Path,
     arguments: &[&str],
@@ -92,7 +93,9 @@ fn dependencies(directory: &Path, trace: &str) -> Option<Dependencies> {
     (!found.files.is_empty()).then_some(found)
 }
 
-/// Whether a Makefile consults neither the file system nor a command that does.
+/// Whether the Makefile `text` can be evaluated without inspecting the file system, as
+/// `$(wildcard ...)` and most `$(shell ...)` commands do. Only then can the output of `make` be
+/// cached. The test is textual.
 fn is_pure(text: &str) -> bool {
     let is_pure_command = |command: &str| {
         let name = command.split_whitespace().next().unwrap_or_default();

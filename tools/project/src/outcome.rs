@@ -29,7 +29,8 @@ pub(crate) struct Output {
     pub(crate) is_interrupted: bool,
 }
 
-/// The properties of a run that a project needs.
+/// The members of the `properties` object in the verifier's SARIF run that a project reads, such as
+/// the verdict and the contracts.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Properties {

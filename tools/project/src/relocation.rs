@@ -11,7 +11,8 @@ use crate::description::Layout;
 /// What precedes the number of a line in a message that does not name its file.
 const BARE_LINE: &str = " of line ";
 
-/// Where the lines of a file are now.
+/// The current name of a source file of a cached result, and the map from its former to its current
+/// line numbers.
 struct Move<'l> {
     name: &'l str,
     lines: HashMap<u64, u64>,
@@ -76,7 +77,8 @@ impl<'l> Relocation<'l> {
         Some(())
     }
 
-    /// A text with each `FILE` and `FILE:LINE` updated.
+    /// Updates each `FILE` and `FILE:LINE` in the message `text` to the current position. `None` if
+    /// a line cannot be mapped.
     fn message(&self, text: &str) -> Option<String> {
         for (line, _) in text.split(BARE_LINE).skip(1).filter_map(leading_number) {
             if self.files.values().any(|file| file.lines.get(&line).is_some_and(|&to| to != line)) {

@@ -56,7 +56,8 @@ fn unproved_contracts(outcomes: &[Outcome<'_>]) -> BTreeSet<String> {
     lines
 }
 
-/// The messages of the first so many problems, and the number of the others.
+/// The messages of the first `most` problems, followed by a line that counts the omitted ones, if
+/// any.
 pub(crate) fn messages(problems: &[Problem], most: usize) -> Vec<String> {
     let mut lines = Vec::from_iter(problems.iter().take(most).map(|it| it.message.clone()));
     if problems.len() > most {

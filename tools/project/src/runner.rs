@@ -40,13 +40,15 @@ pub(crate) struct Runner<'a> {
 #[derive(Serialize, Deserialize)]
 struct Entry {
     layout: Layout,
-    /// [`Description::text`].
+    /// The digest of the whole preprocessed text when the proof ran ([`Description::text`]). If the
+    /// current digest differs, the cached HTML report shows outdated sources.
     text: String,
     output: Output,
 }
 
 impl Entry {
-    /// The output with the places of a description that has the same digest.
+    /// The cached output with its source positions updated to the current `description`, which must
+    /// have the same digest. `None` if a position cannot be mapped.
     fn relocated(mut self, description: &Description) -> Option<Output> {
         if self.layout != description.layout {
             self.output.relocate(&Relocation::new(&self.layout, &description.layout))?;
@@ -162,7 +164,7 @@ fn key_for<'k>([general, limited]: &'k [String; 2], output: &Output) -> &'k str 
     if output.is_finished() { general } else { limited }
 }
 
-/// The files that the verifier writes to its scratch directory.
+/// The name of the HTML report in the scratch directory of a proof.
 const REPORT: &str = "report.html";
 const ERRORS: &str = "errors";
 
@@ -187,7 +189,8 @@ impl Process<'_> {
         Some(description)
     }
 
-    /// Lets the verifier go on, and returns its result or its first error.
+    /// Tells the verifier, which may be waiting after `--describe`, to run the proof, and waits for
+    /// it. Returns its parsed result or its first error message.
     fn verify(mut self) -> Result<Output, String> {
         let unreadable = |error: io::Error| format!("the result cannot be read: {error}");
         // If it has ended already, its status tells why.

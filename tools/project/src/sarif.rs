@@ -10,8 +10,9 @@ use serde_json::{Value, json};
 
 use crate::outcome::Outcome;
 
-/// The log. Its paths are relative to the working directory, and a finding that several proofs have is one
-/// result, whose property `proofs` names them.
+/// Merges the results of all proofs into one SARIF log, with paths relative to the working
+/// directory. A finding that several proofs share becomes one result, whose property `proofs` names
+/// them.
 pub(crate) fn log(outcomes: &[Outcome<'_>]) -> String {
     let root = std::env::current_dir().unwrap_or_default();
     let (mut rules, mut notifications) = (BTreeMap::new(), Vec::new());

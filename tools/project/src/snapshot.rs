@@ -16,11 +16,13 @@ use serde::{Deserialize, Serialize};
 use crate::cache::digest;
 use crate::description::Dependencies;
 
-/// The resolutions of time stamps with and without fractions of a second.
+/// The assumed resolution of file timestamps that have fractions of a second. `COARSE_TICK` applies
+/// to the others.
 const FINE_TICK: Duration = Duration::from_millis(20);
 const COARSE_TICK: Duration = Duration::from_secs(2);
 
-/// Macros whose values no file determines.
+/// The predefined macros that expand to a date or a time. A file that uses one cannot be cached by
+/// its contents.
 const CLOCK_MACROS: [&str; 3] = ["__DATE__", "__TIME__", "__TIMESTAMP__"];
 
 /// Whether an option of the preprocessor may define a macro that reads the clock or tests for a file.
@@ -55,7 +57,8 @@ impl Digests {
     }
 }
 
-/// The state of the dependencies of a command.
+/// The dependencies of a command with a digest of their state, by which a cached result is later
+/// recognised as current or outdated.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Snapshot {
     dependencies: Dependencies,
@@ -63,8 +66,8 @@ pub(crate) struct Snapshot {
 }
 
 impl Snapshot {
-    /// The state that a command in `directory` has seen, which started at `start`. There is none if a
-    /// file may have changed since.
+    /// Records the state of the `dependencies` of a command that began at `start` in `directory`.
+    /// `None` if a file is missing or may have changed since `start`.
     pub(crate) fn take(
         dependencies: Dependencies,
         directory: &Path,

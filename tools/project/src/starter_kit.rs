@@ -26,7 +26,8 @@ const SETTINGS: &str = "HARNESS_ENTRY PROOF_SOURCES PROJECT_SOURCES DEFINES INCL
 /// The variables of the Makefile template of FreeRTOS.
 const TEMPLATE_SETTINGS: &str = "ENTRY H_OBJS_EXCEPT_HARNESS INC CFLAGS H_GENERATE_HEADER";
 
-/// The goal that prints the variables, and that of the starter kit for the goto program of a proof.
+/// The name of the Make goal that is added to print a Makefile's variables. `GOTO_GOAL` is the
+/// starter kit's goal for the goto program of a proof.
 const GOAL: &str = "cpa-variables";
 const GOTO_GOAL: &str = "_goto";
 

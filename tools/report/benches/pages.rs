@@ -18,7 +18,8 @@ use report::summary::Summary;
 use report::verdict::VerdictLine;
 use report::violation::Violation;
 
-/// Functions with loops, followed by an error.
+/// Generates and loads a benchmark program that calls `functions` functions, each with a loop of
+/// `iterations` iterations, and then may call `reach_error`.
 fn program(functions: usize, iterations: usize) -> Program {
     let mut text = String::from("void reach_error(void); int v[8];\n");
     for at in 0..functions {

@@ -7,11 +7,13 @@ use cpa_core::{Check, CheckKind};
 
 use crate::source::tokens;
 
-/// The functions whose last argument is a text for the report.
+/// The assertion functions whose last argument is a message for the report.
 const WITH_TEXT: [&str; 4] =
     ["__CPROVER_assert", "__CPROVER_precondition", "__CPROVER_postcondition", "__ESBMC_assert"];
 
-/// The claim whose failure leads to a target. Its call site precedes that of the failure.
+/// Which obligation of a contract, such as a precondition or a loop invariant, has failed if an
+/// execution reaches `target`; `None` if `check` is an ordinary assertion. The call that marks the
+/// claim directly precedes the failing call in `checked.calls`.
 fn claim(checked: &CheckedModule, check: &Check, target: PointId) -> Option<Claim> {
     let at = checked.calls.iter().position(|&(_, point, _)| point == target)?;
     let (name, _, span) = &checked.calls[at.checked_sub(1)?];

@@ -8,7 +8,8 @@ use cfa::threads::AccessKind;
 use cpa_core::interleaving::{GATED_FUNCTIONS, Interleaving, TextGate};
 use itertools::Itertools;
 
-/// A statement that passes a gate.
+/// The C statement that implements a gate, where the test harness can pause a thread to enforce a
+/// schedule.
 const GATE: &str = "{ void __cpa_gate(void); __cpa_gate(); }";
 
 /// Adds the [`TextGate`]s of an interleaving to the source files. Returns the line that tells the harness about them.
@@ -99,7 +100,8 @@ fn around((start, end): Range, open: String, close: String) -> Wrapper {
     Wrapper { range: start as usize..end as usize, open, close }
 }
 
-/// The lvalue of the assignment or update in a range, and whether that reads it too.
+/// The source range of the lvalue that the assignment, increment or decrement at `operation`
+/// writes, and whether the operation also reads it, as `+=` and `++` do.
 fn target_of(ast: &Ast<'_>, operation: Range) -> Option<(Range, bool)> {
     let mut there = ast.exprs.iter().filter(|(_, range)| *range == operation);
     there.find_map(|(expr, _)| match *expr {
@@ -109,7 +111,8 @@ fn target_of(ast: &Ast<'_>, operation: Range) -> Option<(Range, bool)> {
     })
 }
 
-/// The C code, which wraps the [`GATED_FUNCTIONS`].
+/// The C code for the test harness that wraps the [`GATED_FUNCTIONS`], so that the compiled program
+/// runs its threads in the order of `interleaving`.
 pub(crate) fn wrappers(interleaving: &Interleaving) -> String {
     let at_calls = interleaving.turns.iter().filter(|turn| turn.gate.is_none());
     let threads = interleaving.turns.iter().map(|turn| turn.thread.0).max().unwrap_or(0) + 1;

@@ -11,7 +11,8 @@ use crate::reviewed::KEYWORD;
 use crate::summary::Summary;
 use crate::verdict::VerdictLine;
 
-/// What is new in a run, and what is gone.
+/// The difference between a run and its baseline: the findings that are new or worse, and those
+/// that are gone.
 #[derive(Clone, Default, Debug)]
 pub struct Change {
     /// The checks that are new or worse.
@@ -85,7 +86,8 @@ impl Summary {
         (!is_explained).then(|| Finding::of_run(severity))
     }
 
-    /// Lets the result show only how it differs from a baseline.
+    /// Compares the findings with `baseline` and stores the difference in `change`, so that the
+    /// output shows only what is new, worse or gone.
     pub fn compare_with(&mut self, baseline: &Baseline) {
         let (checks, findings): (Vec<_>, Vec<_>) = self.findings().into_iter().unzip();
         let comparison = baseline.compare(&findings);

@@ -49,7 +49,8 @@ pub struct Doubt {
     pub is_own: bool,
 }
 
-/// A call of the function that has an open check.
+/// A call site of the function that contains an open check, with whether the check is proved for
+/// that call.
 #[derive(Clone, Debug)]
 pub struct Call {
     /// The location of the call.
@@ -142,7 +143,7 @@ pub struct CheckResult {
     pub subject: Option<String>,
     /// The function that contains the check.
     pub function: Option<cfa::FunctionKey>,
-    /// What is known.
+    /// Whether the check is proved, violated or open, with the details.
     pub status: Status,
     /// The findings that identify the check in a baseline; empty if the check is proved or
     /// unreachable.

@@ -12,7 +12,8 @@ fn is_identifier(token: &str) -> bool {
     token.starts_with(|c: char| c.is_alphabetic() || c == '_' || c == '$')
 }
 
-/// The expression on one line, without comments.
+/// Validates `text`, a C expression from a witness, and returns it on one line without comments.
+/// Fails if the expression may have side effects or uses unsupported ACSL.
 ///
 /// # Errors
 /// If it is empty or unbalanced, or has an assignment, a call or a statement.

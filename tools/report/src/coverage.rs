@@ -38,7 +38,8 @@ impl GoalStatus {
 }
 
 impl Goal {
-    /// The goal at a place, given the outcome of the claim that it is never satisfied.
+    /// Builds the result of the coverage goal at `span`. `outcome` is that of the claim that the
+    /// goal is never satisfied, so a counterexample means that it is satisfied.
     pub fn new(
         program: &cfa::Program,
         sources: &SourceMap<'_>,

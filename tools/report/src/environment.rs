@@ -12,11 +12,13 @@ use crate::final_state::{Allocation, allocations};
 /// The most arguments that a harness passes.
 pub(crate) const MAX_ARGUMENTS: usize = 1 << 20;
 
-/// The prefixes of the calls of the intrinsics for which a harness needs [`define`].
+/// The text prefixes by which calls of intrinsics such as `__new_object` are recognised in a test
+/// harness. A harness with such a call needs the code from [`define`].
 pub(crate) const INTRINSICS: [&str; 4] =
     ["__new_object(", "__new_storage(", "__new_read_only_storage(", "__end_storage("];
 
-/// An object that [is supplied](AllocKind::is_supplied) with contents.
+/// An object whose initial contents are inputs of a counterexample, such as a string of `argv` (see
+/// [`is_supplied`](AllocKind::is_supplied)).
 pub(crate) struct InputObject {
     pub(crate) address: u64,
     pub(crate) size: u64,
@@ -47,13 +49,15 @@ fn literal(bytes: &[u8]) -> String {
     text + "\""
 }
 
-/// Whether an edge allocates a static object, whose contents are inputs.
+/// Whether `edge` allocates an object whose contents are inputs, and which the test harness
+/// therefore defines as a static array.
 fn is_static(program: &Program, edge: &cfa::Edge) -> bool {
     matches!(edge.op, Op::Alloc { kind, var, .. }
         if kind.is_supplied() && !matches!(program.var(var).role, cfa::Role::HavocSource | cfa::Role::UnmodelledObject))
 }
 
-/// The objects of a run in the order of their allocation.
+/// The objects whose contents are inputs of `run`, such as the strings of `argv`, in the order of
+/// their allocation.
 pub(crate) fn objects(program: &Program, run: &Counterexample) -> Vec<InputObject> {
     if !program.edges.iter().any(|edge| is_static(program, edge)) {
         return Vec::new();
@@ -83,8 +87,9 @@ pub(crate) fn uninitialised(objects: &[InputObject], run: &Counterexample) -> Ve
     bytes.filter(|&(at, byte)| byte != 0 && !is_input(at)).collect()
 }
 
-/// Defines the objects in C, the intrinsic `__new_object` that returns those of the library, and
-/// `__end_storage`, after which AddressSanitizer reports an access.
+/// Appends C code for the test harness to `text`: an array for each of `objects`, the intrinsic
+/// `__new_object`, which hands out those of the library in order, and `__end_storage`, after which
+/// AddressSanitizer reports an access. `exhausted` is the exit code if no object is left.
 pub(crate) fn define(objects: &[InputObject], exhausted: i32, text: &mut String) {
     for (number, InputObject { size, bytes, is_read_only, .. }) in objects.iter().enumerate() {
         let qualifier = if *is_read_only { "const " } else { "" };

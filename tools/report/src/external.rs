@@ -10,7 +10,9 @@ use cpa_core::Counterexample;
 use crate::inputs::{Input, Origin, decimal, inputs};
 use crate::source::SourceMap;
 
-/// What an input means at the source text `at`; `None` if it only says that nothing happens.
+/// Describes for a trace the `value` of an input from a device, an interrupt or a signal. `at` is
+/// the quoted source text at which the input occurs. `None` if the value means that nothing
+/// happens, or is not shown.
 pub(crate) fn describe(
     external: &External,
     var: &cfa::Var,
@@ -54,8 +56,8 @@ pub(crate) fn quoted(sources: &SourceMap<'_>, span: Span) -> String {
     }
 }
 
-/// For each input of a dispatcher or of a call that waits for a signal, the source after which the
-/// handler runs.
+/// Maps the index of each step of `run` that chooses whether an interrupt or signal handler runs to
+/// the span of the user's code that would be interrupted.
 pub(crate) fn interrupted(program: &Program, run: &Counterexample) -> BTreeMap<usize, Span> {
     let (mut found, mut calls) = (BTreeMap::new(), Vec::new());
     for (index, step) in run.steps.iter().enumerate() {

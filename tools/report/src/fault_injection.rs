@@ -50,7 +50,9 @@ static void *__cpa_exact(void *object, size_t size) {
 const ENOENT: i32 = 2;
 const ENOMEM: i32 = 12;
 
-/// The wrappers in C, and the names of the wrapped functions.
+/// Generates linker wrappers for the allocation functions and `fopen`, so that their calls fail in
+/// the compiled program as in the counterexample's `inputs`. Returns the C code and the names of
+/// the wrapped functions.
 pub(crate) fn wrappers(
     program: &Program,
     inputs: &[Input],
@@ -101,7 +103,8 @@ pub(crate) fn simulated(inputs: &[Input], wrapped: &[&str]) -> Vec<String> {
     simulated.map(|&name| name.to_owned()).collect()
 }
 
-/// The choices of the counterexample that no wrapper reproduces.
+/// Warnings about library behaviour in the counterexample's `inputs` that the test harness cannot
+/// force, such as a failed output or a timeout.
 pub(crate) fn caveats(inputs: &[Input]) -> BTreeSet<String> {
     let caveat = |input: &Input| match input.origin {
         Origin::Library(

@@ -9,12 +9,14 @@ use cfa::{EdgeId, IntTy, Program};
 use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, NanSign, Setup, Storage};
 use cpa_core::Counterexample;
 
-/// The approximate memory limit in bytes.
+/// The approximate memory limit, in bytes, of the interpreter that replays a counterexample for the
+/// report.
 const MEMORY: usize = 1 << 30;
 /// The limit on backward jumps and calls.
 const FUEL: u64 = 20_000_000;
 
-/// An interpreter that has stopped at the target; `None` if that takes too long.
+/// Replays `run` and returns the interpreter in its final state, at the violation; `None` if the
+/// replay exceeds its limits.
 pub(crate) fn final_state(program: &Program, run: &Counterexample) -> Option<Interpreter> {
     repeat(program, run).0
 }
@@ -49,7 +51,7 @@ fn repeat(program: &Program, run: &Counterexample) -> (Option<Interpreter>, Vec<
     (arrives.then_some(machine), inputs.allocations)
 }
 
-/// The input of a listed step.
+/// The input value that the step `index` of `run` consumes, if any.
 pub(crate) fn input_at(run: &Counterexample, index: usize) -> Option<i128> {
     let at = run.inputs.binary_search_by_key(&index, |&(step, _)| step).ok()?;
     Some(run.inputs[at].1)

@@ -14,9 +14,11 @@ use quick_xml::escape::escape;
 
 /// Graphs with more blocks are not drawn in layers.
 const MAX_BLOCKS: usize = 250;
-/// The limit on the total edge span of a layered layout.
+/// The maximum sum, over all edges, of the number of layers that an edge crosses. A graph that
+/// exceeds this is drawn as an arc diagram.
 const MAX_SPAN: usize = 1200;
-/// The time to expect for a layered layout, per square of its blocks and edge span.
+/// The coefficient for estimating the time of a layered layout, which is this duration times
+/// `(blocks + total edge span)²`.
 const LAYOUT_TIME: Duration = Duration::from_micros(5);
 /// The limit on lines shown per block.
 const MAX_LINES: usize = 6;
@@ -39,7 +41,7 @@ pub struct Graph {
     pub omitted: usize,
 }
 
-/// A drawing.
+/// A graph rendered as SVG.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Drawing {
     /// The `<svg>` element.
@@ -75,7 +77,8 @@ pub fn draw(graph: &Graph, has_time: impl Fn(Duration) -> bool) -> Drawing {
     }
 }
 
-/// Collapses chains into blocks. A highlighted node always starts a block.
+/// Merges each chain of nodes without branches or joins into one block. Returns the blocks and
+/// their edges as `(from, to, is_dashed)`. A highlighted node always starts a block.
 fn collapse(graph: &Graph) -> (Vec<Block>, Vec<(usize, usize, bool)>) {
     let count = graph.nodes.len();
     let (mut entering, mut leaving) = (vec![0; count], vec![0; count]);

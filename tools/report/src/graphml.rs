@@ -13,7 +13,8 @@ use quick_xml::events::{BytesDecl, BytesText, Event};
 use crate::inputs::{decimal, inputs};
 use crate::witness::{Metadata, loop_invariants, target};
 
-/// The name, type and domain of each key.
+/// The `<key>` declarations of a GraphML witness: the name of each attribute, its type, and the
+/// kind of element to which it applies.
 const KEYS: [(&str, &str, &str); 18] = [
     ("witness-type", "string", "graph"),
     ("sourcecodelang", "string", "graph"),
@@ -47,7 +48,7 @@ struct Transition {
     node: Data,
 }
 
-/// A correctness witness.
+/// Renders the loop invariants of a proof as a correctness witness in GraphML.
 pub fn correctness(program: &Program, invariants: &Invariants, metadata: &Metadata) -> String {
     let chain = loop_invariants(program, invariants).into_iter().map(|known| {
         let scope = program.func(program.node(known.node).func).name.to_string();
@@ -57,7 +58,8 @@ pub fn correctness(program: &Program, invariants: &Invariants, metadata: &Metada
     document("correctness_witness", program, metadata, chain)
 }
 
-/// A violation witness; `None` if the violation has no source location.
+/// Renders `counterexample` as a violation witness in GraphML; `None` if the violation has no
+/// source location.
 pub fn violation(
     program: &Program,
     property: &Property,

@@ -29,7 +29,8 @@ pub const LABEL_REACHED: &str = "__cpa_label_reached";
 /// The compiler option that makes uninitialised local variables zero.
 pub const ZERO_LOCALS: &str = "-ftrivial-auto-var-init=zero";
 
-/// An executable counterexample.
+/// A test harness: a C file that supplies the inputs of a counterexample to the compiled program,
+/// with the information needed to build and run it.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Harness {
     /// The C file.
@@ -245,7 +246,8 @@ fn error_functions(
     }
 }
 
-/// Defines the nondeterministic functions.
+/// Appends to `text` a C definition of each nondeterministic function, such as
+/// `__VERIFIER_nondet_int`, that returns its values from `inputs` in order.
 fn input_functions(program: &Program, inputs: &[Input], text: &mut String) {
     let mut functions: BTreeMap<&str, (VarId, Vec<&Input>)> = nondet_functions(program)
         .into_iter()
@@ -348,7 +350,8 @@ fn other_functions(program: &Program, property: &Property, text: &mut String) {
     }
 }
 
-/// The call of an entry function that is not `main`.
+/// If the entry function is not `main`, appends to `text` a `main` that calls it with the
+/// counterexample's arguments.
 fn entry(program: &Program, inputs: &[Input], text: &mut String) {
     let main = program.func(program.main);
     if &*main.name == "main" {

@@ -221,8 +221,8 @@ fn automata(program: &Program, summary: &Summary, has_time: impl Fn(Duration) ->
     out + &list("Too large to be drawn", &omitted)
 }
 
-/// The locations of a function, which are in reverse post-order, with the operations that leave
-/// them.
+/// Builds the drawable graph of one function's CFA from its `nodes`, which are in reverse
+/// post-order. Each node is labelled with the operations that leave it.
 fn automaton(program: &Program, nodes: &[NodeId]) -> Graph {
     let mut graph = Graph::default();
     let first = nodes.first().map_or(0, |node| node.index());
@@ -248,7 +248,8 @@ fn automaton(program: &Program, nodes: &[NodeId]) -> Graph {
     graph
 }
 
-/// The data for the scripts.
+/// The data that is embedded as JSON in the HTML report for its scripts: sources, checks, causes,
+/// the trace and invariants.
 #[derive(Serialize)]
 struct Data<'a> {
     files: Vec<File<'a>>,

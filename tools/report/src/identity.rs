@@ -26,7 +26,8 @@ const OPERATORS: [&str; 21] = [
 /// The name of a file, the function, and the number of a line.
 type Place = (String, Option<FuncId>, u32);
 
-/// Makes the findings for the checks of one program.
+/// Computes the baseline findings of a program's checks, which identify a check by its function and
+/// source text rather than by its line number.
 pub struct Identities<'s, 'p> {
     sources: &'s SourceMap<'p>,
     /// The local variables of each function, each with its number in the order of their first occurrence.
@@ -38,7 +39,8 @@ pub struct Identities<'s, 'p> {
 }
 
 impl<'s, 'p> Identities<'s, 'p> {
-    /// Takes the places of all checks, also of those that are proved.
+    /// Indexes the source lines of `checks`, which must list all checks of the program, including
+    /// the proved ones.
     pub fn new<'c>(
         sources: &'s SourceMap<'p>,
         checks: impl Iterator<Item = (Span, &'c Excerpt)>,
@@ -254,7 +256,7 @@ fn with_operators(text: &str) -> Vec<Range<usize>> {
     tokens(text, 0..text.len()).into_iter().coalesce(merge).collect()
 }
 
-/// The positions of the tokens of an excerpt in its line.
+/// The half-open range of token indices that the excerpt `at` covers in its line.
 fn operation(at: &Excerpt) -> [usize; 2] {
     let all = with_operators(&at.line);
     let position = |byte| all.partition_point(|token| token.start < byte);
@@ -267,7 +269,8 @@ fn is_member(text: &str, word: &Range<usize>) -> bool {
     before.ends_with('.') || before.ends_with("->") && !before.ends_with("-->")
 }
 
-/// The parameters and the local variables, static or not, of each function.
+/// For each function, the names of its parameters and local variables, static or not, each numbered
+/// in the order of first occurrence.
 fn locals<'p>(sources: &SourceMap<'p>) -> HashMap<FuncId, HashMap<&'p str, usize>> {
     let (checked, mut names) = (sources.checked, HashMap::<&str, HashSet<&str>>::new());
     let variables = checked.module.vars.iter().filter(|var| !var.temporary).map(|var| &var.name);

@@ -18,7 +18,8 @@ use crate::source::SourceMap;
 /// The function that is called where an invariant does not hold.
 pub const VIOLATED: &str = "__cpa_invariant_violated";
 
-/// The `sources` with an assertion for each claim. Their offsets must be those of the program.
+/// Inserts into `sources` an assertion for each invariant in `claims`, in order to validate a
+/// correctness witness. The byte offsets of `sources` must be those of `program`.
 ///
 /// # Errors
 /// If a claim's location matches no supported loop or statement, or its expression has side effects.
@@ -118,8 +119,9 @@ pub fn same_file(one: &str, other: &str) -> bool {
     one == other || last(one) == last(other)
 }
 
-/// The source and the offset at which code runs just before the leftmost statement at a location,
-/// and whether that statement must remain a single one.
+/// Finds the leftmost statement at the witness location `at`. Returns the index of its source, the
+/// offset at which to insert code before it, and whether it must remain a single statement, like
+/// the body of an `if` without braces.
 fn find_statement(
     map: &SourceMap,
     sources: &[Source],
@@ -138,7 +140,7 @@ fn find_statement(
 
 /// Byte offsets of the parts of a loop.
 struct LoopForm {
-    /// The condition.
+    /// The start and end offsets of the loop's condition.
     condition: (usize, usize),
     /// The offset after the closing parenthesis, and after the clauses of a contract.
     body: usize,

@@ -61,7 +61,7 @@ impl<'a> CauseEntry<'a> {
     }
 }
 
-/// An element of `checks`.
+/// The JSON form of one check, an element of the array `checks` in the output of `--json`.
 #[derive(Serialize)]
 struct CheckEntry<'a> {
     id: String,
@@ -112,7 +112,7 @@ impl<'a> DoubtEntry<'a> {
 }
 
 impl Summary {
-    /// One JSON object.
+    /// The whole result in the form that `--json` prints.
     pub fn json(&self) -> impl Serialize {
         let review = Review::new(&self.checks);
         let verdict = match &self.verdict {

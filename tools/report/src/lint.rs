@@ -3,7 +3,7 @@
 
 use yaml_serde::Value;
 
-/// A witness.
+/// A parsed correctness or violation witness in the YAML format of SV-COMP.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Witness {
     /// The invariants of a correctness witness.
@@ -71,7 +71,7 @@ pub enum Action {
     Cycle,
 }
 
-/// An invariant.
+/// A loop or location invariant that a correctness witness claims.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Claim {
     /// Whether it is a loop invariant rather than a location invariant.
@@ -82,7 +82,8 @@ pub struct Claim {
     pub value: String,
 }
 
-/// A waypoint.
+/// An element of a violation witness: an event at a source location that the execution must pass or
+/// avoid.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Waypoint {
     /// What the waypoint observes.
@@ -91,7 +92,8 @@ pub struct Waypoint {
     pub action: Action,
     /// The source location.
     pub at: WitnessLocation,
-    /// The constraint.
+    /// The text of the waypoint's constraint, if any, such as `\result == 3` for a return or `true`
+    /// for a branch.
     pub value: Option<String>,
 }
 
@@ -100,7 +102,7 @@ struct Linter {
     version: String,
 }
 
-/// Parses a witness.
+/// Parses a YAML witness and checks that it conforms to the format. The error lists all problems.
 ///
 /// # Errors
 /// Lists all format violations found.

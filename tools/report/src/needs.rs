@@ -53,7 +53,8 @@ fn site(program: &Program, need: &Need) -> Span {
     library_call(program, need).unwrap_or(program.edge(need.site).span)
 }
 
-/// One condition for each place and kind of value, in the order of the execution.
+/// Describes for the user the unmodelled values that a possible violation `needs`: one condition
+/// for each place and kind of value, in execution order.
 pub(crate) fn conditions(
     program: &Program,
     sources: &SourceMap<'_>,

@@ -8,10 +8,11 @@ use cfa::{AllocKind, Program, Role, Span};
 
 use crate::source::is_word;
 
-/// The distance between the objects that the interpreter places.
+/// The minimum number of unused bytes that the interpreter leaves between two objects.
 const GAP: u64 = 16;
 
-/// An object in memory.
+/// An object that exists during a counterexample, with its size and origin, for naming pointers in
+/// the trace.
 #[derive(Clone, Debug)]
 pub(crate) struct Object<'a> {
     pub(crate) size: u64,
@@ -49,7 +50,8 @@ impl<'a> Objects<'a> {
         addr
     }
 
-    /// A pointer as an object and an offset, if it points into one.
+    /// Formats the address `addr` for a trace, as in `&buffer + 4 bytes`. An address outside all
+    /// objects is shown as `NULL` or in hexadecimal.
     pub(crate) fn pointer(&self, program: &Program, addr: u64) -> String {
         let below = self.all.range(..=addr).next_back();
         let Some((base, object)) = below.filter(|(base, object)| addr - *base <= object.size)
@@ -100,7 +102,8 @@ pub(crate) fn resolve<'p>(program: &'p Program, name: &str, at: Span) -> Option<
         .max_by_key(|found| found.visible.start)
 }
 
-/// The declared identifier: the last occurrence of the name that is not inside its scope.
+/// The span of the identifier in `declaration`, found as the last occurrence of the name up to the
+/// start of its scope.
 pub(crate) fn identifier(program: &Program, declaration: &Declaration) -> Option<Span> {
     let Declaration { name, visible, .. } = declaration;
     let text = &program.checked.sources[visible.file as usize].text;
@@ -112,7 +115,8 @@ pub(crate) fn identifier(program: &Program, declaration: &Declaration) -> Option
     Some(Span { start, end: start + name.len() as u32, ..*visible })
 }
 
-/// A name without its function and number.
+/// The source name of a variable, without the function and the number that make it unique:
+/// `main::x#2` becomes `x`.
 pub(crate) fn short(name: &str) -> &str {
     let own = name.rsplit("::").next().unwrap_or(name);
     own.split('#').next().unwrap_or(own)

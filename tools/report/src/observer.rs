@@ -22,8 +22,9 @@ use crate::instrument::{edited_sources, is_at};
 use crate::lint::{Action, Waypoint, WaypointKind, WitnessLocation};
 use crate::source::SourceMap;
 
-/// The variable with the number of the current segment, and the functions that access it. Calls keep
-/// accesses in the operands of one expression from being unsequenced.
+/// The name of the C variable that holds the number of the current witness segment. Inserted code
+/// accesses the variable through functions, so that accesses in the operands of one expression are
+/// not unsequenced.
 const STATE: &str = "__cpa_witness_state";
 const SEGMENT: &str = "__cpa_witness_segment";
 const ADVANCE: &str = "__cpa_witness_advance";
@@ -42,7 +43,8 @@ pub enum Orders {
     All,
 }
 
-/// A program that runs in step with a witness.
+/// The product of a program and a violation witness: the C sources with inserted code that tracks
+/// the waypoints and excludes executions that deviate from them.
 pub struct Product {
     /// The instrumented sources. Line numbers are preserved.
     pub sources: Vec<Source>,
@@ -50,12 +52,14 @@ pub struct Product {
     pub options: cfa::Options,
     /// By source, the offset of each insertion in the original text and its range in the new one.
     insertions: Vec<Vec<(usize, Range<usize>)>>,
-    /// The checks of the original program that the target names, each with its line.
+    /// The checks of the original program that the witness's target waypoint denotes, each with its
+    /// file and line.
     targets: Vec<(CheckKind, Span, (String, u32))>,
     last_segment: usize,
 }
 
-/// Where code is inserted. Around the same text, earlier variants are further out.
+/// The event at which inserted code observes a waypoint, such as a statement, a branch or a return.
+/// If several hooks wrap the same text, earlier variants are further out.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Hook {
     Statement,
@@ -232,7 +236,8 @@ impl<'p> Sites<'p> {
         Ok((found, hook))
     }
 
-    /// The checks in the leftmost check, statement or condition at a location that has any.
+    /// The checks that a target waypoint at `at` denotes: those within the leftmost check,
+    /// statement or condition there that contains any.
     fn targets(&self, checks: &[Check], at: &WitnessLocation) -> Vec<(CheckKind, Span)> {
         let range = |span: Span| span.start as usize..span.end as usize;
         let own = checks.iter().map(|it| (it.span.file, it.span.start as usize, range(it.span)));
@@ -306,7 +311,9 @@ fn assume(condition: &str) -> String {
     format!("__VERIFIER_assume(!!({condition}))")
 }
 
-/// The statements that give an input the value that a waypoint requires, and those that evaluate it.
+/// Generates the C code for `waypoint` at `site`. Returns the statements that force an input to the
+/// required value, which may be empty, and the statements that test the constraint and follow or
+/// avoid the waypoint.
 fn observation(
     program: &Program,
     file: u32,
@@ -355,14 +362,16 @@ fn observation(
     }
 }
 
-/// Whether a function returns every value of its arithmetic type.
+/// Whether `name` is a `__VERIFIER_nondet_*` function without a body that may return any number of
+/// its type. The Boolean and pointer variants are excluded.
 fn is_input(program: &Program, name: &str) -> bool {
     let suffix = name.strip_prefix("__VERIFIER_nondet_");
     suffix.is_some_and(|it| !matches!(it, "bool" | "_Bool" | "pointer" | "pchar" | "charp"))
         && !crate::inputs::has_body(program, name)
 }
 
-/// Joins consecutive segments that have the same code.
+/// Merges consecutive witness segments that have the same inserted `code` into ranges of segment
+/// numbers.
 fn runs(code: BTreeMap<usize, String>) -> impl Iterator<Item = (Range<usize>, String)> {
     code.into_iter().map(|(segment, code)| (segment..segment + 1, code)).coalesce(|one, next| {
         let continues = one.0.end == next.0.start && one.1 == next.1;
@@ -370,7 +379,8 @@ fn runs(code: BTreeMap<usize, String>) -> impl Iterator<Item = (Range<usize>, St
     })
 }
 
-/// A block that runs the code of the current segment, which it finds by binary search.
+/// Generates a C block that finds the current witness segment among the ranges of `runs` by binary
+/// search, and executes the code for that range.
 fn dispatch(runs: &[(Range<usize>, String)]) -> String {
     fn search(runs: &[(Range<usize>, String)]) -> String {
         let (low, high) = runs.split_at(runs.len() / 2);

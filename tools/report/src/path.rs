@@ -33,7 +33,7 @@ pub enum StepKind {
     Call,
     /// A function returns.
     Return,
-    /// The error.
+    /// The operation that fails the check, which ends the trace.
     Error,
     /// Anything else.
     Other,
@@ -59,7 +59,7 @@ impl StepKind {
 pub struct PathStep {
     /// The source location; `None` inside library models.
     pub place: Option<Location>,
-    /// The function.
+    /// The name of the function in which the step occurs.
     pub function: String,
     /// The kind of step.
     pub kind: StepKind,
@@ -67,7 +67,8 @@ pub struct PathStep {
     pub text: String,
     /// Names and values of the variables that a branch or call reads, or that another step writes.
     pub values: Vec<(String, String)>,
-    /// Whether the step is in the dynamic slice.
+    /// Whether the error depends on the step, according to a backward dynamic slice. Short traces
+    /// show only such steps.
     pub matters: bool,
     /// The edge; none for the error itself.
     edge: Option<EdgeId>,
@@ -105,7 +106,8 @@ enum Slot {
     Byte(u64),
 }
 
-/// An executed step.
+/// An executed step of a counterexample, with the variables and bytes that it defines and uses, for
+/// dynamic slicing.
 struct Event {
     step: PathStep,
     is_visible: bool,
@@ -165,7 +167,8 @@ struct Frame {
     call: Span,
     /// Whether a dispatcher of handlers makes the call.
     is_handler: bool,
-    /// The variables of an outer activation of the callee.
+    /// The values of the callee's variables in an enclosing recursive call, to be restored on
+    /// return.
     saved: Vec<(VarId, i128)>,
 }
 
@@ -425,8 +428,8 @@ impl<'a> Tracer<'a> {
         event.defined.extend(edge.op.written().map(Slot::Var));
     }
 
-    /// Describes an executed step, whose text is that of the source so far. Returns whether it
-    /// means something at source level.
+    /// Fills in the kind, text and values of `shown` for an executed `step`; on entry, its text is
+    /// the source excerpt. Returns whether the step should appear in a source-level trace.
     fn describe(&mut self, index: usize, step: Step, shown: &mut PathStep) -> bool {
         let program = self.program;
         let edge = program.edge(step.edge());
@@ -536,7 +539,8 @@ impl<'a> Tracer<'a> {
         true
     }
 
-    /// A condition in the names of the source; `None` if the source does not contain it.
+    /// Formats `cond`, negated unless `truth`, with source names and with each temporary replaced
+    /// by its source text. `None` if a temporary has no such text.
     fn condition(&self, cond: ExprId, truth: bool) -> Option<String> {
         let mut text = self.program.display_cond(cond, truth);
         let name = |var: &VarId| &*self.program.var(*var).name;

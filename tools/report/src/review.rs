@@ -30,7 +30,8 @@ pub(crate) struct LineCounts {
 }
 
 impl LineCounts {
-    /// Counts checks of one file that are sorted by line.
+    /// Counts the source lines of `checks` by status. The checks must belong to one file and be
+    /// sorted by line.
     fn of(checks: &[&CheckResult]) -> Self {
         let count = |line: &[&CheckResult]| {
             let violated = line.iter().any(|check| check.violation().is_some());
@@ -43,7 +44,7 @@ impl LineCounts {
         checks.chunk_by(|a, b| is_same_line(a, b)).map(count).sum()
     }
 
-    /// The key that sorts what needs most attention first.
+    /// A sort key that puts the most violated lines first, and breaks ties by the most open lines.
     fn urgency(self) -> Reverse<(usize, usize)> {
         Reverse((self.violated, self.open))
     }
@@ -61,7 +62,7 @@ impl Sum for LineCounts {
     }
 }
 
-/// The counts of a file.
+/// The numbers of proved, violated and open lines in a file and in each of its functions.
 #[derive(Debug, Serialize)]
 pub(crate) struct FileSummary<'a> {
     pub(crate) file: &'a str,
@@ -70,7 +71,7 @@ pub(crate) struct FileSummary<'a> {
     pub(crate) functions: Vec<FunctionSummary<'a>>,
 }
 
-/// The counts of a function.
+/// The numbers of proved, violated and open lines in a function.
 #[derive(Debug, Serialize)]
 pub(crate) struct FunctionSummary<'a> {
     /// The name of the function; `None` for the checks outside of functions.
@@ -97,7 +98,8 @@ pub(crate) struct Origin<'a> {
     pub(crate) checks: Vec<&'a CheckResult>,
 }
 
-/// The checks of a run by source line.
+/// The overview of a run by source line: counts for each file and function, and the open lines
+/// grouped by cause and by origin.
 #[derive(Debug)]
 pub(crate) struct Review<'a> {
     /// The counts of each file, the most urgent file first.

@@ -262,7 +262,8 @@ fn skip_comments(mut text: &str) -> &str {
     }
 }
 
-/// The items and the reason in what follows the keyword.
+/// Parses `body`, the text `(ITEMS): reason` or `: reason` after the keyword `cpa-reviewed`, into
+/// the items and the reason.
 fn parse(body: &str) -> Result<(Vec<Item>, String), String> {
     let (head, reason) = body.split_once(':').unwrap_or((body, ""));
     let reason = reason.split_whitespace().join(" ");

@@ -73,7 +73,7 @@ impl Reproducer {
 /// The run of one of the user's sample commands.
 #[derive(Clone, Debug, Serialize)]
 pub struct SampleResult {
-    /// The command.
+    /// The command line as it was given to `--sample`.
     pub command: String,
     /// The status with which the program has ended, if it has exited.
     pub exit_code: Option<u8>,
@@ -84,7 +84,8 @@ pub struct SampleResult {
     pub output: String,
 }
 
-/// What all runs together have done.
+/// The totals of all concrete runs on test cases: their number, the results of the samples, and the
+/// line coverage.
 #[derive(Clone, Debug, Default)]
 pub struct Runs {
     /// The number of runs.

@@ -44,7 +44,8 @@ const char *__lsan_default_options(void) {{ return "use_stacks=0:use_registers=0
     )
 }
 
-/// The phrases of which a report of the fault contains one.
+/// The phrases by which a sanitizer's report of `fault` is recognised; empty if no sanitizer
+/// detects the fault.
 fn phrases(fault: Fault) -> &'static [&'static str] {
     match fault {
         Fault::UnreachableReached => &["unreachable program point"],
@@ -126,7 +127,8 @@ pub fn reports(messages: &str) -> impl Iterator<Item = String> {
     texts_and_places(messages).map(|(text, place)| text + &place)
 }
 
-/// Finds the report of a fault in the standard error of an execution.
+/// Finds a sanitizer's report of `fault` in the standard error `messages`. If there is none, the
+/// error holds the first report of another kind, if any.
 ///
 /// # Errors
 /// If there is none; with the first report of another kind, if there is one.
@@ -137,7 +139,8 @@ pub fn report(fault: Fault, messages: &str) -> Result<String, Option<String>> {
     matching.map(|(text, place)| text + &place).ok_or_else(|| reports(messages).next())
 }
 
-/// The part of the standard error of an execution up to the end of its first report or stack trace.
+/// Cuts the standard error `messages` off after the first line with a UBSan report. Without such a
+/// line, returns all of `messages`.
 pub fn first_report(messages: &str) -> &str {
     let Some(start) = messages.find(UNDEFINED) else { return messages };
     let end = messages[start..].find('\n').map_or(messages.len(), |length| start + length);

@@ -13,7 +13,8 @@ use crate::review::Review;
 use crate::source::Excerpt;
 use crate::summary::Summary;
 
-/// All but the separator and the unreserved characters of RFC 3986.
+/// The characters that are percent-encoded in a file URI: all except `/` and the unreserved
+/// characters of RFC 3986.
 const ESCAPED: &AsciiSet =
     &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 

@@ -16,16 +16,17 @@ use itertools::Itertools;
 
 use crate::source::SourceMap;
 
-/// The most threads that get a column each, and the most rows in a terminal.
+/// The maximum number of threads for which a schedule is printed with one column per thread.
+/// `MAX_ROWS` limits the rows in a terminal.
 const MAX_COLUMNS: usize = 4;
 const MAX_ROWS: usize = 24;
-/// The characters of all columns together.
+/// The total width of the table of a thread schedule, in characters.
 const WIDTH: usize = 108;
 
 /// One step of a thread, prepared for output.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ScheduledStep {
-    /// The thread.
+    /// The thread that executes the step.
     pub thread: ThreadId,
     /// The title of the thread's column: "thread 1", "task 'blink'".
     pub title: String,

@@ -44,7 +44,8 @@ impl Excerpt {
 
 type Lines = Rc<[Arc<str>]>;
 
-/// The original sources of a module, which are read on demand.
+/// Maps spans of a module's preprocessed text back to the source lines as the user wrote them. The
+/// files are read on demand.
 pub struct SourceMap<'a> {
     pub(crate) checked: &'a CheckedModule,
     files: RefCell<BTreeMap<String, Lines>>,
@@ -63,7 +64,7 @@ struct Alignment {
 }
 
 impl<'a> SourceMap<'a> {
-    /// The map of a module.
+    /// Creates the source map for `checked`, without reading any file yet.
     pub fn new(checked: &'a CheckedModule) -> Self {
         let definitions = cfa::Definitions::of(checked);
         Self { checked, files: RefCell::default(), alignments: RefCell::default(), definitions }
@@ -90,7 +91,8 @@ impl<'a> SourceMap<'a> {
         files.entry(name.to_owned()).or_insert_with(|| read().unwrap_or_default()).clone()
     }
 
-    /// The original of the first line of a span.
+    /// Maps the first line of `span`, a range of preprocessed text, to the corresponding text and
+    /// location before preprocessing.
     pub fn excerpt(&self, span: Span) -> Excerpt {
         let (start, end) = (span.start as usize, span.end as usize);
         let mut location = self.checked.location(span);
@@ -184,7 +186,8 @@ impl<'a> SourceMap<'a> {
     }
 }
 
-/// For each new token, the old tokens that it stems from.
+/// Aligns the tokens of a line before (`old`) and after (`new`) preprocessing. Returns for each new
+/// token the range of old tokens that it stems from, such as a whole macro invocation.
 fn origins(old: &[&str], new: &[&str]) -> Vec<Range<usize>> {
     // A name that has disappeared is a macro. Its invocation is one unit, which matches nothing.
     let (mut units, mut at) = (Vec::new(), 0);

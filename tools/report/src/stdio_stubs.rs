@@ -60,7 +60,8 @@ static void __fill_read_only(char *to, char byte, size_t size) {
 }
 ";
 
-/// A `scanf` format interpreter, split where the stores are inserted.
+/// The C code of a `scanf` replacement for the test harness, in two halves. The code that stores
+/// each converted value is inserted between them.
 const SCAN: (&str, &str) = (
     "
 static int __cpa_scan(const char *at, __builtin_va_list list) {
@@ -120,7 +121,8 @@ const STORED: [(&str, &str, i32); 13] = [
     ("char", "c", 0),
 ];
 
-/// Appends the stubs that the program needs, and returns their names.
+/// Appends to the test harness `text` replacements for the library's input functions that the
+/// program calls, such as `getchar` and `scanf`. Returns the names of the replaced functions.
 pub(crate) fn functions(program: &Program, purpose: Purpose, text: &mut String) -> Vec<String> {
     let c_libc::Stubs { text: own, functions: mut replaced } = c_libc::reading_functions(program);
     if !own.is_empty() {

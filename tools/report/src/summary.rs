@@ -67,7 +67,8 @@ pub struct Summary {
     pub checked: Vec<String>,
     /// Whether signed overflow wraps around instead of being checked.
     pub wraps: bool,
-    /// The checks in source order. Limitations are listed only if they are unknown.
+    /// The results of the checks, in source order. Checks that only mark a limitation of the
+    /// verifier, such as an unsupported construct, are listed only if they are unknown.
     pub checks: Vec<CheckResult>,
     /// How the checks differ from a baseline, if there is one.
     pub change: Option<crate::change::Change>,
@@ -86,7 +87,7 @@ pub struct Summary {
 /// A condition that the program assumes outside its harness.
 #[derive(Clone, Debug, Serialize)]
 pub struct StatedAssumption {
-    /// What the user is told.
+    /// The description of the assumption in the report, including its source location.
     pub clause: String,
     /// Where the assumption is written.
     #[serde(skip)]
@@ -122,7 +123,8 @@ pub struct CoveredLine {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct UsedContract {
-    /// `FUNCTION[/CONTRACT]`.
+    /// The name of the function, followed by `/CONTRACT` if the contract is that of another
+    /// function.
     pub name: String,
     /// A digest of the contract's preprocessed text, which distinguishes its variants under
     /// different macro definitions.
@@ -172,7 +174,9 @@ impl Summary {
         self.violation().or_else(|| Some(self.possible().first()?.1))
     }
 
-    /// Sets the checks, with notes on how their results depend on each other.
+    /// Stores the results of the checks, without the limitations of the verifier that are not
+    /// unknown. Adds notes and warnings if proofs depend on other checks, for example on an
+    /// unchecked operation being harmless.
     pub fn set_checks(&mut self, mut checks: Vec<CheckResult>) {
         let is_unknown = |check: &CheckResult| matches!(check.status, Status::Unknown(_));
         checks.retain(|check| check.kind.limitation().is_none() || is_unknown(check));

@@ -198,7 +198,7 @@ impl Summary {
         lines
     }
 
-    /// The ranking functions.
+    /// The output lines that say why each loop or recursion terminates, by its ranking function.
     fn reasons_to_end(&self, style: Style) -> Vec<String> {
         let shown = self.rankings.iter().take(style.limit());
         let mut lines = Vec::from_iter(shown.map(|(at, why)| format!("{at}: ends, as {why}")));

@@ -44,7 +44,7 @@ pub struct Violation {
     /// The conditions on unmodelled values under which the violation occurs; empty unless it was
     /// found as a possible violation.
     pub needs: Vec<Condition>,
-    /// The steps.
+    /// The error trace at source level, ending with the failing operation.
     pub steps: Vec<PathStep>,
     /// The steps of the threads, if the execution has several. `steps` then holds only the error.
     pub schedule: Vec<ScheduledStep>,
@@ -158,9 +158,11 @@ fn operand_values(interleaving: &Interleaving, guard: Option<&Guard>) -> Vec<(Ex
 struct Explainer<'a> {
     program: &'a Program,
     tracer: &'a Tracer<'a>,
-    /// The result of [`final_state`], if the tracer does not know the operands.
+    /// The result of [`final_state`], from which operand values are read. The outer `None` means
+    /// that no replay was needed, and the inner one that the replay exceeded its limits.
     replayed: Option<Option<Interpreter>>,
-    /// The only values that are known, for an execution with threads.
+    /// For an execution with threads, the recorded values of the failed guard's operands. No other
+    /// values are then available.
     given: Option<Vec<(ExprId, i128)>>,
     related: Vec<(Span, String)>,
 }
@@ -263,7 +265,8 @@ impl<'a> Explainer<'a> {
         Some(short(&object.name))
     }
 
-    /// Describes the function that a call does not fit, and records where it is defined.
+    /// The message for a `call` whose type is incompatible with the function `name`. Also records
+    /// the function's definition as a related location.
     fn callee(&mut self, name: &str, call: Span) -> String {
         let program = self.program;
         let definitions = program.funcs.iter().filter(|func| {
@@ -281,7 +284,8 @@ impl<'a> Explainer<'a> {
         format!("the call does not fit `{}`", code.flat_map(str::split_whitespace).join(" "))
     }
 
-    /// Describes an access to an address that may be meant as that of a device register.
+    /// A hint to use `--device-memory` if the access that fails `guard` may be aimed at an
+    /// undeclared device register, for example at a constant address.
     fn undeclared_device(&self, guard: &Guard) -> Option<String> {
         let Operands::Access { address, .. } = guard.operands else { return None };
         let (program, value) = (self.program, self.value(address)?);

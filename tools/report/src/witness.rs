@@ -25,12 +25,12 @@ use crate::source::SourceMap;
 /// The limit on inputs listed in a witness.
 const MAX_WAYPOINTS: usize = 1_000_000;
 
-/// A version of the format.
+/// A version of SV-COMP's YAML witness format.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Version {
-    /// 2.0.
+    /// Witness format 2.0.
     V2_0,
-    /// 2.1.
+    /// Witness format 2.1.
     V2_1,
 }
 
@@ -65,7 +65,7 @@ pub fn file_hash(contents: &[u8]) -> String {
     format!("{:x}", Sha256::digest(contents))
 }
 
-/// A correctness witness.
+/// Renders the loop invariants of a proof as a correctness witness in YAML.
 pub fn correctness(program: &Program, invariants: &Invariants, metadata: &Metadata) -> String {
     let (invariants, map) =
         (loop_invariants(program, invariants), SourceMap::new(&program.checked));
@@ -90,7 +90,7 @@ pub struct LoopInvariant {
     pub place: Span,
     /// Whether `place` is the keyword of the loop, rather than a statement.
     pub at_loop: bool,
-    /// The expression.
+    /// The invariant as a C expression.
     pub text: String,
 }
 
@@ -118,7 +118,8 @@ pub fn loop_invariants(program: &Program, invariants: &Invariants) -> Vec<LoopIn
     found
 }
 
-/// A violation witness; `None` if the violation has no source location.
+/// Renders `counterexample` as a violation witness in YAML; `None` if the violation has no source
+/// location.
 pub fn violation(
     program: &Program,
     property: &Property,

@@ -24,7 +24,8 @@ pub(crate) fn is_selected(config: &Config) -> bool {
         && !config.loop_abstraction
 }
 
-/// The engine that runs the passes over a module.
+/// Builds the abstract interpreter for `task`, with `cpa-memory` as its main domain and `cpa-heap`
+/// as the companion.
 pub(crate) fn interpreter(task: ModuleTask) -> AbstractInterpreter {
     let workers = task.workers.clone();
     let memory = Analyser::with_domain(MemoryDomain::of(&task.checked));

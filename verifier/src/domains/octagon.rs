@@ -35,7 +35,7 @@ fn configured(Task { program, config, .. }: &Task) -> (Transfer, Thresholds) {
     (transfer.with_domain(config.numeric_domain), thresholds)
 }
 
-/// Adds the analysis and returns its handle.
+/// Adds the octagon CPA to `assembly`, and returns the handle of its component in composite states.
 pub(crate) fn add(task: &Task, assembly: &mut Assembly) -> Handle<OctagonCpa> {
     let (program, config) = (task.program.clone(), &task.config);
     let (transfer, thresholds) = configured(task);

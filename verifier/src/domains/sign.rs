@@ -21,7 +21,8 @@ fn set(signs: &mut Signs, var: VarId, sign: Option<Ordering>) {
 pub(super) struct SignDomain(Cfg);
 
 impl SignDomain {
-    /// The sign of an expression. The generic evaluator accounts for wrap-around.
+    /// How `expr` compares with zero, given the `signs` of variables; `None` if the sign is not
+    /// determined. The interval evaluation accounts for wrap-around.
     fn eval(&self, signs: &Signs, expr: ExprId) -> Option<Ordering> {
         let concretise = |var, ty: IntTy| match signs.get(&var) {
             Some(Ordering::Less) if ty.min() < 0 => ValueInterval::Int(Interval::new(ty.min(), -1)),

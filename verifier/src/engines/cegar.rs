@@ -44,7 +44,8 @@ fn install(task: &Task, assembly: &mut Assembly) -> Result<Box<dyn Refiner>, Err
     Ok(Box::new(assembly.refiners.drain(..).fold(Chain::new(), Chain::then)))
 }
 
-/// Block-abstraction memoization.
+/// Builds the CEGAR engine with block-abstraction memoization over the domains that `task`
+/// configures.
 ///
 /// # Errors
 /// As for [`build`](super::build).
@@ -76,13 +77,14 @@ pub struct Strategies {
 
 /// A CEGAR loop together with the means to interpret its states.
 pub struct CegarAnalysis {
-    /// The loop.
+    /// The CEGAR algorithm, which alternates exploration and refinement.
     pub cegar: Cegar,
     /// The predicate component and its solver context, if there is one.
     pub predicate: Option<(Handle<PredicateCpa>, Rc<RefCell<Manager>>)>,
     program: Arc<Program>,
     octagon: Option<Handle<OctagonCpa>>,
-    /// Receives the bounds of the octagon component if there is no verdict.
+    /// The shared store to which the octagon bounds at loop heads are published as candidate
+    /// invariants if the analysis ends without a verdict.
     facts: Option<Facts>,
     exporters: Vec<Exporter>,
     reporters: Vec<Reporter>,

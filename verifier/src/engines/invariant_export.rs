@@ -8,9 +8,11 @@ use cpa_core::{Arg, Invariants, State};
 
 use crate::domains::{Exporter, Facts};
 
-/// More valuations at a location are replaced by their Cartesian abstraction.
+/// The maximum number of distinct variable valuations in an exported invariant at one location.
+/// More are replaced by their Cartesian abstraction.
 const MAX_VALUATIONS: usize = 12;
-/// More values of a variable are replaced by their interval hull.
+/// The maximum number of values of one variable that an exported invariant enumerates. More are
+/// replaced by their interval hull.
 const MAX_VALUES: usize = 6;
 
 /// The uncovered states at each loop head.
@@ -53,7 +55,8 @@ fn equal(program: &Program, exprs: &mut Exprs, var: VarId, value: i128) -> ExprI
     exprs.cmp(CmpOp::Eq, var, value)
 }
 
-/// A condition that holds if `var` has one of the values.
+/// The condition `var == v1 || var == v2 || ...` for `values`, or the weaker
+/// `min <= var && var <= max` if there are more than `MAX_VALUES`. `None` if `values` is empty.
 fn one_of(
     program: &Program,
     exprs: &mut Exprs,

@@ -26,7 +26,8 @@ use crate::concretise::Concretisation;
 use crate::config::Technique;
 use crate::{Error, Task};
 
-/// An analysis with loop abstraction.
+/// An engine that runs another analysis on versions of the program whose loops are replaced by
+/// summaries, and tries more precise strategies after spurious counterexamples.
 pub struct LoopAbstraction {
     /// The original problem, with the configuration of the wrapped analysis.
     task: Task,
@@ -44,7 +45,8 @@ pub struct LoopAbstraction {
     deadline: Option<Steps>,
     /// The strategies of all loops in the program that was proved.
     proof: Option<Vec<Strategy>>,
-    /// The source of stronger invariants, for emission.
+    /// The k-induction proof from which stronger loop invariants can be requested. Kept only if the
+    /// abstraction is to be emitted as C code.
     induction: Option<InductionProof>,
     /// The guesses of memory abstraction whose proof obligations have failed.
     refuted: BTreeSet<Guess>,
@@ -57,7 +59,8 @@ struct Attempt {
     analysis: Box<dyn Engine>,
     /// The CFA with summaries; `None` for the original program.
     grafted: Option<Arc<Augmented>>,
-    /// The strategy of each loop, unless the CFA has choices.
+    /// The strategy of each loop; `None` if the CFA contains several alternatives per loop, among
+    /// which CEGAR chooses.
     chosen: Option<Vec<Strategy>>,
 }
 
@@ -139,7 +142,7 @@ impl LoopAbstraction {
         &self.loops
     }
 
-    /// Whether there is no strategy left but the loops themselves.
+    /// Whether no loop has an abstraction left to try, so that only the original loops remain.
     fn none_left(&self) -> bool {
         self.allowed.iter().all(|allowed| allowed.len() < 2)
     }
@@ -149,7 +152,8 @@ impl LoopAbstraction {
         self.phase == Phase::Plain && !self.task.config.loop_fallback
     }
 
-    /// Whether a strategy is exact and not the loop itself.
+    /// Whether `strategy` gives the loop `site` a summary with exactly the loop's behaviours. False
+    /// for `Strategy::Base`, which keeps the loop.
     fn is_exact(&self, site: usize, strategy: Strategy) -> bool {
         strategy != Strategy::Base
             && self
@@ -190,7 +194,8 @@ impl LoopAbstraction {
         }
     }
 
-    /// Generates invariants and enters their phase if there are any.
+    /// Runs k-induction to obtain loop invariants, if that strategy is wanted. If a proof yields
+    /// usable summaries, switches to `Phase::WithInvariants`.
     fn with_invariants(&mut self, cx: &Cx) -> Result<(), Error> {
         if !self.wants_invariants() {
             return Ok(());
@@ -223,7 +228,8 @@ impl LoopAbstraction {
         true
     }
 
-    /// Gives each loop the summary with the invariants of a proof.
+    /// Rebuilds the loop summaries with the `known` invariants. Each loop is then allowed only its
+    /// invariant summary (or the naive one if that does not apply) and the original loop.
     fn summarize(&mut self, known: &Invariants) {
         let (program, allowed) = (&self.task.program, &self.task.config.loop_strategies);
         let targets = program.targets(&self.property);
@@ -290,7 +296,9 @@ impl LoopAbstraction {
         Ok(Attempt { analysis: build(&task)?, grafted: Some(cfa), chosen: Some(chosen) })
     }
 
-    /// An analysis of the program in which the loops that may have one get a guessed contract.
+    /// Builds an attempt with memory abstraction: each loop that still allows it is replaced by a
+    /// guessed loop contract, without the guesses refuted so far. `None` if no such CFA can be
+    /// built.
     fn with_guesses(&self) -> Result<Option<Attempt>, Error> {
         let chosen = Vec::from_iter(self.allowed.iter().filter_map(BTreeSet::last).copied());
         let wanted = |site: usize| chosen[site] == Strategy::Memory;
@@ -433,7 +441,8 @@ pub(super) fn property_of(program: &Program, targets: &BTreeSet<NodeId>) -> Prop
     }
 }
 
-/// The first over-approximating summary on a counterexample, preferably one that supplies inputs.
+/// The loop and strategy to blame for the spurious counterexample `run`: the first
+/// over-approximating summary that supplies an input, or else the first one on the path.
 fn pivot(grafted: &Augmented, run: &Counterexample) -> Option<(usize, Strategy)> {
     let rest = run.rest.iter().flat_map(|rest| rest.inputs.iter().map(|(edge, _)| *edge));
     let edges = run.steps.iter().map(|step: &Step| step.edge()).chain(rest);

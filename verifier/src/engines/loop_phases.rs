@@ -4,7 +4,8 @@
 use loopabs::Purpose;
 use steps::Steps;
 
-/// The phases, in order.
+/// The phases of loop abstraction in the order in which they are tried. Each uses a different group
+/// of strategies.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Phase {
     /// The exact strategies, with one for each loop.
@@ -15,12 +16,13 @@ pub(super) enum Phase {
     Memory,
     /// The strategies that use invariants from k-induction.
     WithInvariants,
-    /// The program itself.
+    /// The original program, with no loop abstracted.
     Plain,
 }
 
 impl Phase {
-    /// The part of `all` steps for this phase, and for generating its invariants.
+    /// The step budget of this phase, which also applies to generating its invariants: a fraction
+    /// of `all`, or unlimited for `Plain`.
     pub(super) fn steps(self, all: Steps, purpose: Purpose) -> Steps {
         let part = match self {
             Phase::Exact | Phase::Abstractions => 0.1,

@@ -58,12 +58,14 @@ impl Refiner for PathProgramCheck {
     }
 }
 
-/// Bounded model checking of the path program and, if that has no execution to the error, of the
-/// whole program. Its failure leaves the path to the next refiner.
+/// A refiner that tries to confirm an abstract counterexample by bounded model checking: first of
+/// the path program (the edges on the ARG's paths to the error), and then of the whole program. If
+/// it finds no execution, the next refiner gets the path.
 pub(super) struct ExecutionSearch {
     task: Task,
     steps: Steps,
-    /// The edges of the last path program, which a refinement without effect yields again.
+    /// The edges of the path program that was searched last, so that the search is not repeated
+    /// after a refinement without effect.
     searched: Option<BTreeSet<EdgeId>>,
 }
 
@@ -106,7 +108,7 @@ fn edges_to(arg: &Arg, node: ArgId) -> BTreeSet<EdgeId> {
     steps.map(|(_, step)| step.edge()).collect()
 }
 
-/// Runs the analysis of `task` on another problem.
+/// Runs the analysis that `task` configures on `program`, to decide whether `target` is reachable.
 fn check(cx: &mut Cx, task: &Task, program: Arc<Program>, target: NodeId) -> Result<Outcome, Stop> {
     let task = Task { program, targets: [target].into(), ..task.clone() };
     Ok(super::build(&task).map_err(|error| Stop::GaveUp(error.to_string()))?.run(cx))

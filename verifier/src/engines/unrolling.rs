@@ -15,7 +15,7 @@ use crate::domains::{Assembly, octagon, waitlist};
 use crate::error::require;
 use crate::{Config, Error, Task};
 
-/// The most work of the numerical analysis.
+/// The step budget of the numerical analysis that proposes candidate invariants to k-induction.
 const NUMERICAL_STEPS: Steps = Steps::giga(2);
 
 fn options(config: &Config, counting: Counting) -> Result<algo_bmc::Options, Error> {
@@ -30,7 +30,7 @@ fn options(config: &Config, counting: Counting) -> Result<algo_bmc::Options, Err
     })
 }
 
-/// Bounded model checking.
+/// Builds the SMT-based bounded model checker for `task`.
 ///
 /// # Errors
 /// As for [`build`](super::build).
@@ -39,7 +39,8 @@ pub fn bmc(task: &Task) -> Result<Bmc, Error> {
     Ok(Bmc::new(&task.program, &task.targets, &manager, options))
 }
 
-/// k-induction with auxiliary invariants.
+/// Builds the k-induction engine for `task`, with the configured generators of auxiliary
+/// invariants.
 ///
 /// # Errors
 /// As for [`build`](super::build).

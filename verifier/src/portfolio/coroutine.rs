@@ -64,7 +64,8 @@ impl Event {
 #[derive(Clone, Copy, Default)]
 pub(super) struct EngineStatus {
     pub(super) convergence: Convergence,
-    /// See [`cpa_core::Engine::is_incremental`].
+    /// Whether the engine can drop a violated target and continue without a restart; see
+    /// [`cpa_core::Engine::is_incremental`].
     pub(super) is_incremental: bool,
     /// The pass of abstract interpretation that the engine is working on.
     pub(super) pass: Option<&'static str>,
@@ -85,7 +86,8 @@ pub(super) struct Shared {
     /// Whether the thread occupies a core.
     is_busy: AtomicBool,
     clock: OnceLock<Option<ThreadClock>>,
-    /// The CPU time of the thread at its latest pause. Its clock ends with it.
+    /// The CPU time of the stage's thread at its latest pause, in nanoseconds. The value is saved
+    /// because the thread's clock cannot be read after the thread ends.
     own_nanos: AtomicU64,
     /// The CPU time that helper threads have used for the stage, in nanoseconds.
     helper_nanos: AtomicU64,
@@ -111,7 +113,8 @@ pub(super) struct Coroutine {
 }
 
 impl Coroutine {
-    /// Starts a thread that calls `work` with its first quantum. `work` must [finish](Yielder::finish).
+    /// Starts a thread that waits for its first grant of steps and then calls `work`. `work` must
+    /// end by calling [`finish`](Yielder::finish).
     pub(super) fn spawn(
         builder: Builder,
         work: impl FnOnce(Yielder) + Send + 'static,
@@ -157,7 +160,8 @@ impl Coroutine {
         self.shared.is_busy.load(Relaxed)
     }
 
-    /// The next quantum, if it ends within this wall time.
+    /// Waits at most `wait` for the stage to finish its quantum, and returns what the stage
+    /// reports; `None` on a timeout.
     pub(super) fn receive(&mut self, wait: Duration) -> Option<Quantum> {
         let quantum = match self.quanta.recv_timeout(wait) {
             Ok(quantum) => quantum,
@@ -229,7 +233,7 @@ impl Yielder {
         self.await_grant();
     }
 
-    /// Ends the last quantum.
+    /// Sends the stage's final `result` to the scheduler, which ends its last quantum.
     pub(super) fn finish(&self, result: Result<(StageReport, Invariants), Error>) {
         self.send(Event::Ended(result));
     }

@@ -49,7 +49,8 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         portfolio
     }
 
-    /// Leaves the fallback stage to the next search, if only the end of this search has stopped it.
+    /// Saves the paused fallback stage for the next search, if it has only run out of this search's
+    /// steps and is not diverging.
     pub(super) fn suspend_fallback(&mut self, stop: &Stop) {
         if self.is_fallback
             && *stop == Stop::ShareUsed

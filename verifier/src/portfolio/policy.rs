@@ -12,16 +12,18 @@ use steps::Steps;
 
 use crate::schedule::Stage;
 
-/// The factors on the steps of a converging and of a diverging stage.
+/// The factor by which the share of steps grows for a stage that reports convergence. `DIVERGING`
+/// applies to a stage that reports divergence.
 const CONVERGING: f64 = 10.0;
 const DIVERGING: f64 = 0.25;
-/// A longer time slice is divided into several quanta, so that its results are reported promptly.
+/// The maximum length of a quantum. A longer time slice is divided into several quanta, so that its
+/// results are reported promptly.
 const MAX_QUANTUM: Steps = Steps::mega(100);
 /// After a violation, a stage goes on for this multiple of its steps, up to a limit.
 const PROLONGATION_FACTOR: u32 = 2;
 const MAX_PROLONGATION: Steps = Steps::giga(1);
 
-/// What a stage is entitled to, and what it has used.
+/// The scheduler's bookkeeping for one stage: the steps that the stage is entitled to and has used.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Account {
     /// Whether the first time slice of the stage precedes all rounds.
@@ -60,7 +62,8 @@ impl Account {
         stages.iter().enumerate().map(account).collect()
     }
 
-    /// The number of rounds in which the stage gets `steps`; 0 if the stage runs to completion.
+    /// Converts `steps` to the number of rounds that they cost this stage, given its time slice and
+    /// its convergence; 0 if the stage runs to completion.
     fn rounds_for(&self, steps: Steps) -> f64 {
         let factor = match self.convergence {
             Convergence::Converging => CONVERGING,
@@ -142,7 +145,9 @@ pub(super) fn furthest_behind(
     live.min_by(|&one, &other| accounts[one].rounds.total_cmp(&accounts[other].rounds))
 }
 
-/// The stage to run next. Probes come first, but converging stages get two thirds of those steps.
+/// The index of the stage to run next; `None` if all have ended. A started time slice is finished
+/// first. While probes remain, they share the steps with converging stages, which get two thirds;
+/// afterwards the stage with the fewest rounds runs.
 pub(super) fn next(accounts: &[Account]) -> Option<usize> {
     if let Some(current) = accounts.iter().position(Account::is_in_slice) {
         return Some(current);

@@ -26,7 +26,8 @@ pub(super) struct Collected {
 }
 
 impl Portfolio<'_, '_> {
-    /// Reports the first possible violation of each open check, as one of the unsliced program.
+    /// Reproduces newly published possible violations on the unsliced program, within a step
+    /// budget, and reports the first one for each open check.
     pub(super) fn collect_possible(&mut self, cx: &Cx) {
         let problem = self.problem.clone();
         let Problem { checks, facts, .. } = &problem;

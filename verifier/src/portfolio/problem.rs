@@ -25,10 +25,11 @@ pub(crate) struct Problem {
     pub(super) loaded: Loaded,
     /// The targets of the complete program that were proved unreachable before this search.
     proved: Arc<BTreeSet<NodeId>>,
-    /// See [`Problem::original`]. `None` stands for the complete program, which need not be built yet.
+    /// The program before slicing; see [`Problem::original`]. `None` stands for the complete
+    /// program, which need not be built yet.
     original: Option<Arc<Program>>,
-    /// See [`Problem::program`]. `None` stands for the complete program, which need not be built
-    /// yet.
+    /// The program or slice that the stages analyse; see [`Problem::program`]. `None` stands for
+    /// the complete program, which need not be built yet.
     program: Option<Arc<Program>>,
     pub(super) checks: Arc<[Check]>,
     pub(super) facts: Facts,
@@ -161,7 +162,8 @@ mod tests {
 
     use super::*;
 
-    /// Calls the only check of a program proved, and tests that with the run that has no inputs.
+    /// Records the only check of the C program `text` as proved, whether or not it holds, and
+    /// returns the result of `test_proofs` for an execution without inputs.
     fn test_claimed_proof(text: &str) -> Result<(), Error> {
         let source = Source { name: "a.c".into(), text: text.into() };
         let program = Arc::new(cfa_c::load(&[source], &Default::default()).unwrap());

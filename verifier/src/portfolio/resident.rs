@@ -21,7 +21,8 @@ use crate::search::Run;
 use crate::{Activity, Error, Verifier};
 
 impl Run<'_> {
-    /// Makes a stage the resident one, unless there is one. It starts with its first time slice.
+    /// Makes `stage` the resident stage, unless the run has one already. Its thread is not started
+    /// until its first time slice.
     pub(crate) fn make_resident(&mut self, stage: Stage) {
         if self.resident.is_some() {
             return;
@@ -78,7 +79,8 @@ impl Run<'_> {
 }
 
 impl Runner {
-    /// Ends a stage that no portfolio has.
+    /// Cancels a stage that is suspended between searches. Waits for its thread unless the verifier
+    /// has a `shutdown_grace`.
     pub(crate) fn stop(self, verifier: &Verifier) {
         let Some(coroutine) = self.coroutine else { return };
         let thread = coroutine.retire();

@@ -25,7 +25,7 @@ use crate::schedule::Stage;
 use crate::task::ModuleTask;
 use crate::{Error, StageReport, Task, Verifier};
 
-/// The most further threads of a stage. Each has an arena of the allocator.
+/// The maximum number of helper threads of a stage. Each thread costs an arena of the allocator.
 const MAX_WORKERS: usize = 16;
 
 /// A solver that cannot pause may keep other stages waiting for this multiple of the steps of its
@@ -33,7 +33,8 @@ const MAX_WORKERS: usize = 16;
 /// thus a bounded fraction.
 const OVERRUN_FACTOR: u32 = 2;
 const MIN_OVERRUN: Steps = Steps::mega(300);
-/// The least allowance of a stage. Only the scheduler ends a stage, at the end of a quantum.
+/// The minimum number of remaining steps that a stage's budget reports to its engine, so that the
+/// engine does not give up by itself. Only the scheduler ends a stage, at the end of a quantum.
 const MIN_ALLOWANCE: Steps = Steps::mega(10);
 
 pub(super) struct Worker {
@@ -84,8 +85,9 @@ impl Worker {
         }
     }
 
-    /// Further threads for the engine, which may end the stage with a proof. Hence there are none for
-    /// loop abstraction, whose inner analyses do not decide the stage.
+    /// The helper threads that the stage's engine may use, and through which a proof can end the
+    /// stage. `None` with one core, for loop abstraction (whose inner analyses do not decide the
+    /// stage), and for k-induction under a step limit, whose results must be reproducible.
     fn spare_core(&self, yielder: &Yielder) -> Option<SpareCore> {
         let config = &self.stage.config;
         // k-induction races with its invariant generator, but a step limit promises the same results
@@ -121,7 +123,9 @@ impl Worker {
         Wanted { invariants, ..self.wanted.clone() }
     }
 
-    /// Runs the passes of abstract interpretation without a program. They publish their results in the facts.
+    /// Runs the passes of abstract interpretation directly on the module, without flattening it.
+    /// The passes publish their results in the facts. The engine is left in `engine`, to be freed
+    /// later.
     fn interpret_module(
         &self,
         cx: &mut Cx,
@@ -240,8 +244,9 @@ impl Worker {
         self.problem.test_proofs(cx, self.program(), run)
     }
 
-    /// Confirms and reports a violation. Breaks with the outcome of the stage
-    /// if that is to end.
+    /// Reproduces the violation in `outcome` on the original program and reports it to the
+    /// scheduler. Returns `Continue` if the stage should search on, and otherwise `Break` with its
+    /// final outcome, as for any outcome that is not a violation.
     fn publish(&self, cx: &Cx, yielder: &Yielder, outcome: Outcome) -> ControlFlow<Outcome> {
         let Verdict::False(run) = outcome.verdict() else { return ControlFlow::Break(outcome) };
         let problem = &self.problem;

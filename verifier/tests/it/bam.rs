@@ -185,7 +185,8 @@ fn recursion() {
     );
 }
 
-/// With wrap-around no execution reaches the error.
+/// Tests that BAM proves a recursive function whose safety relies on signed arithmetic wrapping
+/// around.
 #[test]
 fn signed_overflow_wraps_around_in_recursion() {
     let text = |ty: &str, start: &str| {

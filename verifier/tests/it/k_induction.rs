@@ -34,7 +34,8 @@ fn analysis(text: &str, preset: &str, options: &[(&str, &str)]) -> algo_kind::KI
     engines::k_induction(&Task::new(program, targets, config(preset, &options))).unwrap()
 }
 
-/// The answers of the presets: T, F or ? for each.
+/// The verdicts of all `PRESETS` on the C code `body`, one character each: `T`, `F`, or `?` for
+/// unknown.
 fn answers(body: &str) -> String {
     let answer = |preset| match analysis(&format!("{HEADER}{body}"), preset, &[])
         .run(&mut Cx::unlimited())
@@ -251,7 +252,8 @@ fn time_slicing_preserves_the_verdict() {
     }
 }
 
-/// What the step case needs is a relation between variables that octagons find.
+/// Tests that k-induction proves a loop with the relational invariants that octagons propose, and
+/// fails without them.
 #[test]
 fn octagons_propose_invariants() {
     let body = "int main(void) { int n = __VERIFIER_nondet_int(); if (n < 0 || n > 1000) return 0; int i = 0, j = 0;

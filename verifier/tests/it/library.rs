@@ -74,7 +74,8 @@ fn every_check_is_decided() {
     }
 }
 
-/// Each violation lies behind the others, and the last check holds.
+/// A C program with several violations, each of which is reached only by passing the earlier
+/// checks, and a last check that holds.
 const CHAINED: &str = "int main(void) {
     int sum = 0;
     for (int i = 0; i < 3; i++) sum += __VERIFIER_nondet_int() > 0;
@@ -205,7 +206,8 @@ fn divergent_loops_are_reported_and_can_be_cancelled() {
     }
 }
 
-/// One run is held inside its analysis while another uses up a CPU limit of the same size.
+/// Tests that concurrent runs do not share a CPU limit: one run is paused while another uses up an
+/// equal limit, and the paused run must still finish with a proof.
 #[test]
 fn concurrent_runs_have_separate_limits() {
     let limit = Duration::from_secs(1);

@@ -202,7 +202,7 @@ const SAMPLES: [&str; 9] = [
     "int main(void) { struct { unsigned char c; float x; _Bool b; } s = {0, 0, 0}; while (s.c < 200) { s.c += 100; s.b = !s.b; s.x = s.x + 1; } if (s.b) reach_error(); return 0; }",
 ];
 
-/// The verdict of bounded model checking, without its run.
+/// The verdict of bounded model checking on `program`, as "TRUE", "FALSE" or "UNKNOWN".
 fn bounded(program: Program) -> &'static str {
     let targets = program.targets(&Property::default_errors());
     let mut bmc = engines::bmc(&Task::new(Arc::new(program), targets, config("bmc", &[]))).unwrap();
@@ -220,8 +220,8 @@ fn emitted_programs_agree_with_the_augmented_automaton() {
     }
 }
 
-/// The branches keep y = 2x, and z = 0 at the head of the inner loop; the other strategies lose
-/// both.
+/// A C program that only the loop strategy with invariants can prove. It needs y = 2x, and z = 0 at
+/// the head of the inner loop; the other strategies lose both.
 const WITH_INVARIANTS: &str = "int main(void) { unsigned x = 0, y = 0, z = 0;
     while (__VERIFIER_nondet_int()) {
       if (__VERIFIER_nondet_int()) { x += 1; y += 2; } else { x += 3; y += 6; }
@@ -310,7 +310,8 @@ fn emitted_programs_agree_on_tasks() {
     }
 }
 
-/// Compares the program that is printed for each strategy with the augmented automaton.
+/// Asserts for each loop strategy that BMC gives the same verdict on the emitted C code as on the
+/// abstracted CFA, and that no emitted program is proved if the original is unsafe.
 fn agree(program: &Program, known: &Invariants) {
     let original = bounded(program.clone());
     let loops = Loops::with_invariants(

@@ -52,18 +52,19 @@ extern void abort(void);
 void reach_error(void) { abort(); }
 ";
 
-/// Reads a program.
+/// Translates the C source `text` to a flattened program. Panics on an error.
 fn load_with(text: &str, options: &Options) -> Program {
     load_module(text, options).into_program()
 }
 
-/// Reads a module, whose program is not built yet.
+/// Translates the C source `text` to a module, without flattening it. Panics on an error.
 fn load_module(text: &str, options: &Options) -> Loaded {
     let source = Source { name: "example.c".into(), text: text.into() };
     cfa_c::load_module(&[source], options).unwrap_or_else(|error| panic!("{error}\n{text}"))
 }
 
-/// A program and its targets.
+/// Loads the C source `text` with the entry function `entry`. Returns the program and its error
+/// locations.
 fn task(text: &str, entry: &str) -> (Arc<Program>, BTreeSet<NodeId>) {
     let program = load_with(text, &Options { entry: entry.into(), ..Options::default() });
     let targets = program.targets(&Property::default_errors());

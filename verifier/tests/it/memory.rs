@@ -28,7 +28,8 @@ fn run(preset: &str, text: &str) -> (Verdict, usize, usize) {
     (verdict, facts.closed(), facts.open().len())
 }
 
-/// The presets must give up on the text, since the invariants do not suffice.
+/// Asserts that each of `presets` gives up on the C code `text` because its invariants do not
+/// exclude an error.
 fn check_alarm(presets: &[&str], text: &str) {
     for preset in presets {
         let verdict = run(preset, text).0;
@@ -36,7 +37,8 @@ fn check_alarm(presets: &[&str], text: &str) {
     }
 }
 
-/// `@` in the text is replaced by `faulty`, which neither preset may prove, and then by `safe`.
+/// Asserts that both memory presets raise an alarm on `text` with `@` replaced by `faulty`, and
+/// that the presets `provers` prove it with `@` replaced by `safe`.
 fn check(provers: &[&str], text: &str, safe: &str, faulty: &str) {
     check_alarm(BOTH, &text.replace('@', faulty));
     for preset in provers {
@@ -108,7 +110,8 @@ fn only_bam_follows_recursion() {
     assert!(format!("{verdict:?}").contains("recursion of 'fill'"), "{verdict:?}");
 }
 
-/// The write is reached only after a recursive call has returned, when a summary is already in use.
+/// Tests that callers see a write to a global that is reached only after a recursive call has
+/// returned, when a summary is already in use. Both unsafe programs must raise an alarm.
 #[test]
 fn a_late_write_in_a_recursion_reaches_all_callers() {
     let text = "int g; char a[4];

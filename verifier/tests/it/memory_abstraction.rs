@@ -39,7 +39,8 @@ fn verdict(text: &str, machine: MachineModel, checks: &[Category]) -> Verdict {
     analysis.run(&mut Cx::unlimited()).verdict().clone()
 }
 
-/// Checks a program that is safe with `safe` in place of `$`, and unsafe with each of `bugs`.
+/// Asserts that memory abstraction proves `text` with `safe` in place of `$`, and does not prove it
+/// with any of `bugs` there.
 fn check(text: &str, safe: &str, bugs: &[&str]) {
     let mut runs = vec![
         (MachineModel::ILP32, &Category::DEFAULT[..]),

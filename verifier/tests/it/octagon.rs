@@ -20,7 +20,7 @@ fn verdict(body: &str, preset: &str, options: &[(&str, &str)]) -> String {
     }
 }
 
-/// Joining the two branches loses the proof.
+/// A C program whose proof is lost if the states of its two branches are joined.
 const BRANCHES: &str = "int main(void) { int a = __VERIFIER_nondet_int(); int b, c;
     if (a) { b = 1; c = 5; } else { b = 5; c = 1; } if (b == 3) reach_error(); return 0; }";
 
@@ -117,7 +117,8 @@ fn listings() {
     }
 }
 
-/// Ends after a number of checks, which is about that of expanded states.
+/// A budget that runs out after it has been polled a given number of times, which is about the
+/// number of expanded states.
 struct Expansions(Cell<u32>);
 
 impl Budget for Expansions {

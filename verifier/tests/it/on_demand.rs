@@ -10,7 +10,7 @@ use verifier::{Observer, Verification, Verifier};
 
 use crate::{config, load_module};
 
-/// Counts the checks that are proved while there is no program.
+/// An observer that counts the checks which are proved before the module is flattened to a program.
 struct EarlyProofs {
     loaded: Loaded,
     count: Mutex<usize>,
@@ -24,7 +24,8 @@ impl Observer for EarlyProofs {
     }
 }
 
-/// Verifies a program that is safe up to a `limit` of 7, and in which one check is dead code.
+/// Verifies a C program that writes to `line[8]` at indices up to `limit`, so that it is safe if
+/// `limit <= 7`. One of its checks is dead code. Returns the result and the observer.
 fn verify(limit: u32) -> (Verification, Arc<EarlyProofs>) {
     let text = format!(
         "unsigned char input(void);

@@ -47,14 +47,14 @@ fn schedule(name: &str, turns: &str) -> String {
     path
 }
 
-/// No pass proves the assertion, which holds.
+/// A C program whose assertion holds, but which no pass of abstract interpretation proves.
 const BITS: &str = "int main(void) {
     unsigned x = __VERIFIER_nondet_uint(), low = x & -x;
     if (low & (low - 1)) reach_error();
     return 100 / (x % 4 + 1);
 }";
 
-/// Only a pass that unrolls the loop proves the division.
+/// A C program with a division that only a pass which unrolls the loop proves safe.
 const SQUARES: &str = "int main(void) {
     int sum = 0;
     for (int i = 0; i < 5; i++) sum += i * i;

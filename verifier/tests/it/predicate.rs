@@ -35,13 +35,15 @@ ERROR:
 }
 ";
 
-/// A finished analysis.
+/// A finished predicate analysis with its verdict, kept so that tests can inspect the ARG and the
+/// statistics.
 pub(super) struct Checked {
     pub(super) analysis: engines::CegarAnalysis,
     pub(super) verdict: Verdict,
 }
 
-/// Runs an analysis with the given options.
+/// Runs the preset `predicate` with `options` on the C code `text`, starting at the function
+/// `entry`.
 pub(super) fn check(text: &str, entry: &str, options: &[(&str, &str)]) -> Checked {
     check_preset(text, entry, "predicate", options)
 }

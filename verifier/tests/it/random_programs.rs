@@ -14,7 +14,8 @@ use invgen::Refinement;
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
 
-/// A grammar whose non-terminals are capital letters. The first two alternatives end the recursion.
+/// The productions for `symbol` in the grammar of random C programs; `None` for a terminal.
+/// Non-terminals are capital letters, and the first two alternatives of each end the recursion.
 fn alternatives(symbol: char) -> Option<&'static [&'static str]> {
     Some(match symbol {
         'V' => &["i", "j", "i", "j", "n", "u", "c", "w", "g"],

@@ -29,7 +29,8 @@ const MAIN: &str = "int main(void) {
 
 pub(super) struct Program {
     pub(super) text: String,
-    /// Whether a defect is seeded. A few defects are harmless in their context.
+    /// Whether a defect was deliberately inserted. A few such defects are harmless in their
+    /// context.
     pub(super) has_defect: bool,
     pub(super) checks_leaks: bool,
     /// Input vectors at the boundaries that trigger the defects, in the format of `driver.c`.
@@ -77,7 +78,8 @@ impl Generator {
         *choices.choose(&mut self.rng).expect("there is a choice")
     }
 
-    /// A function with the given head, after its file-scope declarations. `@` becomes `number`.
+    /// Generates a random C function with the signature `head` from the grammar's rule `scenario`,
+    /// preceded by the globals that it needs. Each `@` in the expansion becomes `number`.
     pub(crate) fn scenario(&mut self, head: &str, number: u64) -> String {
         let (mut globals, mut body) = (String::new(), String::new());
         for line in self.expand("$scenario").replace('@', &number.to_string()).lines() {

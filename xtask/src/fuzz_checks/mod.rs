@@ -33,10 +33,11 @@ const PRESETS: [&str; 10] = [
     "bmc-la",
 ];
 
-/// One in this many programs also goes to one of [`PRESETS`].
+/// One in this many generated programs is also verified with one of [`PRESETS`].
 const PRESET_PERIOD: u64 = 5;
 
-/// Runs `cargo xtask fuzz-checks`.
+/// Runs `cargo xtask fuzz-checks`, which compares the verifier's checks with sanitizer runs on
+/// `count` random programs.
 pub(crate) fn run(root: &Path, count: &str, options: &[&str]) -> Result<String, String> {
     let (count, mut first, mut verifier) = (number(count)?, 0, None);
     let (mut time_limit, mut kept) = ("200ms", None);

@@ -17,7 +17,8 @@ pub(super) struct Report {
     pub(super) line: Option<u64>,
 }
 
-/// Compiles the driver into the scratch directory.
+/// Compiles `driver.c`, which runs a generated program on its input vectors, to an object file in
+/// `scratch`.
 pub(super) fn prepare(scratch: &Path) -> Result<(), String> {
     system::write(&scratch.join("driver.c"), include_str!("driver.c"))?;
     gcc(scratch, "-c driver.c")
@@ -32,7 +33,8 @@ pub(super) fn gcc(scratch: &Path, arguments: &str) -> Result<(), String> {
     Err(format!("gcc failed: {}", String::from_utf8_lossy(&output.stderr)))
 }
 
-/// Runs a program on its inputs, and leaves the text to verify in `program.c`.
+/// Compiles `program` with sanitizers and runs it on its inputs. Returns the error that it shows,
+/// if any, and leaves the text to verify in `program.c` in `scratch`.
 pub(super) fn execute(scratch: &Path, program: &Program) -> Result<Option<Report>, String> {
     let (source, binary) = (scratch.join("program.c"), scratch.join("program"));
     system::write(&source, &program.text)?;

@@ -85,13 +85,15 @@ fn execute(scratch: &Path, programs: &[Program], bits: u32) -> Result<Vec<Option
 
 #[derive(Default)]
 struct Results {
-    /// The seeds of the programs that agree, by verdict and, for UNKNOWN, by reason.
+    /// The seeds of the programs on which the verifier does not contradict the native run, by
+    /// verdict and, for UNKNOWN, by reason.
     verdicts: BTreeMap<String, Vec<u64>>,
     disagreements: Vec<String>,
 }
 
 impl Results {
-    /// Verifies a program whose native runs have shown `error`, and saves it in `scratch`.
+    /// Writes `program` to `scratch`, verifies it, and records whether the verdict agrees with the
+    /// native runs. `error` is the error that those runs have shown, if any.
     fn check(
         &mut self,
         verifier: &Path,

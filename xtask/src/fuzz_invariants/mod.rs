@@ -9,7 +9,8 @@ use crate::execute::built;
 use crate::fuzz_checks::generator::Generator;
 use crate::{number, system};
 
-/// Runs `cargo xtask fuzz-invariants`.
+/// Runs `cargo xtask fuzz-invariants`, which verifies `count` random programs with the self-check
+/// of abstract interpretation enabled.
 pub(crate) fn run(root: &Path, count: &str, options: &[&str]) -> Result<String, String> {
     let (count, mut first, mut verifier, mut time_limit) = (number(count)?, 0, None, "1s");
     for option in options.chunks(2) {
@@ -41,13 +42,15 @@ pub(crate) fn run(root: &Path, count: &str, options: &[&str]) -> Result<String, 
     Ok(format!("fuzz-invariants: the self-check accepts {passes} passes over {count} programs"))
 }
 
-/// The number of passes in the note of the self-check; there is none if time ran out before.
+/// The number of passes that the self-check accepted according to the verifier's `output`; 0 if the
+/// output does not say, as when time ran out first.
 fn accepted_passes(output: &str) -> u64 {
     let note = output.split_once("the self-check accepted ").map_or("", |(_, rest)| rest);
     note.split(' ').next().and_then(|count| count.parse().ok()).unwrap_or(0)
 }
 
-/// The program of a seed. No square is 2 modulo 4, which no pass can prove, so all of them run.
+/// Generates the C program for `seed`. It asserts that no square is 2 modulo 4, which abstract
+/// interpretation cannot prove, so that all passes run.
 fn program(seed: u64) -> String {
     let mut text = include_str!("prelude.c").to_owned();
     let mut calls = String::new();
@@ -90,7 +93,8 @@ mod tests {
         }
     }
 
-    /// A pass that does not end in time is no failure, so a slow machine passes too.
+    /// The self-check rejects no invariant on 16 random programs. A pass that runs out of time is
+    /// not a failure, so the test also succeeds on a slow machine.
     #[test]
     fn the_self_check_accepts_random_programs() {
         let root = crate::root();

@@ -8,10 +8,11 @@ use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 use rand_pcg::Pcg64;
 
-/// Marks the statements that may inspect the state. Every execution reaches one.
+/// A placeholder in generated programs, at which the fuzzer inserts code that prints or tests the
+/// state. Every execution reaches one.
 pub(super) const PROBE: &str = "<probe>";
 
-/// The state of a program.
+/// The C expressions whose values make up the observed state of a generated program.
 pub(super) const STATE: [&str; 24] = [
     "i",
     "j",
@@ -219,7 +220,8 @@ struct Generator {
 }
 
 impl Generator {
-    /// Expands one of the productions within `depth` loops.
+    /// Picks one of `productions` at random and recursively expands its `$` symbols into C code.
+    /// `depth` is the number of enclosing loops.
     fn expand(&mut self, productions: &[&str], depth: u32) -> String {
         self.productions += 1;
         let unique = self.productions;

@@ -38,10 +38,11 @@ void __VERIFIER_nondet_memory(void *start, __CPROVER_size_t size) { __CPROVER_ha
 /// The check of the safe twin, a program with the same states from which invariants are taken.
 const SAFE_CHECK: &str = "if (n != 2 * m) reach_error();";
 
-/// The inputs of the execution.
+/// A C definition of `__VERIFIER_nondet_int` that gives the native run a fixed sequence of inputs.
 const INPUTS: &str = "int __VERIFIER_nondet_int(void) { static int calls; return ++calls % 4; }\n";
 
-/// Runs `cargo xtask fuzz-loops`.
+/// Runs `cargo xtask fuzz-loops`, which tests on `count` random programs that loop abstraction
+/// never hides a reachable error.
 pub(crate) fn run(root: &Path, count: &str, options: &[&str]) -> Result<String, String> {
     let number = |text: &str| text.parse::<u64>().map_err(|_| format!("'{text}' is not a number"));
     let path =
@@ -107,7 +108,9 @@ struct Fuzzer {
 }
 
 impl Fuzzer {
-    /// Checks the program of the current seed; returns whether a loop of it was abstracted.
+    /// Generates a program with a reachable error from the current seed, and tests that it is not
+    /// proved safe under the chosen loop abstractions, also by `cbmc` if given. Returns whether any
+    /// loop was abstracted.
     fn check(&mut self, cbmc: Option<&Path>) -> Result<bool, String> {
         let unbounded = self.seed.is_multiple_of(INVARIANT_PERIOD);
         let with_invariants = unbounded && !self.only_memory;
@@ -175,8 +178,9 @@ impl Fuzzer {
         Ok(strategies)
     }
 
-    /// Generates and runs a program. Returns it with [`SAFE_CHECK`] at the first probe that it
-    /// reaches, and a check that fails in the state there.
+    /// Generates a program and runs it natively. Returns the program with [`SAFE_CHECK`] at the
+    /// first probe that the run reaches, and a replacement statement that calls `reach_error` in
+    /// exactly the state observed there.
     fn generate(&self, unbounded: bool) -> Result<(String, String), String> {
         let uses_heap = self.only_memory || self.seed % 2 == 1;
         let template = generator::program(self.seed, unbounded, uses_heap);
@@ -211,7 +215,8 @@ impl Fuzzer {
         Ok((twin, format!("if ({}) reach_error();", state.join(" && "))))
     }
 
-    /// The program with a strategy at all loops where it applies; `None` if there is no such loop.
+    /// Runs `cpa-loopabs` to apply `strategy` to all loops where it can, and returns the resulting
+    /// C text; `None` if no loop was abstracted.
     fn emit(&mut self, strategy: &str) -> Result<Option<String>, String> {
         let input = if strategy == "i" { "twin.c" } else { "program.c" };
         let arguments = [
@@ -251,7 +256,8 @@ impl Fuzzer {
         self.record(row, result)
     }
 
-    /// Counts the verdict of `cpa-verify` or CBMC, whose exit codes agree.
+    /// Counts under `row` the verdict of `cpa-verify` or CBMC, whose exit codes agree. The program
+    /// has a reachable error, so a proof of safety is recorded as a failure, as is a crash.
     fn record(&mut self, row: &str, (code, output): (Option<i32>, String)) -> Result<(), String> {
         let verdict = match code {
             Some(10) => "refuted",

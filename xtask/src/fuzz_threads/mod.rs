@@ -45,7 +45,8 @@ fn has_native_race(compiler: &str, path: &Path) -> Result<bool, String> {
     Ok(String::from_utf8_lossy(&run.stderr).contains("ThreadSanitizer: data race"))
 }
 
-/// What is wrong with the result of the verifier.
+/// Describes where the verifier's JSON `result` contradicts the violations `expected` from
+/// exhaustive scheduling, or a race that ThreadSanitizer has found (`has_native_race`).
 fn disagreements(result: &Value, expected: &BTreeSet<Place>, has_native_race: bool) -> Vec<String> {
     let mut statuses: BTreeMap<Place, Vec<&str>> = BTreeMap::new();
     for check in result["checks"].as_array().into_iter().flatten() {
@@ -77,7 +78,9 @@ fn disagreements(result: &Value, expected: &BTreeSet<Place>, has_native_race: bo
     problems
 }
 
-/// Tests `count` programs with the seeds from `first` on; also natively, if there is a `compiler`.
+/// Runs `cargo xtask fuzz-threads`: compares the verifier with exhaustive scheduling on `count`
+/// random programs, from the seed `first` on. With a `compiler`, also compares it with
+/// ThreadSanitizer.
 pub(crate) fn compare(
     verifier: &Path,
     count: u64,
@@ -115,7 +118,8 @@ pub(crate) fn compare(
 
 #[cfg(test)]
 mod tests {
-    /// Uses other seeds than a default run of `cargo xtask fuzz-threads`.
+    /// The verifier agrees with exhaustive scheduling on 24 random programs with threads. The seeds
+    /// differ from those of a default run of `cargo xtask fuzz-threads`.
     #[test]
     fn exhaustive_scheduling_and_the_verifier_agree() {
         let verifier = crate::execute::built(&crate::root(), "cpa-verify", false).unwrap();

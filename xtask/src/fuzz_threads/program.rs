@@ -32,7 +32,7 @@ pub(super) enum Statement {
     Assert(u8),
     /// `assert(r <= variable);`
     AssertAtMost(usize),
-    /// The first thread starts or joins the one with this index.
+    /// The main thread starts the thread with this index.
     Create(usize),
     Join(usize),
 }
@@ -105,7 +105,9 @@ impl Generator {
         block
     }
 
-    /// A way to share a variable without its lock, or to relate two. Other statements may spoil it.
+    /// Picks a fixed statement pattern that shares a variable without its lock, such as publishing
+    /// it through the atomic flag, or that relates two variables. Other threads may break the
+    /// pattern.
     fn idiom(&mut self) -> Vec<Statement> {
         use Statement::{
             Assert, AssertAtMost, Copy, If, Load, LoadFlag, Lock, Set, SetFlag, Store, Unlock,
@@ -129,7 +131,8 @@ impl Generator {
         }
     }
 
-    /// An idiom, or else a block and often a test of a variable under its mutex.
+    /// Generates the statements of one thread: a fixed idiom, or else a random block that is often
+    /// followed by an assertion on a value read under its mutex.
     fn body(&mut self) -> Vec<Statement> {
         if self.random.random_bool(self.idiomatic) {
             return self.idiom();

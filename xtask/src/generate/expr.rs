@@ -74,7 +74,8 @@ impl Generator {
         }
     }
 
-    /// An integer that depends on pointers, strings and objects.
+    /// Generates a C integer expression that involves memory, such as a pointer difference or a
+    /// call of `strlen`. `a` and `b` are subexpressions to use in it, mostly as indices.
     fn of_memory(&mut self, names: &Names, a: &str, b: &str) -> String {
         let array = self.pick(
             &names

@@ -95,7 +95,7 @@ struct Names {
 struct Generator {
     rng: Pcg64,
     text: String,
-    /// Names and numbers of parameters.
+    /// The name and parameter count of each function generated so far.
     functions: Vec<(String, usize)>,
     counters: u32,
 }
@@ -238,7 +238,8 @@ impl Generator {
         Names { plain: plain.collect(), objects, structs: vec!["gs", "ls", "*sp"], loops: 0 }
     }
 
-    /// Functions that are called through pointers, and one for structures.
+    /// Appends to the program three functions that are called through a table of pointers, and
+    /// functions that take structures by value.
     fn indirect_callees(&mut self) {
         self.text += "typedef long (*Function)(long, int);\nstatic long h0(long, int), h1(long, int), h2(long, int);\n\
                       Function table[4] = { h0, &h1, h2, h0 };\n";

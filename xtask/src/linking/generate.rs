@@ -8,7 +8,7 @@
 use rand::{RngExt, SeedableRng};
 use rand_pcg::Pcg64;
 
-/// A type of symbol.
+/// The C type of a generated symbol, with templates for declaring and using it.
 struct Shape {
     declaration: &'static str,
     body: &'static str,
@@ -60,7 +60,8 @@ const FUNCTIONS: [Shape; 3] = [
     },
 ];
 
-/// Declarations for both kinds of symbols, for objects, and for functions.
+/// Three lists of declaration templates: those for objects and functions alike, those for objects
+/// only, and those for functions only.
 type Forms = [&'static [&'static str]; 3];
 
 const STRONG: Forms = [
@@ -99,7 +100,8 @@ const WEAK_REFERENCE: Forms = [&["extern $E $W;", "extern $E;\n#pragma weak @"],
 const REFERENCE: Forms = [&["extern $E;", ""], &[], &["$D;"]];
 const INVALID: Forms = [&["extern $D; static $D$B", "$D$B $D$B"], &["static $D; $D;"], &[]];
 
-/// Names with a meaning to the verifier, each with a use of that meaning.
+/// Identifiers that the verifier treats specially, each with a C statement that uses the identifier
+/// in its standard meaning.
 const SPECIAL: [(&str, &str); 5] = [
     ("abs", "int abs(int); observe(abs(-3));"),
     ("strlen", "unsigned long strlen(const char *); observe(strlen(\"four\"));"),

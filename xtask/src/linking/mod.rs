@@ -24,7 +24,9 @@ enum Outcome {
     Mismatch(String),
 }
 
-/// Compares `count` programs, generated from consecutive seeds that start at `first`.
+/// Compares how the verifier and the native toolchain link `count` random multi-file programs,
+/// generated from consecutive seeds that start at `first`. Programs with undefined references do
+/// not count.
 pub(crate) fn compare(verifier: &Path, count: u64, first: u64) -> Result<String, String> {
     let verifier =
         verifier.canonicalize().map_err(|error| format!("{}: {error}", verifier.display()))?;

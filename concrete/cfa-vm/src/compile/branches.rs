@@ -12,10 +12,12 @@ use crate::instruction::{Instruction, Interval, Relation};
 const MIN_CASES: usize = 3;
 /// The most entries of the table of a switch.
 const MAX_TABLE: u64 = 1024;
-/// Conditions of a greater depth are computed as values, since their operands may be shared.
+/// The maximum expression depth at which `&&` and `||` are compiled to short-circuit jumps. Deeper
+/// conditions are computed as values, since their operands may be shared.
 const MAX_SPLIT_DEPTH: u32 = 12;
 
-/// The two edges that leave a node.
+/// A two-way branch of the CFA: its condition, and the successors if the condition is true and
+/// false.
 #[derive(Clone, Copy)]
 struct Fork {
     condition: ExprId,
@@ -50,7 +52,8 @@ impl Compiler<'_> {
         Some(Fork { condition, yes, no })
     }
 
-    /// Jumps if a condition has some truth value.
+    /// Emits code that jumps to `label` if the truth value of `condition` equals `truth`, and
+    /// otherwise falls through.
     fn jump_if(&mut self, condition: ExprId, truth: bool, label: Label) {
         let exprs = &self.module.exprs;
         let is_small = exprs.depth(condition) <= MAX_SPLIT_DEPTH;
@@ -101,7 +104,8 @@ impl Compiler<'_> {
         }
     }
 
-    /// Emits a switch if a chain of tests for equality starts with a fork.
+    /// Emits one `Switch` instruction if `fork` starts a chain of at least `MIN_CASES` equality
+    /// tests of one value against constants. Returns whether it did.
     fn switch(&mut self, fork: Fork) -> bool {
         let Some((value, constant, equal, mut rest)) = self.as_case(fork) else { return false };
         let mut cases = vec![(constant, equal)];

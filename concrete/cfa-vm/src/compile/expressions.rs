@@ -8,7 +8,8 @@ use super::Compiler;
 use crate::instruction::{Binary, Instruction, Interval, Place, Register, Relation, Width};
 
 impl Compiler<'_> {
-    /// The register that holds the value of an expression.
+    /// Returns a register that holds the value of `expr`, and emits the code to compute the value
+    /// unless it is already available.
     pub(super) fn value(&mut self, expr: ExprId) -> Register {
         if let Some(register) = self.available(expr) {
             return register;
@@ -19,7 +20,8 @@ impl Compiler<'_> {
         result
     }
 
-    /// Stores the value of an expression in a register, with the last of the emitted instructions.
+    /// Emits code that computes `expr` into `result`. Only the last instruction writes `result`, so
+    /// `expr` may read that register.
     pub(super) fn value_into(&mut self, expr: ExprId, result: Register) {
         match self.available(expr) {
             Some(source) => self.add_constant(result, source, 0, Width::FULL),
@@ -212,7 +214,8 @@ impl Compiler<'_> {
         }
     }
 
-    /// A register that holds 1 if an expression is not 0, and otherwise 0.
+    /// Emits code for `expr != 0` if necessary, and returns the register that holds the resulting 0
+    /// or 1.
     fn truth(&mut self, expr: ExprId) -> Register {
         let value = self.value(expr);
         if self.module.exprs.is_truth(expr) {
@@ -223,7 +226,8 @@ impl Compiler<'_> {
         result
     }
 
-    /// An address as the operand of an access.
+    /// Compiles the expression `address` to the memory operand
+    /// `base + displacement + index * scale` of a load or store.
     pub(super) fn place_of(&mut self, address: ExprId) -> Place {
         match self.current.known.get(&address) {
             Some(&base) => Place { base, displacement: 0, index: Register::ZERO, scale: 0 },
@@ -262,7 +266,8 @@ impl Compiler<'_> {
         place
     }
 
-    /// The index and the scale of a [`Place`].
+    /// Compiles `index * scale` to the index register and the scale of a [`Place`]. A scale that
+    /// exceeds 32 bits is applied by a separate multiplication.
     fn scaled(&mut self, index: ExprId, scale: i64) -> (Register, i32) {
         let left = self.value(index);
         if let Ok(scale) = i32::try_from(scale) {

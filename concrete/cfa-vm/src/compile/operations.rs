@@ -69,7 +69,8 @@ impl Compiler<'_> {
         Ok(())
     }
 
-    /// Gives a variable the value that `compute` stores in a register.
+    /// Emits an assignment to the local or global variable `var`. `compute` must emit code that
+    /// puts the new value into the given register.
     fn write(&mut self, var: VarId, compute: impl FnOnce(&mut Self, Register)) {
         if self.is_global(var) {
             let value = self.temporary();

@@ -83,7 +83,8 @@ fn compare(name: &str) {
     compare_surviving(name, None);
 }
 
-/// Compares the runs of a program that may have faults of one kind.
+/// Asserts that the test program `name` has the same output and ending in the interpreter as in a
+/// native run. The interpreter may report non-fatal faults of the kind `survived`.
 fn compare_surviving(name: &str, survived: Option<Fault>) {
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/it/programs/{name}.c"));
     let folder = tempfile::tempdir().unwrap();

@@ -83,7 +83,8 @@ fn pointer_of(clause: &Clause) -> Option<(&Pointer, &'static str)> {
     })
 }
 
-/// Calls of a function, each with whether the entry forbids the call.
+/// Generates C calls of the function `name` with valid and invalid arguments, each with whether the
+/// specification `entry` forbids the call.
 fn calls_of(name: &str, entry: &Entry) -> Vec<(String, bool)> {
     // All numbers of a call are equal, and at most one pointer is replaced.
     let call = |number: &str, replacement: Option<(usize, &str)>| {

@@ -52,7 +52,8 @@ fn search(length: usize, functions: &str, body: &str) -> Search {
     Search { verdict, engine, estimates: estimates.take() }
 }
 
-/// Removes comments in place, with both cursors in a structure.
+/// C code that removes comments from a string in place, and keeps its read and write positions in a
+/// structure.
 const STRIP: &str = "
     struct scanner { char *text; unsigned from, to; };
     void skip(struct scanner *s) { while (s->text[s->from] && s->text[s->from++] != ';'); }

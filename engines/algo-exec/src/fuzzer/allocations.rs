@@ -13,7 +13,8 @@ use crate::verdicts::TestVector;
 const MAX_ALLOCATIONS: usize = 1 << 12;
 const MAX_RUNS: usize = 1 << 10;
 
-/// The inputs of one run of the enumeration. Allocations succeed before they fail.
+/// A depth-first enumeration of which allocations fail, which supplies the choices of the current
+/// run. For each allocation, success is tried before failure.
 pub(super) struct Allocations {
     program: Arc<Program>,
     /// The choices of the current run, of which a prefix is given by the previous run.

@@ -28,14 +28,15 @@ use super::{FuzzerCounters, FuzzerOptions};
 use crate::progress::SLICE;
 use crate::verdicts::Problem;
 
-/// The blocked runs without new coverage after which a campaign ends.
+/// The number of runs since the last new branch that may be blocked by something unsupported or
+/// unmodelled before the campaign ends.
 const MAX_BLOCKED: u64 = 100_000;
 /// One in so many of the runs with unmodelled values is tested for its dependence on them.
 const SAMPLED_RUNS: u64 = 64;
 /// How many times a blocked run counts if it has read only unmodelled values, since no input can
 /// then avoid these values.
 const WEIGHT_WITHOUT_INPUTS: u64 = 100;
-/// The work of a run besides its execution.
+/// The fixed overhead that is charged for each run, in back edges of the interpreter.
 const RUN_WORK: u64 = 50;
 /// A campaign counts as converging until its total work reaches this multiple of the work done when
 /// the latest new branch was found. It may count as diverging from `PLATEAU_FACTOR` times the work
@@ -54,7 +55,7 @@ const BUFFER_SIZES: RangeInclusive<usize> = 4..=1 << 12;
 /// A mutant may run this many times as long as its parent, whatever the restart schedule says.
 const MUTANT_FACTOR: u64 = 8;
 
-/// What is known about a stream of bytes.
+/// The statistics of an input stream that is mutated as a buffer of bytes.
 #[derive(Default)]
 struct Buffer {
     /// The most bytes that a run has used.
@@ -72,7 +73,7 @@ enum Origin {
     Generated,
     /// A mutation of the buffer of this edge.
     Mutated(EdgeId),
-    /// The solver; see [`Solution::matches_byte`].
+    /// Inputs that the solver found for an untaken branch; see [`Solution::matches_byte`].
     Solved { matches_byte: bool },
 }
 
@@ -80,7 +81,7 @@ enum Origin {
 struct Run {
     inputs: InputGenerator,
     origin: Origin,
-    /// The length limit.
+    /// The number of back edges and calls after which the run is cut off.
     limit: u64,
     /// How the run has ended, if it has. Kept so that an interrupted confirmation can be repeated.
     end: Option<End>,
@@ -95,7 +96,7 @@ pub(super) struct Campaign {
     corpus: Corpus,
     buffers: IndexMap<EdgeId, Buffer, FxBuildHasher>,
     frontier: Frontier,
-    /// The test cases to trace and the runs that the solver has suggested, the next one last.
+    /// The test cases that wait for concolic tracing, the next one last.
     untraced: Vec<Rc<Entry>>,
     suggested: Vec<Run>,
     /// The number of generated runs.
@@ -150,7 +151,7 @@ impl Campaign {
         FuzzerCounters { kept, queries, ..self.counters }
     }
 
-    /// The number of runs that have been started, unless one is interrupted.
+    /// The number of runs so far; `None` while a run is unfinished.
     pub(super) fn finished_runs(&self) -> Option<u64> {
         self.running.is_none().then_some(self.counters.runs)
     }
@@ -244,7 +245,8 @@ impl Campaign {
         Run { inputs, origin: Origin::Generated, limit, end: None }
     }
 
-    /// A buffer, preferably one whose mutations have found features.
+    /// Randomly picks the input edge whose buffer is mutated next, weighted by the success rate of
+    /// its earlier mutations.
     fn choose_buffer(&mut self) -> Option<EdgeId> {
         let rate = |it: &Buffer| (it.successes + 1) as f64 / (it.trials + 1) as f64;
         let mut left = self.buffers.values().map(rate).sum::<f64>() * self.random.random::<f64>();

@@ -19,7 +19,8 @@ use super::test_case::{Source, TestCase};
 
 /// The lower bounds of the hit-count buckets. Each bucket of a branch is a separate feature.
 const COUNTS: [u8; 8] = [1, 2, 3, 4, 8, 16, 32, 128];
-/// The most features that compete for a mutation.
+/// The maximum number of features drawn in the tournament that selects the next test case to
+/// mutate.
 const TOURNAMENT: usize = 8;
 /// One in this many mutants may replace an equally good parent, so that changes can accumulate which
 /// are useless one by one.
@@ -50,7 +51,8 @@ impl Drop for Entry {
 struct Rank {
     /// Whether a library call fails, after which little tends to happen.
     has_fault: bool,
-    /// The distance of the operands of a comparison.
+    /// How far apart the operands of a check's comparison were, that is, how close the run came to
+    /// failing the check; 0 for a branch feature.
     margin: u64,
     /// The number of inputs.
     size: usize,
@@ -63,7 +65,8 @@ struct Feature {
     work: u64,
 }
 
-/// The features of one kind.
+/// The features of one kind (hit counts of branches, or margins of checks) that have been found,
+/// each with its best test case.
 #[derive(Default)]
 struct Features {
     found: Vec<Feature>,
@@ -78,7 +81,8 @@ impl Features {
         Some((*self.indices.get(number)?)? as usize)
     }
 
-    /// Charges a run to a feature; returns whether the run is the best for it.
+    /// Whether a run of `rank` should become the best for feature `number`; true if the feature is
+    /// new. Adds `work` to the feature unless the run's margin is worse than the best.
     fn observe(&mut self, number: usize, rank: Rank, work: u64) -> bool {
         let Some(index) = self.index(number) else { return true };
         let feature = &mut self.found[index];
@@ -119,9 +123,9 @@ pub(super) struct Run<'a> {
 /// What a run has added to the corpus.
 pub(super) struct Addition {
     pub(super) entry: Rc<Entry>,
-    /// The branches that no run has taken before.
+    /// The number of branches that this run was the first to take.
     pub(super) branches: u64,
-    /// Whether a branch has a new count.
+    /// Whether the run was the first to reach some hit-count bucket of a branch.
     pub(super) has_new_count: bool,
 }
 
@@ -196,7 +200,7 @@ impl Corpus {
         Some(Rc::clone(&feature.best))
     }
 
-    /// Any test case.
+    /// The best test case of a random branch feature; `None` if there is no such feature yet.
     pub(super) fn sample(&self, random: &mut Pcg64Mcg) -> Option<&TestCase> {
         Some(&self.branches.found.choose(random)?.best.case)
     }

@@ -12,7 +12,7 @@ use rustc_hash::FxHashSet;
 
 /// The maximum number of entries of each type.
 const MAX: usize = 2000;
-/// The sizes of the constant objects that are entries.
+/// The sizes in bytes, with the terminator, of the constant strings that enter the dictionary.
 const STRING_SIZES: std::ops::RangeInclusive<u64> = 3..=32;
 
 /// The constants in the conditions and in the assigned values of a program.
@@ -79,7 +79,8 @@ impl Dictionary {
     }
 }
 
-/// The small constant objects that end with their first zero.
+/// The contents, without the terminator, of the small constant objects that hold exactly one C
+/// string.
 fn strings(program: &Program, machine: &Interpreter) -> Vec<Vec<u8>> {
     let byte = |address| machine.peek(address, IntTy { bits: 8, signed: false }).map(|b| b as u8);
     let text = |object: &Object| {

@@ -29,13 +29,14 @@ const WORD_WORK: u64 = 4;
 const SOLVER_WORK: u64 = 2000;
 const GATE_WORK: u64 = 12;
 
-/// One outcome of a decision. The bytes tell apart the steps of a comparison of strings.
+/// One outcome of an input-dependent branch, which concolic execution tries to reach. The compared
+/// bytes are part of the goal, so that each character of a string comparison is a separate goal.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 struct Goal {
     site: u32,
     caller: u32,
     holds: bool,
-    /// The constant of an equation.
+    /// The constant operand, if the branch tests for equality with a constant that fits in a byte.
     byte: Option<u8>,
     /// The constant that was matched when the site was last visited.
     previous: Option<u8>,
@@ -61,8 +62,8 @@ pub(super) struct Frontier {
 }
 
 impl Frontier {
-    /// Solves for the goals next to a trace, the deepest first. A goal is tried again at growing
-    /// intervals.
+    /// Solves for inputs that flip a decision of `trace` to an outcome not yet reached, the last
+    /// decision first. An outcome that stays unreached is tried again at growing intervals.
     pub(super) fn expand(&mut self, cx: &Cx, trace: &Trace) -> Result<Vec<Solution>, Stop> {
         let goals = goals(trace);
         self.reached.extend(&goals);
@@ -88,7 +89,9 @@ impl Frontier {
         Ok(solutions)
     }
 
-    /// Inputs that change the outcome of the decision at an index.
+    /// Solves for inputs that flip decision `at` of `trace`, preferably keeping earlier decisions;
+    /// `rounds` scales the solver's budget. Returns pairs of an input request's number and its new
+    /// value, or `None` if no solution is found.
     fn solve(
         &mut self,
         cx: &Cx,

@@ -18,7 +18,7 @@ use super::text::Text;
 
 /// The maximum number of inputs of a run.
 const MAX_INPUTS: usize = 1 << 21;
-/// The inputs for which room is reserved.
+/// The initial capacity of the vectors that record the inputs of a run.
 const USUAL_INPUTS: usize = 1 << 7;
 /// The maximum number of allocations whose initial contents are part of the test case.
 const MAX_ALLOCATIONS: usize = 1 << 12;
@@ -90,9 +90,9 @@ const SEEDS: [Distribution; 15] = [
 enum Strategy {
     /// One distribution for all inputs.
     Uniform(Distribution),
-    /// One per input edge.
+    /// One distribution for each input edge.
     PerEdge,
-    /// A new one for each input.
+    /// A new distribution for each input.
     Mixed,
     /// The characters that the library reads form a text, and its other inputs are the same at each
     /// edge, so that a line is not cut short.
@@ -156,7 +156,7 @@ pub(super) struct InputGenerator {
     pub(super) values: Vec<(EdgeId, i128)>,
     /// The values of uninitialised memory, by address.
     pub(super) bytes: Vec<(u64, u8)>,
-    /// Whether a library call has failed, or a signal has arrived.
+    /// Whether this run has injected a failure of a library call or the arrival of a signal.
     pub(super) has_fault: bool,
     /// How many of the values are unmodelled.
     pub(super) unmodelled: usize,
@@ -183,7 +183,8 @@ impl InputGenerator {
         Self { strategy, fault_one_in: faults, interrupt_rate, ..empty }
     }
 
-    /// The generator that follows a test case as far as that goes.
+    /// A generator that takes its inputs from `case`, and generates random ones where `case` has
+    /// none.
     pub(super) fn replaying(vocabulary: &Rc<Vocabulary>, case: TestCase, random: Pcg64Mcg) -> Self {
         Self {
             vocabulary: Rc::clone(vocabulary),
@@ -209,12 +210,14 @@ impl InputGenerator {
     /// The number of seed runs.
     pub(super) const SEEDS: u64 = SEEDS.len() as u64;
 
-    /// Whether run `number` is part of the sweep.
+    /// Whether run `number` belongs to the *sweep*: the runs that give all inputs the same value,
+    /// counting up from 0.
     pub(super) fn sweeps(number: u64) -> bool {
         number % SWEEP == SWEEP - 1
     }
 
-    /// Either regenerates a suffix of a test case or changes some of its values.
+    /// Makes this generator produce a mutant of `parent`, by either regenerating a random suffix or
+    /// changing some of the values.
     pub(super) fn mutating(mut self, parent: &TestCase) -> Self {
         let length = parent.values();
         self.case = parent.clone();
@@ -291,7 +294,7 @@ impl InputGenerator {
         Some(self.integer(same, IntTy::INT))
     }
 
-    /// The object of an address.
+    /// The recorded allocation of this run that contains `address`, if any.
     fn object(&self, address: u64) -> Option<&Allocation> {
         let below = self.allocations.partition_point(|object| object.address <= address);
         self.allocations[..below].last().filter(|object| address - object.address < object.size)

@@ -80,14 +80,15 @@ impl Mutator<'_> {
         if bound == 0 { 0 } else { 1 + self.below(bound) }
     }
 
-    /// A part of a buffer of `length` bytes.
+    /// A random, usually short range of indices in a buffer of `length` bytes.
     fn chunk(&mut self, length: usize) -> Range<usize> {
         let size = self.short(length);
         let start = self.below(length - size + 1);
         start..start + size
     }
 
-    /// Bytes to put into the buffer.
+    /// Random bytes to insert or overwrite with, such as a chunk of this buffer or the donor, a
+    /// dictionary entry or a repeated byte.
     fn token(&mut self) -> Vec<u8> {
         let Self { operands, dictionary, .. } = *self;
         match self.below(12) {
@@ -121,7 +122,7 @@ impl Mutator<'_> {
         }
     }
 
-    /// Inserts bytes, overwrites others with them, or appends them.
+    /// Randomly either inserts `token` into the buffer, overwrites bytes with it, or appends it.
     fn place(&mut self, token: &[u8]) {
         let length = self.bytes.len();
         let start = self.below(length + 1);

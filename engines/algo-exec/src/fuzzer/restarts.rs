@@ -3,7 +3,7 @@
 
 /// Consecutive cut-off runs before the limit grows. Until some run completes, one suffices.
 const PATIENCE: u32 = 4;
-/// The binary logarithm of the growth factor.
+/// The binary logarithm of the factor by which the rising limit on the length of runs grows.
 const RISE: u32 = 3;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -15,7 +15,8 @@ enum Schedule {
     Rising,
 }
 
-/// Interleaves two schedules with equal shares of time.
+/// Chooses the length at which each fuzzing run is cut off. Two schedules get equal shares of time:
+/// one mixes short and long limits, and one raises the limit until runs complete.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RestartSchedule {
     longest: u64,
@@ -107,7 +108,8 @@ impl RestartSchedule {
 mod tests {
     use super::*;
 
-    /// The lengths of runs of a program whose every run takes `needed`.
+    /// The length limits that the schedule gives to the first `runs` runs, if every run needs a
+    /// length of `needed` to complete.
     fn lengths(needed: u64, runs: usize) -> Vec<u64> {
         let mut lengths = RestartSchedule::new(1 << 20, 7);
         (0..runs)

@@ -67,8 +67,8 @@ impl Source {
     }
 }
 
-/// Whether the branch after an edge ends the execution if its condition does not hold. The branch of a
-/// guard ends it if the condition holds.
+/// Whether `edge` is followed by an assumption: a branch that ends the execution if its condition
+/// is false. A guard, in contrast, ends the execution if its condition is true.
 fn is_assumed_next(program: &Program, edge: &Edge) -> bool {
     let [_, no] = program.node(edge.dst).leaving[..] else { return false };
     let node = program.node(program.edge(no).dst);
@@ -76,7 +76,7 @@ fn is_assumed_next(program: &Program, edge: &Edge) -> bool {
     node.leaving.is_empty() && exit != Some(program.edge(no).dst)
 }
 
-/// The values for one edge.
+/// The sequence of input values that one edge reads during a run.
 #[derive(Clone, Debug)]
 pub(super) struct Stream {
     pub(super) source: Source,
@@ -110,7 +110,8 @@ impl TestCase {
         self.streams.values().map(|stream| stream.values.len()).sum()
     }
 
-    /// The part that the current run has used.
+    /// A copy of this test case with only the values that the current run has read, ready to be
+    /// read from the start.
     pub(super) fn used(&self) -> Self {
         let used = self.streams.iter().filter(|(_, stream)| stream.used > 0).map(|(&edge, it)| {
             let mut values = Vec::from_iter(it.values.iter().copied().take(it.used));
@@ -126,8 +127,9 @@ impl TestCase {
         values.map(|&value| value as u8).collect()
     }
 
-    /// Replaces the bytes of a stream. A single number that equals their count, with or without a
-    /// terminator, is taken for the length of the buffer and follows it.
+    /// Replaces the bytes of the stream of `edge`. If another stream holds a single number that
+    /// equals the old length, with or without a terminator, that number is taken for the buffer's
+    /// length and is updated too.
     pub(super) fn set_buffer(&mut self, edge: EdgeId, bytes: &[u8]) {
         let values = &mut self.stream(edge, Source::Bytes).values;
         let (old, new) = (values.len() as u64, bytes.len() as u64);

@@ -12,10 +12,11 @@ use super::dictionary::{Dictionary, small};
 /// The numbers at which arithmetic overflows.
 const LIMITS: [i64; 4] = [i32::MAX as i64, i32::MIN as i64, i64::MAX, i64::MIN];
 const SEPARATORS: &[u8] = b"\0\0\n ,";
-/// The greatest length of a word.
+/// The maximum number of characters in a word of generated text.
 const MAX_WORD: usize = 300;
 
-/// An endless sequence of tokens.
+/// A generator of endless random text, made of tokens such as words and numbers, for programs that
+/// read characters.
 #[derive(Default)]
 pub(super) struct Text {
     /// The rest of the current token, in reverse.
@@ -60,7 +61,8 @@ fn token(dictionary: &Dictionary, random: &mut Pcg64Mcg) -> Vec<u8> {
     token
 }
 
-/// A constant of the program that is no character, with either sign.
+/// A random constant of the program whose magnitude exceeds 255, or a small number if there is
+/// none. The result is sometimes negated.
 fn large_constant(dictionary: &Dictionary, random: &mut Pcg64Mcg) -> i128 {
     let large = dictionary.integers.iter().filter(|value| value.abs() > u8::MAX.into());
     let value = large.choose(random).copied().unwrap_or_else(|| small(random));

@@ -7,7 +7,7 @@ use std::cell::Cell;
 
 use cpa_core::{Budget, CancelToken, Cx, Stop};
 
-/// The number of budget checks left.
+/// A budget for tests that expires after it has been polled the given number of times.
 struct StepBudget(Cell<u32>);
 
 impl Budget for StepBudget {

@@ -16,7 +16,8 @@ use crate::term::polynomial::{Atom, Poly};
 use crate::term::store::{AtomKind, CondId, TermStore};
 
 impl Executor<'_> {
-    /// The base of an address; `None` for an integer. Gives up on other uses of addresses.
+    /// The atom for the start of the object or row into which `value` points; `None` for an
+    /// integer. Gives up if `value` contains addresses but is not one base plus an integer.
     pub(crate) fn base(&self, value: &Poly) -> Result<Option<Atom>> {
         if !self.terms.has_address(value) {
             return Ok(None);
@@ -41,7 +42,8 @@ impl Executor<'_> {
         }
     }
 
-    /// Converts a mathematical result to a value of `ty`.
+    /// Converts a mathematical integer to `ty`, wrapping it around unless it provably fits in
+    /// `state`. Gives up if an address is converted to a type of another width.
     pub(crate) fn fit(&mut self, state: &State, mut value: Poly, ty: IntTy) -> Result<Poly> {
         let is_address = self.is_pointer(&value)
             || match self.base(&value) {
@@ -153,7 +155,7 @@ impl Executor<'_> {
         }
     }
 
-    /// Gives up on addresses.
+    /// Fails, so that the analysis gives up, if `value` contains an address.
     fn require_integer(&self, value: &Poly) -> Result<()> {
         if self.terms.has_address(value) {
             gave_up("an address is used as a number")

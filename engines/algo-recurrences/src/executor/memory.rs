@@ -67,7 +67,9 @@ impl Executor<'_> {
         self.terms.intern_array(ArrayKind::Unknown(name, Vec::new(), ty))
     }
 
-    /// Resolves an access to an array and an index.
+    /// Resolves an access of `bits` bits at `addr` to the array that models the memory and the
+    /// index of the element. Gives up if the access may be misaligned or its width differs from
+    /// that of the region.
     pub(crate) fn locate(
         &mut self,
         state: &State,
@@ -191,8 +193,8 @@ impl Executor<'_> {
         Ok(inside || alone && self.in_bounds(state, distance, bytes, &space)?)
     }
 
-    /// The shape of a new object. A size that is a product indicates rows, also for heap objects
-    /// indexed as `a[i * n + j]`.
+    /// The size of a new object and its division into rows. A size that is a product indicates
+    /// rows, also for heap objects indexed as `a[i * n + j]`.
     pub(super) fn extent(
         &mut self,
         state: &State,
@@ -306,7 +308,8 @@ impl Executor<'_> {
         }
     }
 
-    /// The stores on top of `base`, latest first; `None` if there are other updates.
+    /// The index and value of each store that leads from `base` to `array`, latest first; `None` if
+    /// there are other updates.
     pub(crate) fn stores(&self, array: ArrayId, base: ArrayId) -> Option<Vec<(Poly, Poly)>> {
         let mut stores = Vec::new();
         let mut at = array;

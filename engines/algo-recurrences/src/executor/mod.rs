@@ -63,7 +63,7 @@ pub(crate) struct Executor<'a> {
     row_lengths: BTreeSet<(RegionId, VarId)>,
     /// Whether the first iteration of each loop is peeled.
     pub(crate) peel: bool,
-    /// The cached mod sets, by loop head.
+    /// For each loop head, the cached set of variables and regions that the loop may modify.
     pub(crate) changes: FxHashMap<NodeId, Rc<ModSet>>,
     /// The counters of the enclosing loops, outermost first.
     pub(crate) iterations: Vec<Atom>,
@@ -73,7 +73,8 @@ pub(crate) struct Executor<'a> {
 }
 
 impl<'a> Executor<'a> {
-    /// Creates an executor.
+    /// Creates an executor that looks for paths to `targets`. With `peel`, the first iteration of
+    /// each loop is peeled.
     pub(crate) fn new(
         cx: &'a Cx,
         program: &'a Program,
@@ -176,7 +177,8 @@ impl<'a> Executor<'a> {
         Ok(explored)
     }
 
-    /// Returns to the caller if `node` is the callee's exit; otherwise the execution ends.
+    /// If `node` is the exit of the function that `call` called, assigns the result and returns the
+    /// node after the call. Otherwise returns `None`: the execution ends at `node`.
     fn returned(
         &mut self,
         state: &mut State,
@@ -202,15 +204,16 @@ impl<'a> Executor<'a> {
         Ok(Some(edge.dst))
     }
 
-    /// An uninterpreted function of the enclosing iteration counters.
+    /// An arbitrary value of type `ty`, named after `origin`. The value is an uninterpreted
+    /// function of the enclosing loop counters, so that it may differ between iterations.
     pub(crate) fn unknown(&mut self, origin: Origin, state: &State, ty: IntTy) -> Poly {
         let name = self.names.name(origin, state);
         let parameters = self.parameters();
         self.terms.input(name, parameters, Interval::of_type(ty))
     }
 
-    /// Executes an edge; `None` if it is infeasible. A reason for giving up gains the source
-    /// location.
+    /// Executes edge `id` on `state` and returns the next node; `None` if the edge is infeasible.
+    /// The source location is added to a reason for giving up.
     pub(crate) fn step(&mut self, state: &mut State, id: EdgeId) -> Result<Option<NodeId>> {
         let span = self.program.edge(id).span;
         self.operation(state, id).map_err(|stop| match stop {

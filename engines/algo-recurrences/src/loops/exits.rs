@@ -14,7 +14,8 @@ use crate::term::polynomial::{Atom, Poly};
 use crate::term::store::{ArrayKind, CondId, CondKind};
 use crate::term::substitution::Substitution;
 
-/// The maximum number of edges in a loop condition.
+/// The maximum number of edges that are followed from a loop head to decide whether a state must
+/// leave the loop.
 const CONDITIONS: usize = 32;
 
 impl Executor<'_> {
@@ -33,7 +34,8 @@ impl Executor<'_> {
         Ok(explored)
     }
 
-    /// The exits from the loop head, if the state cannot enter the body.
+    /// If `state` at the loop head must leave the loop through branches alone, the exit nodes with
+    /// their states. `None` if the state may enter the body.
     fn forced_exits(
         &mut self,
         scope: &LoopBody,
@@ -92,7 +94,10 @@ impl Executor<'_> {
         Ok((exits, hits))
     }
 
-    /// The states of an exit path taken in the first iteration, and in a later one.
+    /// Turns `state`, an exit path in terms of the iteration counter, into up to two states: one
+    /// for an exit in the first iteration, and one for an exit after a symbolic number of
+    /// iterations. `continues` is the condition that an iteration returns to the head, and `stops`
+    /// its negation.
     fn exit_states(
         &mut self,
         lp: &Loop,
@@ -207,7 +212,8 @@ impl Executor<'_> {
         Ok(state)
     }
 
-    /// The value of an atom, if the facts determine it.
+    /// A polynomial that `symbol` must equal, if the facts give an equation or matching lower and
+    /// upper bounds for it.
     fn determined(&mut self, facts: &[CondId], symbol: Atom) -> Result<Option<Poly>> {
         let (mut lower, mut upper) = (Vec::new(), Vec::new());
         for fact in facts {

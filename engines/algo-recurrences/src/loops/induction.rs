@@ -10,8 +10,8 @@ use crate::term::polynomial::{Atom, Poly};
 use crate::term::store::CondId;
 
 impl Executor<'_> {
-    /// Drops the parts of the summary that are not provably inductive. Returns whether there were
-    /// any.
+    /// Drops the parts of `summary` that are not provably inductive for an iteration from `start`
+    /// to the states `back`, and records them in `failed`. Returns whether any new part has failed.
     pub(super) fn refute(
         &mut self,
         lp: &Loop,
@@ -97,7 +97,8 @@ impl Executor<'_> {
         self.follows(&[facts, &[later]].concat(), equal)
     }
 
-    /// Whether every path performs exactly the given writes.
+    /// The inductive step for an array: whether every path from `start` to a state in `back`
+    /// provably performs exactly `writes` on `cells`.
     fn layers_hold(
         &mut self,
         lp: &Loop,
@@ -153,7 +154,9 @@ impl Executor<'_> {
         Ok(true)
     }
 
-    /// Whether every path writes only the listed indices. Drops their non-inductive closed forms.
+    /// Whether the indices in `elements` are loop-invariant and every path through the body writes
+    /// `cells` only there. Also moves the closed forms of elements that are not inductive to
+    /// `failed`.
     fn elements_hold(
         &mut self,
         lp: &Loop,

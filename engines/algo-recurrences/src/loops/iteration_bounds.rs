@@ -15,11 +15,12 @@ use crate::state::State;
 use crate::term::polynomial::Poly;
 use crate::term::store::{CondId, CondKind};
 
-/// The maximum number of bounds per loop.
+/// The maximum number of guessed bounds on the iteration counter of one loop.
 const LIMITS: usize = 3;
 
 impl Executor<'_> {
-    /// Guesses bounds from the conditions of the back edges.
+    /// Guesses upper bounds on the iteration counter from the path conditions at the back edges,
+    /// such as `i <= n` from `i != n`, and adds them to `summary`.
     pub(crate) fn guess_limits(
         &mut self,
         lp: &Loop,
@@ -109,7 +110,8 @@ impl Executor<'_> {
             .any(|op| matches!(*op, Op::Assume { cond, .. } if wraps(cond)))
     }
 
-    /// Assumes the bounds at the start of an iteration.
+    /// Adds the summary's bounds on the iteration counter to the path condition of `state`, the
+    /// state at the start of an iteration.
     pub(crate) fn assume_limits(
         &mut self,
         lp: &Loop,
@@ -124,7 +126,8 @@ impl Executor<'_> {
         Ok(())
     }
 
-    /// Checks initiation and consecution of a bound.
+    /// Whether `excess <= 0` is provably an inductive loop invariant: it holds before the loop, and
+    /// for the next iteration in every state of `back`.
     pub(crate) fn limit_holds(&mut self, lp: &Loop, back: &[State], excess: &Poly) -> Result<bool> {
         let first = self.within(lp, excess, &Poly::constant(0))?;
         if !self.follows(&lp.before.facts, first)? {
@@ -135,7 +138,7 @@ impl Executor<'_> {
         try_all(back, |state| self.holds(state, within))
     }
 
-    /// The bound after `count` iterations.
+    /// The condition `excess <= 0`, with `count` in place of the iteration counter.
     fn within(&mut self, lp: &Loop, excess: &Poly, count: &Poly) -> Result<CondId> {
         let excess = self.terms.subst(excess, lp.time, count)?;
         self.terms.at_most(&excess, &Poly::constant(0))

@@ -20,7 +20,7 @@ struct Patch {
 }
 
 impl Executor<'_> {
-    /// The array after the iterations before `time`.
+    /// The contents of `array` after the iterations `0..time` have each performed `write`.
     pub(crate) fn layer_at(
         &mut self,
         array: ArrayId,
@@ -45,7 +45,9 @@ impl Executor<'_> {
         }
     }
 
-    /// Guesses a flattened write for an array that an inner loop fills.
+    /// Guesses one strided write for a whole loop nest whose inner loop fills part of the array
+    /// `cells`, and adds it to `summary`. `now` is the array at the start of the iteration. Returns
+    /// whether there is a guess.
     pub(crate) fn guess_flattened(
         &mut self,
         lp: &Loop,
@@ -70,7 +72,9 @@ impl Executor<'_> {
         Ok(false)
     }
 
-    /// Flattens one inner layer.
+    /// Tries to treat the `upper` writes `inner` of an inner loop as one row or column per outer
+    /// iteration, and adds the resulting write of the loop nest to `summary`. Returns whether that
+    /// is possible.
     fn guess_rows(
         &mut self,
         lp: &Loop,
@@ -121,7 +125,8 @@ impl Executor<'_> {
         Ok(true)
     }
 
-    /// Whether every path writes exactly the next row or column.
+    /// The inductive step for a loop nest: whether every path through the outer loop's body
+    /// provably writes exactly the next row or column of `write`.
     pub(crate) fn flattened_holds(
         &mut self,
         lp: &Loop,
@@ -189,8 +194,9 @@ impl Executor<'_> {
         Ok(true)
     }
 
-    /// Fuses the updates on top of `base` into one layer with this start and stride, if they
-    /// overlap or adjoin.
+    /// Fuses the updates that lead from `base` to `array` into one *layer*, a sequence of writes
+    /// with the given start and stride. Returns the length and the writes, or `None` unless the
+    /// updates provably overlap or adjoin.
     fn one_layer(
         &mut self,
         facts: &[CondId],
@@ -264,7 +270,9 @@ impl Executor<'_> {
         Ok(starts.chain(ends.into_iter().rev()).collect())
     }
 
-    /// Overwrites or extends a layer.
+    /// Applies `patch` on top of the `upper` strided writes `under`, and returns the combined
+    /// length and writes. `None` unless the patch provably starts within or right after those
+    /// writes, and the facts decide which ends last.
     fn patched(
         &mut self,
         facts: &[CondId],

@@ -50,7 +50,8 @@ fn sort(writes: Vec<Write>) -> Result<Vec<Write>> {
 }
 
 impl Executor<'_> {
-    /// Extends the summary. Returns whether it grew.
+    /// Guesses closed forms for the variables and arrays that `summary` still lacks, from the
+    /// states `back` at the back edges. Returns whether any was added.
     pub(crate) fn guess_more(
         &mut self,
         lp: &Loop,
@@ -126,7 +127,8 @@ impl Executor<'_> {
         self.excluded(&facts, same)
     }
 
-    /// Wraps a closed form if the mode requires it.
+    /// Wraps the closed form `form` around to the range of `ty` if `mode` is `Wrapped` and the form
+    /// is not an address.
     fn apply_overflow(&mut self, mode: Overflow, form: Poly, ty: IntTy) -> Poly {
         if mode == Overflow::Wrapped && !self.terms.has_address(&form) {
             self.terms.wrap(&form, ty)
@@ -135,7 +137,8 @@ impl Executor<'_> {
         }
     }
 
-    /// Merges the values of all paths into a conditional.
+    /// Merges `values`, one for each back edge, into a conditional on the path conditions. `None`
+    /// if there is no value, or if differing values contain addresses.
     fn merged(&mut self, ends: &Ends, values: Vec<Poly>) -> Option<Poly> {
         let mut values = values.into_iter().zip(&ends.conds).rev();
         let (mut merged, _) = values.next()?;
@@ -159,7 +162,9 @@ impl Executor<'_> {
         value.minus(now)
     }
 
-    /// Solves the recurrence with initial value `old` that takes `now` to `new`.
+    /// A closed form in the iteration counter for a value that starts as `old` and changes from
+    /// `now` to `new` in each iteration. `None` if `old` is unknown or the recurrence is not
+    /// solved.
     fn closed_form(
         &mut self,
         lp: &Loop,
@@ -204,7 +209,8 @@ impl Executor<'_> {
         Ok(None)
     }
 
-    /// Guesses the form of an unsolved array.
+    /// Guesses a closed form for the array `cells` from the stores of one iteration, and adds it to
+    /// `summary`. Returns whether there is a guess.
     fn guess_cells(
         &mut self,
         lp: &Loop,
@@ -275,7 +281,8 @@ impl Executor<'_> {
         Ok(true)
     }
 
-    /// The written indices of another unsolved array, if all are affine.
+    /// Collects the writes of one iteration to the array `cells`. `None` unless all are plain
+    /// stores whose indices are affine in the iteration counter and depend on nothing unsolved.
     fn written_array(
         &mut self,
         lp: &Loop,
@@ -326,7 +333,8 @@ impl Executor<'_> {
         Ok(())
     }
 
-    /// The value written to an index, and its guard.
+    /// The value that one iteration writes at `index`, and the condition under which it does.
+    /// `stores` lists the indices and values for each back edge. `None` if no path writes there.
     fn written(
         &mut self,
         ends: &Ends,
@@ -351,8 +359,9 @@ impl Executor<'_> {
         Some((value, guard))
     }
 
-    /// Eliminates reads of arrays that the loop writes: by the initial contents, or by a sum for a
-    /// dependence of distance one. `arrays[0]` is the target of `write`.
+    /// Rewrites the reads in `write` of arrays that the loop itself writes: to the initial
+    /// contents, or to a sum for a dependence of distance one, as in `a[i] = a[i - 1] + x`.
+    /// `arrays[0]` is the target of `write`. Returns false if a read cannot be eliminated.
     fn resolve_reads(
         &mut self,
         lp: &Loop,
@@ -433,7 +442,8 @@ impl Executor<'_> {
         Ok(true)
     }
 
-    /// Guesses closed forms for elements at invariant indices.
+    /// Guesses closed forms for the array `elements` at loop-invariant indices, as for variables,
+    /// and stores them in `summary`. Returns whether any form is new.
     fn guess_elements(
         &mut self,
         lp: &Loop,

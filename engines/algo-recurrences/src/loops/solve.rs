@@ -33,10 +33,11 @@ const RESTARTS: usize = 4;
 /// The objects that a loop allocates.
 type Allocations = BTreeMap<ObjectId, Extent>;
 
-/// A result, or newly discovered objects, which require a restart.
+/// The result of a step in summarising a loop. `Err` holds objects that the loop turned out to
+/// allocate, with which the summarisation must restart.
 type Attempt<T> = std::result::Result<T, Allocations>;
 
-/// The mod set of a loop, including its callees.
+/// The variables and regions that the loop `body` or its callees may modify.
 fn changes(program: &Program, mod_ref: &ModRef, body: &FxHashSet<NodeId>) -> ModSet {
     let effects = mod_ref.with_callees(&Effects::leaving(program, body.iter().copied()));
     ModSet {
@@ -145,7 +146,8 @@ impl Executor<'_> {
         solved.map(Ok).map_or_else(|| gave_up("no closed form of a loop is inductive"), Ok)
     }
 
-    /// Switches between guessing and exact mode.
+    /// Turns guessing mode on or off. While guessing, overflow and bounds are ignored and the
+    /// prover uses its cheaper encoding.
     pub(crate) fn set_guess(&mut self, guess: bool) {
         self.guess = guess;
         self.prover.coarse = guess;
@@ -163,7 +165,9 @@ impl Executor<'_> {
         })
     }
 
-    /// Guesses until a fixpoint. Returns the last pass if it reflects all closed forms.
+    /// Alternately executes the loop body and adds guessed closed forms to `summary`, until no more
+    /// are found or a limit is reached. Returns the last execution of the body, or `None` if that
+    /// execution does not reflect all closed forms.
     fn guess_all(
         &mut self,
         lp: &Loop,
@@ -281,7 +285,8 @@ impl Executor<'_> {
     }
 }
 
-/// One execution of the body.
+/// One symbolic execution of a loop body under the current summary: the start state, its parts
+/// without closed forms, and the final states.
 struct Pass {
     start: State,
     unsolved: Unsolved,

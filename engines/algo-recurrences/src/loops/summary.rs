@@ -17,7 +17,7 @@ use crate::term::store::{ArrayId, AtomKind, CondId, TermStore};
 pub(crate) enum Overflow {
     /// Assume that nothing wraps around.
     Ignored,
-    /// Use exact values.
+    /// Model the wrap-around of each operation exactly.
     Exact,
     /// Solve over the integers, then wrap the closed form.
     Wrapped,
@@ -57,7 +57,8 @@ pub(crate) struct Loop<'s> {
 /// A summary with the final execution of the body.
 pub(crate) struct Solved {
     pub(crate) explored: Explored,
-    /// The number of facts at the start of the iteration.
+    /// The length of the path condition at the start of the iteration. Later conjuncts come from
+    /// the loop body.
     pub(crate) base: usize,
     pub(crate) summary: Summary,
 }
@@ -130,7 +131,8 @@ pub(crate) struct Guess<'r> {
     pub(crate) unsolved: &'r Unsolved,
     pub(crate) failed: &'r Failed,
     pub(crate) mode: Overflow,
-    /// The number of facts at the start of the iteration.
+    /// The length of the path condition at the start of the iteration. Later conjuncts come from
+    /// the loop body.
     pub(crate) base: usize,
 }
 

@@ -26,7 +26,8 @@ const PASSES: usize = 2;
 /// The maximum number of congruence axioms per query.
 const PAIRS: usize = 400;
 
-/// The state that successive queries share.
+/// Translates conditions to SMT formulas over integers. Holds the SMT terms and the quantifier
+/// instances that successive queries share.
 pub(super) struct Encoder {
     pub(super) smt: Terms,
     /// Cached instances of quantified conditions.
@@ -90,7 +91,7 @@ struct Query<'a> {
     known: FxHashMap<Atom, Interval>,
     /// Side constraints on the introduced variables.
     axioms: Vec<TermId>,
-    /// The encoded atoms.
+    /// The SMT term of each atom that has been encoded.
     seen: FxHashMap<Atom, TermId>,
     /// The quantified conditions with their proxy literals.
     quantified: BTreeMap<CondId, TermId>,

@@ -23,7 +23,8 @@ const QUERY_STEPS: Steps = Steps::mega(300);
 pub(crate) struct Prover<'a> {
     encoder: Encoder,
     solver: Z3Solver,
-    /// Answers by facts, condition and coarseness.
+    /// A cache of whether facts contradict a condition, keyed by the facts, the condition and
+    /// whether the coarse encoding was used.
     answers: FxHashMap<(Vec<CondId>, CondId, bool), bool>,
     pub(crate) queries: u64,
     /// Whether to use the cheaper, weaker encoding; set while guessing.

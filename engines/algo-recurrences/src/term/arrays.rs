@@ -69,7 +69,8 @@ impl TermStore {
         }
     }
 
-    /// The only iteration that can write to an index, and the condition that the stride hits it.
+    /// The number of the only iteration of `writes` that can write to `index`, and the condition
+    /// that the distance of `index` from the start is a multiple of the stride.
     pub(crate) fn iteration(&mut self, writes: &Writes, index: &Poly) -> Result<(Poly, CondId)> {
         let sign = writes.stride.signum();
         let distance = index.minus(&writes.start)?.scale(sign)?;
@@ -107,8 +108,8 @@ impl TermStore {
         }
     }
 
-    /// The array after the first `upper` iterations; `variable` is the iteration counter in
-    /// `write`.
+    /// The array `base` after `write` has been performed for each value of the iteration counter
+    /// `variable` in `0..upper`.
     pub(crate) fn layer(
         &mut self,
         base: ArrayId,
@@ -133,7 +134,8 @@ pub(crate) struct Write {
     pub(crate) stride: i128,
     pub(crate) value: Poly,
     pub(crate) guard: CondId,
-    /// The flattening, if an inner loop performs the writes.
+    /// If an inner loop performs the writes, how the writes of the whole loop nest are numbered as
+    /// one sequence.
     pub(crate) matrix: Option<Flattening>,
 }
 

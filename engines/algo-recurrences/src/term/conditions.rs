@@ -9,7 +9,8 @@ use crate::term::polynomial::{Atom, Poly};
 use crate::term::store::{AtomKind, CondId, CondKind, TermStore};
 
 impl TermStore {
-    /// Reduces a test on a two-valued conditional to its condition.
+    /// The condition under which `value` passes `test`, if `value` is linear in a single
+    /// conditional with constant branches. For example, `(c ? 1 : 0) == 0` gives `!c`.
     fn by_cases(&mut self, value: &Poly, test: &dyn Fn(i128) -> bool) -> Option<CondId> {
         let [atom] = value.atoms()[..] else { return None };
         let (coefficient, rest) = value.linear_in(atom)?;

@@ -15,21 +15,23 @@ use crate::error::Result;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) struct Atom(pub(crate) u32);
 
-/// The maximum number of terms.
+/// The maximum number of summands of a polynomial; the analysis gives up beyond it.
 const SUMMANDS: usize = 120;
 /// The maximum degree.
 const DEGREE: usize = 12;
 /// The maximum magnitude of a coefficient, which leaves headroom for negation and rounding.
 const COEFFICIENT: u128 = 1 << 120;
 
-/// A polynomial in lowest terms, with a positive divisor.
+/// A polynomial over atoms with rational coefficients, stored in lowest terms as an integer
+/// polynomial and a positive common divisor.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) struct Poly {
     divisor: i128,
     summands: Polynomial<Atom, i128>,
 }
 
-/// Gives up on overflow or an exceeded size limit.
+/// Unwraps `value`. `None` stands for an overflow or an exceeded size limit, and makes the analysis
+/// give up.
 fn too_large<T>(value: Option<T>) -> Result<T> {
     value.ok_or_else(|| Stop::GaveUp("a closed form got too large".to_string()))
 }
@@ -189,7 +191,7 @@ impl Poly {
         (Poly { divisor: 1, summands }, common == 0 || constant % common == 0)
     }
 
-    /// The constant summand, if the divisor is 1.
+    /// The constant summand if the divisor is 1, and otherwise 0.
     pub(crate) fn constant_part(&self) -> i128 {
         if self.divisor == 1 { self.summands.coefficient(&[]) } else { 0 }
     }

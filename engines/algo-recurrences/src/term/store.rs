@@ -40,7 +40,8 @@ pub(crate) type Name = u32;
 pub(crate) enum AtomKind {
     /// The iteration counter of a loop in its context.
     Iteration(Name),
-    /// The variable of an opened body; not negative.
+    /// A fresh non-negative variable, which replaces a bound variable while the body of a sum,
+    /// quantifier or sequence of writes is processed.
     Hole(u32),
     /// A bound variable; not negative.
     Bound(u32),
@@ -194,7 +195,7 @@ impl TermStore {
         poly.atoms().iter().any(|atom| self.infos[atom.0 as usize].address)
     }
 
-    /// Drops the terms that contain addresses.
+    /// The polynomial without the summands that contain an address.
     pub(crate) fn without_addresses(&self, poly: &Poly) -> Result<Poly> {
         let is_address = |atom: &Atom| self.infos[atom.0 as usize].address;
         poly.map(|monomial, c| if monomial.iter().any(is_address) { 0 } else { c })
@@ -323,7 +324,8 @@ impl TermStore {
         self.atom(AtomKind::Hole(self.holes))
     }
 
-    /// Binds `variable` in `value` and `guard`. Returns the binder's number and both bodies.
+    /// Turns the free `variable` in `value` and `guard` into a bound variable with an unused
+    /// number. Returns that number and the rewritten value and guard.
     pub(crate) fn close(
         &mut self,
         value: &Poly,

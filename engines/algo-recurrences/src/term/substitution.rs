@@ -306,13 +306,14 @@ impl TermStore {
         self.subst(body, bound, &Poly::atom(hole))
     }
 
-    /// Opens the body of a quantified condition.
+    /// Substitutes `hole` for the bound variable `number` in `body`, the body of a quantified
+    /// condition.
     pub(crate) fn open_cond(&mut self, body: CondId, number: u32, hole: Atom) -> Result<CondId> {
         let bound = self.atom(AtomKind::Bound(number));
         self.subst_cond(body, bound, &Poly::atom(hole))
     }
 
-    /// Opens the value and the guard of a loop's writes.
+    /// The value and the guard of `writes`, with `hole` in place of the bound iteration counter.
     pub(crate) fn open_writes(&mut self, writes: &Writes, hole: Atom) -> Result<(Poly, CondId)> {
         let value = self.open(&writes.value, writes.depth, hole)?;
         Ok((value, self.open_cond(writes.guard, writes.depth, hole)?))

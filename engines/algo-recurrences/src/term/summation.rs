@@ -26,8 +26,8 @@ impl TermStore {
         sum.over(divisor)
     }
 
-    /// Reverses the order of summation if that makes the body independent of the bound, so that
-    /// ascending and descending loops yield the same term.
+    /// The body of the sum over `0..upper` in reverse order, if reversal makes the body independent
+    /// of `upper`; otherwise `None`. Ascending and descending loops thus yield the same term.
     fn better_reversed(
         &mut self,
         body: &Poly,

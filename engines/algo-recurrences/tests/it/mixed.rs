@@ -27,10 +27,11 @@ const TYPES: [(&str, &str); 8] = [
 const NUMBERS: [&str; 12] =
     ["1", "2", "3u", "5", "8u", "10", "100", "128", "255", "256u", "65535", "0x80000000"];
 
-/// The number of executions per program; the rarest result is checked.
+/// The number of concrete executions of each random program. The result that occurs least often is
+/// the one that is checked.
 const RUNS: usize = 24;
 
-/// A test vector.
+/// The input values for a concrete run, and the index of the next one to read.
 struct Tape(Vec<i128>, usize);
 
 impl Inputs for Tape {
@@ -111,7 +112,8 @@ fn computation(dice: &mut Pcg64Mcg) -> (String, [&'static str; 2], String) {
     (text, inputs.map(|(ty, _)| ty), result)
 }
 
-/// The result, as the least upper bound that a final input can take.
+/// The value that the test program computes for `inputs`, found by binary search: the program
+/// reaches its target if a third input is at least that value.
 fn result(machine: &mut Interpreter, inputs: [i128; 2]) -> u64 {
     let (mut least, mut most) = (0, u64::MAX);
     while least < most {

@@ -67,7 +67,8 @@ fn matrices_may_have_rows_of_any_length() {
     right_and_wrong(&cube, "j >= 0 && j < k) check", "j >= 0 && j <= k) check");
 }
 
-/// Manually flattened rows, also in callees.
+/// Tests proofs about matrices on the heap that are indexed by hand, as in `t[i * k + j]`, also in
+/// callees.
 #[test]
 fn matrices_may_lie_in_objects_of_the_heap() {
     let begin = "int n = __VERIFIER_nondet_int(); int k = __VERIFIER_nondet_int(); if (n < 1 || k < 1 || n > 500 || k > 500) return 0;";

@@ -73,7 +73,8 @@ enum Statement {
     },
 }
 
-/// The loop condition: `<` or `!=`, against a constant or `n`.
+/// The range of a generated counting loop: its start, its step and its condition, which is `<` or
+/// `!=` against a constant or `n`.
 #[derive(Clone, Copy)]
 struct Steps {
     from: i32,
@@ -109,7 +110,7 @@ struct Memory {
     variables: [i32; 4],
     counters: Vec<i32>,
     arrays: [[i32; LENGTH]; 2],
-    /// Cells start uninitialised.
+    /// The contents of the matrix; `None` for an uninitialised cell.
     table: [[Option<i32>; TABLE]; TABLE],
 }
 
@@ -222,7 +223,8 @@ impl ProgramGenerator {
         }
     }
 
-    /// In loop nests, often a flattened two-dimensional index.
+    /// A random array index over the counters of the enclosing loops. In loop nests, it is often a
+    /// flattened two-dimensional index.
     fn place(&mut self) -> Place {
         let counter = self.open[self.dice.random_range(0..self.open.len())];
         let offset = [0, 0, 0, 1, -1][self.dice.random_range(0..5usize)];

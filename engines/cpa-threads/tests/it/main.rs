@@ -25,7 +25,8 @@ const DECLARATIONS: &str = "
     mutex_t lock;
 ";
 
-/// The default checks that neither of two passes proves, each with its text.
+/// Analyses the C program `text` with the thread domain and its refinement. Returns the default
+/// checks that neither proves, each as its fault and source text.
 fn open_checks(text: &str) -> Vec<String> {
     let faults = Property::of(&Category::DEFAULT).faults;
     let options = Options { faults, allocation: cfa::Allocation::MayFail, ..Options::default() };
@@ -43,7 +44,8 @@ fn open_checks(text: &str) -> Vec<String> {
     open.map(|guard| format!("{}: {}", guard.fault.name(), program.text(guard.span))).collect()
 }
 
-/// Tests that a program is proved, and that it is not after any one of some replacements.
+/// Asserts that all checks of `text` are proved, and that some check is open after each single
+/// textual replacement `(old, new)` in `faults`.
 #[track_caller]
 fn assert_proved_only_without(text: &str, faults: &[(&str, &str)]) {
     assert_eq!(open_checks(text), [""; 0]);

@@ -22,7 +22,7 @@ pub(crate) const BASIC_ROUNDS: u32 = 2;
 /// The number of steps after which a basic round gives up.
 const MAX_STEPS: u64 = 400_000;
 
-/// The result of one round.
+/// The result of one round of the interval analysis: a pass over the program at one precision.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Round {
     /// The states at the reachable loop heads, whose union contains every visit before the first
@@ -33,7 +33,7 @@ pub struct Round {
     pub is_safe: bool,
 }
 
-/// The sequence of rounds on one program.
+/// Runs the interval analysis of one program in rounds of increasing precision.
 pub struct Refinement {
     program: Arc<Program>,
     transfer: Arc<Transfer>,

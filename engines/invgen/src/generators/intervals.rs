@@ -21,7 +21,8 @@ use crate::system::TransitionSystem;
 /// more, only their join is proposed.
 const MAX_CASES: usize = 64;
 
-/// The result of a round of the data-flow analysis.
+/// A candidate generator that proposes the facts which one round of the interval analysis has
+/// found.
 pub(crate) enum Intervals {
     /// The next round, which is waited for.
     Next,

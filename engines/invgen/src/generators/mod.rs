@@ -27,7 +27,8 @@ pub trait CandidateGenerator {
     /// If the budget runs out; the generator is then called again later.
     fn generate(&mut self, cx: &Cx, context: &mut LoopContext) -> Result<Candidates, Stop>;
 
-    /// The generators to run next, given the candidates that failed and whether any was proved.
+    /// The generators to run after this one, given those of its candidates that could not be
+    /// proved. None by default.
     fn follow_up(&self, _context: &mut LoopContext, _failed: Candidates) -> Generators {
         Vec::new()
     }

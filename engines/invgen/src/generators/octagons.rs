@@ -20,7 +20,8 @@ pub fn encode_bounds(system: &TransitionSystem, bounds: &LoopBounds) -> Candidat
     lists.map(|list| list.filter_map(|bound| encode(manager, bound)).collect()).collect()
 }
 
-/// Solves the constraint for its first variable.
+/// Encodes the octagonal constraint `bound` as a comparison with its first variable alone on one
+/// side. `None` if the variables differ in type or the constant does not fit the type.
 fn encode(manager: &mut Manager, bound: &Bound) -> Option<TermId> {
     let (&(var, negated), others) = bound.terms.split_first()?;
     let x = Observable::of_var(manager, var);

@@ -15,7 +15,8 @@ use crate::templates::Templates;
 use crate::templates::preconditions::weakest_preconditions;
 use crate::terms::nontrivial;
 
-/// A selection of templates.
+/// A candidate generator that fits templates to states sampled from concrete runs. The variant
+/// selects the templates.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Sampled {
     /// Only the equations between variables, for nonlinear programs.

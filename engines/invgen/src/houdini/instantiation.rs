@@ -18,15 +18,17 @@ use crate::memory::layout::region_symbol;
 use crate::system::Segments;
 use crate::terms::{INDEX, any_index, apply, index_symbol};
 
-/// The maximum number of instances per region.
+/// The maximum number of read indices per memory region at which quantified facts are instantiated.
 const INSTANCES: usize = 20;
-/// The maximum number of case splits per region.
+/// The maximum number of written indices per memory region on which a quantified goal is split into
+/// cases.
 const WRITTEN: usize = 8;
 
 /// The accessed indices, by the array symbol of their region.
 type Indices = FxHashMap<SymId, Vec<TermId>>;
 
-/// The indices that an unrolling reads or writes.
+/// The array indices that `steps` writes if `written` is set, and otherwise reads, up to a limit
+/// per region. With `first_only`, only the first segment counts.
 fn accesses(manager: &mut Manager, steps: &Segments, first_only: bool, written: bool) -> Indices {
     let limit = if written { WRITTEN } else { INSTANCES };
     let mut found = Indices::default();

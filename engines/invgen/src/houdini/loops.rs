@@ -67,7 +67,9 @@ impl TransitionSystem {
         Ok(())
     }
 
-    /// Some candidates that the segment from `source` does not establish.
+    /// Returns some candidates that are not proved at the end of the segment from cut point
+    /// `source` (`None` for the program entry), assuming the invariants and candidates at `source`.
+    /// Empty only if all are proved.
     fn refute(
         &self,
         cx: &Cx,

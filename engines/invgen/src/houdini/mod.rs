@@ -111,7 +111,8 @@ impl<K: Copy + PartialEq> Batch<K> {
         })
     }
 
-    /// Looks for a model of `goal` and reports the claims that it refutes.
+    /// Asks the solver for a model of the assumptions and `goal`, within `max_steps`. A satisfiable
+    /// answer carries the keys of the claims that are false in the model.
     fn check(
         &self,
         cx: &Cx,

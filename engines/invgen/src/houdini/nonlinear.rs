@@ -11,7 +11,8 @@ use steps::Steps;
 
 /// The step limit of a linearised query.
 const QUERY_STEPS: Steps = Steps::mega(250);
-/// The maximum number of cases sent to the solver.
+/// The maximum number of cases into which a nonlinear formula may split. With more, the formula
+/// counts as not refuted.
 const CASES: usize = 12;
 
 /// Whether a case is unsatisfiable with uninterpreted products and their lemmas.

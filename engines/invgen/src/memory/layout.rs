@@ -17,9 +17,9 @@ use crate::memory::pointers::{Access, Pointers};
 use crate::syntax::{definition, single_assignment_variables};
 use crate::terms::{INDEX_TY, apply, number, pointer_bits, resize};
 
-/// The maximum number of cells.
+/// The maximum number of scalar memory locations that candidate invariants may mention.
 const CELLS: usize = 8;
-/// The maximum number of arrays.
+/// The maximum number of arrays that candidate invariants may mention.
 const ARRAYS: usize = 16;
 
 /// A location at a fixed offset from a declared object or a single-assignment pointer.
@@ -33,7 +33,7 @@ pub(crate) struct Cell {
 }
 
 impl Cell {
-    /// The value of the cell.
+    /// The SMT term that reads this cell from memory.
     pub(crate) fn term(&self, manager: &mut Manager) -> TermId {
         let base = self.base.term(manager);
         let addr = apply(&mut manager.terms, BvBin::Add, base, self.offset);
@@ -104,7 +104,8 @@ impl Array {
     }
 }
 
-/// The arrays and cells of a program.
+/// The arrays and scalar memory locations that candidate invariants may mention, as guessed from
+/// the program's accesses.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Layout {
     pub(crate) arrays: Vec<Array>,

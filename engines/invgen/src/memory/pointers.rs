@@ -11,10 +11,10 @@ use rustc_hash::FxHashMap;
 use crate::memory::address::{Address, Base, Bytes, Cursor, Index};
 use crate::syntax::single_assignment_variables;
 
-/// An address read as an array element.
+/// An address decomposed as an array element: `base + offset + stride * index`.
 pub(crate) struct Access {
     pub(crate) base: Base,
-    /// The offset of the first element and the distance between elements, in bytes.
+    /// The offset of the first element from the base, in bytes.
     pub(super) offset: i128,
     pub(super) stride: i128,
     pub(crate) index: Index,

@@ -64,7 +64,8 @@ impl RandomInputs {
         self.rewind(0);
     }
 
-    /// Restarts the execution with its first `prefix` inputs, if they are a recorded proper prefix.
+    /// Prepares to replay the first `prefix` inputs of this execution, followed by fresh ones.
+    /// Returns false, and changes nothing, unless they are a recorded proper prefix.
     pub(super) fn rewind(&mut self, prefix: usize) -> bool {
         let possible = prefix < self.consumed && prefix <= self.recorded.len();
         if possible {

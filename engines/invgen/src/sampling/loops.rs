@@ -19,7 +19,7 @@ use crate::memory::layout::{Array, Cell, Layout};
 use crate::sampling::Sampler;
 use crate::system::TransitionSystem;
 
-/// The number of executions.
+/// The maximum number of random executions from which states at loop heads are sampled.
 const RUNS: u32 = 1500;
 /// The maximum number of samples per cut point.
 const KEPT: usize = 60;
@@ -29,7 +29,7 @@ const STEPS: u32 = 400;
 const RETRIES: u32 = 8;
 /// Sampling stops after this many executions without a new sample.
 const STALE: u32 = 100;
-/// The executions that are long enough to pass loops over large arrays.
+/// The numbers of the executions that may run long enough to get past loops over large arrays.
 const LONG: std::ops::Range<u32> = 20..30;
 /// The total steps of all long executions. Multiplied by `WITH_ARRAYS` for programs with arrays.
 const LONG_STEPS: u32 = 6_000_000;
@@ -201,7 +201,8 @@ fn values<'a>(vars: &'a [VarId], sample: &'a Sample) -> impl Iterator<Item = i12
     vars.iter().map(|var| sample.vars.get(var).copied().unwrap_or(i128::MIN))
 }
 
-/// The identity of a sample: these variables and its memory.
+/// A key for detecting duplicate samples: the values of `vars`, and the sampled cells and array
+/// elements.
 fn key(vars: &[VarId], sample: &Sample) -> Vec<i128> {
     let mut key: Vec<i128> = values(vars, sample).collect();
     key.extend(sample.cells.iter().map(|cell| cell.unwrap_or(i128::MIN)));
@@ -211,7 +212,8 @@ fn key(vars: &[VarId], sample: &Sample) -> Vec<i128> {
     key
 }
 
-/// Whether a visit belongs to an exponentially sparse sequence that varies with the execution.
+/// Whether visit number `visit` of a loop head is in an exponentially sparse sequence, such as 1,
+/// 2, 4, 8. The sequence varies with the execution number `run`.
 fn is_rare(visit: u32, run: u32) -> bool {
     let mut next = 1;
     while next < visit {

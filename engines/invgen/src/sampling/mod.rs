@@ -30,7 +30,8 @@ struct Sampler {
 }
 
 impl Sampler {
-    /// Returns `None` if the program is too large for the interpreter. `memory` is in bytes.
+    /// Creates a sampler with breakpoints at `pauses` and a limit of `memory` bytes. Returns `None`
+    /// if the program is too large for the interpreter.
     fn new(
         program: &Program,
         targets: &BTreeSet<NodeId>,

@@ -13,9 +13,10 @@ use crate::terms::nontrivial;
 
 /// The maximum number of conditions tried as candidates.
 const CONDITIONS: usize = 60;
-/// The maximum number of guards.
+/// The maximum number of branch conditions that serve as premises of candidates of the form
+/// `condition => fact`.
 const GUARDS: usize = 6;
-/// The maximum number of candidates per guard.
+/// The maximum number of candidates of the form `condition => fact` for one condition.
 const FACTS: usize = 60;
 
 impl Templates<'_> {

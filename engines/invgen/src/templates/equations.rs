@@ -12,15 +12,16 @@ use crate::observable::{
 use crate::syntax::has_polynomials;
 use crate::templates::Templates;
 
-/// The maximum number of atoms in linear equations.
+/// The maximum number of quantities among which linear equations are fitted to the samples.
 const LINEAR: usize = 12;
 /// The number of atoms checked for holding a fixed address.
 const ADDRESSES: usize = 24;
-/// The maximum number of atoms in products.
+/// The maximum number of quantities whose pairwise products may occur in fitted equations.
 const MULTIPLIED: usize = 5;
 
 impl Templates<'_> {
-    /// The equations between `atoms`, for each of their widths.
+    /// Candidate equations between `atoms` that hold in all samples, fitted separately for each bit
+    /// width.
     pub(crate) fn equations(&mut self, atoms: &[Observable]) -> Vec<TermId> {
         let samples = atoms.first().map_or(0, |x| x.values.len());
         let (mut out, atoms) = (Vec::new(), atoms.iter().filter(|x| x.is_total()));

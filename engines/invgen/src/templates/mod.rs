@@ -86,7 +86,8 @@ impl Templates<'_> {
         self.point.sees(self.program, var, |node| exempt || self.current.contains(node, var))
     }
 
-    /// Whether `fact` mentions only admissible variables and, given a layout, memory.
+    /// Whether all program variables in `fact` pass `admit`, and its only other symbols are the
+    /// quantified index and memory arrays. Memory is allowed only if the layout is not empty.
     pub(crate) fn can_express(&mut self, fact: TermId, admit: fn(&Self, VarId) -> bool) -> bool {
         let k = index_symbol(&mut self.manager.terms);
         let Manager { terms, encoder, .. } = &*self.manager;
@@ -109,7 +110,8 @@ impl Templates<'_> {
         Observable::new(term, INDEX_TY, self.samples.iter().map(|_| Some(value)))
     }
 
-    /// The memory cells with an admissible base.
+    /// The layout's memory cells, with their sampled values, whose base is a declared object or a
+    /// pointer variable that passes `admit`.
     fn cells(&mut self, admit: fn(&Self, VarId) -> bool) -> Vec<Observable> {
         let mut cells = Vec::new();
         for (at, cell) in self.layout.cells.iter().enumerate() {

@@ -13,9 +13,11 @@ use crate::system::Segments;
 use crate::templates::Templates;
 use crate::terms::nontrivial;
 
-/// The maximum depth of the Shannon expansion.
+/// The maximum number of nested case splits (Shannon expansions) by which inputs are eliminated
+/// from a precondition.
 const DECISIONS: usize = 6;
-/// The maximum number of nodes in a formula after Shannon expansion.
+/// The maximum number of nodes in an error condition from which preconditions are derived. Larger
+/// conditions yield no candidates.
 const SIZE: usize = 2000;
 const CLAUSE_SIZE: usize = 120;
 /// The maximum number of candidates per cut point.
@@ -106,7 +108,9 @@ fn relax_constants(terms: &mut Terms, condition: TermId) -> Vec<TermId> {
 }
 
 impl Templates<'_> {
-    /// The preconditions that are expressible here, and their relaxations.
+    /// Candidate invariants from weakest `preconditions`: those that mention only usable variables,
+    /// without reads at variable addresses, and their constant relaxations (`P(i)` from "`i < n` or
+    /// `P(n)`").
     pub(super) fn relaxed_preconditions(&mut self, preconditions: &[TermId]) -> Vec<TermId> {
         let mut found = preconditions.to_vec();
         found.retain(|&fact| self.can_express(fact, Self::is_usable));

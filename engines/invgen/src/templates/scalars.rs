@@ -14,7 +14,7 @@ use crate::terms::{apply, equals, variable};
 
 /// The number of atoms that are compared pairwise, and of constants per atom.
 const COMPARED: usize = 10;
-/// The maximum number of copy equalities.
+/// The maximum number of candidates `x == y` that are derived from copies such as `x = y`.
 const COPIES: usize = 12;
 /// The maximum number of assignments tried as equations.
 const DEFINITIONS: usize = 30;
@@ -23,11 +23,12 @@ const POWERS: usize = 4;
 /// The exponents `e` of the upper bounds `2^e` that are tried for variables presumed to be powers
 /// of two.
 const EXPONENTS: [u32; 5] = [16, 30, 31, 32, 62];
-/// Factors of scaled bounds have at most this many bits.
+/// The maximum number of bits of the factor `c` in a candidate `x <= c * i`.
 const FACTOR_BITS: u32 = 6;
 
 impl Templates<'_> {
-    /// `x == y` where `y` is assigned or passed to `x`.
+    /// The candidates `x == y` for which `y` is assigned or passed to `x`, and which hold in all
+    /// samples.
     pub(super) fn copies(&mut self) -> Vec<TermId> {
         let program = self.program;
         let equality = |(var, value)| {
@@ -40,7 +41,8 @@ impl Templates<'_> {
         program.assigned().filter_map(equality).take(COPIES).collect()
     }
 
-    /// `x == e` for non-recursive assignments `x = e`.
+    /// The candidates `x == e` for assignments `x = e` in which `e` is compound and does not
+    /// mention `x`.
     pub(super) fn definitions(&mut self) -> Vec<TermId> {
         let Program { edges, exprs, .. } = self.program;
         let equality = |edge: &Edge| {
@@ -61,7 +63,8 @@ impl Templates<'_> {
         edges.iter().filter_map(equality).take(DEFINITIONS).collect()
     }
 
-    /// `x & (x - 1) == 0` and bounds on such `x`, which make halving and doubling exact.
+    /// For each `x` whose samples are all powers of two or 0, the candidate `x & (x - 1) == 0` and
+    /// some upper bounds. These make halving and doubling exact.
     pub(super) fn powers_of_two(&mut self, atoms: &[Observable]) -> Vec<TermId> {
         let is_power = |x: &&Observable| {
             x.known().all(|value| value.count_ones() <= 1) && x.known().unique().count() >= 3
@@ -78,7 +81,8 @@ impl Templates<'_> {
         out
     }
 
-    /// Comparisons between atoms and with constants, and small congruences.
+    /// Candidate invariants that agree with the samples: comparisons of `atoms` with each other and
+    /// with constants, and congruences with small moduli.
     pub(super) fn comparisons(&mut self, atoms: &[Observable]) -> Vec<TermId> {
         let (mut out, unsampled) = (Vec::new(), self.samples.is_empty());
         for (at, x) in atoms.iter().take(COMPARED).enumerate() {

@@ -29,25 +29,27 @@ use crate::handlers::vectors::object_in;
 use crate::host::select;
 use crate::{Annotations, Host};
 
-/// The addresses of SPL and SPH.
+/// The addresses of SPL and SPH, the two bytes of an AVR's stack pointer.
 const AVR_STACK_POINTER: RangeInclusive<i128> = 0x5d..=0x5e;
 
-/// What later steps must know about the redirected accesses.
+/// The result of redirecting accesses to device memory, as far as later transformations need it.
 #[derive(Default)]
 pub(crate) struct Redirected {
-    /// For each access that is tested for device memory, the node before that test.
+    /// For each access that is tested for device memory, by edge index, the node before that test.
     pub(crate) tests: FxHashMap<usize, NodeId>,
-    /// The edges that are added for one step of the hardware. Each path through them ends with the last one.
+    /// The ranges of indices of added edges that each model one indivisible step of the hardware.
+    /// Each path through a range ends with the last edge of the range.
     pub(crate) steps: Vec<RangeInclusive<usize>>,
     /// The calls through pointers that no device or input supplies. Only undefined behaviour lets them go to unknown code.
     pub(crate) calls_within_program: FxHashSet<Span>,
-    /// The variables that tell which objects a device has been given.
+    /// The ghost flags that record which objects' addresses have been stored to a device, as for
+    /// DMA.
     pub(crate) given_flags: BTreeSet<VarId>,
 }
 
-/// What an access to a device does.
+/// The information and state with which the code for accesses to device memory is emitted.
 struct Devices<'a> {
-    /// The devices that the current access may get to.
+    /// The device registers that the current access may reach.
     registers: &'a Registers,
     watch: &'a Watch,
     /// Whether `registers` leaves out the processor's own registers. An access to a processor
@@ -56,7 +58,8 @@ struct Devices<'a> {
     addresses: Addresses<'a>,
     constants: Constants,
     given: Given,
-    /// What flows into a divisor in the survey. It is empty for a processor whose registers have no dividers of clocks.
+    /// The carriers of the survey whose values may flow into a divisor. The set is empty for a
+    /// processor whose registers hold no clock dividers.
     divisors: Tainted,
     /// The vector tables.
     tables: Vec<ObjectId>,
@@ -71,7 +74,8 @@ struct Devices<'a> {
 }
 
 impl Devices<'_> {
-    /// Emits the guards for an access that may go to presumed memory.
+    /// Emits a non-fatal `UndeclaredMemory` guard for each range of presumed (not declared) device
+    /// memory in which `address` may lie.
     fn report_presumed(&mut self, code: &mut Builder<'_>, address: ExprId) {
         for (range, first) in &mut self.presumed {
             let cond = lies_in(code, address, std::slice::from_ref(range));
@@ -83,7 +87,9 @@ impl Devices<'_> {
         }
     }
 
-    /// Whether the current access has a meaning, given that its address is in device memory.
+    /// The condition under which an access to the device memory at `address` is modelled. If
+    /// `lacks_processor` is set, the address must lie outside the processor's own registers;
+    /// otherwise the condition is true.
     fn is_modelled(&self, module: &mut Module, address: ExprId) -> ExprId {
         if !self.lacks_processor {
             return module.exprs.truth_const(true);
@@ -92,8 +98,9 @@ impl Devices<'_> {
     }
 }
 
-/// Redirects the accesses to device memory, and changes the loads from memory that does not hold what the program
-/// has stored.
+/// Rewrites each access that may go to device memory so that the model of the `registers` handles
+/// that case. Also changes the loads that need not yield what the program has stored, such as loads
+/// from DMA buffers.
 pub(crate) fn redirect(
     module: &mut Module,
     annotations: &Annotations,
@@ -181,7 +188,9 @@ pub(crate) fn redirect(
     Ok(Redirected { tests, steps, calls_within_program, given_flags })
 }
 
-/// The places at which a pointer is tested for null before a call, and is neither `absolute` nor one of the `pointers` that may go to a device.
+/// The spans of the null guards whose pointer is neither in `absolute` (made from a constant
+/// address) nor in `pointers` (possibly pointing to a device). An indirect call at such a span
+/// stays within the program.
 fn calls_within_program(
     survey: &Survey,
     absolute: &Tainted,
@@ -208,8 +217,10 @@ fn calls_within_program(
     &own - &foreign
 }
 
-/// Keeps counterexamples from relying on the absence of memory at an address that the source names, as that of a flag which outlasts a
-/// reset. Only the user can tell what is there. A load or a store is reported as unchecked, so that proofs go on after it.
+/// Keeps counterexamples from relying on the absence of memory at a constant address outside device
+/// memory, such as that of a flag which outlasts a reset; `named` has the pointers made from such
+/// constants. Only the user can tell what is there. If `UndeclaredMemory` is checked, a load or a
+/// store at such an address gets that non-fatal guard, so that proofs go on after the access.
 fn doubt_absolute_addresses(
     module: &mut Module,
     tests: &mut FxHashMap<usize, NodeId>,
@@ -267,7 +278,8 @@ fn sources(
     (declared, has_others)
 }
 
-/// Changes the loads from objects that a device may write, and those from the wrong address space of an AVR.
+/// Lets a load yield an arbitrary value if it reads an object whose address has been `given` to a
+/// device, or reads the wrong address space of an AVR.
 fn overwrite_loads(
     module: &mut Module,
     annotations: &Annotations,
@@ -353,7 +365,7 @@ fn overwrite_loads(
     Ok(())
 }
 
-/// A condition that holds if one of some pointers points to a device.
+/// A condition that holds if at least one of `pointers` points into device memory.
 fn has_device(code: &mut Builder<'_>, pointers: &[ExprId]) -> ExprId {
     let (bytes, mut any) = (code.module.word(1), code.module.exprs.truth_const(false));
     for &pointer in pointers {
@@ -371,8 +383,9 @@ fn pointer_of(op: &Op) -> Option<ExprId> {
     }
 }
 
-/// Redirects the load or store on the edge `at` for the case that it goes to device memory.
-/// `surveyed` is the same access in the survey.
+/// Rewrites the access on the edge `at` so that the device model handles an address in device
+/// memory. `surveyed` is the same access in the survey, and `is_checked` says whether invalid
+/// pointers are checked.
 fn redirect_access(
     module: &mut Module,
     at: usize,
@@ -436,7 +449,9 @@ fn redirect_access(
     });
 }
 
-/// Keeps counterexamples from relying on the absence of a register. The address is not in device memory.
+/// Keeps counterexamples from relying on the absence of a register that the SVD file may have left
+/// out. The emitted code is for an `address` outside device memory, and applies if the address
+/// belongs to no object and is not near null. Does nothing without an SVD file.
 fn doubt_description(code: &mut Builder<'_>, address: ExprId, devices: &Devices<'_>) {
     if devices.is_described {
         let has_object = code.query(Query::SameObject { other: address }, address);
@@ -464,7 +479,8 @@ fn may_be_offset(module: &Module, address: ExprId, root: ExprId) -> bool {
     is_small && !module.exprs.operands(address).any(is_scaled)
 }
 
-/// Performs an access that lies in device memory.
+/// Emits the code that models the access `op` for the case that its address lies in device memory.
+/// `surveyed` is the same access in the survey.
 fn access_device(code: &mut Builder<'_>, op: &Op, surveyed: &Op, devices: &mut Devices<'_>) {
     devices.report_presumed(code, pointer_of(op).expect("it is an access"));
     match *op {

@@ -20,7 +20,7 @@ use cfa_analysis::memory::{Offset, Provenance};
 use fixedbitset::FixedBitSet;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-/// Indices into [`Provenance::objects`].
+/// A set of abstract objects, as indices into [`Provenance::objects`].
 pub(crate) type Objects = FixedBitSet;
 
 /// The objects whose addresses a value may be made of.
@@ -148,7 +148,8 @@ struct Contents {
     suspected: Objects,
 }
 
-/// The [`Origins`] of the values of a module.
+/// A flow-insensitive analysis that computes the [`Origins`] of the values of a module, in order to
+/// find the objects whose addresses may be stored to a device.
 pub(crate) struct Addresses<'m> {
     module: &'m Module,
     pub(crate) provenance: &'m Provenance,
@@ -159,7 +160,9 @@ pub(crate) struct Addresses<'m> {
     /// Whether each variable is a pointer, by variable index.
     is_pointer: Vec<bool>,
     variables: FxHashMap<VarId, Origins>,
-    /// What each construct of the source has assigned or passed on. The result of assembly or of a function without a body is computed from that.
+    /// For each source span, the origins of the values that are assigned or passed there. The
+    /// origins of the result of inline assembly or of a function without a body are computed from
+    /// this map.
     operands: FxHashMap<Span, Origins>,
     /// The calls through pointers.
     indirect_calls: FxHashSet<Span>,
@@ -174,8 +177,10 @@ pub(crate) struct Addresses<'m> {
 }
 
 impl<'m> Addresses<'m> {
-    /// `module` has regions and expanded copies. `original` has the stores that the program never reads as well. `passed` has the
-    /// arguments of the functions without a body, each with its call, and `volatile` the addresses of the lvalues with that qualifier.
+    /// Computes the origins of all values of `module`, which must have regions and expanded copies.
+    /// `original` is the module that still has the stores which the program never reads. `passed`
+    /// has the arguments of the functions without a body, each with the span of its call, and
+    /// `volatile` has the addresses of the `volatile` lvalues.
     pub(crate) fn new(
         module: &'m Module,
         original: &Module,
@@ -228,7 +233,8 @@ impl<'m> Addresses<'m> {
         this
     }
 
-    /// Follows one operation. Returns whether anything has grown.
+    /// Propagates origins through the operation of `edge`. `is_copy` says that the edge is a step
+    /// of an expanded memory copy. Returns whether any set of origins has grown.
     fn flow(&mut self, edge: &Edge, is_copy: bool) -> bool {
         let module = self.module;
         match edge.op {
@@ -346,7 +352,7 @@ impl<'m> Addresses<'m> {
         pointer.objects().map(|object| (object, member)).collect()
     }
 
-    /// The origins of an expression.
+    /// The objects whose addresses the value of the expression `id` may be made of.
     pub(crate) fn of(&self, id: ExprId) -> Origins {
         let exprs = &self.module.exprs;
         let origins = match exprs.get(id).kind {
@@ -483,7 +489,8 @@ fn has_variable_mask(module: &Module, id: ExprId) -> bool {
         && exprs.operands(id).all(|it| exprs.as_const(it).is_none())
 }
 
-/// Whether the expression `id` refers to the same object as its `operand`.
+/// Whether the expression `id` still holds an address within the same object if its `operand` does.
+/// For example, `p + 4` and `p & ~3` do, but `p & 3` and a narrowing cast do not.
 pub(crate) fn keeps_object(module: &Module, id: ExprId, operand: ExprId) -> bool {
     let exprs = &module.exprs;
     match exprs.get(id).kind {

@@ -14,10 +14,12 @@ use rustc_hash::FxHashMap;
 
 /// The most combinations of values for which an expression is evaluated.
 const MAX_COMBINATIONS: usize = 256;
-/// The most assignments and calls that a value may pass through. That also ends each cycle.
+/// The maximum number of assignments and calls through which a value is traced back. The limit also
+/// ends the search for cyclic definitions.
 const MAX_DEPTH: usize = 6;
 
-/// What gives each variable its values.
+/// A flow-insensitive index of the definitions of each variable, from which the possible values of
+/// an expression can be enumerated.
 pub(crate) struct Constants {
     /// The values that are assigned or passed to each variable. `None` stands for any other
     /// operation that writes the variable.

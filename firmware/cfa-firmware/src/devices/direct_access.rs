@@ -22,10 +22,11 @@ use cfa::{ExprId, Fault, HavocOrigin, IntTy, Module, ObjectId, Op, Operands, Sco
 pub(crate) use crate::devices::addresses::Addresses;
 use crate::devices::addresses::{Found, Objects};
 
-/// The most objects that one store is compared with.
+/// The maximum number of objects with which an address that is stored to a device is compared in
+/// the emitted code.
 const MAX_CANDIDATES: usize = 16;
 
-/// What is assumed about the devices.
+/// The text that tells the user what is assumed about direct memory access by devices.
 pub(crate) const ASSUMPTION: &str = "a device writes only to objects of whose addresses it is given something, and may do so at any time";
 
 /// What a device may do to an abstract object whose address it is given.
@@ -60,7 +61,8 @@ pub(crate) struct Given {
     /// Whether allocated objects are among the objects whose addresses may have been given to a
     /// device.
     pub(crate) has_allocated: bool,
-    /// The edges of each piece of code that sets several flags. A store does that at once.
+    /// The range of edge indices of each piece of emitted code that sets several flags. Such code
+    /// models a single store, so no handler may interrupt the code.
     pub(crate) steps: Vec<std::ops::RangeInclusive<usize>>,
     /// Whether [`Fault::UncheckedOutput`] is selected. Otherwise each address that stored data is
     /// suspected to contain counts as given to the device in part.
@@ -82,14 +84,16 @@ impl Given {
         self.certain.keys().chain(&self.doubtful).copied().collect()
     }
 
-    /// The variables of the flags.
+    /// All ghost variables that record whether an address has certainly or possibly been given to a
+    /// device.
     pub(crate) fn flags(&self) -> BTreeSet<VarId> {
         self.certain.values().copied().chain(self.doubt).collect()
     }
 
-    /// Emits the code for a `value` that is stored to a device. `known` is the same value in the
-    /// module of `addresses`. A register that `is_for_code` takes the address of a table of
-    /// functions.
+    /// Emits code that flags the objects which a device can reach through a `value` that is stored
+    /// to the device. Giving a device the address of code is unsupported. `known` is the same value
+    /// in the module of `addresses`, and `is_for_code` says that the register takes the address of
+    /// a table of functions.
     pub(crate) fn give(
         &mut self,
         code: &mut Builder<'_>,
@@ -213,8 +217,10 @@ impl Given {
         flags.into_iter().for_each(|var| code.emit(Op::Assign { var, value }));
     }
 
-    /// Emits the code that follows a load into `var`. `sources` has the declared objects that it may have read, and `None` for the
-    /// allocated ones, each with the result of [`may_point_to`].
+    /// Emits code after a load that replaces `var` by an arbitrary value if the loaded object has
+    /// been given to a device, which may have written the object. `sources` has the declared
+    /// objects that the load may have read, and `None` for the allocated ones, each with the result
+    /// of [`may_point_to`].
     pub(crate) fn overwrite(
         &self,
         code: &mut Builder<'_>,
@@ -272,7 +278,7 @@ pub(crate) fn may_point_to(code: &mut Builder<'_>, pointer: ExprId, object: Obje
     }
 }
 
-/// A global variable that starts as 0.
+/// Adds a global ghost variable of type `int` that is set to 0 at start-up.
 fn new_flag(module: &mut Module, name: &str) -> VarId {
     let (var, value) =
         (module.ghost(name, IntTy::INT, Scope::Global), module.exprs.constant(IntTy::INT, 0));

@@ -16,8 +16,9 @@ use cfa_analysis::memory::{Carrier, Tainted, sources};
 
 use crate::devices::addresses::{Addresses, Member};
 
-/// What flows into a divisor, or into a branch of a function that may set it to 0, as the `default` of a `switch` on a register
-/// does. `module` is that of the `addresses`.
+/// The carriers whose values may flow into a divisor, or into a branch condition of a function that
+/// may set a divisor to 0, as the `default` of a `switch` on a register does. `module` must be the
+/// module that `addresses` has analysed.
 pub(crate) fn divisor_sources(module: &Module, addresses: &Addresses<'_>) -> Tainted {
     let (edges, mut divisors) = (module.reachable_edges(), Vec::new());
     for &at in &edges {

@@ -46,7 +46,7 @@ pub(crate) struct RegisterStore {
     pub(crate) edge: usize,
     /// The constant part of the address.
     pub(crate) address: i128,
-    /// The value.
+    /// The value that is stored.
     pub(crate) value: ExprId,
 }
 
@@ -90,12 +90,15 @@ pub(crate) fn is_device_constant(module: &Module, id: ExprId) -> bool {
     module.exprs.as_const(id).is_some_and(|value| module.is_device_memory(value, value))
 }
 
-/// What may be a pointer to a device. Such a pointer is an input, or is `converted` from an integer that an input or
-/// a constant in device memory flows into. One that a program makes by reinterpreting the bytes of an integer is missed, and an
-/// access through it is not modelled.
+/// The carriers that may hold a pointer to a device. Such a pointer is an input, or is `converted`
+/// from an integer that an input or a constant in device memory flows into. A pointer that the
+/// program makes by reinterpreting the bytes of an integer is missed, and an access through that
+/// pointer is not modelled.
 ///
-/// One region often has nearly all objects, so each pointer that is loaded from it may be such a pointer. If the addresses of the `volatile`
-/// lvalues are given, a pointer that is loaded through another counts only for those. Any other access through it must then fail a check.
+/// One region often has nearly all objects, so each pointer that is loaded from that region may be
+/// a device pointer. If the addresses of the `volatile` lvalues are given, a pointer that is loaded
+/// through another pointer counts as a device pointer only for those lvalues. Any other access
+/// through such a pointer to a device must then fail a check.
 pub(crate) fn device_pointers(
     module: &Module,
     converted: &FxHashSet<ExprId>,
@@ -196,7 +199,8 @@ pub(crate) fn note_access(module: &mut Module, edge: usize) {
     module.funcs[func.index()].meets_devices = true;
 }
 
-/// Notes that a library model meets devices if it calls a model that does.
+/// Sets `meets_devices` for each library model that calls, directly or through other models, a
+/// model for which that flag is set.
 pub(crate) fn note_calling_models(module: &mut Module) {
     let graph = CallGraph::of_module(module);
     let models = (0..module.funcs.len()).map(FuncId::new).filter(|&it| module.is_model(it));
@@ -208,7 +212,7 @@ pub(crate) fn note_calling_models(module: &mut Module) {
     }
 }
 
-/// What may be computed from a constant in a `range` of addresses.
+/// The carriers that may hold an address which is computed from a constant in `range`.
 pub(crate) fn made_from_constants(module: &Module, range: &RangeInclusive<i128>) -> Tainted {
     let (exprs, word) = (&module.exprs, module.machine.size_type());
     let is_within =
@@ -219,7 +223,8 @@ pub(crate) fn made_from_constants(module: &Module, range: &RangeInclusive<i128>)
     })
 }
 
-/// Whether an expression may be an address if its operand is one, and no index or condition.
+/// Whether an address in `operand` flows into the value of the expression `id`. An address does not
+/// flow from an index or from the condition of `?:`, nor into a truth value.
 fn carries_address(exprs: &cfa::Exprs, id: ExprId, operand: ExprId) -> bool {
     match exprs.get(id).kind {
         ExprKind::Pointer(PointerExpr::Offset { base, .. }) => operand == base,

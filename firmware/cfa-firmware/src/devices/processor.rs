@@ -15,18 +15,20 @@ use crate::devices::constants::Constants;
 use crate::devices::register_stores;
 use crate::devices::registers::Registers;
 
-/// The first set-enable, clear-enable and priority registers of the NVIC.
+/// The address of the NVIC's first set-enable register. The next two constants give the first
+/// clear-enable and priority registers.
 const NVIC_ISER: u64 = 0xe000_e100;
 const NVIC_ICER: u64 = 0xe000_e180;
 const NVIC_IPR: u64 = 0xe000_e400;
-/// All set-enable registers.
+/// The address range of the NVIC's set-enable registers.
 const SET_ENABLE: RangeInclusive<i128> = 0xe000_e100..=0xe000_e13f;
-/// The priority of the first system handler that has one, whose number is -12.
+/// The address of the priority byte of the first system handler with a configurable priority, whose
+/// interrupt number is -12.
 const SHPR: u64 = 0xe000_ed18;
 /// The priority registers: those of the NVIC, and those of the system handlers.
 const PRIORITIES: [RangeInclusive<i128>; 2] =
     [0xe000_e400..=0xe000_e5ef, 0xe000_ed18..=0xe000_ed23];
-/// SysTick's control and reload registers.
+/// The address of SysTick's control register. The next constant gives the reload register.
 const SYST_CSR: u64 = 0xe000_e010;
 const SYST_RVR: u64 = 0xe000_e014;
 /// The register whose bits 8 to 10 say how many bits of a priority do not matter for nesting.
@@ -41,10 +43,12 @@ pub(crate) const PENDSTSET: Bit = Bit::of(0xe000_ed04, 26);
 /// of its own.
 const BIT_BAND: RangeInclusive<u64> = 0x4000_0000..=0x400f_ffff;
 const BIT_BAND_ALIAS: i128 = 0x4200_0000;
-/// All registers of the processor.
+/// The address range of a Cortex-M's own memory-mapped registers, such as those of the NVIC and
+/// SysTick.
 pub(crate) const SYSTEM_CONTROL_SPACE: RangeInclusive<i128> = 0xe000_e000..=0xe000_efff;
 
-/// The bits by which the NVIC enables and disables an interrupt of a device.
+/// The NVIC's `[set-enable, clear-enable]` bits for an interrupt; `None` for an exception of the
+/// processor, whose number is negative.
 pub(crate) fn enable_bits(Irq(number): Irq) -> Option<[Bit; 2]> {
     let number = u32::try_from(number).ok()?;
     Some([NVIC_ISER, NVIC_ICER].map(|first| Bit::of(first, number)))
@@ -177,7 +181,8 @@ impl Uses {
     }
 }
 
-/// What the architecture says about the register at an address.
+/// The built-in description of the Cortex-M processor register at `address`: which bits are
+/// writable and read back, and the reset value if known.
 fn described(address: u64) -> Register {
     let register = Register { address, bytes: 4, writable: u32::MAX.into(), ..Register::default() };
     match address {
@@ -233,7 +238,7 @@ impl Served {
 pub(crate) struct Watch {
     /// Whether the model has priorities that are neither stated nor read from the registers.
     pub(crate) has_fixed_priorities: bool,
-    /// The only interrupts that may be enabled.
+    /// If given, the interrupts that have handlers. Enabling any other interrupt is unsupported.
     pub(crate) served: Option<Served>,
     /// The variable that is 1 until the program enables some interrupt.
     pub(crate) none_enabled: Option<VarId>,
@@ -242,8 +247,9 @@ pub(crate) struct Watch {
 }
 
 impl Watch {
-    /// Watches the bit-band aliases of the bits that the model relies on. Whether a processor has
-    /// such aliases is not known.
+    /// Records the bit-band alias addresses of the mask bits and of the registers that keep written
+    /// values, so that stores to those addresses are detected. Whether a processor has such aliases
+    /// is not known.
     pub(crate) fn follow_aliases(&mut self, registers: &Registers) {
         let bits = registers.bits.iter().map(|it| (it.bit.address, it.bit.number, 1));
         let kept = registers.tracked.iter().map(|it| &it.register).filter(|it| it.kept != 0);
@@ -262,7 +268,9 @@ impl Watch {
         Self { aliases: self.aliases.clone(), ..Self::default() }
     }
 
-    /// Emits the code for a store to a device.
+    /// On Arm, emits code that makes the store of `value` to `address` unsupported if it changes a
+    /// fixed priority, goes to a watched bit-band alias, or enables an interrupt without a handler.
+    /// A store that enables an interrupt in the NVIC also clears `none_enabled`.
     pub(crate) fn store(
         &self,
         code: &mut Builder<'_>,

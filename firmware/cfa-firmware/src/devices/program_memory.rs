@@ -17,7 +17,8 @@ pub struct ProgramMemory {
 }
 
 impl ProgramMemory {
-    /// Whether the load of a variable reads the address space that has an object.
+    /// Whether the load into `var` reads the AVR address space (flash or data memory) in which
+    /// `object` lies. No load reads the EEPROM.
     pub(crate) fn can_read(&self, var: VarId, object: ObjectId) -> bool {
         self.loads.contains(&var) == self.objects.contains(&object)
             && !self.in_eeprom.contains(&object)

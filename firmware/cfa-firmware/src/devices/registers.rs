@@ -32,7 +32,7 @@ pub(crate) struct MaskBit {
     pub(crate) bit: Bit,
     /// The mask variable, which is 0 exactly if the bit is 1.
     pub(crate) mask: VarId,
-    /// What a store does.
+    /// How a store to the bit changes the bit.
     pub(crate) on_write: OnWrite,
     /// Whether a load yields the state of the bit.
     pub(crate) is_readable: bool,
@@ -53,7 +53,8 @@ pub(crate) struct Tracked {
 }
 
 impl Tracked {
-    /// Adds the variable, which has the reset value at the start if `is_reset`, and otherwise any in its writable bits.
+    /// Adds a ghost variable for `register`. The variable starts with the reset value if `is_reset`
+    /// is set and that value is known. Otherwise its writable bits start with arbitrary values.
     pub(crate) fn new(module: &mut Module, register: Register, is_reset: bool) -> Self {
         let ty = IntTy { bits: 8 * register.bytes, signed: false };
         let var =
@@ -75,8 +76,9 @@ impl Tracked {
         Self { register, var, optional: 0, expects_only_ones: false }
     }
 
-    /// A register that has no description, and that the program both writes and reads. So a counterexample does not
-    /// find a device disabled that the program has enabled.
+    /// Adds a ghost variable for a register that has no description, and that the program both
+    /// writes and reads. The bits written as 1 are expected to read back, so that a counterexample
+    /// does not find a device disabled which the program has enabled.
     pub(crate) fn undescribed(module: &mut Module, address: u64, bytes: u32) -> Self {
         let all = all_ones(IntTy { bits: 8 * bytes, signed: false });
         let register = Register {
@@ -100,7 +102,7 @@ fn input_of(register: &Register) -> HavocOrigin {
 pub(crate) struct Registers {
     /// The bits that mask interrupts.
     pub(crate) bits: Vec<MaskBit>,
-    /// The registers that have a state.
+    /// The registers whose written values are kept in ghost variables.
     pub(crate) tracked: Vec<Tracked>,
     /// All registers that have a description, with or without a state.
     pub(crate) described: Vec<Register>,
@@ -119,7 +121,8 @@ pub(crate) struct Unmodelled {
     pub(crate) what: &'static str,
 }
 
-/// A hidden condition that an address lies in one of some ranges.
+/// Emits the test whether `address` lies in one of `ranges`, and returns the result in a ghost
+/// variable, so that reports show no branch on the test.
 pub(crate) fn lies_in(
     code: &mut Builder<'_>,
     address: ExprId,
@@ -170,7 +173,8 @@ impl Access {
     }
 }
 
-/// A value, moved up or down by some bits, in another unsigned type.
+/// `value` as an unsigned number, shifted left by `bits` (right if `bits` is negative) and
+/// converted to `ty`.
 pub(crate) fn shifted(exprs: &mut Exprs, value: ExprId, bits: i32, ty: IntTy) -> ExprId {
     let unsigned = IntTy { signed: false, ..exprs.ty(value) };
     let (op, within) =
@@ -191,7 +195,7 @@ fn all_ones(ty: IntTy) -> u64 {
     u64::MAX >> (64 - ty.bits)
 }
 
-/// Gives the bits of a variable that a mask selects the values that they have in `new`.
+/// Emits `var = (var & ~mask) | (new & mask)`.
 fn insert(code: &mut Builder<'_>, var: VarId, new: ExprId, mask: u64) {
     let (old, exprs) = (code.module.read(var), &mut code.module.exprs);
     let ty = exprs.ty(old);
@@ -227,8 +231,8 @@ impl Registers {
         }
     }
 
-    /// The registers with a state that matter for an access. Unless the address `is_constant`,
-    /// values that are merely expected are left out.
+    /// The tracked registers that are modelled for an access: all if the address `is_constant`, and
+    /// otherwise only those with bits that are guaranteed to keep what is written.
     fn tracked_at(&self, is_constant: bool) -> impl Iterator<Item = &Tracked> {
         self.tracked.iter().filter(move |it| is_constant || it.register.kept != 0)
     }
@@ -291,7 +295,8 @@ impl Registers {
         }
     }
 
-    /// Makes the `result` of a load unmodelled, unless a description applies to it.
+    /// Emits code that gives `result` an unmodelled value unless a register description applies to
+    /// `address`. `result` holds a value that is loaded from a device and may flow into a divisor.
     fn doubt_divider(&self, code: &mut Builder<'_>, result: VarId, address: ExprId) {
         let is_constant = code.module.exprs.as_const(address).is_some();
         let applies = |it: &&Register| is_constant || it.kept != 0 || it.values.is_some();
@@ -304,7 +309,8 @@ impl Registers {
         code.when(is_doubtful, |code| code.emit(Op::Havoc { var: result, origin }));
     }
 
-    /// Emits a store to device memory.
+    /// Emits the updates of the tracked registers, the two-wire interface and the interrupt masks
+    /// for a store of `value` to the device memory at `address`.
     pub(crate) fn store(&self, code: &mut Builder<'_>, address: ExprId, value: ExprId) {
         let access = Access { address, ty: code.module.exprs.ty(value) };
         for Tracked { register, var, .. } in
@@ -347,7 +353,9 @@ fn restrict(code: &mut Builder<'_>, result: VarId, register: &Register, shift: i
     code.when(is_impossible, |code| code.emit(Op::Assign { var: result, value }));
 }
 
-/// Inserts what a register holds into the result of a load.
+/// Emits code that copies the kept and expected bits of a `tracked` register, shifted left by
+/// `shift`, into the `result` of a load. Bits that are only expected, or that the hardware may
+/// lack, may get unmodelled values instead.
 fn read(code: &mut Builder<'_>, result: VarId, tracked: &Tracked, shift: i32) {
     let Tracked { register: Register { kept, expected, .. }, var, optional, expects_only_ones } =
         *tracked;

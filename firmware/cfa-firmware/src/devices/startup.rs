@@ -19,14 +19,14 @@ use cfa_analysis::CallGraph;
 
 use crate::devices::{FLAG, root};
 
-/// What may hold an address.
+/// A variable or an object, as something that may hold an address.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 enum Holder {
     Variable(VarId),
     Object(ObjectId),
 }
 
-/// The variables and the objects that some expressions name.
+/// The variables that occur in `exprs`, and the objects whose addresses occur there.
 fn named(module: &Module, exprs: impl IntoIterator<Item = ExprId>) -> Vec<Holder> {
     let holder = |id| match module.exprs.get(id).kind {
         ExprKind::Var(var) => Some(Holder::Variable(var)),
@@ -35,7 +35,7 @@ fn named(module: &Module, exprs: impl IntoIterator<Item = ExprId>) -> Vec<Holder
     cfa::reachable(exprs, |id| module.exprs.operands(id)).into_iter().filter_map(holder).collect()
 }
 
-/// What the initial value of each static variable and object names.
+/// For each static variable and object, the variables and objects that its initial value refers to.
 fn initial_contents(module: &Module) -> BTreeMap<Holder, Vec<Holder>> {
     let mut contents = BTreeMap::<_, Vec<_>>::new();
     for at in module.startup_edges() {
@@ -61,7 +61,7 @@ fn is_writable(module: &Module, object: ObjectId) -> bool {
 #[derive(Default)]
 struct Writes {
     variables: BTreeSet<VarId>,
-    /// The stores to constant addresses.
+    /// The locations that are written at constant addresses, as (address, type, region).
     cells: Vec<(ExprId, IntTy, RegionId)>,
     /// An object that the functions may write other than at a constant address.
     other: Option<ObjectId>,
@@ -112,7 +112,8 @@ impl Writes {
     }
 }
 
-/// What the front end has found of the names in the start-up code.
+/// The C functions and static objects that the start-up code, which runs before `main`, may call or
+/// write.
 #[derive(Clone, Default)]
 pub struct Startup {
     /// The functions that the start-up code names, each with the name used.
@@ -128,9 +129,10 @@ pub struct Startup {
 }
 
 impl Startup {
-    /// Leaves unmodelled what is not known about the start-up code. `state` has the variables for
-    /// the state of the processor. What a reset handler in C writes is analysed elsewhere. Returns
-    /// what is assumed.
+    /// Over-approximates the start-up code with unmodelled values: which functions and constructors
+    /// it calls, what it writes, and whether it changes the masks in the processor's `state`. With
+    /// `has_reset_in_c`, the writes are left out, since such a reset handler is analysed elsewhere.
+    /// Returns the text of the assumption for the user, if there is one.
     pub(crate) fn apply(
         &mut self,
         module: &mut Module,
@@ -206,8 +208,10 @@ fn changes_of_masks(module: &mut Module, state: &mut BTreeMap<ProcessorState, Va
     changes
 }
 
-/// Leaves unmodelled what is not known about the calls that the `startup` code makes, and makes its own `writes`
-/// wherever it runs. Returns what is assumed.
+/// Lets the calls of the `startup` code be skipped or repeated, except for a sole call of
+/// `SystemInit`, and lets static initialisation undo their writes. Inserts the start-up code's own
+/// `writes` at the start and after each call. Returns the text of the assumption for the user, or
+/// `None` if there are no calls.
 fn loosen_calls(module: &mut Module, startup: &Startup, writes: &[Op]) -> Option<String> {
     if !writes.is_empty() {
         let entry = module.funcs[module.main.index()].body.expect("it is the entry function").entry;
@@ -264,13 +268,15 @@ fn emit_all(code: &mut Builder<'_>, ops: &[Op]) {
     }
 }
 
-/// Lets executions go back to the `start` of the calls.
+/// Emits a branch on an unmodelled value that either continues or jumps back to `start`, so that
+/// the start-up code may make its calls again.
 fn repeat_from(code: &mut Builder<'_>, start: NodeId) {
     let is_done = unmodelled(code, "whether the start-up code calls more functions");
     code.branch(is_done, start);
 }
 
-/// Lets some calls be made again in any order when the entry function has returned, each after some `writes`.
+/// Adds a loop after each return of the entry function that may repeat the start-up code's `calls`,
+/// given as (edge index, callee), in any order. Each iteration begins with the operations `writes`.
 fn call_after_main(module: &mut Module, calls: &[(usize, FuncId)], writes: &[Op]) {
     let exit = module.funcs[module.main.index()].body.expect("it is the entry function").exit;
     let edges = module.graph.edges.iter().enumerate();
@@ -315,7 +321,8 @@ fn writes_to(module: &mut Module, objects: &[ObjectId]) -> Vec<Op> {
     writes
 }
 
-/// Lets executions skip the call on the edge `at`.
+/// Lets an unmodelled value decide whether the call on the edge `at` is skipped. `name` is the
+/// callee's name for messages.
 fn make_optional(module: &mut Module, at: usize, name: &str) {
     let after = module.graph.edges[at].dst;
     Builder::before(module, at, |code| {

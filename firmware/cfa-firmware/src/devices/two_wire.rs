@@ -57,9 +57,9 @@ enum Status {
 #[derive(Clone, Copy)]
 enum Request {
     Any,
-    /// All of these bits of TWCR.
+    /// All bits of this mask must be set in the control register TWCR.
     Control(u8),
-    /// An address with the read bit, in TWDR.
+    /// The data register TWDR must hold a bus address with the read bit set.
     Read,
 }
 
@@ -93,7 +93,7 @@ const STEPS: [Step; 13] = {
     ]
 };
 
-/// The device, with the ghost variables for its state.
+/// The model of an AVR's two-wire (I2C) interface, with the ghost variables for its state.
 #[derive(Clone, Copy)]
 pub(crate) struct TwoWire {
     ports: TwoWirePorts,
@@ -123,7 +123,8 @@ impl TwoWire {
         }
     }
 
-    /// Emits what a load from device memory yields if its address is that of the status.
+    /// Emits code that gives `var` the modelled status if `access` is an 8-bit load from the status
+    /// register TWSR.
     pub(crate) fn load(&self, code: &mut Builder<'_>, var: VarId, access: Access) {
         if access.ty.bits == 8 {
             access.where_covering(code, (self.ports.status, 1), |code, _| {
@@ -155,7 +156,8 @@ impl TwoWire {
         });
     }
 
-    /// Emits the effect of a store to device memory.
+    /// Emits the effect on the two-wire interface if `access` stores `value` to TWSR, TWDR or TWCR.
+    /// A store to TWCR may advance the status.
     pub(crate) fn store(&self, code: &mut Builder<'_>, access: Access, value: ExprId) {
         let byte = |code: &mut Builder<'_>, shift: i32| {
             shifted(&mut code.module.exprs, value, -shift, BYTE)
@@ -208,7 +210,7 @@ impl TwoWire {
     }
 }
 
-/// Whether all of some bits of a byte are set.
+/// The condition `(byte & bits) == bits`.
 fn has_bits(exprs: &mut Exprs, byte: ExprId, bits: u8) -> ExprId {
     let mask = exprs.constant(BYTE, bits.into());
     let selected = exprs.binary(BinOp::BitAnd, byte, mask);

@@ -37,13 +37,14 @@ pub(crate) struct Context {
     pub(crate) returned_parts: Vec<VarId>,
 }
 
-/// A function that runs handlers.
+/// A generated function that runs interrupt handlers, with the conditions under which a call of the
+/// function can run a handler.
 #[derive(Clone)]
 pub(crate) struct Dispatcher {
     pub(crate) func: FuncId,
-    /// Whether one of the dispatcher's handlers is not masked.
+    /// The condition that at least one of the dispatcher's handlers is not masked.
     pub(crate) is_active: ExprId,
-    /// Whether none of the masks that apply to all handlers is set.
+    /// The condition that none of the masks that apply to all handlers is set.
     is_unmasked: ExprId,
     /// The dispatcher's handlers, each with the condition beyond `is_unmasked` under which it may
     /// run.
@@ -55,8 +56,8 @@ pub(crate) struct Dispatcher {
 const MAX_TESTED_HANDLERS: usize = 2;
 
 impl Dispatcher {
-    /// This dispatcher, for a point at which it need only be called if a handler that satisfies
-    /// `matters` may run.
+    /// A copy of this dispatcher whose call condition considers only the handlers that satisfy
+    /// `matters`. The called function is the same, and may still run all its handlers.
     pub(crate) fn for_handlers(
         &self,
         module: &mut Module,
@@ -67,8 +68,8 @@ impl Dispatcher {
         Self::new(module, self.func, self.is_unmasked, handlers)
     }
 
-    /// This dispatcher, for a point at which only `masks`, among the masks for all handlers, are
-    /// worth a test. The dispatcher's function itself tests all masks.
+    /// A copy of this dispatcher whose call condition tests only `masks` among the masks that apply
+    /// to all handlers. The called function still tests all masks.
     pub(crate) fn testing(self, module: &mut Module, masks: &[VarId]) -> Self {
         let is_unmasked = module.are_zero(masks);
         Self::new(module, self.func, is_unmasked, self.handlers)
@@ -112,7 +113,7 @@ impl Dispatcher {
     }
 }
 
-/// A function that a dispatcher calls.
+/// A handler that a dispatcher calls, with what decides whether the handler runs.
 #[derive(Clone)]
 struct Root {
     func: FuncId,
@@ -128,7 +129,9 @@ struct Root {
     span: Span,
 }
 
-/// The contexts in ascending order of urgency. No function belongs to two of them.
+/// Splits the program into contexts, copying shared functions so that no function belongs to two
+/// contexts, and generates the dispatchers. Returns the contexts in ascending order of urgency,
+/// starting with the main program.
 pub(crate) fn separate(
     module: &mut Module,
     annotations: &mut Annotations,
@@ -186,7 +189,9 @@ pub(crate) fn separate(
     contexts
 }
 
-/// The handlers by priority, the least urgent first. Those that may interrupt themselves come twice.
+/// Groups the handlers into levels, one for each context, the least urgent first. Handlers that may
+/// interrupt themselves get two levels: signal handlers, or else all interrupt handlers if
+/// `is_reentrant`.
 fn levels(
     module: &Module,
     annotations: &Annotations,
@@ -223,8 +228,8 @@ fn levels(
     signals.into_iter().flatten().chain(by_priority.into_values()).collect()
 }
 
-/// Generates a function that runs any sequence of the `roots` that the masks permit, and the priorities
-/// while the handler with the index `running` is active.
+/// Generates a dispatcher that runs any sequence of those `roots` which the masks and the
+/// priorities permit. `running` is the index of the handler that is being interrupted, if any.
 fn dispatcher(
     module: &mut Module,
     roots: &[Root],
@@ -334,7 +339,8 @@ fn run(code: &mut Builder<'_>, root: &Root, masks: &Masks) {
     }
 }
 
-/// The copies that one context has of functions and of what belongs to them.
+/// The map from shared functions, and from their variables, objects, nodes and edges, to the copies
+/// that one context gets.
 #[derive(Default)]
 pub struct Renaming {
     /// The copy of each function.
@@ -352,7 +358,8 @@ pub struct Renaming {
 }
 
 impl Renaming {
-    /// Copies functions with their variables, objects and nodes.
+    /// Adds copies of the `shared` functions and of their variables, objects and nodes to `module`.
+    /// The edges are copied later, by `apply`.
     fn new(module: &mut Module, shared: impl Iterator<Item = FuncId>) -> Self {
         let copies = (module.funcs.len()..).map(FuncId::new);
         let mut this = Self { funcs: shared.zip(copies).collect(), ..Self::default() };
@@ -419,7 +426,7 @@ impl Renaming {
         }
     }
 
-    /// An expression over the copies of its variables and objects.
+    /// The expression `id` with each copied variable and object replaced by its copy.
     pub fn expr(&mut self, module: &mut Module, id: ExprId) -> ExprId {
         if let Some(&known) = self.exprs.get(&id) {
             return known;
@@ -464,7 +471,8 @@ impl Renaming {
         }
     }
 
-    /// Gives the copies their edges, and lets the other functions of the context refer to them.
+    /// Copies the edges of the copied functions, and rewrites the edges of the other functions in
+    /// `context` to refer to the copies.
     fn apply(&mut self, module: &mut Module, context: &BTreeSet<FuncId>) {
         for at in 0..module.graph.edges.len() {
             if !context.contains(&module.func_of(at)) {
@@ -485,7 +493,8 @@ impl Renaming {
         }
     }
 
-    /// Extends what is known about the source to the copies.
+    /// Gives the copied expressions and variables the `annotations` of their originals, such as
+    /// being `volatile` or being loaded from flash.
     fn annotate(&self, annotations: &mut Annotations) {
         let Annotations { interrupts, program_memory, converted, volatile } = annotations;
         for (original, image) in self.exprs.iter().filter(|(original, image)| original != image) {

@@ -29,7 +29,8 @@ const SIGNAL_MASK: [&str; 2] = ["__hold_signals", "__admit_signals"];
 /// The number of the global interrupt enable bit in AVR's status register.
 const SREG_I: u32 = 7;
 
-/// What keeps one handler from running, besides the masks for all.
+/// The masks and doubts that concern a single handler, in addition to the masks that apply to all
+/// handlers.
 #[derive(Default, Clone)]
 pub(crate) struct Source {
     /// The masks that the hardware has for the handler, which are set after a reset.
@@ -50,7 +51,8 @@ impl Source {
     }
 }
 
-/// The masks. Each keeps its handlers from running while it is not 0.
+/// The ghost variables that model the masking of interrupts and signals. A mask keeps its handlers
+/// from running while the mask is not 0.
 pub(crate) struct Masks {
     /// The processor's mask: PRIMASK, or the inverse of the bit I of SREG or MIE of `mstatus`.
     pub(crate) processor: Option<VarId>,
@@ -80,7 +82,8 @@ pub(crate) struct Masks {
     pub(crate) none_enabled: Option<VarId>,
 }
 
-/// Gives a bit of device memory the meaning of a mask.
+/// Adds the interrupt enable bit `bit` to `registers`, and makes its register device memory if the
+/// register is not yet.
 fn add_bit(module: &mut Module, registers: &mut Registers, bit: MaskBit) {
     let (word, address) = (u64::from(module.machine.int_bits / 8), bit.bit.address);
     let width = if module.machine.architecture == Architecture::Avr { 1 } else { word };
@@ -182,7 +185,9 @@ impl Masks {
         masks
     }
 
-    /// The masks that the hardware has for a handler.
+    /// Creates the mask variables for the enable bits of `handler`, and adds those bits to
+    /// `registers`. Also creates the variables that say when it is doubtful whether the handler can
+    /// run.
     fn source(
         &mut self,
         module: &mut Module,
@@ -330,12 +335,13 @@ impl Masks {
         own.chain(self.priorities.variables())
     }
 
-    /// Whether no mask for all maskable handlers is set.
+    /// The condition that all global masks, which apply to every maskable handler, are 0.
     pub(crate) fn are_clear(&self, module: &mut Module) -> ExprId {
         module.are_zero(&self.global)
     }
 
-    /// Whether no atomic operation is unfinished.
+    /// The condition that no atomic operation or `longjmp` is in progress, so that an unmaskable
+    /// handler may run.
     pub(crate) fn is_between_operations(&self, module: &mut Module) -> ExprId {
         module.are_zero(&self.operations)
     }
@@ -356,10 +362,12 @@ impl Masks {
         self.processor.filter(|_| matches!(architecture, Architecture::Avr | Architecture::RiscV))
     }
 
-    /// Gives the masks their initial values, and returns what is assumed about them.
+    /// Gives the masks their initial values. Returns the text that tells the user what is assumed
+    /// about them, if anything.
     ///
-    /// A mask that is set after a reset starts set only if the program begins after one and visibly
-    /// clears it. Otherwise code that is not analysed may do so, and the handlers must not be lost.
+    /// A mask that the hardware sets at a reset starts set only if the program begins right after a
+    /// reset and visibly clears the mask. Otherwise code that is not analysed may clear the mask,
+    /// and the handlers must not be lost.
     pub(crate) fn initialise(
         &self,
         module: &mut Module,
@@ -458,7 +466,8 @@ fn systick_mask(module: &mut Module, registers: &mut Registers) -> VarId {
     mask
 }
 
-/// A variable that the calls of one function set, and those of another clear.
+/// Creates a mask variable, and adds to `updates` the assignments that set it to 1 at each call of
+/// the function `mask` and to 0 at each call of `unmask`.
 fn switched_by(
     module: &mut Module,
     sites: &Sites,
@@ -479,7 +488,7 @@ fn sreg_address(module: &Module) -> u64 {
     if module.machine.has_low_ports { 0x3f } else { 0x5f }
 }
 
-/// The values that some functions assign to a variable.
+/// The right-hand sides of all assignments to the variable `assigned` in `functions`.
 pub(crate) fn values_of(
     module: &Module,
     functions: &BTreeSet<FuncId>,
@@ -498,7 +507,7 @@ fn calls_of<'s>(sites: &'s Sites, function: &'s str) -> impl Iterator<Item = Nod
     sites.calls.iter().filter(move |(name, ..)| **name == *function).map(|&(_, node, _)| node)
 }
 
-/// The nodes at which sections of code that nest begin and end.
+/// The nodes at which nestable sections of code, such as critical sections, begin and end.
 #[derive(Default)]
 struct Brackets {
     begins: Vec<NodeId>,
@@ -511,7 +520,8 @@ impl Brackets {
         Self { begins: calls_of(sites, begin).collect(), ends: calls_of(sites, end).collect() }
     }
 
-    /// Counts the open sections in a new variable, if there are any.
+    /// Creates a ghost variable `name` for the nesting depth of these sections, and adds its
+    /// increments and decrements to `updates`. `None` if no section begins anywhere.
     fn count(
         self,
         module: &mut Module,

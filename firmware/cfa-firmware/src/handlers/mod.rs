@@ -67,7 +67,9 @@ pub struct Interrupts {
     pub atomic: Vec<[NodeId; 2]>,
 }
 
-/// The interrupts that a function serves, given that it is a handler. What the user states comes first.
+/// The descriptions of the handler function `name`, one for each interrupt that it serves. The
+/// user's declarations are used if there are any, otherwise the known vectors, and otherwise one
+/// default description.
 pub fn handlers_named(firmware: &Firmware, name: &str) -> Vec<Handler> {
     let named = |all: &[Handler]| Vec::from_iter(all.iter().filter(|it| it.name == name).cloned());
     let known =

@@ -19,7 +19,8 @@ use super::preemption::atomic_bits;
 pub(crate) const OUTER: usize = 1;
 pub(crate) const INNER: usize = 2;
 
-/// The context of the handlers that interrupt other handlers, before it is known where they run.
+/// The bookkeeping for the inner context, which has the copies of handlers that interrupt other
+/// handlers, until the real calls of its dispatcher are inserted.
 pub(crate) struct Nesting {
     /// The edge of a provisional call of the inner context's dispatcher, by which the points-to
     /// analysis finds the dispatcher.
@@ -41,7 +42,7 @@ impl Nesting {
     }
 }
 
-/// Makes a function restore some global variables when it returns.
+/// Makes `func` save the values of `globals` on entry and restore them when it returns.
 fn preserve(module: &mut Module, func: FuncId, globals: &[VarId]) {
     if globals.is_empty() {
         return;
@@ -107,7 +108,8 @@ pub(crate) fn is_serialisable(
     })
 }
 
-/// The local objects of the inner context, if anything runs it.
+/// The local objects of those functions of the `inner` context that are reachable from the entry
+/// function. Such a function may interrupt itself.
 pub(crate) fn reentered_objects(module: &Module, inner: &Context) -> Vec<ObjectId> {
     let running = CallGraph::of_module(module).reachable([module.main]);
     let is_reentered = |object: &ObjectId| match module.objects[object.index()].scope {

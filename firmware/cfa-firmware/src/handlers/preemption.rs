@@ -111,7 +111,8 @@ struct Conflicts<'s> {
     handlers: Vec<Effects>,
     /// What each handler accesses, with the functions that it calls.
     of_handler: FxHashMap<FuncId, Effects>,
-    /// The objects of each handler that accesses memory only by name. That says more than its regions.
+    /// For each handler that accesses memory only by the names of objects, the objects that it
+    /// accesses. This is more precise than the handler's regions.
     named_by_handler: FxHashMap<FuncId, BTreeSet<ObjectId>>,
     /// For each context, whether the handlers that may interrupt it may access an object that is
     /// neither static nor their own.
@@ -129,9 +130,11 @@ struct Conflicts<'s> {
     device_steps: FxHashMap<usize, RangeInclusive<usize>>,
     /// The edges in `device_steps`, except for the last edge of each step.
     within_steps: FxHashSet<usize>,
-    /// See [`Redirected::given_flags`].
+    /// The ghost flags that record which objects' addresses have been given to a device; see
+    /// [`Redirected::given_flags`].
     given_flags: BTreeSet<VarId>,
-    /// See [`Redirected::calls_within_program`].
+    /// The indirect calls that cannot go to unknown code without undefined behaviour; see
+    /// [`Redirected::calls_within_program`].
     calls_within_program: FxHashSet<cfa::Span>,
 }
 
@@ -318,7 +321,9 @@ impl<'s> Conflicts<'s> {
         overwrites(own, effects) || overwrites(effects, own)
     }
 
-    /// Whether an edge with the effects `own` has a conflict that is not traced to single handlers.
+    /// Whether the edge `at`, with the effects `own`, counts as conflicting with every handler that
+    /// may interrupt it, for example because the edge changes a mask or ends a lifetime that
+    /// handlers can observe.
     fn concerns_all(&self, at: usize, own: &Effects) -> bool {
         let module = &self.survey.module;
         let context = self.context_of[&module.func_of(at)];
@@ -361,7 +366,9 @@ fn overwrites(writer: &Effects, other: &Effects) -> bool {
         || !writer.stores.is_disjoint(&other.stores)
 }
 
-/// The most bits of the access on an edge that take one instruction.
+/// The width in bits of the pieces that the load or store on the edge `at` accesses with one
+/// instruction each. The width is below a word if the access may be misaligned and the target
+/// divides such accesses.
 fn access_bits(module: &Module, at: usize, interrupts: &Interrupts) -> u32 {
     let (widest, op) = (atomic_bits(module), &module.graph.edges[at].op);
     let (&Op::Load { addr, .. } | &Op::Store { addr, .. }) = op else { return widest };
@@ -382,10 +389,12 @@ fn access_bits(module: &Module, at: usize, interrupts: &Interrupts) -> u32 {
     8 << (alignment | u64::from(widest / 8)).trailing_zeros()
 }
 
-/// Lets handlers run between the words of a wide access. While they are masked, it stays one step.
+/// Splits the load or store on the edge `at` into words of `width` bits, with calls of the
+/// `dispatcher` between them. While the handlers are masked, the access stays one step.
 ///
-/// Each step accesses the whole object and takes or changes one word of it, so the regions are those
-/// of the program. The last step of a store that `is_sole_writer` leaves its whole value, so that a pointer keeps its object.
+/// Each step accesses the whole object and takes or changes one word of it, so the regions are
+/// those of the program. If no handler writes the same memory (`is_sole_writer`), the last step of
+/// a store leaves the whole value, so that a pointer keeps its object.
 fn split(
     module: &mut Module,
     at: usize,
@@ -443,7 +452,8 @@ fn split(
     });
 }
 
-/// The masks of the words of a type in the order of their accesses, which begins at either end.
+/// The bit masks that select the `width`-bit words of a value of type `ty`, in the order in which
+/// the words are accessed. An input decides whether the low or the high word comes first.
 fn words(code: &mut Builder<'_>, ty: IntTy, width: u32) -> Vec<ExprId> {
     let (descends, exprs) = (code.choice(External::HighPartFirst), &mut code.module.exprs);
     let shifts = (0..ty.bits).step_by(width as usize);

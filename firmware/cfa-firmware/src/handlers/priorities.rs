@@ -26,7 +26,7 @@ pub(crate) struct Priorities {
     pub(crate) base: Option<VarId>,
     /// The register AIRCR, if the program writes it.
     grouping: Option<VarId>,
-    /// The bits that the processor certainly implements.
+    /// A mask of the bits of a priority byte that the processor certainly implements.
     pub(crate) implemented: i128,
 }
 
@@ -96,12 +96,13 @@ impl Priorities {
         Self { of_handlers, active, base, grouping, implemented: implemented.into() }
     }
 
-    /// Whether the priority of the handler with an index is followed.
+    /// Whether a ghost variable tracks the priority of the handler with this index.
     pub(crate) fn is_known(&self, handler: usize) -> bool {
         self.of_handlers[handler].is_some()
     }
 
-    /// The variables that the program may change.
+    /// The ghost variables for the priority registers, which the program may change: the priorities
+    /// of the handlers, BASEPRI and AIRCR.
     pub(crate) fn variables(&self) -> impl Iterator<Item = VarId> {
         self.of_handlers.iter().flatten().chain(&self.base).chain(&self.grouping).copied()
     }
@@ -136,7 +137,8 @@ impl Priorities {
         Condition { may, certainly }
     }
 
-    /// Whether one priority is more urgent than another.
+    /// The condition that the priority in `one` is strictly more urgent than that in `other`. If
+    /// either priority is unknown (`None`), the condition may hold but is not certain.
     pub(crate) fn precedes(
         &self,
         module: &mut Module,

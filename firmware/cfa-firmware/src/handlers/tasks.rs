@@ -8,7 +8,8 @@ use super::Interrupts;
 use super::masks::{FLAG, Masks};
 use crate::tasks::{Condition, Processor, Tasks};
 
-/// Makes the handlers threads. The variables from `first_shared` on have been added for the hardware.
+/// Turns the interrupt handlers into threads, for a program with an RTOS kernel. The variables from
+/// `first_shared` on have been added for the hardware.
 pub(crate) fn add(
     module: &mut Module,
     interrupts: &Interrupts,
@@ -70,7 +71,8 @@ pub(crate) fn add(
     Tasks::new(module, processor, handlers, priorities.collect(), first_shared)
 }
 
-/// Whether the first of two handlers interrupts the second.
+/// The condition under which the handler `indices[0]` is urgent enough to interrupt the handler
+/// `indices[1]`.
 fn preempts(
     module: &mut Module,
     interrupts: &Interrupts,

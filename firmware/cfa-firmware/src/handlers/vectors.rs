@@ -15,7 +15,9 @@ use crate::{Software, refuse};
 /// The most interrupts of one function that are told apart.
 const MAX_VECTORS_OF_FUNCTION: usize = 4;
 
-/// Leaves one handler for each interrupt of a function, and refuses those that cannot be run.
+/// Removes duplicates from `handlers`, so that one entry remains for each interrupt of a function.
+/// Adds an unsupported edge for handlers that cannot be run, such as those with parameters or those
+/// that exist only in machine code.
 pub(crate) fn validate(
     module: &mut Module,
     handlers: &mut Vec<(FuncId, Handler)>,
@@ -134,7 +136,9 @@ pub(crate) fn read_tables(
     reset
 }
 
-/// A function that assembly names and that leads to the entry function is a reset handler, and no other handler.
+/// Removes from the handlers each function that was taken for one only because assembly refers to
+/// it, and that reaches the entry function. Such a function is a reset handler, and is moved to
+/// `vectors`.
 pub(crate) fn separate_reset(module: &Module, interrupts: &mut Interrupts) {
     let is_guess = |it: &Handler| it.origin == Origin::Named;
     if !interrupts.handlers.iter().any(|(_, handler)| is_guess(handler)) {
@@ -182,7 +186,9 @@ pub(crate) fn forget_movable_numbers(
     }
 }
 
-/// Leaves one handler of each function that serves very many interrupts. Returns whether there is such a function.
+/// Merges the entries of each function that serves more than `MAX_VECTORS_OF_FUNCTION` interrupts
+/// into one entry without an interrupt number or enable bit; maskable and unmaskable entries stay
+/// apart. Returns whether there is such a function.
 pub(crate) fn merge_shared(handlers: &mut Vec<(FuncId, Handler)>) -> bool {
     let counts = handlers.iter().counts_by(|(func, _)| *func);
     let is_shared = |func: &FuncId| counts[func] > MAX_VECTORS_OF_FUNCTION;
@@ -198,7 +204,8 @@ pub(crate) fn merge_shared(handlers: &mut Vec<(FuncId, Handler)>) -> bool {
     counts.keys().any(is_shared)
 }
 
-/// The object whose address a value is, even as an integer.
+/// An object whose address occurs anywhere in the expression `value`, for example under a cast to
+/// an integer. Of several, the one with the lowest ID.
 pub(crate) fn object_in(module: &Module, value: cfa::ExprId) -> Option<cfa::ObjectId> {
     let parts = cfa::reachable([value], |id| module.exprs.operands(id));
     parts.into_iter().filter_map(|id| Some(module.exprs.as_address(id)?.0)).min()

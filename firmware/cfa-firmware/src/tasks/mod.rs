@@ -28,10 +28,12 @@ use cfa::{
     Scope, VarId,
 };
 
-/// `RTOS_MAX_HANDLERS` of the model.
+/// The maximum number of interrupt handlers in a program with a kernel. Must equal
+/// `RTOS_MAX_HANDLERS` in the C model.
 pub(crate) const MAX_HANDLERS: usize = 64;
 
-/// A condition that depends on bits which the processor may lack.
+/// A condition on interrupt priorities in two versions, since the number of priority bits that the
+/// processor implements may be unknown.
 #[derive(Clone, Copy)]
 pub(crate) struct Condition {
     /// Whether the condition holds on some processor. Proofs use this version.
@@ -69,7 +71,8 @@ pub(crate) struct Processor {
     pub(crate) set_in_handlers: Option<VarId>,
     /// The mask that the return from a handler clears.
     pub(crate) cleared_by_return: Option<VarId>,
-    /// The variable for IPSR.
+    /// The variable for IPSR, the Cortex-M register with the number of the exception that is being
+    /// handled.
     pub(crate) exception: Option<VarId>,
     /// The remaining variables of the processor's state.
     pub(crate) others: Vec<VarId>,
@@ -102,8 +105,9 @@ pub(crate) struct Tasks {
 }
 
 impl Tasks {
-    /// Lets the model run at most [`MAX_HANDLERS`] handlers. The global ghost variables from `first_shared` on, other
-    /// than those of the processor, are the state of devices. It precedes the placement of objects.
+    /// Makes the kernel's model run the `handlers`, at most [`MAX_HANDLERS`], as threads. The
+    /// global ghost variables from `first_shared` on, other than those of the processor, are the
+    /// state of devices. Must run before the placement of objects.
     ///
     /// # Panics
     ///
@@ -142,8 +146,10 @@ impl Tasks {
         this
     }
 
-    /// Follows the writes of masks and switches, when all accesses to devices have been redirected. Returns the loads
-    /// and stores that only the generated code leads to, which are valid and do not race.
+    /// Adds the code that reacts to each write of a mask or of a variable that disables a handler,
+    /// and moves the state of devices into shared memory. All accesses to devices must have been
+    /// redirected. Returns the edges of the loads and stores that only the generated code leads to,
+    /// which are valid and do not race.
     pub(crate) fn finish(&self, module: &mut Module) -> Vec<usize> {
         let (startup, dispatcher) = (module.startup_edges(), model(module, "__rtos_run_handler"));
         let mut edges = module.reachable_edges();
@@ -214,7 +220,8 @@ impl Tasks {
         });
     }
 
-    /// Emits what follows the write of a mask or a priority.
+    /// Emits the update of the thread's locks after a write of the mask or priority `var`. Within a
+    /// handler, changing a priority or clearing the mask that the processor has set is unsupported.
     fn follow_mask(&self, code: &mut Builder<'_>, var: VarId) {
         let is_in_handler = code.module.read(self.running);
         if self.priorities.contains(&var) {
@@ -229,7 +236,9 @@ impl Tasks {
         call(code, self.update, &[]);
     }
 
-    /// Emits the body of the function `update`.
+    /// Emits the body of the function `update`, which tells the kernel's model for each handler
+    /// whether the current thread admits, masks or runs that handler. The model adjusts the
+    /// thread's locks accordingly.
     fn update_locks(&self, code: &mut Builder<'_>) {
         code.when(self.processor.is_unclear, |code| {
             code.refuse(
@@ -249,9 +258,10 @@ impl Tasks {
         code.when(are_clear, |code| call(code, set_masked, &[no]));
     }
 
-    /// The [`Relation`] of the current thread to a handler.
+    /// An expression for the [`Relation`] of the current thread to the handler `index`.
     ///
-    /// A handler masks those of its own priority. It masks no less urgent one, which it may have interrupted.
+    /// A running handler masks the handlers of its own priority, but not the less urgent ones,
+    /// which it may have interrupted.
     fn relation(&self, module: &mut Module, index: usize) -> ExprId {
         let handler = &self.handlers[index];
         let [admits, may_mask, masks, runs] =
@@ -275,7 +285,8 @@ impl Tasks {
         relation
     }
 
-    /// Emits the body of `__rtos_run_handler`.
+    /// Emits the body of `__rtos_run_handler`, which runs the handler whose index is its argument
+    /// and updates the thread's locks before and after.
     fn dispatch(&self, code: &mut Builder<'_>) {
         let func = code.module.graph.func(code.current);
         let number = code.module.read(code.module.funcs[func.index()].params[0]);
@@ -338,7 +349,8 @@ impl Tasks {
         call(code, set_active, &[number, no]);
     }
 
-    /// Emits the check that the current masks would hold back the handler that is running.
+    /// Emits the check that a handler which calls the kernel is one that the kernel masks: a
+    /// precondition fails if the current masks admit the running handler.
     fn check_caller(&self, code: &mut Builder<'_>) {
         for (index, Handler { is_admitted, .. }) in self.handlers.iter().enumerate() {
             let is_running = self.is_running(code.module, index);
@@ -361,8 +373,9 @@ impl Tasks {
     }
 }
 
-/// Makes the functions of the kernel that the model does not replace unsupported. With a body they would find its lists empty,
-/// and without one they would pass for functions that do not synchronise. `calls` has the name and the node of each call.
+/// Makes the kernel functions that the model does not replace unsupported. With a body, such a
+/// function would find the kernel's lists empty; without a body, it would pass for a function that
+/// does not synchronise. `calls` has the callee's name and the node of each call.
 pub(crate) fn refuse_kernel_code<'c>(
     module: &mut Module,
     kernel: &Kernel,
@@ -384,8 +397,8 @@ pub(crate) fn refuse_kernel_code<'c>(
     }
 }
 
-/// The `roots` and the functions that they reach, following only the calls of functions that
-/// satisfy `is_followed`.
+/// The `roots` and the functions that they reach through calls whose callee satisfies
+/// `is_followed`.
 fn called_by(
     module: &Module,
     roots: impl IntoIterator<Item = FuncId>,
@@ -422,7 +435,7 @@ fn is_access(module: &Module, at: usize) -> bool {
     matches!(module.graph.edges[at].op, Op::Load { .. } | Op::Store { .. })
 }
 
-/// A function of the kernel's model.
+/// The function `name` of the kernel's model, which must exist.
 fn model(module: &Module, name: &str) -> FuncId {
     let mut funcs = (0..module.funcs.len()).map(FuncId::new);
     let found =

@@ -17,7 +17,8 @@ use crate::assembly::is_assembly;
 /// The number of files or symbols after which a list is cut off.
 const MAX_LISTED: usize = 6;
 
-/// Adds the notes and assumptions about the files that are linked and left out.
+/// Adds to `remarks` the notes and assumptions that explain which files of the compilation
+/// `database` are linked and which are left out.
 ///
 /// # Errors
 ///
@@ -56,7 +57,8 @@ pub(super) fn give(
     Ok(())
 }
 
-/// Adds remarks on the linked files that a real linker might not have been given.
+/// Adds to `remarks` an assumption, with the reason, for each linked file that the real build might
+/// not link into this program.
 fn about_linked(linker: &Linker<'_>, remarks: &mut Remarks) {
     for &(member, reason) in &linker.linked {
         let why = match reason {
@@ -82,7 +84,8 @@ fn about_linked(linker: &Linker<'_>, remarks: &mut Remarks) {
     }
 }
 
-/// Adds remarks on the symbols whose definition depends on the order of the files.
+/// Adds to `remarks` the assumption that the first definition prevails, for the symbols that have
+/// several weak definitions and no strong one.
 fn about_weak_definitions(linker: &Linker<'_>, database: &str, remarks: &mut Remarks) {
     let all = linker.linked.iter().flat_map(|(member, _)| &member.interface.definitions);
     let weak = all.filter(|(symbol, binding)| {
@@ -97,7 +100,8 @@ fn about_weak_definitions(linker: &Linker<'_>, database: &str, remarks: &mut Rem
     }
 }
 
-/// Adds remarks on the linked files that have another command with a different result.
+/// Adds to `remarks` an assumption about which command is used, for the linked files that the
+/// database compiles several times with different results.
 fn about_commands(linker: &Linker<'_>, database: &str, remarks: &mut Remarks) {
     let has_alternative = |linked: &&Member| {
         linker.members.iter().any(|other| {
@@ -191,7 +195,8 @@ fn about_undefined(
     Ok(())
 }
 
-/// Adds remarks on the files that are left out without being understood.
+/// Adds to `remarks` the assumption that the left-out files which are not C, are missing or cannot
+/// be read add no constructor and override no definition.
 fn about_obstacles(linker: &Linker<'_>, left_out: &[&Member], remarks: &mut Remarks) {
     let mut by_kind = BTreeMap::<_, Vec<&Member>>::new();
     for member in left_out.iter().filter(|member| linker.owner(member) != Owner::Another) {

@@ -25,7 +25,7 @@ use super::members::{ENTRY_FUNCTIONS, Member};
 use crate::Settings;
 use crate::database::Product;
 
-/// Where the program starts.
+/// Which entry function the linker must look for in a compilation database.
 pub(super) struct Request<'a> {
     pub(super) entry: &'a str,
     /// Whether a fuzz target may take the place of the entry function.
@@ -33,7 +33,7 @@ pub(super) struct Request<'a> {
     /// Whether it is an error if there is neither an entry function nor a fuzz target. Otherwise
     /// such files are a library.
     pub(super) needs_entry: bool,
-    /// The name of the database.
+    /// The path of the compilation database, for messages.
     pub(super) database: &'a str,
 }
 
@@ -50,21 +50,22 @@ pub(super) enum Reason<'a> {
     /// The file defines this symbol, which the program could do without or has a weak definition
     /// of.
     Optional(&'a str),
-    /// The file has a constructor or the like.
+    /// The file affects the program even if nothing refers to it, for example through a
+    /// constructor.
     ActsWithoutReference,
 }
 
 /// Which program a file is compiled for.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Owner {
-    /// The program or library that has the entry function.
+    /// The file is compiled for the program or library that has the entry function.
     This,
     Unknown,
-    /// Only programs with other entry functions.
+    /// The file is compiled only for programs with other entry functions.
     Another,
 }
 
-/// How well a file suits as the definition of a symbol; the least is best.
+/// How suitable a file is for supplying the definition of a symbol. The lowest rank is the best.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Rank {
     is_for_another_machine: bool,
@@ -75,7 +76,8 @@ struct Rank {
     lies_elsewhere: bool,
 }
 
-/// What the linked files ask of a symbol.
+/// How the linked files refer to a symbol, which decides whether a definition must be found and
+/// what kind suffices.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Demand {
     /// Whether some reference is not weak.
@@ -86,17 +88,18 @@ pub(super) struct Demand {
     accepts_local: bool,
 }
 
-/// A program that is being put together.
+/// Chooses the files of a build that form the program, by resolving symbols as a linker does.
 pub(super) struct Linker<'a> {
     pub(super) members: &'a [Member],
     settings: &'a Settings<'a>,
     /// The C files that define each symbol.
     definers: HashMap<&'a str, Vec<&'a Member>>,
-    /// The products that have an entry function, except those from which a file is borrowed.
+    /// The build products (executables and libraries) that have an entry function, except those
+    /// from which a file is borrowed.
     programs: BTreeSet<&'a Product>,
     /// The file with the entry function.
     pub(super) start: Option<&'a Member>,
-    /// The products that this program is, or is a part of.
+    /// The build products that this program is, or is a part of.
     own: BTreeSet<&'a Product>,
     pub(super) linked: Vec<(&'a Member, Reason<'a>)>,
     /// The prevailing definition of each symbol among the linked files.
@@ -144,7 +147,9 @@ impl<'a> Linker<'a> {
         }
     }
 
-    /// Chooses the files, and returns the name of the entry function.
+    /// Adds the file with the entry function and the other files that belong to the program, until
+    /// no more symbols can be resolved. Returns the name of the entry function, which may be a fuzz
+    /// target.
     ///
     /// # Errors
     ///
@@ -300,7 +305,8 @@ impl<'a> Linker<'a> {
         Ok(self.linked.len() > count)
     }
 
-    /// Resolves the symbol with the best candidate. Returns whether it has added a file.
+    /// Adds one file for a required symbol that is still undefined, choosing the symbol whose
+    /// defining file ranks best. Returns whether a file was added.
     fn add_best_definer(&mut self) -> Result<bool, String> {
         let mut choices = Vec::new();
         for (symbol, demand) in
@@ -334,7 +340,10 @@ impl<'a> Linker<'a> {
         Ok(true)
     }
 
-    /// The further files that would change the program as objects, but not as members of archives.
+    /// The unlinked files that the program does not require but that would change it, each with the
+    /// reason: a file may override a weak definition, satisfy a weak reference or have a
+    /// constructor. A real linker uses such a file if given as an object file, but not as a member
+    /// of an archive.
     pub(super) fn optional(&self) -> Vec<(&'a Member, Reason<'a>)> {
         let mut found = Vec::new();
         for member in self.members.iter().filter(|member| member.command.is_c) {
@@ -360,7 +369,9 @@ impl<'a> Linker<'a> {
         found
     }
 
-    /// Whether the build has no other program, or a file is compiled together with a linked one.
+    /// Guesses whether `member` belongs to this program. The file must be for the same machine, and
+    /// must share a build product (or, without products, a directory) with a linked file unless the
+    /// build has no other program.
     fn seems_to_belong(&self, member: &Member) -> bool {
         if self.is_for_another_machine(member) {
             return false;
@@ -393,7 +404,9 @@ impl<'a> Linker<'a> {
         found
     }
 
-    /// The best of some files that define a symbol. Of the commands for one file, the first counts.
+    /// The best-ranked of the files `among` that define `symbol`; `None` if the list is empty. Of
+    /// several commands for one file, the first counts. Fails if different files tie and their
+    /// definitions are not interchangeable.
     fn choose(&self, symbol: &str, among: &[&'a Member]) -> Result<Option<&'a Member>, String> {
         let best = among.iter().copied().min_set_by_key(|member| self.rank(member, symbol));
         let Some(&first) = best.first() else { return Ok(None) };
@@ -438,7 +451,8 @@ impl<'a> Linker<'a> {
         }
     }
 
-    /// Whether a file has a second strong definition of any symbol.
+    /// Whether `member` has a strong definition of a symbol that a linked file already defines
+    /// strongly.
     fn conflicts(&self, member: &Member) -> bool {
         member.interface.definitions.keys().any(|symbol| self.redefines(member, symbol))
     }
@@ -451,7 +465,8 @@ impl<'a> Linker<'a> {
             && !self.definer(symbol).is_some_and(is_stub)
     }
 
-    /// How the linked files define a symbol.
+    /// The binding, such as weak or strong, of the prevailing definition of `symbol` among the
+    /// linked files; `None` if none defines the symbol.
     pub(super) fn binding(&self, symbol: &str) -> Option<Binding> {
         self.defined.get(symbol).map(|(binding, _)| *binding)
     }
@@ -486,7 +501,8 @@ impl<'a> Linker<'a> {
     }
 }
 
-/// For each file a line with the command of this run and that file added.
+/// Suggested commands for an error message: for each file in `members`, a line with the current
+/// command line and that file appended.
 fn commands_with<'m>(members: impl Iterator<Item = &'m Member>) -> String {
     let given = Vec::from_iter(std::env::args_os().map(|word| word.to_string_lossy().into_owned()));
     let line = |path: &Path| {

@@ -18,7 +18,7 @@ use crate::target::{self, Measurements};
 use crate::units::{Text, Unit};
 use crate::{Remarks, Settings, outline, read};
 
-/// The functions of which each program has its own.
+/// The names of the entry functions, which each program of a build defines for itself.
 pub(super) const ENTRY_FUNCTIONS: [&str; 2] = ["main", FUZZ_TARGET];
 
 /// How many abstract syntax trees are in memory at a time.
@@ -77,7 +77,7 @@ impl Member {
     }
 }
 
-/// Reads the symbols of files.
+/// Preprocesses and parses the files of a build to find the symbols that each defines and uses.
 pub(super) struct Reader<'a> {
     settings: &'a Settings<'a>,
     /// The names whose declarations are wanted even if their unit does not use them.
@@ -178,7 +178,8 @@ impl<'a> Reader<'a> {
         Ok(text)
     }
 
-    /// Fills in the interface of each member, given its options.
+    /// Parses each member and records in its `interface` the symbols that it defines and uses.
+    /// `options` has one element for each member.
     fn read_symbols(&self, members: &mut [Member], options: &[Options]) {
         let sources = Vec::from_iter(members.iter_mut().map(|member| Source {
             name: member.path().display().to_string(),

@@ -16,7 +16,8 @@ use super::members::{ENTRY_FUNCTIONS, Member, Reader};
 use crate::Remarks;
 use crate::database::{Command, REGENERATE};
 
-/// Reads a file with flags from the `listed` files of a database.
+/// Reads a `file` that the compilation database does not list, such as a harness, with the compiler
+/// options of a suitable `listed` file.
 pub(super) fn read(
     file: &Path,
     listed: &[Member],
@@ -77,7 +78,8 @@ fn model<'m>(tokens: &[Token<'_>], listed: &'m [Member]) -> Option<&'m Member> {
     })
 }
 
-/// The directories that any file searches, and those of the files that lie beside an included one.
+/// Additional include directories for a file that the database does not list: the include paths of
+/// all `listed` files, and the directories of those files if they contain one of the `includes`.
 fn further_directories(includes: &[Include<'_>], listed: &[Member]) -> Vec<PathBuf> {
     let mut directories = Vec::new();
     for member in listed {

@@ -14,7 +14,8 @@ use crate::arith::guards::{check_in_range, check_shift};
 use crate::arith::integer::saturated;
 use crate::arith::scalar::integer_operator;
 
-/// The value of the type `exact` that is congruent to `value`, whose own type is at least as wide.
+/// Wraps `value` into the range of the bit-precise type `exact`. The result keeps the type of
+/// `value`, which must be at least as wide.
 fn wrapped(exprs: &mut Exprs, value: ExprId, exact: IntTy) -> ExprId {
     let ty = exprs.ty(value);
     if contains(exact, ty) {
@@ -82,7 +83,8 @@ pub fn bit_precise_arithmetic(out: &mut impl Emitter, op: Binary, left: Val, rig
     }
 }
 
-/// An operand after the usual arithmetic conversions, with their guard.
+/// Converts `operand` to `to`, the result type of the usual arithmetic conversions, and emits the
+/// guard of that implicit conversion.
 fn converted(out: &mut impl Emitter, operand: Val, to: &Type) -> ExprId {
     match operand {
         Val::Int(bits, ty) if ty == *to => bits,

@@ -27,7 +27,8 @@ pub enum Digit {
     One,
 }
 
-/// A function of the bits of an integer. All are total.
+/// A bit operation on an integer, such as a population count or a rotation. Each operation is
+/// defined for every argument, including 0.
 #[derive(Clone, Copy)]
 pub enum BitFunction {
     /// The number of consecutive bits with the given digit at the given end.
@@ -41,17 +42,18 @@ pub enum BitFunction {
     Parity,
     /// Whether the value is a power of two.
     HasSingleBit,
-    /// The number of bits up to the highest one.
+    /// The number of bits up to and including the highest set bit; 0 for 0.
     Width,
     /// The number of bits after the sign that are equal to it.
     RedundantSignBits,
-    /// The greatest power of two that is not greater; 0 for 0.
+    /// The greatest power of two that does not exceed the value; 0 for 0.
     Floor,
-    /// The least power of two that is not less; 0 if that is out of range.
+    /// The least power of two that is at least the value; 0 if that power does not fit in the type.
     Ceiling,
     /// A rotation to the left by a count that is less than the width.
     RotateLeft(ExprId),
-    /// The reversal of the order of groups of this many bits.
+    /// Reverses the order of the groups of this many bits: 8 swaps the bytes, and 1 reverses the
+    /// bits.
     Reverse(u32),
 }
 
@@ -76,11 +78,11 @@ pub fn bit_function(
     out.convert(Val::Int(words[0], word), to)
 }
 
-/// A bit vector, extended with zeros.
+/// The symbolic operand of a bit function, zero-extended to 128 bits.
 #[derive(Clone, Copy)]
 struct Bits<'c> {
     bits: Pair<'c>,
-    /// A vector of ones.
+    /// The constant whose lowest `width` bits are set.
     mask: Pair<'c>,
     width: u32,
 }

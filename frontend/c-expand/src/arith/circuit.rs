@@ -12,7 +12,8 @@ use cfa::{BinOp, CmpOp, ExprId, Exprs, Fault, HavocOrigin, IntTy, Operands};
 
 pub(crate) const WORD: IntTy = IntTy { bits: 64, signed: false };
 
-/// Deeper expressions are spilled, which bounds their size as trees.
+/// The expression depth beyond which a circuit saves a value in a temporary, which bounds the size
+/// of expressions as trees.
 const MAX_DEPTH: u32 = 4;
 
 /// Shared access to an emitter, which hides its lifetimes.
@@ -26,7 +27,8 @@ impl<E: Emitter> Shared for RefCell<&mut E> {
     }
 }
 
-/// Appends code at the current node.
+/// A copyable handle to an emitter, with which arithmetic on symbolic 64-bit words is written as
+/// Rust operators. The resulting CFA code is appended at the current node.
 #[derive(Clone, Copy)]
 pub(crate) struct Circuit<'c> {
     emitter: &'c dyn Shared,
@@ -37,14 +39,14 @@ pub(crate) fn circuit<T>(out: &mut impl Emitter, build: impl FnOnce(Circuit<'_>)
     build(Circuit { emitter: &RefCell::new(out) })
 }
 
-/// A value of type [`WORD`].
+/// A CFA expression of type [`WORD`] in a circuit. Rust operators on it build further expressions.
 #[derive(Clone, Copy)]
 pub(crate) struct Word<'c> {
     pub(crate) circuit: Circuit<'c>,
     pub(crate) id: ExprId,
 }
 
-/// An `int` that is 0 or 1.
+/// A truth value in a circuit: a CFA expression of type `int` that is 0 or 1.
 #[derive(Clone, Copy)]
 pub(crate) struct Bit<'c> {
     circuit: Circuit<'c>,
@@ -67,7 +69,8 @@ impl<'c> Circuit<'c> {
         Bit { circuit: self, id: self.build(make) }
     }
 
-    /// An integer, extended according to its signedness.
+    /// Converts the integer expression `id` to a word, by sign or zero extension according to its
+    /// type.
     pub(crate) fn input(self, id: ExprId) -> Word<'c> {
         self.make_word(|exprs| exprs.cast(id, WORD))
     }
@@ -80,7 +83,8 @@ impl<'c> Circuit<'c> {
         self.make_bit(|exprs| exprs.truth_const(value))
     }
 
-    /// Emits a guard if the fault is checked; only then is its condition built.
+    /// Emits a guard that fails if `cond` holds. If `fault` is not checked, `cond` is not even
+    /// called.
     pub(crate) fn guard(self, fault: Fault, cond: impl FnOnce() -> Bit<'c>) {
         let never = self.bit(false).id;
         let checked = self.emitter.with(&mut |out| {
@@ -169,7 +173,7 @@ impl<'c> Word<'c> {
         count
     }
 
-    /// This word, or any word where `cond` holds.
+    /// A word that is arbitrary if `cond` holds at run time, and equals this word otherwise.
     pub(crate) fn havoc_if(self, cond: Bit<'c>, origin: &HavocOrigin) -> Self {
         let id =
             self.circuit.emitter.with(&mut |out| out.havoc_if(cond.id, self.id, origin.clone()));

@@ -9,8 +9,8 @@ use cfa::{IntTy, UnOp};
 
 use crate::arith::pointers::{opaque_result, pointer_arithmetic};
 
-/// A binary operator of which an operand [is typeless](Val::is_typeless); `None` for other operands.
-/// It is unsupported, and may have any result.
+/// Lowers a binary operator if an operand [is typeless](Val::is_typeless): emits an unsupported
+/// edge and returns an unknown result. Returns `None` if both types are known.
 pub fn typeless_operator(out: &mut impl Emitter, op: Binary, operands: &[Val; 2]) -> Option<Val> {
     let typeless = operands.iter().find(|operand| operand.is_typeless())?.clone();
     let truth = conversion(out, typeless.clone(), &Type::Bool);

@@ -20,7 +20,8 @@ pub(crate) fn elements(out: &mut impl Emitter, value: Val) -> Vec<Val> {
         .collect()
 }
 
-/// A complex number or vector of the converted values, followed by zeros.
+/// Builds a complex number or vector of type `ty` from `values`, which are converted to the element
+/// type. Missing elements are zero.
 pub fn value_of_elements(out: &mut impl Emitter, mut values: Vec<Val>, ty: &Type) -> Val {
     let (element, count) = ty.elements().expect("a complex or vector type");
     values.resize(count as usize, out.int_constant(0));
@@ -32,7 +33,8 @@ pub fn value_of_elements(out: &mut impl Emitter, mut values: Vec<Val>, ty: &Type
     out.value_of_words(&words, ty)
 }
 
-/// An operator in a complex type. A real operand has no imaginary part, not even zero.
+/// Lowers a binary operator in the complex type `ty`; `None` if the operator is not supported. In
+/// arithmetic, a real operand stays real and gets no zero imaginary part.
 pub(crate) fn complex_arithmetic(
     out: &mut impl Emitter,
     op: Binary,
@@ -81,7 +83,8 @@ pub(crate) fn complex_arithmetic(
     Some(value_of_elements(out, parts.into(), ty))
 }
 
-/// An operator on vectors. A scalar operand is broadcast, and a true comparison yields -1.
+/// Lowers a binary operator on vectors element by element; `None` if the type is not supported. A
+/// scalar operand is broadcast, and a true comparison yields -1.
 pub(crate) fn vector_arithmetic(
     out: &mut impl Emitter,
     op: Binary,
@@ -117,7 +120,8 @@ pub(crate) fn vector_arithmetic(
     Some(value_of_elements(out, results, if op.is_comparison() { &mask } else { ty }))
 }
 
-/// `__builtin_shuffle`: the last vector selects among the elements of the others.
+/// Lowers `__builtin_shuffle`: the last of `values` holds indices into the concatenation of the
+/// other vectors. Returns `None` for unsupported operands.
 pub fn shuffle(out: &mut impl Emitter, mut values: Vec<Val>) -> Option<Val> {
     let (mask, ty) = (values.pop()?, values.first()?.ty());
     let (element, count) = ty.elements()?;

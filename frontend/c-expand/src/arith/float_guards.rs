@@ -8,7 +8,8 @@ use c_sema::types::Type;
 use c_syntax::ast::Binary;
 use cfa::{ExprId, Fault, FloatTy, Operands};
 
-/// Guards the result of an operation or conversion, if that has a real floating type.
+/// Emits guards that fail if a real floating `result` is infinite although no operand is, or is NaN
+/// although no operand is.
 pub fn check_float_result(out: &mut impl Emitter, operands: &[Val], result: &Val) {
     if is_floating(result) {
         check_new(out, Fault::FloatOverflow, is_infinite, operands, result);
@@ -16,7 +17,8 @@ pub fn check_float_result(out: &mut impl Emitter, operands: &[Val], result: &Val
     }
 }
 
-/// Guards a conversion to a floating type, which may be too narrow.
+/// Emits a guard that fails if converting the finite `value` to the floating type `to` overflows to
+/// infinity.
 pub(crate) fn check_float_conversion(out: &mut impl Emitter, value: &Val, to: &Type) {
     let may_overflow = match (value.ty(), to.format()) {
         (Type::Int128 { .. }, Some(FloatTy::F32)) => true,
@@ -33,7 +35,8 @@ fn is_floating(value: &Val) -> bool {
     !matches!(value, Val::Opaque(..)) && value.ty().is_real() && value.ty().is_float()
 }
 
-/// Guards against a result that passes a test which no operand passes.
+/// Emits a guard for `fault` that fails if `test`, such as "is NaN", holds for `result` but for
+/// none of the floating `operands`.
 fn check_new<E: Emitter>(
     out: &mut E,
     fault: Fault,

@@ -49,7 +49,8 @@ pub fn overflows(exprs: &mut Exprs, op: BinOp, a: ExprId, b: ExprId) -> ExprId {
     }
 }
 
-/// Guards a binary operator on promoted integers.
+/// Emits the guards of a binary operator on promoted integers: for overflow, division by zero,
+/// invalid shifts and lossy conversions of the operands.
 pub fn check_operator(out: &mut impl Emitter, op: Binary, left: ExprId, right: ExprId) {
     if matches!(op, Binary::Shl | Binary::Shr) {
         let ty = out.exprs().ty(left);
@@ -63,8 +64,8 @@ pub fn check_operator(out: &mut impl Emitter, op: Binary, left: ExprId, right: E
     check_in_range(out, op, a, b, ty);
 }
 
-/// Guards an operator other than a shift. Its operands have one type, which contains `range`, the
-/// type of the operation.
+/// Emits the overflow and division guards of `a op b` for `+`, `-`, `*`, `/` and `%`. `range` is
+/// the C type of the operation; `a` and `b` have one storage type, which may be wider.
 pub(crate) fn check_in_range(
     out: &mut impl Emitter,
     op: Binary,
@@ -83,7 +84,7 @@ pub(crate) fn check_in_range(
     check_overflow(out, op, [a, b], range, Operands::Binary(symbol, a, b));
 }
 
-/// Guards `-value`.
+/// Emits a guard that fails if `-value` overflows.
 pub fn check_negation(out: &mut impl Emitter, value: ExprId) {
     let ty = out.exprs().ty(value);
     let zero = out.exprs().constant(ty, 0);
@@ -121,7 +122,9 @@ fn check_division(out: &mut impl Emitter, symbol: &'static str, a: ExprId, b: Ex
     }
 }
 
-/// Guards a shift in the type `range`, which that of `value` contains.
+/// Emits the guards of a shift: for a count out of range and, in a signed left shift, for a
+/// negative `value` and overflow. `range` is the C type of the shift; the type of `value` may be
+/// wider.
 pub(crate) fn check_shift(
     out: &mut impl Emitter,
     is_left: bool,
@@ -154,7 +157,8 @@ pub(crate) fn check_shift(
     out.guard(Fault::ShiftOverflow, cond, operands);
 }
 
-/// Guards a conversion of a floating-point number, which must lie in `(min - 1, max + 1)`.
+/// Emits a guard for the conversion of the floating-point `value` to the integer type `to`: the
+/// value must lie in `(min - 1, max + 1)`.
 pub fn check_truncation(out: &mut impl Emitter, value: ExprId, format: FloatTy, to: IntTy) {
     if !out.is_checked(Fault::FloatToInteger) {
         return;
@@ -170,12 +174,14 @@ pub fn check_truncation(out: &mut impl Emitter, value: ExprId, format: FloatTy, 
     out.guard(Fault::FloatToInteger, cond, Operands::Conversion { value, format, to });
 }
 
-/// Guards an implicit conversion.
+/// Emits the guards of an implicit conversion: `LossyConversion` if an integer does not fit in the
+/// integer type `to`, and `FloatOverflow` if a number overflows the floating type `to`.
 pub fn check_conversion(out: &mut impl Emitter, value: &Val, to: &Type) {
     check_value_is_kept(out, Fault::LossyConversion, value, to);
 }
 
-/// Guards an explicit conversion.
+/// Emits the guards of an explicit cast: `LossyCast` if an integer does not fit in the integer type
+/// `to`, and `FloatOverflow` if a number overflows the floating type `to`.
 pub fn check_cast(out: &mut impl Emitter, value: &Val, to: &Type) {
     check_value_is_kept(out, Fault::LossyCast, value, to);
 }
@@ -190,7 +196,8 @@ fn check_value_is_kept(out: &mut impl Emitter, fault: Fault, value: &Val, to: &T
     }
 }
 
-/// Guards the implicit conversion of an integer, also to the width of a bit-field.
+/// Emits a `LossyConversion` guard, which fails if the integer `value` does not fit in `to`. The
+/// width of `to` may be that of a bit-field.
 pub fn check_narrowing(out: &mut impl Emitter, value: ExprId, to: IntTy) {
     check_fits(out, Fault::LossyConversion, value, to);
 }

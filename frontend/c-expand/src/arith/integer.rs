@@ -65,8 +65,8 @@ pub(crate) fn int128_shift(out: &mut impl Emitter, op: Binary, value: Val, count
     out.value_of_words(&words, &ty)
 }
 
-/// Gives a subscript or shift count a standard type; one of 128 bits that does not fit stays out of
-/// range.
+/// Converts a subscript or shift count to a standard integer type. A 128-bit value that does not
+/// fit in 64 bits becomes `INT64_MAX`, so that it stays out of range.
 pub fn saturated(out: &mut impl Emitter, value: Val) -> Val {
     let Val::Aggregate(_, Type::Int128 { signed }) = value else {
         return value.standard(out.machine());
@@ -80,7 +80,8 @@ pub fn saturated(out: &mut impl Emitter, value: Val) -> Val {
     out.value_of_words(&[word], &int(64, signed))
 }
 
-/// Guards a conversion from or to a 128-bit integer.
+/// If `value` or `to` is a 128-bit integer, emits a guard for `fault` that fails if the integer
+/// `value` does not fit in the integer type `to`.
 pub(crate) fn check_int128_conversion(
     out: &mut impl Emitter,
     fault: Fault,
@@ -117,7 +118,7 @@ pub(crate) fn exact_arithmetic(
     (out.value_of_words(&words, &Type::Int128 { signed: false }), overflows)
 }
 
-/// `+`, `-` or `*`.
+/// Computes `+`, `-` or `*` on 128-bit integers modulo 2^128, and emits the overflow guard.
 fn ring_operation<'c>(op: Binary, a: Pair<'c>, b: Pair<'c>, signed: bool) -> Pair<'c> {
     let result = match op {
         Binary::Add => a.plus(b),
@@ -140,7 +141,8 @@ fn ring_operation<'c>(op: Binary, a: Pair<'c>, b: Pair<'c>, signed: bool) -> Pai
     result
 }
 
-/// `/` or `%`.
+/// Computes `/` or `%` on 128-bit integers, and emits the guards for division by zero and overflow.
+/// In those two cases the result is unmodelled.
 fn division<'c>(op: Binary, a: Pair<'c>, b: Pair<'c>, signed: bool) -> Pair<'c> {
     let circuit = a.low.circuit;
     let [least, minus_one] = [1 << 127, u128::MAX].map(|bits| Pair::constant(circuit, bits));

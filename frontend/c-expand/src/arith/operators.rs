@@ -13,7 +13,8 @@ use crate::arith::elementwise::{
 use crate::arith::integer::{int128_arithmetic, int128_shift, saturated};
 use crate::arith::real::{convert_real, soft_arithmetic};
 
-/// A comparison operator, given a function that yields "less" and "equal".
+/// Builds the comparison `a op b` from `compare(x, y)`, which returns the conditions (`x < y`,
+/// `x == y`).
 pub(crate) fn relation<'c, T>(
     op: Binary,
     a: T,
@@ -110,7 +111,8 @@ pub(crate) fn negation(out: &mut impl Emitter, value: Val) -> Val {
     out.value_of_words(&words, &ty)
 }
 
-/// `+`, `-` or `~`, which conjugates a complex number.
+/// Lowers the unary `+`, `-` or `~` on a multiword or bit-precise value. On a complex number, `~`
+/// is the conjugate.
 pub(crate) fn unary(out: &mut impl Emitter, op: Unary, value: Val) -> Val {
     match (op, value.ty()) {
         (Unary::Neg, _) => negation(out, value),

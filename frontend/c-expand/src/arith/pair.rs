@@ -7,7 +7,7 @@ use crate::arith::circuit::{Bit, Circuit, Word};
 
 const HALF: u64 = 0xffff_ffff;
 
-/// An unsigned 128-bit integer.
+/// A symbolic unsigned 128-bit integer, made of two 64-bit words of a circuit.
 #[derive(Clone, Copy)]
 pub(crate) struct Pair<'c> {
     pub(crate) high: Word<'c>,
@@ -19,7 +19,8 @@ impl<'c> Pair<'c> {
         Pair { high: circuit.word((value >> 64) as u64), low: circuit.word(value as u64) }
     }
 
-    /// Extends an integer of one or two words.
+    /// Builds a pair from one or two `words`, the low word first. A single word is sign-extended if
+    /// `signed`, and zero-extended otherwise.
     pub(crate) fn input(circuit: Circuit<'c>, words: &[ExprId], signed: bool) -> Self {
         let low = circuit.input(words[0]);
         match words.get(1) {
@@ -37,7 +38,7 @@ impl<'c> Pair<'c> {
         Pair { high, low: high.circuit.word(0) }
     }
 
-    /// The words in address order.
+    /// The low and the high word, which is their order in memory.
     pub(crate) fn words(self) -> Vec<ExprId> {
         vec![self.low.id, self.high.id]
     }
@@ -50,7 +51,7 @@ impl<'c> Pair<'c> {
         yes.zip(no, |yes, no| cond.select(yes, no))
     }
 
-    /// Any value where `cond` holds; no counterexample may depend on it.
+    /// An unmodelled value, described by `what`, if `cond` holds at run time; otherwise this value.
     pub(crate) fn undefined_if(self, cond: Bit<'c>, what: &str) -> Self {
         let origin = HavocOrigin::Unmodelled { what: what.into() };
         Pair { high: self.high.havoc_if(cond, &origin), low: self.low.havoc_if(cond, &origin) }
@@ -129,7 +130,8 @@ impl<'c> Pair<'c> {
         large.select(self.high, self.low).leading_zeros() + large.select(0, 64)
     }
 
-    /// Quotient and remainder for a divisor that exceeds the high word. Its top bit is taken as set.
+    /// Divides by a word, and returns (quotient, remainder). `divisor` must exceed the high word of
+    /// the dividend, and the divisor's top bit is taken to be set.
     pub(crate) fn divide_normalised(self, divisor: Word<'c>) -> (Word<'c>, Word<'c>) {
         let divisor = divisor | (1 << 63);
         let step = |rest: Word<'c>, digit: Word<'c>| {
@@ -145,7 +147,8 @@ impl<'c> Pair<'c> {
         ((upper << 32) | lower, rest)
     }
 
-    /// The quotient; a zero divisor causes a division of words by zero.
+    /// The unsigned 128-bit quotient. If `divisor` is zero, the emitted code divides a word by
+    /// zero.
     pub(crate) fn quotient(self, divisor: Self) -> Self {
         let large = divisor.high.any();
         let leading = large.select(divisor.high, divisor.low);

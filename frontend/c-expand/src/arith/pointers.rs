@@ -63,7 +63,8 @@ pub(crate) fn pointer_arithmetic(
     }
 }
 
-/// Guards a subscript of an array with `length` elements. Only an address may be one past the end.
+/// Emits a guard that fails unless `0 <= index < length`. If `fault` is `OutOfBoundsPointer`, as
+/// for `&a[i]`, the index may also equal `length`.
 pub fn check_index(out: &mut impl Emitter, index: ExprId, length: ExprId, fault: Fault) {
     let machine = out.machine();
     let one_past = fault == Fault::OutOfBoundsPointer;
@@ -82,7 +83,8 @@ pub fn check_index(out: &mut impl Emitter, index: ExprId, length: ExprId, fault:
     out.list_guard(fault, cond, Operands::Index { index, length });
 }
 
-/// Guards against a byte offset that wraps around, and so may seem to be in bounds.
+/// Emits a guard that fails if `index * sizeof(of)` overflows, since a byte offset that wraps
+/// around may seem to be in bounds.
 pub fn check_scaling(out: &mut impl Emitter, index: &Val, of: &Type, fault: Fault) {
     let machine = out.machine();
     let (&Val::Int(index, Type::Int(ty)), true) = (index, out.is_checked(fault)) else {
@@ -105,7 +107,8 @@ pub fn check_scaling(out: &mut impl Emitter, index: &Val, of: &Type, fault: Faul
     out.guard(fault, cond, Operands::Value(index));
 }
 
-/// Guards the length of a variable-length array (C17 6.7.6.2p5).
+/// Emits a guard that fails if the `length` of a variable-length array with elements of type `of`
+/// is not positive (C17 6.7.6.2p5), or makes the array too large.
 pub fn check_array_length(out: &mut impl Emitter, length: ExprId, of: &Type) {
     let machine = out.machine();
     if out.is_checked(Fault::ArrayLength) {
@@ -123,7 +126,7 @@ pub fn check_array_length(out: &mut impl Emitter, length: ExprId, of: &Type) {
     }
 }
 
-/// Checks a pointer to an object of type `ty` that is dereferenced (C17 6.3.2.3p7).
+/// Emits a guard that fails if a dereferenced `pointer` is not aligned for `ty` (C17 6.3.2.3p7).
 pub fn check_alignment(out: &mut impl Emitter, pointer: ExprId, ty: &Type) {
     let machine = out.machine();
     if out.is_checked(Fault::MisalignedAccess)
@@ -136,7 +139,8 @@ pub fn check_alignment(out: &mut impl Emitter, pointer: ExprId, ty: &Type) {
     }
 }
 
-/// The result of an operator on an opaque operand, if that result is also opaque.
+/// The opaque pointer that results from `pointer ± integer` or `integer + pointer` with an opaque
+/// operand; `None` for all other operations.
 pub(crate) fn opaque_result(op: Binary, left: &Val, right: &Val) -> Option<Val> {
     let (l, r) = (left.ty(), right.ty());
     match op {
@@ -147,7 +151,8 @@ pub(crate) fn opaque_result(op: Binary, left: &Val, right: &Val) -> Option<Val> 
     }
 }
 
-/// The result of pointer arithmetic; arrays become pointers.
+/// The opaque result of arithmetic on `value`, a pointer or array of type `ty`. An array type
+/// decays to a pointer, and an opaque `value` passes on its diagnostic.
 fn pointer(ty: Type, value: &Val) -> Val {
     let why = match value {
         Val::Opaque(_, why) => why.clone(),

@@ -12,14 +12,16 @@ use crate::arith::operators::relation;
 use crate::arith::pair::{Exact, Pair};
 use crate::arith::softfloat::{DOWNWARD, Float, Format, TO_NEAREST, TOWARD_ZERO, UPWARD};
 
-/// Whether an operator depends on the rounding mode.
+/// Whether an operation on `operands` must use the run-time rounding mode: the mode may vary here,
+/// and the compiler does not fold the operation.
 pub(crate) fn rounds_dynamically(out: &mut impl Emitter, operands: &[ExprId]) -> bool {
     out.rounding_mode().is_some()
         && (operands.iter().any(|word| out.exprs().as_const(*word).is_none())
             || !out.folds_constants())
 }
 
-/// The rounding mode of an operator.
+/// The rounding mode for an operation on `operands`: the run-time mode if `rounds_dynamically`
+/// holds, and otherwise to nearest.
 fn mode_for(out: &mut impl Emitter, operands: &[ExprId]) -> ExprId {
     match out.rounding_mode() {
         Some(mode) if rounds_dynamically(out, operands) => out.saved(mode),
@@ -44,14 +46,16 @@ pub fn rint(out: &mut impl Emitter, x: ExprId, format: FloatTy) -> ExprId {
     result
 }
 
-/// The result of a function that is modelled only for rounding to nearest.
+/// Yields `result` if the run-time rounding mode is to nearest, and an unmodelled value otherwise.
+/// `name` is the library function, whose model covers only that mode.
 pub fn if_nearest(out: &mut impl Emitter, name: &str, result: ExprId) -> ExprId {
     let Some(mode) = out.rounding_mode() else { return result };
     let what = format!("result of '{name}' with directed rounding").into();
     out.havoc_if(mode, result, HavocOrigin::Unmodelled { what })
 }
 
-/// An operator in a real floating type; `None` for integer-only operators.
+/// Lowers an operator in the real floating type `ty` to integer operations (software floating
+/// point); `None` for integer-only operators.
 pub(crate) fn soft_arithmetic(
     out: &mut impl Emitter,
     op: Binary,
@@ -76,7 +80,8 @@ pub(crate) fn soft_arithmetic(
     Some(out.value_of_words(&words, ty))
 }
 
-/// Converts between real types; the target is not `_Bool`.
+/// Converts between integer and real floating types, including multiword types, by integer
+/// operations alone. `to` must not be `_Bool`.
 pub(crate) fn convert_real(out: &mut impl Emitter, value: Val, to: &Type) -> Val {
     let (from, words) = (value.ty(), out.words(value));
     let mode = mode_for(out, if to.is_float() { &words } else { &[] });

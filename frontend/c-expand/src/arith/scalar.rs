@@ -9,7 +9,8 @@ use cfa::{BinOp, CmpOp, ExprId, Exprs, FloatTy, IntTy};
 
 use crate::arith::real::{convert_real, float_operator, rounds_dynamically, soft_arithmetic};
 
-/// What is unsupported where `FLT_EVAL_METHOD` is not 0.
+/// The message of the unsupported edge for floating-point arithmetic on targets where
+/// `FLT_EVAL_METHOD` is not 0.
 const EXCESS_PRECISION: &str =
     "floating-point arithmetic with excess precision (x87); compile with -msse2 -mfpmath=sse";
 

@@ -14,10 +14,11 @@ pub(crate) const DOWNWARD: u64 = 0x400;
 pub(crate) const UPWARD: u64 = 0x800;
 pub(crate) const TOWARD_ZERO: u64 = 0xc00;
 
-/// Keeps all intermediate exponents positive.
+/// The bias of the exponent of an unpacked number, large enough to keep all intermediate exponents
+/// positive.
 const BIAS: u64 = 1 << 20;
 
-/// A binary format.
+/// A binary floating-point format, given by the widths of its significand and exponent.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Format {
     precision: u64,
@@ -52,7 +53,8 @@ impl Format {
     }
 }
 
-/// An unrounded number: NaN, or else infinite, or else `significand * 2^(exponent - BIAS - 127)`.
+/// A symbolic floating-point number, unpacked and not yet rounded. Unless flagged as NaN or else as
+/// infinite, the number has the magnitude `significand * 2^(exponent - BIAS - 127)`.
 #[derive(Clone, Copy)]
 pub(crate) struct Float<'c> {
     pub(crate) negative: Bit<'c>,
@@ -116,7 +118,8 @@ impl<'c> Float<'c> {
         }
     }
 
-    /// The words of the rounded number. A NaN is quiet and has any sign and payload.
+    /// Rounds the number to `format` in the rounding `mode`, and returns the words of its encoding.
+    /// A NaN is quiet and has an arbitrary sign and payload.
     pub(crate) fn round(self, format: Format, mode: Word<'c>) -> Vec<ExprId> {
         let Float { negative, nan, infinite, exponent, significand } = self.normalised();
         let (leading, special, least) =
@@ -159,7 +162,8 @@ impl<'c> Float<'c> {
         (ordered & !equal & less, ordered & equal)
     }
 
-    /// An operation on unpacked numbers of one format.
+    /// Adds, subtracts, multiplies or divides unpacked numbers of one format. The result is not yet
+    /// rounded.
     pub(crate) fn apply(self, op: FloatOp, other: Self, mode: Word<'c>) -> Self {
         match op {
             FloatOp::Add => self.sum(other, mode),

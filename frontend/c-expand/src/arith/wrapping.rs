@@ -5,8 +5,9 @@ use crate::{Emitter, Val};
 use c_sema::types::Type;
 use cfa::{BinOp, CmpOp, ExprId, IntTy};
 
-/// A value that converts to the wrapped result, and whether the exact one is outside of `ty`.
-/// `None` unless both operands are integers.
+/// Computes `+`, `-` or `*` like `__builtin_add_overflow`. Returns a value whose conversion to `ty`
+/// is the wrapped result, and the condition that the exact result is outside of `ty`; `None` unless
+/// both operands are integers.
 pub fn overflowing(
     out: &mut impl Emitter,
     op: BinOp,
@@ -36,7 +37,8 @@ pub fn overflowing(
     Some(crate::arith::exact_arithmetic(out, op, operands, ty))
 }
 
-/// Operands of at most 32 bits: 64 bits hold the exact result.
+/// Computes `left op right` exactly in 64 bits, for operands of at most 32 bits. Returns the result
+/// wrapped to `ty`, and the condition that wrapping has changed it.
 fn by_wider_type(
     out: &mut impl Emitter,
     op: BinOp,

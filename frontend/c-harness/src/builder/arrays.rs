@@ -38,7 +38,8 @@ struct Flexible<'a> {
 }
 
 impl<'a> Builder<'_, 'a> {
-    /// Declares a variable with any value that a length may have.
+    /// Emits the declaration of `variable` with an arbitrary non-negative value, which is at most
+    /// `max_length` if that bound is set.
     fn new_length(&mut self, variable: &Place<'a>) -> Result<Length, Unsupported> {
         self.has_lengths = true;
         self.value(variable)?;
@@ -52,7 +53,8 @@ impl<'a> Builder<'_, 'a> {
         Ok(Length { variable: name.clone(), ty, subject: variable.subject.clone() })
     }
 
-    /// A length that no parameter or member holds.
+    /// Emits a new `size_t` variable with an arbitrary length, for an `array` whose length no
+    /// parameter or member holds.
     fn any_length(&mut self, array: &Place<'a>) -> Result<Length, Unsupported> {
         let name = self.code.fresh(&format!("{}_length", array.stem));
         self.new_length(&Place::variable(
@@ -148,7 +150,9 @@ impl<'a> Builder<'_, 'a> {
         Ok(variable)
     }
 
-    /// Lets a pointer point to a new array.
+    /// Emits code that allocates and fills an array of `element` with the extent that `array`
+    /// gives, and stores its address in `pointer`. `siblings` has the lengths to which the extent
+    /// may refer.
     pub(super) fn array(
         &mut self,
         pointer: &Place<'a>,
@@ -200,7 +204,8 @@ impl<'a> Builder<'_, 'a> {
         Ok(())
     }
 
-    /// The number of elements, as a `size_t` that is so small that the size does not wrap around.
+    /// The C expression for the number of elements of `array`, as a `size_t`, with its wording for
+    /// the user. Emits the assumptions that keep the size in bytes from wrapping around.
     fn count(
         &mut self,
         pointer: &Place<'a>,
@@ -251,8 +256,9 @@ impl<'a> Builder<'_, 'a> {
     }
 }
 
-/// The last member, if it is an array without a length, or of length 0, or of length 1 after a
-/// length. `stated` is the position of the length that an attribute names.
+/// The flexible array member among `members`, if any: a last member that is declared as `a[]` or
+/// `a[0]`, or as `a[1]` if another member seems to hold its length. `stated` is the position of the
+/// length member that an attribute names.
 fn flexible<'a>(
     unit: &Unit<'a>,
     members: &[Member<'a>],

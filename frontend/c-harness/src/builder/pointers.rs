@@ -11,8 +11,8 @@ use crate::unit::Member;
 const MAX_OBJECTS: usize = 4096;
 
 impl<'a> Builder<'_, 'a> {
-    /// Allocates one element, or a number of bytes, for a pointer. Returns the variable that points
-    /// to the object, which [`Builder::publish`] stores.
+    /// Emits a `malloc`, assumed to succeed, of `size` bytes or else of one `element`. Returns the
+    /// variable that points to the object, which [`Builder::publish`] later stores in `pointer`.
     pub(super) fn allocate(
         &mut self,
         pointer: &Place<'a>,
@@ -55,7 +55,8 @@ impl<'a> Builder<'_, 'a> {
         Ok(())
     }
 
-    /// Lets a pointer point to one new object.
+    /// Emits code that allocates and fills one object of type `ty`, and stores its address in
+    /// `pointer`.
     pub(super) fn object(&mut self, pointer: &Place<'a>, ty: &Type<'a>) -> Result<(), Unsupported> {
         let ty = &ty.writable();
         let is_structure = matches!(ty.kind, Kind::Record(_));
@@ -74,7 +75,8 @@ impl<'a> Builder<'_, 'a> {
         self.publish(pointer, &variable)
     }
 
-    /// Whether a structure can lead to another one of its type, as in a list.
+    /// Whether `record` is a recursive structure, such as a list node: it is already being filled,
+    /// or has a member that points to its own type.
     pub(super) fn is_recursive(&self, record: Record<'a>) -> bool {
         let links_back = |member: &Member<'a>| {
             let target = member.ty.target().map(|target| &target.kind);
@@ -83,7 +85,8 @@ impl<'a> Builder<'_, 'a> {
         self.records.contains(&record.at) || self.unit.members(record).iter().any(links_back)
     }
 
-    /// A pointer to a node of a recursive data structure.
+    /// Emits code that sets `place`, a pointer to a node of a recursive data structure, to null or
+    /// to a new node of type `ty`. At the maximum depth, the pointer is always null.
     pub(super) fn link(&mut self, place: &Place<'a>, ty: &Type<'a>) -> Result<(), Unsupported> {
         let (name, most) = (spell(&ty.writable(), "", place)?, self.max_depth);
         self.state(
@@ -100,7 +103,8 @@ impl<'a> Builder<'_, 'a> {
         Ok(())
     }
 
-    /// May replace a pointer that has been filled by null.
+    /// Emits code that nondeterministically overwrites the already filled pointer `place` with
+    /// null.
     pub(super) fn or_null(&mut self, place: &Place<'a>) -> Result<(), Unsupported> {
         self.state(place, "may also be null");
         let choice = self.code.nondet("bool", "_Bool");
@@ -110,8 +114,9 @@ impl<'a> Builder<'_, 'a> {
         Ok(())
     }
 
-    /// A pointer from outside the program: a proof covers any target, and no counterexample may
-    /// access it. `when` restricts the assumption.
+    /// Emits code that sets `place` to an arbitrary non-null pointer from outside the program: a
+    /// proof covers any target, and no counterexample may access the target. `when` is a phrase
+    /// that qualifies the assumption shown to the user.
     pub(super) fn opaque(&mut self, place: &Place<'a>, when: &str) -> Result<(), Unsupported> {
         self.state(place, &format!("{when}is not null; accesses through it are not decided"));
         let value = self.code.nondet("pointer", "void *");

@@ -13,7 +13,9 @@ fn harness(texts: &[&str], bounds: Bounds) -> Option<Harness> {
     generate(Trees { sources: &sources, asts: &asts, options: &options }, bounds).unwrap()
 }
 
-/// Lists each definition with the assumptions that are specific to its function `f`.
+/// Generates a harness for each of the `definitions` of a function `f`, preceded by `declarations`,
+/// and compares the listing of their assumptions with `expected`. The last assumption, which all
+/// harnesses share, is left out.
 fn check(declarations: &str, definitions: &[&str], expected: Expect) {
     let mut lines = String::new();
     for definition in definitions {

@@ -16,7 +16,8 @@ struct Bytes {
     size: ExprId,
 }
 
-/// Expands `__CPROVER_name(..)`; `None` for other functions.
+/// Expands CBMC's `__CPROVER_array_*` and `__CPROVER_havoc_*` builtins; `None` for other functions.
+/// `name` lacks the prefix `__CPROVER_`.
 pub(crate) fn expand(out: &mut impl Caller, name: &str, call: &Call<'_>) -> Option<Val> {
     let (pointer, word) = (Type::Pointer(Type::Void.into()), Type::Int(out.machine().size_type()));
     match (name, call.args.len()) {
@@ -70,7 +71,8 @@ fn havoc(out: &mut impl Caller, Bytes { start, size }: Bytes) {
     out.havoc_bytes(start, size, 1);
 }
 
-/// The array at a pointer, which is checked to be accessible.
+/// The bytes from `pointer` to the end of its object. Emits a check that they may be read, or
+/// written if `write`.
 fn array(out: &mut impl Caller, pointer: &Val, write: bool) -> Bytes {
     let start = out.scalar(pointer.clone(), &Type::Pointer(Type::Void.into()));
     let [object, end, offset] =
@@ -83,7 +85,8 @@ fn array(out: &mut impl Caller, pointer: &Val, write: bool) -> Bytes {
     Bytes { start, size }
 }
 
-/// Runs `body` with the offset of each whole element of `step` bytes.
+/// Emits a loop over the whole elements of `step` bytes that fit in `size` bytes. `body` emits the
+/// loop body, given the element's byte offset.
 fn for_each<C: Caller>(out: &mut C, size: ExprId, step: ExprId, body: impl FnOnce(&mut C, ExprId)) {
     let word = out.machine().size_type();
     let (var, zero, head) = (out.temporary(&Type::Int(word)), out.size(0), out.fresh());
@@ -99,7 +102,8 @@ fn for_each<C: Caller>(out: &mut C, size: ExprId, step: ExprId, body: impl FnOnc
     out.resume(after);
 }
 
-/// Gives each element a value; `None` if the type of `pointer` does not say how.
+/// Expands `__CPROVER_array_set`: stores `value` in every element of `array`. Returns `None` if the
+/// type of `pointer` gives no usable element type.
 fn set(out: &mut impl Caller, array: Bytes, pointer: &Val, value: &Val) -> Option<()> {
     let element = pointer.pointee()?.innermost_element().clone();
     let is_zero = matches!(*value, Val::Int(bits, _) if out.exprs().as_const(bits) == Some(0));

@@ -7,12 +7,14 @@ use c_sema::types::Type;
 use cfa::objects::{CopyShape, Query};
 use cfa::{AllocKind, BinOp, CmpOp, ExprId, ObjectOp, Op, VarId};
 
-/// The most steps that the evaluation of checked clauses may take.
+/// The limit on the steps that `count_step` counts while a contract clause is checked. Beyond it,
+/// the clause is unsupported because it may not terminate.
 const MAX_STEPS: i128 = 10_000;
 
 /// The ghost variables that bound the evaluation of checked clauses.
 struct ClauseState {
-    /// The number of clauses that are being checked; a function of one may check another.
+    /// The nesting depth of the contract clauses that are being checked. A clause may call a
+    /// function that checks another clause.
     depth: VarId,
     /// The number of steps since the check of the outermost clause began.
     steps: VarId,
@@ -26,7 +28,8 @@ impl ClauseState {
     }
 }
 
-/// See [`crate::cprover::contract_intrinsic`].
+/// Expands the intrinsics with which generated contract code takes snapshots and bounds the
+/// evaluation of clauses; `None` for other names. See [`crate::cprover::contract_intrinsic`].
 pub(crate) fn expand(out: &mut impl Caller, name: &str, call: &Call<'_>) -> Option<Val> {
     let word = out.machine().size_type();
     match (name, call.args) {
@@ -59,7 +62,8 @@ fn operand(out: &mut impl Caller) -> ExprId {
     out.integer(value).0
 }
 
-/// A pointer with the same offset in a copy of the object of `pointer`; null if there is no live object.
+/// Emits a copy of the whole object that `pointer` points into, and returns a pointer to the same
+/// offset in the copy; null if there is no live object.
 fn snapshot(out: &mut impl Caller, pointer: ExprId) -> ExprId {
     let (word, null) = (out.machine().size_type(), out.size(0));
     let var = out.temporary(&Type::Pointer(Type::Void.into()));
@@ -87,8 +91,9 @@ fn change_depth(out: &mut impl Caller, change: ExprId) {
     out.when(has_ended, |out| out.emit(Op::Assign { var: state.steps, value: zero }));
 }
 
-/// Counts a step if a clause is being checked. An integer that is incremented or decremented
-/// forever is -1 again and again, so only those iterations of its loop count.
+/// Emits code that counts one step while a contract clause is being checked, and reaches an
+/// unsupported edge at `MAX_STEPS`. With a loop `counter`, only iterations in which the counter is
+/// -1 count: an integer that is incremented or decremented forever reaches -1 again and again.
 fn count_step(out: &mut impl Caller, counter: Option<ExprId>) {
     let (state, word) = (ClauseState::of(out), out.machine().size_type());
     let [one, most] = [1, MAX_STEPS].map(|number| out.size(number));

@@ -11,7 +11,7 @@ use cfa::{BinOp, CmpOp, ExprId, Fault, HavocOrigin, IntTy, Op, Operands};
 /// The number of applications of an uninterpreted function that are remembered.
 const APPLICATIONS: usize = 24;
 
-/// Who has written a call.
+/// Whether a call of a CBMC predicate was written by the user or generated for a contract.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Author {
     User,
@@ -104,8 +104,10 @@ pub(crate) fn predicate(
     Some(out.int_value(truth))
 }
 
-/// Ackermann's reduction over the latest applications. Once older ones are forgotten, new results are
-/// unmodelled. A row of the log holds whether there was an application, its result and its arguments.
+/// Expands a call of `__CPROVER_uninterpreted_*` by Ackermann's reduction: the call returns the
+/// result of a logged call with equal arguments, if there is one. The log holds the latest calls as
+/// rows of (in use, result, arguments). Once older calls have been dropped, new results are
+/// unmodelled.
 pub(crate) fn uninterpreted(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     let (signature, machine) = (call.declared.as_ref()?, out.machine());
     let columns = [&Type::Bool, &signature.ret].into_iter().chain(&signature.params);

@@ -103,7 +103,8 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         Some(())
     }
 
-    /// Ends the lifetime of a resource where `holds`.
+    /// Emits the release of the block, handle or stream at `address`, on the branch where the
+    /// pointer is present and the condition `holds` is true.
     pub(super) fn release(
         &mut self,
         resource: &Resource,
@@ -165,7 +166,8 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         Some(Val::Int(value, ty))
     }
 
-    /// Makes the call unsupported where a clause needs what the analyses cannot represent.
+    /// Emits an unsupported edge if `clause` has an effect that the analyses cannot represent, such
+    /// as memory that the library writes later or a callback that runs concurrently.
     fn refuse_what_is_not_modelled(&mut self, clause: &Clause) -> Option<()> {
         let (pointer, reason) = match clause {
             Clause::Keeps(Keeping::Writable(place)) => {
@@ -199,7 +201,8 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         })
     }
 
-    /// Calls the callbacks any number of times, in any order, between any of the writes.
+    /// Emits a loop that runs the synchronous callbacks of `clauses` any number of times and in any
+    /// order, interleaved with the writes to the `written` places.
     fn call_back(&mut self, clauses: &[&'e Clause], written: &[Written<'e>]) -> Option<()> {
         let mut callbacks = Vec::new();
         for clause in clauses {

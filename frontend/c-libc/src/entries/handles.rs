@@ -24,7 +24,9 @@ fn tag_of(kind: &str) -> u64 {
 }
 
 impl<C: Caller> Expansion<'_, '_, C> {
-    /// The value of `new handle`. `layout` is that of `pointee`, if it is complete.
+    /// Allocates the heap block for the specification value `new handle`: a header with the tag of
+    /// `kind`, followed by the object. Returns the address after the header. `layout` is the size
+    /// and alignment of `pointee`, if that type is complete.
     pub(super) fn new_handle(
         &mut self,
         kind: &str,
@@ -48,7 +50,7 @@ impl<C: Caller> Expansion<'_, '_, C> {
         self.out.exprs().displace(handle, -HEADER)
     }
 
-    /// Makes the call unchecked unless a pointer is a handle of this kind.
+    /// Emits an `UncheckedCall` guard that fails unless `handle` is a handle of the given `kind`.
     pub(super) fn test_kind(&mut self, kind: &str, handle: ExprId) -> Option<()> {
         // The models have a `DIR` of their own, which is a whole block as in glibc.
         let has_model = ["opendir", "fdopendir"].iter().any(|model| self.out.is_linked(model));

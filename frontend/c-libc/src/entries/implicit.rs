@@ -24,7 +24,8 @@ use crate::{Caller, Literal, names};
 /// The name for hidden library state that a function shares with no other function.
 const OWN_STATE: &str = "own";
 
-/// The state that includes the strings of `putenv`.
+/// The name of the hidden library state for the environment variables, including the strings given
+/// to `putenv`.
 const ENVIRONMENT: &str = "environment";
 
 /// The state that `setlocale` updates.
@@ -56,7 +57,8 @@ const OPENING: [&str; 4] = ["open", "openat", "fopen", "freopen"];
 /// counterexample that opens such a device may need an environment that cannot occur.
 const ENDLESS_DEVICES: [&str; 3] = ["/dev/random", "/dev/urandom", "/dev/zero"];
 
-/// Which implicit effects a program can observe.
+/// Facts about the program that determine which implicit effects of library calls, such as accesses
+/// to hidden state, must be modelled.
 #[derive(Default)]
 pub(crate) struct Observations {
     /// The hidden states that the program may update. A read of another state cannot race.
@@ -142,7 +144,8 @@ fn copies(ast: &Ast<'_>, variable: &str, specifications: &Specifications) -> boo
 }
 
 impl<'e, C: Caller> Expansion<'e, '_, C> {
-    /// Emits the implicit effects of clauses that apply together.
+    /// Emits the effects in `clauses` that no parameter shows, such as accesses to hidden library
+    /// state, uses of standard streams and waits.
     pub(super) fn implicit_effects(&mut self, clauses: &[&'e Clause]) -> Option<()> {
         // The entry of a model covers the functions that the model calls.
         if self.call.model.is_some() || !self.out.is_in_function() {
@@ -196,7 +199,8 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         Some(())
     }
 
-    /// The endless device that the call opens by a literal path, if any.
+    /// The member of `ENDLESS_DEVICES`, such as `/dev/zero`, that the call opens by a literal path,
+    /// if any.
     fn opened_device(&self) -> Option<&'static str> {
         if !OPENING.contains(&target_of(self.name)) {
             return None;
@@ -251,8 +255,9 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         self.read_strings_of_putenv(state)
     }
 
-    /// The effect of a lookup in a table of `<ctype.h>`. Only some classes depend on the locale, and the
-    /// macros test for the class afterwards.
+    /// Emits the possible read of the locale by a lookup in a table of `<ctype.h>`. The read is
+    /// only possible, because only some character classes depend on the locale and the macros
+    /// select the class afterwards.
     pub(super) fn read_character_table(&mut self) -> Option<()> {
         if self.call.model.is_some() || !self.out.is_in_function() {
             return Some(());
@@ -338,7 +343,8 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         }
     }
 
-    /// Covers the deadlocks at a function that synchronises and has no model.
+    /// Emits a path on which a blocking synchronisation function without a model waits forever, so
+    /// that deadlock freedom is not proved wrongly.
     fn synchronise(&mut self, clauses: &[&Clause]) -> Option<()> {
         if !clauses.contains(&&Clause::MayBlock) {
             return Some(());
@@ -354,7 +360,9 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         Some(())
     }
 
-    /// Covers the deadlocks at a transfer in a program that may hold both ends of a channel.
+    /// Accounts for a read or write that may block forever because the program holds both ends of a
+    /// pipe or socket. Emits a possible deadlock, or reports the assumption that another process
+    /// ends the wait.
     fn wait_for_channel(&mut self) -> Option<()> {
         if self.has_threads() {
             return self.wait_for_threads();
@@ -373,7 +381,8 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         Some(())
     }
 
-    /// May wait forever for another thread, so that those who wait for the caller do so too.
+    /// If deadlocks are checked in a program with threads, emits a path on which the call blocks
+    /// forever, and with it all threads that wait for the caller. No counterexample takes the path.
     fn wait_for_threads(&mut self) -> Option<()> {
         if self.has_threads() && self.out.is_checked(Fault::Deadlock) {
             self.possibly("waits forever for another thread", |this| {

@@ -45,7 +45,8 @@ pub(crate) use self::implicit::Observations;
 pub use self::promises::PromisedCall;
 pub(crate) use self::statics::keeps_static_results;
 
-/// The user's entries over those of the library.
+/// Parses the user's specification files. The user's entries take precedence over the built-in
+/// entries of the C library.
 ///
 /// # Errors
 ///
@@ -59,7 +60,9 @@ pub fn specifications(options: &Options) -> Result<Specifications, LoadError> {
     Ok(all)
 }
 
-/// The entry by which a call of a function without a body or a model is expanded.
+/// The specification entry for a call of `name`, a function without a body or a model: the user's
+/// entry, or else the library's. If `meaning` is `Skip`, a library entry that would make the call
+/// unsupported is ignored, unless it starts a thread.
 pub fn entry_for<'s>(
     specifications: &'s Specifications,
     name: &str,
@@ -82,13 +85,14 @@ pub fn entry_for<'s>(
     (!is_skipped).then_some(entry)
 }
 
-/// What a name stands for, which may have the prefix of a builtin.
+/// The alias definition for `name`, if any. A builtin prefix is ignored unless the specifications
+/// describe the full name.
 pub fn alias_for<'s>(specifications: &'s Specifications, name: &str) -> Option<&'s Alias> {
     specifications.alias(if specifications.describes(name) { name } else { plain_name(name) })
 }
 
-/// Whether a function only has the name of one of the library, since it has another number of
-/// parameters: `int read(void)`.
+/// Whether the callee merely shares its name with a library function, because it is declared with
+/// another number of parameters, as in `int read(void)`.
 pub(crate) fn is_namesake(call: &Call<'_>) -> bool {
     let entry = c_spec::library::entry(plain_name(call.name));
     let (Some(entry), Some(declared)) = (entry, &call.declared) else { return false };
@@ -100,7 +104,8 @@ pub(crate) fn is_namesake(call: &Call<'_>) -> bool {
         && !names::has_global_effects(call.name)
 }
 
-/// Expands a call by its entry, given its arguments; `None`, and no code, if it has none. A
+/// Emits the checks and effects of the callee's specification entry, and returns the call's result.
+/// Returns `None` and emits nothing if there is no entry. Among the arguments `values`, a
 /// [`Val::Void`] stands for a string literal.
 pub fn expand_entry(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) -> Option<Val> {
     let returns_number = call.declared.as_ref().is_some_and(|ty| ty.ret.integer().is_some());
@@ -133,7 +138,7 @@ pub fn expand_entry(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) -> O
     Some(result.unwrap_or_else(|| expansion.any_result()))
 }
 
-/// Emits the checks of an entry for a call of a model, which has the effects.
+/// Emits only the precondition checks of `entry`, for a call whose effects come from a C model.
 pub(crate) fn check_entry(out: &mut impl Caller, call: &Call<'_>, entry: &Entry, values: &[Val]) {
     let mut expansion = Expansion::new(out, call, entry, values, Extent::Checks);
     let prints = entry.clauses.iter().any(|clause| matches!(clause, Clause::Prints(_)));
@@ -165,7 +170,8 @@ pub(crate) fn invalidate_results(out: &mut impl Caller, call: &Call<'_>, values:
     }
 }
 
-/// Whether a clause for glibc may be kept for another library, or only narrows the result.
+/// Whether a clause of a glibc-specific entry is harmless with another C library: the clause either
+/// applies there too, or only narrows the result.
 fn is_portable(clause: &Clause) -> bool {
     matches!(
         clause,
@@ -190,8 +196,8 @@ enum Extent {
     Declaration,
 }
 
-/// One call that is being expanded. A method returns `None` after it has refused the call, or
-/// reported that the entry does not fit it.
+/// The state of translating a specification entry to CFA code for one call. A method returns `None`
+/// after it has refused the call, or reported that the entry does not fit the call.
 struct Expansion<'e, 'c, C> {
     out: &'e mut C,
     call: &'e Call<'c>,
@@ -205,7 +211,8 @@ struct Expansion<'e, 'c, C> {
     checks_memory: bool,
     /// The operands and lengths of strings that have been computed on every path to here.
     known: Vec<(Expr, Scalar)>,
-    /// Whether an operand is only evaluated on a condition, so that its pointer may be null.
+    /// Whether the current expression of the entry is evaluated only conditionally, as on the right
+    /// of `&&`, so that its pointers may be null.
     is_guarded: bool,
     /// The result, once it is chosen and if it is a scalar.
     result: Option<Scalar>,
@@ -276,7 +283,9 @@ impl<'e, 'c, C: Caller> Expansion<'e, 'c, C> {
         Some(())
     }
 
-    /// Reports that the entry does not fit the call. `why` is a clause about the entry.
+    /// Handles an entry that does not fit the call for the reason `why`, and returns `None`. A
+    /// user's entry yields an input error; any other yields an unsupported edge or a failing
+    /// `UncheckedCall` guard.
     fn mismatch<T>(&mut self, why: impl AsRef<str>) -> Option<T> {
         let (name, why) = (self.name, why.as_ref());
         if self.is_users() {
@@ -306,7 +315,8 @@ impl<'e, 'c, C: Caller> Expansion<'e, 'c, C> {
         crate::callbacks::refuse_call(self.out, construct, self.arguments);
     }
 
-    /// Expands clauses that apply together, and returns the result.
+    /// Emits the checks of `clauses` and then, unless only checks are wanted, their effects. A
+    /// `when` clause splits the expansion into cases. Returns the call's result.
     fn block(&mut self, clauses: &[&'e Clause]) -> Option<Val> {
         for (at, &clause) in clauses.iter().enumerate() {
             if let Clause::When { cases, otherwise } = clause {
@@ -330,7 +340,8 @@ impl<'e, 'c, C: Caller> Expansion<'e, 'c, C> {
         self.effects(clauses)
     }
 
-    /// Expands `common` together with the first of the cases that holds.
+    /// Emits an if-else chain for a `when` clause. Each branch expands `common` with the clauses of
+    /// its case, or with `otherwise` if no case holds. Returns the call's result.
     fn cases(
         &mut self,
         common: &[&'e Clause],
@@ -377,7 +388,8 @@ impl<'e, 'c, C: Caller> Expansion<'e, 'c, C> {
         }
     }
 
-    /// Emits a loop over the indices below `limit`. `body` returns the condition on which it goes on.
+    /// Emits a loop whose index counts from 0 to below `limit`, or without a bound for `None`.
+    /// `body` emits an iteration, and returns the condition for continuing.
     fn repeat(
         &mut self,
         limit: Option<ExprId>,
@@ -410,12 +422,14 @@ impl<'e, 'c, C: Caller> Expansion<'e, 'c, C> {
         self.out.integer(value).0
     }
 
-    /// Lets proofs cover what follows, but no counterexample pass.
+    /// Makes the current path depend on an unmodelled value, described by `what`. Proofs still
+    /// cover the code that follows, but no counterexample can go through this point.
     fn over_approximate(&mut self, what: &str) {
         over_approximate(self.out, what);
     }
 
-    /// The entry for a structure.
+    /// The specification of the members of the structure type `ty`, if there is one for the
+    /// target's C library.
     fn structure_of(&self, ty: &Type) -> Option<&'e Structure> {
         let specifications = &self.call.specifications;
         let mut names = specifications.structure_names().into_iter();

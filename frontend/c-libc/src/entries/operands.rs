@@ -28,7 +28,8 @@ pub(super) struct Scalar {
 pub(super) struct Address {
     pub(super) start: ExprId,
     pub(super) pointee: Type,
-    /// False where the pointer is null and may be so.
+    /// The run-time condition that the clause applies: the pointer is not null. Constantly true if
+    /// the entry does not permit a null pointer.
     pub(super) is_present: ExprId,
 }
 
@@ -167,7 +168,7 @@ impl<C: Caller> Expansion<'_, '_, C> {
         })
     }
 
-    /// The pointer through which an operand in memory is reached.
+    /// The pointer argument that is dereferenced to reach `operand`: `p` for `*p` or `p->m`.
     fn base_of(&mut self, operand: &Operand) -> Option<Address> {
         let operand = Operand::Argument(operand.parameter());
         self.address(&Pointer { may_be_null: self.may_be_null(&operand), operand })
@@ -228,7 +229,8 @@ impl<C: Caller> Expansion<'_, '_, C> {
         layout.or_else(|| self.mismatch("it needs the size of an incomplete type"))
     }
 
-    /// The type of the characters of a string.
+    /// The character type of a string that is accessed as `pointee`: that type if it is an integer
+    /// type, and plain `char` otherwise.
     pub(super) fn character(&self, pointee: &Type) -> IntTy {
         match *pointee {
             Type::Int(ty) => ty,
@@ -280,7 +282,9 @@ impl<C: Caller> Expansion<'_, '_, C> {
         saturating_product(self.out, count, width)
     }
 
-    /// The start and the size in bytes of the buffer that an element of a vector describes.
+    /// Loads the start and the size in bytes of the buffer that `vector[index]` describes, as in an
+    /// array of `struct iovec`. `base` and `length` name the members; without `length`, the buffer
+    /// is one element.
     pub(super) fn buffer(
         &mut self,
         vector: &Address,
@@ -339,7 +343,7 @@ impl<C: Caller> Expansion<'_, '_, C> {
         self.saturated(value, word)
     }
 
-    /// The value of a type that is nearest to a number.
+    /// Converts `value` to `ty`, clamping it to the range of `ty`.
     pub(super) fn saturated(&mut self, value: ExprId, ty: IntTy) -> ExprId {
         let exprs = self.out.exprs();
         let below = exprs.outside(value, ty.min(), i128::MAX);
@@ -355,7 +359,8 @@ impl<C: Caller> Expansion<'_, '_, C> {
         Some(self.out.exprs().truth(value))
     }
 
-    /// The value of an expression, in an integer type that holds it.
+    /// Evaluates an expression of the specification entry, in an integer type that holds the
+    /// result.
     pub(super) fn number(&mut self, expr: &Expr) -> Option<ExprId> {
         match expr {
             &Expr::Integer(number) => {

@@ -42,7 +42,8 @@ impl<'e, 'c, C: Caller> PromisedCall<'e, 'c, C> {
         Self { out, call, promises, arguments, entry }
     }
 
-    /// An expansion in which a clause that does not fit makes the call unchecked.
+    /// Creates an `Expansion` for the promised clauses. A clause that does not fit the call then
+    /// yields a failing `UncheckedCall` guard, not an error.
     fn expansion(&mut self) -> Expansion<'_, 'c, C> {
         Expansion::new(&mut self.out, &self.call, &self.entry, self.arguments, Extent::Declaration)
     }
@@ -63,8 +64,8 @@ impl<'e, 'c, C: Caller> PromisedCall<'e, 'c, C> {
         }
     }
 
-    /// Checks the requirements that `clause` has if it comes from a declaration, but not if it is
-    /// in a specification entry.
+    /// Emits the extra checks for a `clause` that comes from a declaration and not from an entry: a
+    /// block that will be freed must be freeable, and an element count must not be negative.
     fn check_beyond_entry(&mut self, clause: &Clause) -> Option<()> {
         if let Clause::Frees(Resource::Block, pointer, _) = clause {
             // The function may access the block before it frees it.
@@ -86,7 +87,8 @@ impl<'e, 'c, C: Caller> PromisedCall<'e, 'c, C> {
         self.out.guard(Fault::ForbiddenNull, is_null, Operands::None);
     }
 
-    /// Checks a pointer that the body of the function returns.
+    /// Checks the `pointer` that a function's body returns against the function's attributes: it
+    /// must be non-null if promised, and have the promised number of accessible bytes.
     pub fn check_result(&mut self, pointer: ExprId) {
         if self.promises.returns_nonnull {
             self.check_nonnull(pointer);
@@ -162,7 +164,8 @@ impl<'e, 'c, C: Caller> PromisedCall<'e, 'c, C> {
         Some(Val::Int(this.out.join((success, start), (failure, null), &ty), ty))
     }
 
-    /// Ends a call of a function without a body: restricts its result, and releases its arguments.
+    /// Applies the promises after a call of a function without a body: assumes a non-null `result`
+    /// for `returns_nonnull`, and releases the arguments that the function frees.
     pub fn finish(&mut self, result: &Val) {
         let promises = self.promises;
         let mut this = self.expansion();

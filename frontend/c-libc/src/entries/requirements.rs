@@ -88,7 +88,8 @@ impl<C: Caller> Expansion<'_, '_, C> {
         }
     }
 
-    /// Checks that the pointer of a place is not null, even if nothing is accessed.
+    /// Emits a check that the pointer of `place` is not null, unless the entry permits null. The
+    /// check applies even if no byte is accessed.
     fn require_non_null(&mut self, place: &Place) -> Option<()> {
         if !place.may_be_absent && !place.pointer.may_be_null {
             let address = self.address(&place.pointer)?;
@@ -140,7 +141,9 @@ impl<C: Caller> Expansion<'_, '_, C> {
         }
     }
 
-    /// Makes the call unchecked unless all of a place may be accessed.
+    /// Emits an `UncheckedCall` guard that fails unless all of `place` may be read, or written if
+    /// `write`. Used where the function may access only a part, so that a failure is no definite
+    /// error.
     fn test_place(&mut self, place: &Place, write: bool) -> Option<()> {
         self.require_non_null(place)?;
         if let (Extent::String(limit), false) = (&place.extent, write) {
@@ -161,7 +164,8 @@ impl<C: Caller> Expansion<'_, '_, C> {
         })
     }
 
-    /// Makes the call unchecked unless some bytes may be accessed, and returns whether they may.
+    /// Emits an `UncheckedCall` guard that fails unless `bytes` bytes at `start` may be read, or
+    /// written if `write`. Returns the condition that the access is valid.
     pub(super) fn test_access(&mut self, start: ExprId, bytes: ExprId, write: bool) -> ExprId {
         let is_valid = self.out.query(Query::Accessible { bytes, write }, start);
         let is_invalid = self.out.exprs().not(is_valid);
@@ -235,7 +239,8 @@ impl<C: Caller> Expansion<'_, '_, C> {
         self.out.flow_to(end);
     }
 
-    /// Checks that a stream or a handle is live. A block is checked when it is freed.
+    /// Emits the checks that a stream or a handle is live; `ends` says that the call releases it. A
+    /// block is only checked for null here, and fully when it is freed.
     fn require_resource(
         &mut self,
         resource: &Resource,
@@ -274,7 +279,9 @@ impl<C: Caller> Expansion<'_, '_, C> {
         Some(is_integer && matches!(resource, Resource::Handle(_)))
     }
 
-    /// Makes the call unchecked unless a place that later calls read has static storage duration.
+    /// Emits an `UncheckedCall` guard for a `place` that the library keeps and reads in later
+    /// calls. The guard fails unless the place is absent, or is known to have static storage
+    /// duration.
     fn require_lasting(&mut self, place: &Place) -> Option<()> {
         if !self.is_literal(&place.pointer.operand) {
             let address = self.address(&place.pointer)?;

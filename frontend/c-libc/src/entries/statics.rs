@@ -49,7 +49,9 @@ pub(crate) fn keeps_static_results(asts: &[Ast<'_>], specifications: &Specificat
 }
 
 impl<C: Caller> Expansion<'_, '_, C> {
-    /// The value of `static object`.
+    /// Emits the specification value `static object`, and returns the pointer. The target is an
+    /// unmodelled choice among a new object, the function's own buffer and a buffer that all
+    /// functions share.
     pub(super) fn static_object(
         &mut self,
         layout: (u64, u64),
@@ -64,7 +66,8 @@ impl<C: Caller> Expansion<'_, '_, C> {
         Some(self.any_of(new, &[of_function, of_type], subject.what))
     }
 
-    /// The value of `static string`, with at most `most` characters.
+    /// Emits the specification value `static string`: a pointer to a string in library-owned
+    /// storage, with at most `most` characters.
     pub(super) fn static_string(
         &mut self,
         most: Option<&Expr>,
@@ -92,7 +95,8 @@ impl<C: Caller> Expansion<'_, '_, C> {
         Some(self.any_of(new, &buffers, subject.what))
     }
 
-    /// Emits the clauses `invalidates`.
+    /// Emits the effects of the `invalidates` clauses: static results that earlier calls returned
+    /// from the named storage may be freed or overwritten.
     pub(super) fn invalidate(&mut self, clauses: &[&Clause]) -> Option<()> {
         for clause in clauses {
             let Clause::Invalidates(storage) = clause else { continue };
@@ -145,7 +149,7 @@ impl<C: Caller> Expansion<'_, '_, C> {
         (var, self.out.exprs().var(var, word))
     }
 
-    /// One of some pointers; no counterexample may depend on which.
+    /// An unmodelled choice among `pointer` and `others`.
     fn any_of(&mut self, mut pointer: ExprId, others: &[ExprId], what: &str) -> ExprId {
         for &other in others {
             let is_other = self.unmodelled(what, &int(8, false));
@@ -155,7 +159,8 @@ impl<C: Caller> Expansion<'_, '_, C> {
         pointer
     }
 
-    /// The buffer of this function for a type, and the one that all functions share.
+    /// The addresses of two static buffers for a result of the type named `ty`: this function's
+    /// own, and the one that all functions share.
     fn buffers(&mut self, ty: &str, layout: (u64, u64), subject: Subject<'_>) -> [ExprId; 2] {
         let own = format!("(static {} of {})", subject.storage, self.name);
         [own, format!("(static {ty})")].map(|name| self.shared_object(&name, layout))
@@ -188,12 +193,13 @@ impl<C: Caller> Expansion<'_, '_, C> {
         Some(())
     }
 
-    /// The size of the arena in bytes, which is a power of 2.
+    /// The size in bytes of the arena that holds the library's static strings; a power of 2.
     fn arena_size(&self) -> u64 {
         if self.out.machine().size_type().bits > 16 { 131072 } else { 1024 }
     }
 
-    /// Overwrites the arena, and returns any position in it.
+    /// Overwrites the arena of static strings, and returns a pointer to an unmodelled position in
+    /// it.
     fn string_in_arena(&mut self, what: &str) -> Option<ExprId> {
         self.out.rely_on(Assumption::Library(ARENA_SUFFICES));
         let (size, word) = (self.arena_size(), self.out.machine().size_type());
@@ -207,7 +213,7 @@ impl<C: Caller> Expansion<'_, '_, C> {
         Some(self.out.exprs().offset(arena, offset, 1))
     }
 
-    /// Overwrites the arena if a result lies in it.
+    /// Overwrites the arena of static strings, if an earlier call has returned a pointer into it.
     fn overwrite_arena(&mut self, what: &str) -> Option<()> {
         let (_, arena) = self.ghost_pointer(ARENA);
         self.when(arena, |this| this.overwrite_strings(arena, what))

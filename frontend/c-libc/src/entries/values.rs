@@ -15,15 +15,18 @@ use super::operands::place_of;
 use crate::intrinsics::choose;
 use crate::{Caller, names};
 
-/// The depth of pointers from which on those in the library's structures are unknown.
+/// The number of pointer levels that are filled in when a library structure is generated. Deeper
+/// pointers are unmodelled.
 const MAX_DEPTH: usize = 2;
 
-/// What a value is for.
+/// The context in which a value of an entry is generated, such as the result or a member of an
+/// output structure.
 #[derive(Clone, Copy)]
 pub(super) struct Subject<'s> {
     /// The description of the value, such as "result of 'getlogin'".
     pub(super) what: &'s str,
-    /// Tells the static objects of one function apart: the name of a member, or of another role.
+    /// The name that distinguishes the static buffers of one function: a member name, or a role
+    /// such as `output`.
     pub(super) storage: &'s str,
     /// The clauses that apply.
     pub(super) clauses: &'s [&'s Clause],
@@ -39,7 +42,8 @@ pub(super) fn is_owned(value: &Value) -> bool {
 }
 
 impl<C: Caller> Expansion<'_, '_, C> {
-    /// One of some values, of any type.
+    /// Emits a choice among the alternative `values` of a clause. If `ty` is neither an integer nor
+    /// a pointer type, the result is simply unmodelled.
     pub(super) fn value(
         &mut self,
         values: &[Value],
@@ -52,7 +56,8 @@ impl<C: Caller> Expansion<'_, '_, C> {
         Some(self.out.any_value(HavocOrigin::Unmodelled { what: subject.what.into() }, ty))
     }
 
-    /// One of some values, of an integer or pointer type.
+    /// Emits a choice among the alternative `values` of a clause, for the integer or pointer type
+    /// `ty`.
     pub(super) fn one_of(
         &mut self,
         values: &[Value],
@@ -78,7 +83,8 @@ impl<C: Caller> Expansion<'_, '_, C> {
         Some(self.in_variable(pointer, ty))
     }
 
-    /// A value as a constant or a temporary, which is unmodelled if any part of the value is.
+    /// Saves `value` in a temporary, unless it already is a temporary or a constant. The temporary
+    /// counts as unmodelled if any part of the value does.
     pub(super) fn in_variable(&mut self, mut value: ExprId, ty: &Type) -> ExprId {
         let is_temporary = match self.out.exprs().get(value).kind {
             ExprKind::Var(var) => self.out.variable(var).temporary,
@@ -91,7 +97,8 @@ impl<C: Caller> Expansion<'_, '_, C> {
         value
     }
 
-    /// A copy of `value` on which no counterexample may depend.
+    /// An expression that equals `value` but depends on an unmodelled choice, so that proofs can
+    /// use the value and counterexamples cannot.
     pub(super) fn concealed(&mut self, value: ExprId, ty: &Type, what: &str) -> ExprId {
         let (copy, choice) = (self.out.saved_as(value, ty), self.unmodelled(what, &int(8, false)));
         self.out.exprs().ite(choice, copy, value)
@@ -122,7 +129,8 @@ impl<C: Caller> Expansion<'_, '_, C> {
         Some(self.out.exprs().ite(is_listed, any, listed?))
     }
 
-    /// Whether a number lies in a range, and an end of that range.
+    /// Returns the condition that `number` lies in `low..=high`, and one of the bounds as a value
+    /// that is in range. A missing bound does not restrict.
     fn in_range(
         &mut self,
         number: ExprId,
@@ -267,8 +275,8 @@ impl<C: Caller> Expansion<'_, '_, C> {
         start
     }
 
-    /// Any number of characters below `limit`, which must not be 0. It is an input, so that an execution
-    /// can go on; the caller must conceal all that depends on it.
+    /// An arbitrary length below `limit`, which must not be 0. The length is an input, so that a
+    /// concrete execution can continue; the caller must make all that depends on it unmodelled.
     pub(super) fn any_length(&mut self, limit: ExprId) -> ExprId {
         let any = choose(self.out, Choice::StringLength);
         let (any, zero) = (self.out.integer(any).0, self.out.size(0));
@@ -289,8 +297,9 @@ impl<C: Caller> Expansion<'_, '_, C> {
         self.out.saved(length)
     }
 
-    /// A new object that ends with a terminator. A string may end before its object does. No fault is
-    /// lost, since the exact size is possible too.
+    /// Allocates a terminated string of at most `most` characters, and returns its address. The
+    /// string may end before its object does; no fault is missed, since an exact fit is possible
+    /// too.
     pub(super) fn new_string(
         &mut self,
         most: Option<&Expr>,
@@ -331,7 +340,8 @@ impl<C: Caller> Expansion<'_, '_, C> {
         self.out.emit(Op::Store { addr, value, region: RegionId::SHARED });
     }
 
-    /// A pointer into the place of an operand, or to its end.
+    /// An arbitrary pointer into, or to the end of, the memory that the entry's clauses access
+    /// through `operand`, as `strchr` returns. Unmodelled if no clause describes that memory.
     fn pointer_into(
         &mut self,
         operand: &Operand,

@@ -14,10 +14,11 @@ use crate::Caller;
 /// The most units of a constant range that are stored one by one, and not by a loop.
 const MAX_STORES: u64 = 8;
 
-/// The condition of a write that promises nothing.
+/// The constant false, as the condition of a write that guarantees neither a terminator nor valid
+/// members.
 static NEVER: Expr = Expr::Integer(0);
 
-/// A place that a call writes, as it is before the call.
+/// Memory that a call writes, with its address and size evaluated before the call's effects.
 pub(super) struct Written<'e> {
     shape: Shape<'e>,
     /// The condition under which a written string is terminated, and written members are in range.
@@ -31,7 +32,7 @@ enum Shape<'e> {
     Buffers { vector: Address, count: ExprId, base: &'e str, length: Option<&'e str> },
 }
 
-/// A value for an output parameter.
+/// A pending store to an output parameter, from a `stores` clause.
 pub(super) struct Store {
     is_present: ExprId,
     address: ExprId,
@@ -58,7 +59,8 @@ fn has_pointers(ty: &Type, records: &[Record]) -> bool {
 }
 
 impl<'e, C: Caller> Expansion<'e, '_, C> {
-    /// The place that a clause writes, if any.
+    /// Evaluates the place that `clause` writes. Returns `Some(None)` if the clause writes no
+    /// place, and `None` if it does not fit the call.
     pub(super) fn written_by(&mut self, clause: &'e Clause) -> Option<Option<Written<'e>>> {
         let (place, condition): (&Place, _) = match clause {
             Clause::Writes(place, condition) | Clause::Updates(place, condition) => {
@@ -84,7 +86,8 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         Some(Some(Written { shape, condition }))
     }
 
-    /// Gives a place any contents. `holds` is the value of its condition.
+    /// Havocs `place`. If `holds`, the evaluated condition of the write, is true, a string is
+    /// terminated and members have their specified values.
     pub(super) fn write(&mut self, place: &Written<'_>, holds: ExprId) -> Option<()> {
         let what = &format!("memory that '{}' writes", self.name);
         match &place.shape {
@@ -125,14 +128,16 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         }
     }
 
-    /// Rejects the leaks that a counterexample owes to overwritten pointers.
+    /// If leaks are checked and `ty` may hold pointers, blocks counterexamples from here on,
+    /// because havocking such an object could cause a spurious leak.
     fn forget_roots(&mut self, ty: &Type, what: &str) {
         if self.checks_leaks() && has_pointers(ty, self.out.records()) {
             self.over_approximate(what);
         }
     }
 
-    /// Gives an array any contents, of which only some may have been written.
+    /// Havocs `bytes` bytes of an array. If uninitialised reads are checked, the elements may also
+    /// be left uninitialised.
     pub(super) fn overwrite(
         &mut self,
         start: ExprId,
@@ -159,7 +164,8 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         Some(())
     }
 
-    /// Makes one of `count` characters 0 where `holds`, in each of some arrays.
+    /// If `holds` is true at run time, stores a string terminator at one arbitrary index below
+    /// `count` in each of the arrays at `starts`.
     fn store_terminator(
         &mut self,
         starts: &[ExprId],
@@ -186,7 +192,8 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         }
     }
 
-    /// Gives objects of the library any contents for which the entries of structures hold.
+    /// Fills the library-owned objects of type `ty` at `starts` with unmodelled contents that
+    /// satisfy the specifications of their structures.
     pub(super) fn initialise(
         &mut self,
         starts: &[ExprId],
@@ -198,7 +205,8 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         self.write_part(Objects { starts, holds, subject }, 0, ty, None)
     }
 
-    /// Writes the part of type `ty` at an offset, about which `fact` is known.
+    /// Havocs the part of type `ty` at the byte `offset` in each of `objects`. `fact` is what the
+    /// structure's specification says about that member's values.
     fn write_part(
         &mut self,
         objects: Objects<'_>,
@@ -301,7 +309,8 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         }
     }
 
-    /// A value to be stored. Unless `holds`, the call may have left the memory uninitialised.
+    /// The value to store in an output: `value`, or possibly an uninitialised value if `holds` is
+    /// false and uninitialised reads are checked.
     fn initialised_if(
         &mut self,
         holds: ExprId,
@@ -321,7 +330,9 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         self.in_variable(value, ty)
     }
 
-    /// Chooses the value of `stores`; there is none if the target is a null pointer constant.
+    /// Chooses the value and address for a `stores` clause, without emitting the store. Returns
+    /// `Some(None)` if the target is a null pointer constant, and `None` if the clause does not
+    /// fit.
     pub(super) fn stored(
         &mut self,
         clauses: &[&Clause],

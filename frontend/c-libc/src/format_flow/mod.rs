@@ -41,7 +41,7 @@ pub struct Literal {
     pub is_copied: bool,
 }
 
-/// What a format argument may be.
+/// The string literals that a format argument may denote, according to the flow analysis.
 #[derive(Default)]
 pub struct PossibleFormats {
     /// The literals that may flow to the format argument.
@@ -59,7 +59,8 @@ pub struct Site {
     expr: ExprRef,
 }
 
-/// A variable, member or the like that may hold a string, or an array or structure of strings.
+/// A node of the flow analysis for format strings: a variable, member, argument or result that may
+/// hold a string, or an array or structure of strings.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 enum Holder<'a> {
     Global(SymbolKey<'a>),
@@ -76,7 +77,7 @@ enum Holder<'a> {
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 enum Origin<'a> {
     Value(Site),
-    /// The characters to which an expression points.
+    /// A copy, as by `strcpy`, of the string to which an expression points.
     Copy(Site),
     Holder(Holder<'a>),
 }
@@ -89,7 +90,7 @@ pub struct FormatFlow<'a> {
     units: Vec<UnitModel<'a>>,
     symbols: &'a Symbols<'a>,
     origins: OnceCell<Origins<'a>>,
-    /// See [`Self::is_indirect_format`].
+    /// The cached set of the `gettext` messages for which [`Self::is_indirect_format`] holds.
     indirect_formats: OnceCell<FxHashSet<Site>>,
 }
 
@@ -104,7 +105,7 @@ impl<'a> FormatFlow<'a> {
         Self { units, symbols, origins: OnceCell::new(), indirect_formats: OnceCell::new() }
     }
 
-    /// What the expression `format` of a translation unit may be.
+    /// The string literals that may flow to the expression `format` in the translation unit `file`.
     pub fn possible_formats(&self, file: usize, format: ExprRef) -> PossibleFormats {
         if file >= self.units.len() {
             return PossibleFormats::default();
@@ -249,7 +250,8 @@ impl<'a> FormatFlow<'a> {
         }
     }
 
-    /// The holder that is written through an lvalue or a pointer.
+    /// The variable or member that a write through the expression `at` is attributed to.
+    /// Subscripts, casts, `*` and `&` are ignored, so `*p` and `p[i]` both yield `p`.
     fn holder(&self, file: usize, mut at: ExprRef) -> Option<Holder<'a>> {
         let unit = self.units[file];
         loop {
@@ -264,7 +266,8 @@ impl<'a> FormatFlow<'a> {
         }
     }
 
-    /// The literal that an array holds throughout the execution, with its terminator.
+    /// The string literal that initialises the array `id`, if the array is constant, has static
+    /// storage duration and has room for the terminator.
     fn constant_array(&self, file: usize, id: DeclarationId) -> Option<Literal> {
         let declaration = self.units[file].declaration(id);
         let Type::Array(_, Some(length)) = declaration.ty else { return None };
@@ -368,7 +371,8 @@ impl<'a> Search<'_, 'a> {
         vec![Origin::Holder(Holder::Result(self.flow.symbols.key(file, name)))]
     }
 
-    /// Records a literal; `None` stands for one whose characters are unknown.
+    /// Adds a literal to the possible formats. `None`, for unknown characters, or too many literals
+    /// mark the result as incomplete.
     fn add(&mut self, literal: Option<Literal>) {
         match literal {
             Some(literal) if self.found.literals.contains(&literal) => {}

@@ -35,7 +35,8 @@ pub(super) struct Renaming {
     pub(super) new: String,
 }
 
-/// What is changed in one unit.
+/// The renamings, removed bodies and changes of linkage that function substitutions make in one
+/// unit.
 #[derive(Clone, Default, Debug)]
 pub struct Changes {
     pub(super) renamed: BTreeMap<Occurrence, Renaming>,
@@ -81,7 +82,8 @@ impl Changes {
         renamed.chain(externalised).chain(removed).collect()
     }
 
-    /// Changes the tree of the unit, which keeps the offsets of its text.
+    /// Applies these changes to the syntax tree `ast`. The source `text` is not changed, so offsets
+    /// stay valid.
     pub fn apply<'a>(&'a self, ast: &mut Ast<'a>, text: &str) {
         if self.is_empty() {
             return;
@@ -161,7 +163,8 @@ impl Changes {
         }
     }
 
-    /// The text of the unit with the changes, which keep its lines.
+    /// Applies these changes to the unit's source `text` and returns the result, in which all line
+    /// numbers are preserved.
     ///
     /// # Errors
     ///
@@ -216,7 +219,7 @@ fn forget_parameters(declarator: &mut Declarator<'_>) {
     }
 }
 
-/// New spellings of the tokens of a unit.
+/// Collects the token-level edits that apply the changes to the text of a unit.
 struct Printer<'t> {
     tokens: &'t [Token<'t>],
     /// The last edit of each token, by its offset.

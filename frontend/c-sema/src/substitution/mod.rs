@@ -22,7 +22,7 @@ pub use self::changes::Changes;
 use self::changes::{Occurrence, Renaming, Site};
 use crate::{SemanticModel, UnitModel};
 
-/// A function, written `[PATH:]NAME`.
+/// A function as an option names it, `[PATH:]NAME`, optionally restricted to some source files.
 #[derive(Clone, Debug)]
 pub struct Selector {
     /// Selects the units whose path, or the path of a directory above them, ends with this path.
@@ -55,12 +55,13 @@ fn lies_in(unit: &Path, path: &Path) -> bool {
     unit.ancestors().any(|ancestor| ancestor.ends_with(path))
 }
 
-/// The requested changes of a program.
+/// The user's requests to remove function bodies, redirect calls and override definitions by stubs.
 #[derive(Clone, Debug, Default)]
 pub struct Substitutions {
     /// The definitions that become declarations.
     pub removed: Vec<Selector>,
-    /// Uses of the first function, other than in the bodies of the two, refer to the second.
+    /// Pairs `(old, new)`: each use of the function `old`, except in the bodies of the two
+    /// functions, becomes a use of `new`.
     pub replaced: Vec<(Selector, Selector)>,
     /// The units whose external definitions override those of the others.
     pub stubs: Vec<PathBuf>,
@@ -68,7 +69,7 @@ pub struct Substitutions {
     pub links_as_goto_cc: bool,
 }
 
-/// The result of [`Substitutions::decide`].
+/// The edits that carry out the substitutions, as returned by [`Substitutions::decide`].
 #[derive(Clone, Default, Debug)]
 pub struct Decisions {
     /// The changes of each unit.
@@ -99,7 +100,8 @@ impl Substitutions {
         self.removed.iter().chain(replaced).map(|selector| selector.name.as_str())
     }
 
-    /// Whether there may be anything to decide, which then needs all function bodies.
+    /// Whether substitutions are requested or a mangled name occurs, so that the program may have
+    /// to be changed. If so, all function bodies must be parsed.
     pub fn may_change(&self, sources: &[Source], options: &Options) -> bool {
         !(self.removed.is_empty() && self.replaced.is_empty() && self.stubs.is_empty())
             || self.links_as_goto_cc
@@ -358,7 +360,7 @@ impl<'a> Unit<'a> {
     }
 }
 
-/// What a name denotes in one unit.
+/// The declarations and uses of one name in one unit.
 struct Match {
     unit: usize,
     name: String,
@@ -373,7 +375,7 @@ struct Editor<'a> {
 }
 
 impl<'a> Editor<'a> {
-    /// The units that spell a name.
+    /// The occurrences of the identifier `name` with linkage, for each unit that has any.
     fn spelled(&self, name: &str) -> Vec<Match> {
         let all = self.units.iter().enumerate();
         all.map(|(index, unit)| Match { unit: index, name: name.into(), found: unit.find(name) })
@@ -407,7 +409,8 @@ impl<'a> Editor<'a> {
         Ok(all)
     }
 
-    /// Keeps the definitions, which must all stem from one line.
+    /// Keeps those matches in `all` that have a definition. Fails as ambiguous unless all
+    /// definitions come from the same source line, as with a header that several units include.
     fn definitions(&self, mut all: Vec<Match>) -> Result<Vec<Match>, LoadError> {
         let place =
             |one: &Match| Some(self.units[one.unit].location(one.found.definition()?.name.0));
@@ -477,8 +480,8 @@ impl<'a> Editor<'a> {
         unwanted
     }
 
-    /// Makes copies of a static function one external function, and returns its name: the plain
-    /// one unless that means something else.
+    /// Turns the `copies` of a static function, one for each unit that defines it, into one
+    /// external function. Returns its name: the plain name, unless that is taken or reserved.
     fn export(&mut self, copies: &[Match]) -> Result<String, LoadError> {
         let Match { unit, name, found } = &copies[0];
         let at = found.definition().expect("callers pass definitions").name.0;
@@ -503,7 +506,8 @@ impl<'a> Editor<'a> {
         Ok(name)
     }
 
-    /// Binds the occurrences of a mangled name to the static function.
+    /// Makes the static function that `mangled` denotes external, and renames all occurrences of
+    /// `mangled` to refer to it. Does nothing if there is no such function.
     fn resolve(&mut self, mangled: &str) -> Result<(), LoadError> {
         let references = self.spelled(mangled);
         let mut copies = self.definitions(self.statics(mangled))?;
@@ -519,7 +523,7 @@ impl<'a> Editor<'a> {
             .try_for_each(|one| self.units[one.unit].rename(one.found.all(), mangled, &name))
     }
 
-    /// The current spelling of a name.
+    /// The name that the matched identifier has after the renamings so far.
     fn spelling(&self, one: &Match) -> String {
         let renamed = &self.units[one.unit].changes.renamed;
         let renaming = one.found.declarators.first().and_then(|place| renamed.get(place));

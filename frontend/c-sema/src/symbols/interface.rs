@@ -53,7 +53,7 @@ pub struct Interface {
 }
 
 impl Interface {
-    /// The interface of a source, given its tree.
+    /// Collects the symbols that `source` defines and refers to, from its syntax tree.
     ///
     /// # Errors
     ///

@@ -243,8 +243,9 @@ impl<'a> Symbols<'a> {
         Ok(())
     }
 
-    /// The symbol that an alias stands for. The assembler binds it to the definition in its own
-    /// unit, so there is none if another unit overrides that.
+    /// The symbol that the alias `key` finally stands for; `None` if `key` is no alias. The
+    /// assembler binds an alias to the definition in its own unit, so the result is also `None` if
+    /// another unit overrides that definition.
     fn target(&self, mut key: SymbolKey<'a>) -> Option<SymbolKey<'a>> {
         let alias = self.symbols.get(&key)?;
         let mut definition = alias.definition?;
@@ -261,8 +262,10 @@ impl<'a> Symbols<'a> {
         None
     }
 
-    /// Whether a unit calls its inline definition. C17 6.7.4p7 leaves the choice open; gcc without
-    /// optimisation calls the external definition unless the function is `always_inline`.
+    /// Whether the unit's calls run its `inline` definition rather than the external one. C17
+    /// 6.7.4p7 leaves the choice open; gcc without optimisation calls the external definition
+    /// unless the function is `always_inline`. If the external definition is chosen and may behave
+    /// differently, records that in `divergent`.
     fn selects_inline(
         &mut self,
         entry: &Entry<'a>,
@@ -300,7 +303,9 @@ impl<'a> Symbols<'a> {
         false
     }
 
-    /// The external function of this name, or else the only internal one.
+    /// The location of the entry function's definition: the external function `name`, or else the
+    /// only `static` one. `None` if there is neither, and an error if several `static` functions
+    /// compete.
     fn find_entry(&self, name: &str) -> Result<Option<Span>, Conflict<'a>> {
         let defined = |unit| {
             let found = self.symbols.iter().find(|(key, _)| **key == SymbolKey { name, unit })?.1;
@@ -320,7 +325,7 @@ impl<'a> Symbols<'a> {
         }
     }
 
-    /// The identifier in the definition of the entry function.
+    /// The span of the name in the definition of the entry function.
     pub fn entry(&self) -> Span {
         self.entry.expect("`resolve` requires an entry function")
     }
@@ -422,7 +427,8 @@ fn identifiers<'a>(ast: &Ast<'a>) -> impl Iterator<Item = &'a str> {
 }
 
 impl Definition<'_> {
-    /// The text without indentation, empty lines and line markers.
+    /// The lines of the definition's body, without indentation, empty lines and directives, for
+    /// comparing two definitions.
     fn lines<'s>(&self, sources: &'s [Source]) -> impl Iterator<Item = &'s str> {
         let (start, end) = self.body.unwrap_or_default();
         let text = &sources[self.span.file as usize].text[start as usize..end as usize];

@@ -11,7 +11,8 @@ use c_syntax::ast::{Ast, Declarator, Expr, Item, Range, Stmt, Storage, TypeSpec,
 
 use super::{Conflict, ConflictKind, Definition, Strength};
 
-/// The identifiers with linkage, in the order of their first declarations.
+/// The symbol table of one translation unit: its identifiers with linkage, in the order of their
+/// first declarations.
 pub(super) type Unit<'a> = IndexMap<&'a str, Entry<'a>, FxBuildHasher>;
 
 /// The combined declarations of an identifier in a translation unit.

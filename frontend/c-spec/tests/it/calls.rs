@@ -10,7 +10,7 @@ use crate::generator::{Defaults, generate};
 use crate::headers::{PROTOTYPES, all_includes};
 use crate::{assert_none, entry_in};
 
-/// A call to try.
+/// A sample call of a real library function, whose behaviour is compared with the function's entry.
 struct Sample<'a> {
     name: &'a str,
     entry: &'a Entry,
@@ -44,7 +44,8 @@ fn samples() -> Samples {
     samples
 }
 
-/// Makes the calls, and returns a line for each way in which one contradicts its entry.
+/// Compiles and runs the sample `calls` against the system's C library. Returns one message for
+/// each way in which a call contradicts its entry.
 fn contradictions(calls: &[Sample<'_>], defaults: &Defaults) -> Vec<String> {
     let mut program = all_includes() + include_str!("runtime.c");
     let mut list = String::new();

@@ -13,8 +13,9 @@ use crate::table::{Access, access_of, results};
 /// Statements that set an argument, by the kind and name of its parameter, such as `text path`.
 pub(crate) type Defaults = BTreeMap<String, &'static str>;
 
-/// The body of a variadic C function whose last named parameter is `unused`. `setup` has statements
-/// that change the default arguments.
+/// Generates C code that calls the function `name` and checks at run time that the call obeys
+/// `entry`. The code is the body of a variadic function whose last named parameter is `unused`.
+/// `setup` has statements that change the default arguments.
 pub(crate) fn generate(
     name: &str,
     entry: &Entry,
@@ -63,7 +64,8 @@ pub(crate) fn generate(
 struct Generator<'a> {
     entry: &'a Entry,
     prototype: &'a Prototype,
-    /// The pointers that have a `struct place`, by its number.
+    /// The pointer operands whose memory the generated code monitors; element `n` has the C
+    /// variable `place_n`.
     places: Vec<Operand>,
     /// Statements that evaluate operands and the sizes of places.
     before: Vec<String>,
@@ -118,7 +120,8 @@ impl Generator<'_> {
         format!("place_{number}")
     }
 
-    /// A variable that holds the value that an expression in C has before the call.
+    /// Generates a C variable that saves the C expression `value` before the call, and returns the
+    /// variable's name.
     fn remember(&mut self, value: &str) -> String {
         let variable = format!("value_{}", self.before.len());
         self.before.push(format!("integer {variable} = (integer){value};"));
@@ -160,7 +163,7 @@ impl Generator<'_> {
         self.after.push(format!("if ({condition}) expect({claim}, \"{complaint}\");"));
     }
 
-    /// Translates clauses that apply if a condition in C holds.
+    /// Generates the run-time checks for `clauses`, guarded by the C condition `applies`.
     fn clauses(&mut self, clauses: &[Clause], applies: &str) {
         for clause in clauses {
             if let Some(access) = access_of(clause) {
@@ -283,7 +286,8 @@ impl Generator<'_> {
         format!("result != {failure}")
     }
 
-    /// Checks the entry of the structure that `pointer` points to, if there is one.
+    /// Generates checks that, if the C condition `holds` is true, the members of `*pointer` satisfy
+    /// the entry of their structure, if it has one.
     fn members(&mut self, pointer: &str, ty: &Type, holds: &str) {
         let Some(structure) = ty.tag().and_then(library::structure) else { return };
         for (member, fact) in &structure.members {
@@ -345,7 +349,8 @@ impl Generator<'_> {
         }
     }
 
-    /// Checks what the entry promises by saying nothing, and that the sample is not a trivial one.
+    /// Generates checks that the call has no effect that the entry omits (`EFAULT`, changed
+    /// descriptors, a changed time zone), and that the sample call does not fail unexpectedly.
     fn check_process(&mut self) {
         self.expect("1", "errno_after != EFAULT", "accesses memory outside its places");
         let clauses = self.entry.all_clauses();

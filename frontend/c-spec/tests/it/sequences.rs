@@ -39,7 +39,8 @@ fn explains(clause: &Clause, observation: &str) -> bool {
     }
 }
 
-/// Compares the table with the library of a compiler, and returns the kinds of observations made.
+/// Builds and runs `sequences.c` with `compiler`, and asserts that the built-in entries explain
+/// every implicit effect that the run observes. Returns the kinds of effects observed.
 fn compare_with(compiler: &str) -> BTreeSet<String> {
     let folder = tempfile::tempdir().unwrap();
     let executable = folder.path().join("sequences");

@@ -58,7 +58,7 @@ pub(crate) fn pointer_of(clause: &Clause) -> Option<Pointer> {
     }
 }
 
-/// The values that an entry may return in any case.
+/// The alternatives of all `returns` clauses of an entry, including those inside a `when`.
 pub(crate) fn results(entry: &Entry) -> Vec<&Value> {
     let lists = entry.all_clauses().into_iter().filter_map(|clause| match clause {
         Clause::Returns(values) => Some(values),

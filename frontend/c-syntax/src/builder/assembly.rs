@@ -8,7 +8,8 @@ use crate::tree::Node;
 
 use super::{Builder, children};
 
-/// A template in which `%[name]` and `%z[name]` refer to an operand by its number.
+/// Replaces each reference to the operand `name` in an assembly `template` by its `number`, so that
+/// `%[name]` and `%z[name]` become, for example, `%0` and `%z0`.
 fn with_number(template: &str, name: &str, number: usize) -> String {
     let (reference, mut result) = (format!("[{name}]"), String::new());
     for piece in template.split_inclusive(&reference) {

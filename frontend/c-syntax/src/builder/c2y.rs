@@ -16,7 +16,8 @@ pub(super) struct JumpTarget<'a> {
 }
 
 impl<'a> Builder<'a, '_> {
-    /// The body of a loop or a `switch`.
+    /// Builds the body of the loop or `switch` `node`, with that statement registered as a target
+    /// for named `break` and `continue`.
     pub(super) fn body(&mut self, node: Node<'_>) -> Result<StmtRef, ParseError> {
         let start = self.range(node).0;
         let own = self.statement_names.iter().filter(|(_, at)| *at == start);
@@ -29,7 +30,8 @@ impl<'a> Builder<'a, '_> {
         body
     }
 
-    /// The statement after a label.
+    /// Builds the statement `node` that follows the label `name`, so that a `break name;` or
+    /// `continue name;` within it can refer to it (C2y).
     pub(super) fn named_statement(
         &mut self,
         name: &'a str,
@@ -47,7 +49,7 @@ impl<'a> Builder<'a, '_> {
         statement
     }
 
-    /// `break name;` or `continue name;`, which are parsed as `goto name;`.
+    /// Builds C2y's `break name;` or `continue name;`, which the parser sees as `goto name;`.
     pub(super) fn named_jump(&self, node: Node<'_>) -> Result<Stmt<'a>, ParseError> {
         let jump = if self.name(node) == "break" { Jump::Break } else { Jump::Continue };
         let name = self.name(self.required(node, "label")?);

@@ -9,12 +9,13 @@ use crate::tree::Node;
 use super::{Builder, children};
 
 impl<'a> Builder<'a, '_> {
-    /// The position of the clause that a node stands for.
+    /// The index in the tree's list of contract clauses of the clause that starts at `node`, if
+    /// any.
     pub(super) fn clause_at(&self, node: Node<'_>) -> Option<usize> {
         self.ast.clauses.binary_search_by_key(&self.range(node).0, |clause| clause.range.0).ok()
     }
 
-    /// The body of a loop statement. Records the clauses before it.
+    /// Builds the body of the loop `node`, and records the contract clauses that precede the body.
     pub(super) fn loop_body(&mut self, node: Node<'_>) -> Result<StmtRef, ParseError> {
         let (mut body, mut clauses) = (self.required(node, "body")?, Vec::new());
         while let Some(clause) = self.clause_at(body) {

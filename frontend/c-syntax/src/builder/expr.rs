@@ -21,7 +21,8 @@ impl<'a> Builder<'a, '_> {
         self.source[self.range(operator).0 as usize..].starts_with("...")
     }
 
-    /// Operands of a chain of left-nested binary operators are built without recursion.
+    /// Builds a binary expression. A chain of left-nested operators such as `a + b + c` is built
+    /// without recursion.
     pub(super) fn binary(&mut self, node: Node<'_>) -> Result<ExprRef, ParseError> {
         let mut spine = vec![node];
         let mut left = self.required(node, "left")?;
@@ -230,7 +231,9 @@ impl<'a> Builder<'a, '_> {
         Ok(operand)
     }
 
-    /// `offsetof(T, a.b[1])`, which is parsed as a call with `sizeof(T)` as its first argument.
+    /// Builds an `offsetof` with a nested designator, such as `offsetof(T, a.b[1])`, which the
+    /// parser sees as a call with `sizeof(T)` as its first argument. `None` if `call` is any other
+    /// call.
     fn offset_of_part(&mut self, call: Node<'_>) -> Result<Option<Expr<'a>>, ParseError> {
         let callee = self.required(call, "function")?;
         if callee.kind() != "identifier"

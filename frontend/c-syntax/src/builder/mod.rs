@@ -24,7 +24,8 @@ use crate::text::{Text, identifier_at};
 use crate::tree::Node;
 use rustc_hash::FxHashMap;
 
-/// Adds the items of a parsed text to a tree.
+/// Converts the concrete syntax tree in `parsed` to abstract syntax, and appends its items to
+/// `ast`.
 pub(crate) fn build<'a>(
     mut ast: Ast<'a>,
     parsed: &Parsed,
@@ -70,7 +71,8 @@ struct Builder<'a, 'p> {
     typeofs: FxHashMap<u32, TypeSpec<'a>>,
     /// The parameter declarations of a K&R definition.
     old_style: Vec<Param<'a>>,
-    /// The expressions in parentheses, with the offset of the outermost one.
+    /// For each parenthesised expression, by index, the source offset of its outermost opening
+    /// parenthesis.
     parenthesised: FxHashMap<u32, u32>,
     /// The offset of the current declaration at file scope.
     item_start: u32,

@@ -34,7 +34,8 @@ impl<'a> Builder<'a, '_> {
     }
 }
 
-/// Renames the overloads. Returns the new names and their offsets for each old name.
+/// Renames each `overloadable` function at file scope to its name followed by its parameter list,
+/// such as `f(int x)`. Returns the new names and their offsets for each old name.
 fn rename<'a>(ast: &mut Ast<'a>, source: &'a str) -> FxHashMap<&'a str, Vec<(&'a str, u32)>> {
     let mut overloads: FxHashMap<_, Vec<_>> = FxHashMap::default();
     for item in &mut ast.items {
@@ -54,7 +55,8 @@ fn rename<'a>(ast: &mut Ast<'a>, source: &'a str) -> FxHashMap<&'a str, Vec<(&'a
     overloads
 }
 
-/// A text through its first group in parentheses.
+/// The prefix of `text` up to the end of its first parenthesised group, such as `f(int x)` of
+/// `f(int x) { .. }`. The whole text if there is no such group.
 fn through_parameters(text: &str) -> &str {
     let mut depth = 0u32;
     for (at, bracket) in text.match_indices(['(', ')']) {

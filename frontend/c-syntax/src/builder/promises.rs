@@ -57,8 +57,9 @@ impl<'a> Builder<'a, '_> {
         }
     }
 
-    /// Whether the qualifier at an offset belongs to the type that some derivations yield, and not to
-    /// a type from which they derive it.
+    /// Whether the qualifier at the offset `at` applies to the type that the declarators
+    /// `derivations` finally yield. For example, `_Nonnull` does in `int **_Nonnull`, but not in
+    /// `int *_Nonnull *`.
     fn qualifies(&self, at: u32, derivations: &[Node<'_>]) -> bool {
         derivations.last().is_none_or(|&last| self.range(last).0 < at)
     }

@@ -18,7 +18,9 @@ impl<'a> Builder<'a, '_> {
         TypeSpec::BitInt { signed, width }
     }
 
-    /// Adds the signs and widths that are parsed as qualifiers, like that of `unsigned static int`.
+    /// Adds to `spec` the keywords `signed`, `unsigned`, `short` and `long` that the pre-pass
+    /// disguised as qualifiers because another specifier separates them from the type, as in
+    /// `unsigned static int`.
     pub(super) fn with_separated_modifiers(
         &self,
         mut spec: TypeSpec<'a>,

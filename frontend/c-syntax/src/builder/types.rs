@@ -263,8 +263,9 @@ impl<'a> Builder<'a, '_> {
         Ok(())
     }
 
-    /// A K&R parameter. Promoting an argument before converting it to the parameter type does not
-    /// change the result.
+    /// The parameter that the name `node` in the parameter list of a K&R definition denotes, with
+    /// its declared type or else `int`. The promotion of the argument is ignored, since it does not
+    /// change the result of the conversion to that type.
     fn old_style_param(&mut self, node: Node<'_>) -> Result<Param<'a>, ParseError> {
         let name = self.name(node);
         let declared = self
@@ -638,8 +639,9 @@ pub(super) fn qualifier_nodes(node: Node<'_>) -> impl Iterator<Item = Node<'_>> 
 /// The diagnostic for a type with an unsupported attribute.
 const CHANGED: &str = "type with an attribute that changes it";
 
-/// Applies the attributes of a declaration to its type. `plain` indicates that the declarator
-/// derives no further type.
+/// Applies the layout attributes of a declaration to its type. `plain` says that the declarator is
+/// a bare name; if it is not, or if an attribute is unsupported, the layout of the type becomes
+/// unknown.
 fn attributed(spec: TypeSpec<'_>, attribute: LayoutAttribute, plain: bool) -> TypeSpec<'_> {
     if attribute == LayoutAttribute::default() {
         spec

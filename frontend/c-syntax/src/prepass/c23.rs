@@ -15,7 +15,8 @@ pub(crate) struct UnderlyingType {
 }
 
 impl Scanner<'_> {
-    /// Records and blanks the `: T` of `enum e : T`, if the colon at the cursor starts one.
+    /// Records and blanks the `: T` of `enum e : T`, if the colon at the cursor starts one. Returns
+    /// whether it does.
     pub(super) fn underlying_type(&mut self) -> bool {
         let keyword = match (self.before[0], self.previous) {
             (_, word @ Token::Word(start, _)) | (word @ Token::Word(start, _), Token::Word(..))

@@ -11,7 +11,8 @@ use crate::tokens::tokenize;
 use super::{Scanner, Token};
 
 impl Scanner<'_> {
-    /// Records and rewrites the clause whose keyword is at `start..end`.
+    /// Records the contract clause whose keyword is at `start..end`, and rewrites it to syntax that
+    /// the grammar accepts.
     pub(super) fn clause(
         &mut self,
         kind: ClauseKind,
@@ -77,7 +78,9 @@ impl Scanner<'_> {
             || matches!(self.previous, Token::Other(b')', _)) && !ends_do
     }
 
-    /// Turns the separators of targets into commas. Returns the text that has to end the operand.
+    /// Turns the `;` and `:` between the targets of a clause into commas, so that the `operand`
+    /// parses as one expression. Returns the text to append: a final dummy `0` for a list of
+    /// targets, and nothing for other clauses. Errors are reported at `start`.
     fn separators(
         &mut self,
         kind: ClauseKind,

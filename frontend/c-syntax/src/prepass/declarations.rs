@@ -22,7 +22,7 @@ impl Scanner<'_> {
         Ok(())
     }
 
-    /// `[[..]]` of C23.
+    /// Records and blanks the C23 attribute `[[..]]` at the cursor.
     pub(super) fn standard_attribute(&mut self) -> Result<(), ParseError> {
         let (start, mut at, mut depth) = (self.at, self.at + 1, 1);
         while depth > 0 {
@@ -62,7 +62,8 @@ impl Scanner<'_> {
         Ok(())
     }
 
-    /// Has the operand of the attribute at the offset `name` parsed like an operand of `typeof`.
+    /// Registers the operand of the attribute whose name is at the offset `name` to be parsed
+    /// separately, like an operand of `typeof`.
     pub(super) fn parse_operand(&mut self, name: usize) -> Result<(), ParseError> {
         let open = name + self.word_at(name).len();
         self.typeofs.extend(self.group(open)?.map(|close| (name, open, close)));
@@ -93,7 +94,9 @@ impl Scanner<'_> {
         }
     }
 
-    /// Handles the bracket at the cursor, which closes `open`.
+    /// Handles the bracket at the cursor, which closes `open`, and inserts what the grammar needs
+    /// there: a missing `;` after the last member, the `=` of an obsolete designator, or
+    /// parentheses around an assigned compound literal or `_Generic`.
     pub(super) fn close(&mut self, open: OpenBracket) {
         let at = Self::offset(self.at);
         let assigns = match self.src[self.at + 1..].trim_ascii_start() {
@@ -131,8 +134,8 @@ impl Scanner<'_> {
             && !matches!(self.src.get(self.next_token(self.at + 1)), Some(b'=' | b'[' | b'.'))
     }
 
-    /// Wraps the text from `start` through the cursor. The grammar assigns to a compound literal or a
-    /// generic selection only in parentheses.
+    /// Puts parentheses around the text from `start` through the cursor. The grammar accepts an
+    /// assignment to a compound literal or a generic selection only in parentheses.
     fn parenthesise(&mut self, start: usize) {
         let (start, end) = (Self::offset(start), Self::offset(self.at + 1));
         self.edits.replace(start, start, "(");
@@ -148,8 +151,9 @@ impl Scanner<'_> {
         }
     }
 
-    /// Blanks the stars of `char *f(a) int a; {..}`: the grammar lacks K&R definitions that return
-    /// pointers. `syntax` reads them from the source.
+    /// Blanks the stars of `char *f(a) int a; {..}`, where `start..end` is the name `f`: the
+    /// grammar lacks K&R definitions that return pointers. The builder of the syntax tree reads the
+    /// stars from the source.
     pub(super) fn old_style_result(&mut self, start: usize, end: usize) -> Result<(), ParseError> {
         let Some(close) = self.group(end)? else { return Ok(()) };
         let next = self.word_at(self.next_token(close));

@@ -17,7 +17,8 @@ fn comment_length(text: &[u8]) -> Option<usize> {
 }
 
 impl Scanner<'_> {
-    /// The offset of the next token. gcc puts line markers around the expansions of system macros.
+    /// The offset of the first token from `at` on, skipping white space, comments and directives.
+    /// gcc puts line markers even around the expansions of system macros.
     pub(super) fn next_token(&self, mut at: usize) -> usize {
         loop {
             at += match &self.src[at..] {

@@ -13,14 +13,16 @@ pub(crate) struct LocalLabels {
 }
 
 impl Scanner<'_> {
-    /// The next byte after white space and comments, which are not yet blanked beyond the cursor.
+    /// The offset and the value of the first byte from `from` on that is not white space. Comments
+    /// are not skipped.
     fn next_byte(&self, from: usize) -> Option<(usize, u8)> {
         let at =
             from + self.src[from..].iter().take_while(|byte| byte.is_ascii_whitespace()).count();
         Some((at, *self.src.get(at)?))
     }
 
-    /// Rewrites `goto *` to `return`.
+    /// Rewrites the `goto *` of a computed goto, which the grammar lacks, to `return`, so that its
+    /// operand parses as an expression. `start..end` is the keyword.
     pub(super) fn computed_goto(&mut self, start: usize, end: usize) {
         if let Some((star, b'*')) = self.next_byte(end) {
             self.edits.replace(Self::offset(start), Self::offset(star + 1), "return ");
@@ -41,7 +43,8 @@ impl Scanner<'_> {
         self.peek(1) == b'&' && expected && name
     }
 
-    /// `__label__ a, b;`
+    /// Records and blanks a GNU declaration of local labels, `__label__ a, b;`, whose keyword is at
+    /// `start..end`.
     pub(super) fn local_labels(&mut self, start: usize, end: usize) -> Result<(), ParseError> {
         let Some(length) = self.src[end..].iter().position(|byte| *byte == b';') else {
             return Self::reject(

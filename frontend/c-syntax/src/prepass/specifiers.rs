@@ -34,7 +34,7 @@ const PLACEHOLDER: &str = "restrict";
 enum Specifier {
     /// `int`, `double` and the like.
     BasicType,
-    /// A sign or a width.
+    /// A keyword for the signedness or width of a type, such as `unsigned` or `long`.
     Modifier,
     /// `struct`, `union` or `enum`.
     Tag,
@@ -77,8 +77,9 @@ fn is_identifier(word: &str) -> bool {
         && !matches!(word, "asm" | "__asm" | "__asm__")
 }
 
-/// Adds the edits for the scanned text `base` outside the `skipped` ranges, which are ascending.
-/// `known` holds predeclared typedef names.
+/// Adds the `edits` that make declaration specifiers acceptable to the grammar, such as an explicit
+/// `int` for an implicit one. `base` is the scanned text, of which the ascending ranges `skipped`
+/// are ignored. `known` holds predeclared typedef names.
 pub(crate) fn rewrite(base: &[u8], skipped: &[(u32, u32)], known: &[&str], edits: &mut Edits) {
     let text = str::from_utf8(base).expect("the scanner replaces whole characters");
     let predeclared = BUILTIN_TYPES.into_iter().chain(PRIMITIVE_TYPES.split(' '));
@@ -258,7 +259,9 @@ impl<'t> Rewriter<'t, '_> {
         }
     }
 
-    /// Leaves one keyword of a type if other specifiers stand between its keywords.
+    /// If other specifiers separate the keywords of a type, as in `unsigned static int`, keeps one
+    /// keyword and replaces the other signs and widths by a placeholder qualifier, so that the
+    /// grammar accepts them.
     fn hide_separated_modifiers(&mut self, keywords: &[(usize, Specifier)]) {
         let parts = || keywords.iter().filter(|(_, kind)| kind.is_part_of_type());
         if parts().zip(parts().skip(1)).all(|(one, next)| one.0 + 1 == next.0) {
@@ -272,7 +275,9 @@ impl<'t> Rewriter<'t, '_> {
         }
     }
 
-    /// Rewrites the parentheses that open at a position, if they start with a specifier.
+    /// Rewrites what the grammar lacks in the parentheses at the position `open`, if they start
+    /// with a type: a declaration in `if` or `switch`, a type in `_Generic`, a storage class in a
+    /// compound literal, or forward declarations of parameters.
     fn parenthesis(&mut self, open: usize) {
         let first = self.text(open + 1);
         if Specifier::of(first).is_none() && !self.type_names.contains(first) {
@@ -310,7 +315,9 @@ impl<'t> Rewriter<'t, '_> {
             && !is_identifier(self.before(open, 1))
     }
 
-    /// Moves a declaration in the header of `if` or `switch` to a `for` around the statement.
+    /// Rewrites C2y's `if (T x = v; c)` to `for (T x = v;;) if (c)`, which the grammar accepts, and
+    /// likewise for `switch`. `header` has the positions between the parentheses; one without a
+    /// declaration is left alone.
     fn selection_header(&mut self, keyword: usize, header: Range<usize>) {
         let second = self.text(header.start + 1);
         let may_declare = second.starts_with(is_word) || matches!(second, "*" | "(" | "{");

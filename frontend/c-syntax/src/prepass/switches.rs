@@ -14,7 +14,8 @@ pub(super) fn has_body(word: &[u8]) -> bool {
     matches!(word, b"switch" | b"if" | b"else" | b"while" | b"do" | b"for")
 }
 
-/// Braces the bodies of the statements at the given offsets. Comments must already be blanked.
+/// Adds braces around the unbraced body of each statement at the offsets `places`, if the statement
+/// is a `switch` or its body starts with `case` or `default`. Comments must already be blanked.
 pub(super) fn put_braces(base: &[u8], places: &[usize], edits: &mut Edits) {
     for at in places {
         let reader = Reader { base };
@@ -71,7 +72,8 @@ impl Reader<'_> {
         }
     }
 
-    /// The offset after the next unbracketed occurrence of a byte in `wanted`.
+    /// The offset after the next byte `wanted` outside brackets and literals, from `at` on. `None`
+    /// if the enclosing bracket or the text ends first.
     fn skip_past(&self, at: usize, wanted: u8) -> Option<usize> {
         let mut at = at;
         loop {

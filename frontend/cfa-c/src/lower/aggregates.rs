@@ -12,18 +12,20 @@ use super::lvalue::{PARTS, Place};
 use super::{Binding, Lower, Val};
 
 impl Lower<'_> {
-    /// Whether values of a type are passed in memory.
+    /// Whether `ty` is a structure or union with too many leaves to be split into variables, so
+    /// that its values are passed in memory.
     pub(super) fn is_large(&self, ty: &Type) -> bool {
         matches!(ty, Type::Record(index) if self.records[*index].layout.is_some())
             && leaves(ty, self.records, self.machine, PARTS).is_none()
     }
 
-    /// See [`copies::copy`].
+    /// Copies an object of type `ty`, leaving the padding of the copy unspecified. See
+    /// [`copies::copy`].
     pub(super) fn copy(&mut self, to: &Place, from: &Place, ty: &Type, range: Range) {
         copies::copy(&mut self.emitter(range), to, from, ty);
     }
 
-    /// See [`copies::unit_of`].
+    /// The chunk size in bytes for copying an object of type `ty`. See [`copies::unit_of`].
     pub(super) fn unit_of(&self, ty: &Type) -> u32 {
         copies::unit_of(ty, self.records, self.machine)
     }

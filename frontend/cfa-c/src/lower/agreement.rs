@@ -13,7 +13,8 @@ use super::call::Call;
 use super::{Binding, Lower, Val};
 
 impl<'a> Lower<'a> {
-    /// Compares a call through the type `ty` with the callee.
+    /// Classifies how well a call with the function type `ty` and the arguments `values` matches
+    /// the definition of `func`: compatible, harmless under the ABI, or incompatible.
     fn agreement(
         &self,
         func: FuncId,
@@ -64,8 +65,9 @@ impl<'a> Lower<'a> {
         if agreement <= worst { agreement } else { Agreement::Incompatible }
     }
 
-    /// Reports a call that disagrees with its callee. Executions go on if the ABI makes the call harmless.
-    /// The operand is the pointer, unless the call names its callee.
+    /// Emits a failing `IncompatibleCall` guard unless `agreement` is `Compatible`. Executions
+    /// continue if the ABI makes the mismatch harmless. For an indirect call, `operands` holds the
+    /// function pointer.
     pub(super) fn check_agreement(
         &mut self,
         agreement: Agreement,
@@ -125,8 +127,9 @@ impl<'a> Lower<'a> {
         result
     }
 
-    /// Checks the use of an object that another unit defines. Weak objects are exempt: they are
-    /// commonly overridden by longer arrays.
+    /// Emits a failing `IncompatibleObject` guard if the identifier `at` is declared with a type
+    /// that disagrees with its definition in another unit. Weak objects are exempt, because longer
+    /// arrays commonly override them.
     pub(super) fn check_declared_type(&mut self, at: ExprRef, range: Range) {
         if self.is_checked(Fault::IncompatibleObject)
             && let Some(declaration) = self.unit().referent(at)

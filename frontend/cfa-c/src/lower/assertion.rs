@@ -11,8 +11,8 @@ use crate::types::Type;
 use super::{Lower, Val};
 
 impl Lower<'_> {
-    /// Applies `lower` to the second arm of a conditional expression. That is a failure if the arms
-    /// are `(void)0` and `abort()`, as in the `assert` of avr-libc.
+    /// Applies `lower` to the arm `no` of a conditional expression. In `c ? (void)0 : abort()`, the
+    /// `assert` of avr-libc, that arm is also recorded as an assertion failure.
     pub(super) fn second_arm<T>(
         &mut self,
         [yes, no]: [ExprRef; 2],
@@ -32,13 +32,15 @@ impl Lower<'_> {
         lower(self, no)
     }
 
-    /// Records that executions end after the failure at `site`, instead of going on at `next`.
+    /// Records an assertion failure at `site`, where executions end. `next` is the node at which
+    /// they would otherwise continue.
     fn note_failure(&mut self, site: NodeId, next: NodeId, range: Range) {
         let span = self.span(range);
         self.annotations.failures.push(Failure { site, next, span });
     }
 
-    /// Lowers a call with evaluated arguments; `None` if `name` is not an assertion function.
+    /// Lowers a call of an assertion function with the evaluated arguments `values`; `None` if
+    /// `name` is no such function.
     pub(super) fn assertion(
         &mut self,
         name: &str,

@@ -12,7 +12,8 @@ use super::lvalue::{Lvalue, Place};
 use super::{Binding, Lower, Val};
 
 impl Lower<'_> {
-    /// The variable that an expression names, if it is a single one.
+    /// The CFA variable and type of the identifier `at`, if it is a scalar that is not in memory
+    /// and not a volatile input.
     pub(super) fn target(&mut self, at: ExprRef) -> Option<(VarId, Type)> {
         match self.binding(at)? {
             Binding::Var(var, ty) if !self.is_volatile_input(at) => Some((*var, ty.clone())),
@@ -95,7 +96,9 @@ impl Lower<'_> {
         true
     }
 
-    /// Evaluates the left side of an assignment, and then its right side, whose edges are returned too.
+    /// Evaluates the left and then the right side of an assignment. Returns the target, the value,
+    /// and the indices of the edges that evaluate the right side. `op` is the operator of a
+    /// compound assignment.
     fn left_then_right(
         &mut self,
         op: Option<Binary>,
@@ -125,7 +128,8 @@ impl Lower<'_> {
         (target, value, operand)
     }
 
-    /// An assignment to something that is not a single variable.
+    /// Lowers `left = right` or `left op= right` where `left` is not a single CFA variable, such as
+    /// `*p` or `s.m`. Returns the value of the assignment.
     fn assign_to(
         &mut self,
         op: Option<Binary>,
@@ -193,7 +197,8 @@ impl Lower<'_> {
         }
     }
 
-    /// Adds or subtracts 1, which has the type of a bit-precise operand.
+    /// Computes `old + 1` or `old - 1` for `++` or `--`, with its guards. The 1 is an `int`, or has
+    /// the type of `old` if that is bit-precise.
     fn stepped(&mut self, op: Binary, old: Val, range: Range) -> Val {
         let one =
             self.constant(1, if old.is_bit_precise() { old.ty() } else { Type::int(self.machine) });

@@ -11,7 +11,8 @@ use crate::ast::Range;
 use super::Lower;
 
 impl Lower<'_> {
-    /// Records that the construct being lowered relies on an assumption.
+    /// Records that the construct being lowered relies on `assumption`, which the report lists if
+    /// the construct is reachable.
     pub(super) fn rely_on(&mut self, assumption: Assumption, range: Range) {
         let node = (!self.at_file_scope() && !self.before_start)
             .then_some(self.unevaluated_at.unwrap_or(self.cur));
@@ -19,7 +20,8 @@ impl Lower<'_> {
         self.assumption_uses.add(assumption, node, self.span(range));
     }
 
-    /// Records a choice in which compilers differ, if none was asked.
+    /// Reports `choice`, a behaviour in which compilers differ, as an assumption, unless the user's
+    /// compiler was probed.
     pub(super) fn rely_on_dialect(&mut self, choice: &'static str, range: Range) {
         if self.options.dialect.is_assumed {
             self.rely_on(Assumption::DefaultDialect(choice), range);

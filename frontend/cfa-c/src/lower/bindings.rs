@@ -13,7 +13,8 @@ use super::lvalue::{Place, Slot};
 use super::{Binding, Lower};
 
 impl Lower<'_> {
-    /// Binds a declaration, which is visible from an offset, and adds it to the table of names.
+    /// Associates the declaration `id` with its storage or function, and records its name as
+    /// visible from the source offset `from`.
     pub(super) fn bind(&mut self, id: DeclarationId, binding: Binding, from: u32) {
         let declaration = self.unit().declaration(id);
         let part = |slot: &Slot| Some((slot.var, self.vars[slot.var.index()].member.clone()?));
@@ -41,8 +42,9 @@ impl Lower<'_> {
         self.bindings[self.file][id.index()] = Some(binding);
     }
 
-    /// Takes over from the model of the current unit what needs no code: the names of types and
-    /// constants, which may hide variables, and what it has found in unevaluated operands.
+    /// Imports from the current unit's semantic model what produces no code: the names of typedefs
+    /// and enumerators, which may hide variables, and the assumptions and undeclared identifiers
+    /// that semantic analysis has found.
     pub(super) fn adopt_model(&mut self) {
         let unit = self.unit();
         for (_, declaration) in unit.declarations() {
@@ -76,7 +78,8 @@ impl Lower<'_> {
         self.binding_of(self.unit().resolve(at)?)
     }
 
-    /// Rejects the use of an identifier without a declaration. If it may be valid, it is unsupported.
+    /// Emits an unsupported edge for the use of an undeclared identifier. Also reports an input
+    /// error, unless the use may be valid.
     pub(super) fn undeclared(&mut self, name: &str, range: Range) {
         self.reject_undeclared(name, range);
         self.unsupported(format!("the undeclared identifier '{name}'"), range);

@@ -61,7 +61,8 @@ impl<'a> Lower<'a> {
         Val::Int(self.exprs.ite(is_too_small, least, any), Type::Int(word))
     }
 
-    /// The value of an integer constant expression, or else the described unsupported construct.
+    /// The value of the integer constant expression `at`. If the value is not known, emits an
+    /// unsupported edge with the message from `describe`.
     pub(super) fn known_constant(&mut self, at: ExprRef, describe: impl FnOnce() -> String) -> Val {
         let ty = self.unit().type_of(at);
         match self.unit().constant_value(at) {

@@ -27,7 +27,8 @@ pub(super) struct Call<'c, 'a> {
     /// The declaration of the callee, unless it is implicit.
     pub(super) func: Option<FuncId>,
     pub(super) args: &'a [ExprRef],
-    /// In a call through a pointer, the values of `args`: they are evaluated before the dispatch.
+    /// For a call through a pointer, the values of `args`, which are evaluated before the case
+    /// split on the callee.
     pub(super) evaluated: Option<&'c [Val]>,
     pub(super) usage: Usage,
     pub(super) range: Range,
@@ -254,8 +255,9 @@ impl<'a> Lower<'a> {
         [func, plain].into_iter().find(|func| self.funcs[func.index()].body.is_some())
     }
 
-    /// Evaluates arguments, for proofs from left to right; those with a known parameter are converted
-    /// to its type.
+    /// Evaluates the arguments of a call, and converts those with a scalar parameter to the
+    /// parameter's type. The order is left to right, except in a module for concrete execution,
+    /// which follows the compiler.
     pub(super) fn arguments(
         &mut self,
         args: &'a [ExprRef],
@@ -299,7 +301,8 @@ impl<'a> Lower<'a> {
         values
     }
 
-    /// Records a call site and returns its node.
+    /// Continues at a new node, records that node as a call site of `name`, and returns it. Emits
+    /// no call.
     pub(super) fn call_site(&mut self, name: &str, range: Range) -> NodeId {
         self.leave_before_call(range);
         let node = self.graph.node(self.cx.func, true);
@@ -468,7 +471,9 @@ impl<'a> Lower<'a> {
         self.undefined(call, &values)
     }
 
-    /// Lowers a call of a function that ignores its arguments.
+    /// Lowers a call of a function without a body or model, such as an assertion or input function;
+    /// `nondet` is the type suffix of an input function. The arguments are evaluated, except for
+    /// string literals whose addresses are not needed.
     pub(super) fn call_without_values(&mut self, call: &Call<'_, 'a>, nondet: Option<&str>) -> Val {
         let Call { name, func, args, range, .. } = *call;
         // String literals need no storage here.
@@ -540,7 +545,8 @@ impl<'a> Lower<'a> {
         values
     }
 
-    /// An input of the program.
+    /// Lowers a call of the input function `name`, such as `__VERIFIER_nondet_int`, to a havoc. The
+    /// type is the declared result of `func`, or else follows from `suffix`.
     pub(super) fn nondet(
         &mut self,
         name: &str,
@@ -587,7 +593,7 @@ impl<'a> Lower<'a> {
         self.read(var, &ty)
     }
 
-    /// The Boolean result held in `var`.
+    /// Marks `var` as holding a truth value, and returns `var != 0` as a value of type `ty`.
     pub(super) fn truth_of(&mut self, var: VarId, ty: Type) -> Val {
         self.vars[var.index()].truth = true;
         let value = self.exprs.var(var, self.vars[var.index()].ty);

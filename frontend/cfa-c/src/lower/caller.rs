@@ -13,7 +13,8 @@ use super::lvalue::{Lvalue, Place};
 use super::{Binding, Lower, Val};
 
 impl<'a> Lower<'a> {
-    /// The arguments with which [`c_libc`] expands or checks a call.
+    /// Builds the emitter and the call description that the functions of [`c_libc`] need to expand
+    /// or check `call`.
     pub(super) fn library_call<'c>(
         &mut self,
         call: &Call<'c, 'a>,

@@ -15,13 +15,14 @@ use super::object::LifetimeStart;
 
 pub(super) struct Label {
     pub(super) node: NodeId,
-    /// The variables alive at the label, once it is defined.
+    /// The locals in scope at the label; `None` until the label's definition has been lowered.
     pub(super) defined: Option<Alive>,
 }
 
 #[derive(Default)]
 pub(super) struct Switch {
-    /// The case constants or ranges, with their targets.
+    /// The `case` labels, as (constant, upper end of a GNU case range, target node, source range,
+    /// locals in scope).
     pub(super) cases: Vec<(ExprId, Option<ExprId>, NodeId, Range, Alive)>,
     pub(super) default: Option<(NodeId, Alive)>,
     pub(super) ty: Option<Type>,
@@ -41,7 +42,7 @@ impl Block {
     }
 }
 
-/// The function that is being lowered.
+/// The state of lowering the current function.
 pub(super) struct Cx<'a> {
     pub(super) func: FuncId,
     /// The source offset of the definition.
@@ -51,7 +52,7 @@ pub(super) struct Cx<'a> {
     pub(super) ret_var: Option<VarId>,
     /// The hidden parameter for variadic arguments, if they can be read.
     pub(super) arguments: Option<VarId>,
-    /// The hidden parameter for a large result.
+    /// The hidden parameter with the address at which a large structure result is stored.
     pub(super) ret_address: Option<VarId>,
     pub(super) exit: NodeId,
     /// The arguments as they were at the entry, if the size of the result is checked.

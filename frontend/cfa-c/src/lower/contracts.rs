@@ -44,18 +44,18 @@ pub(super) const MAX_PARTS: usize = 32;
 /// The frames and the loops with contracts whose text is being lowered, the innermost one last.
 #[derive(Default)]
 pub(super) struct OpenContracts {
-    /// What the next frame permits.
+    /// The memory that the next frame to be opened permits to be written or freed.
     permits: Vec<Permit>,
     /// Indices into [`Frames::frames`].
     frames: Vec<usize>,
     pub(super) loops: Vec<OpenLoop>,
-    /// The terms of the measure of the next loop statement.
+    /// The components of the termination measure (ranking function) of the next loop statement.
     pub(super) terms: Option<Vec<cfa_passes::Term>>,
     /// The bit-field whose storage unit is being stored.
     pub(super) written_bit_field: Option<BitField>,
 }
 
-/// An lvalue as a frame knows it, if it is a bit-field in memory.
+/// The storage unit and bit position of `lvalue` for frame checks, if it is a bit-field in memory.
 pub(super) fn bit_field_of(lvalue: &Lvalue) -> Option<BitField> {
     let (&Place::Memory(unit), Some(bits)) = (&lvalue.place, lvalue.bits) else { return None };
     Some(BitField { unit, unit_bits: bits.unit.bits, shift: bits.shift, width: bits.width })
@@ -322,7 +322,8 @@ impl<'a> Lower<'a> {
         self.annotations.frames.get_or_insert(Frames::new(state))
     }
 
-    /// Whether the current frame must permit writes to a variable or object with static storage.
+    /// Whether a write by the current code to a static variable with this `role` is subject to
+    /// frame checks. Library models, `errno` and the verifier's own state are exempt.
     pub(super) fn is_in_frames(&self, role: Role) -> bool {
         self.options.has_frames
             && self.file < self.library
@@ -390,8 +391,8 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Handles a write for which `is_outside` says that it lies outside the frame. Such a write is
-    /// an error, unless the frame is only a guess, or the write may be that of a handler.
+    /// Emits an `OutsideFrame` guard that fails if `is_outside` holds. The write is unsupported
+    /// instead if the frame was only inferred, or if the program has interrupt or signal handlers.
     pub(super) fn forbid(&mut self, is_outside: ExprId, range: Range) {
         if self.preemptible {
             let what = "write outside a frame in a program with interrupt or signal handlers";
@@ -410,10 +411,11 @@ impl<'a> Lower<'a> {
         self.guard(Fault::OutsideFrame, is_outside, Operands::None, range);
     }
 
-    /// Whether the frame must list a static object that is about to be written.
+    /// Whether a write to a static object with this `role` must be checked against the frame.
     ///
-    /// No contract of a caller can list a static local. Its value is arbitrary when a function is
-    /// checked, but a loop would have to change it.
+    /// Static locals and the library's state are exempt, because no caller's contract can list
+    /// them. A static local has an arbitrary value when a function is checked. A loop contract
+    /// would have to change such state, so a write in its loop gets an unsupported edge.
     pub(super) fn needs_permission(&mut self, role: Role, range: Range) -> bool {
         // The mask is as before when the handler returns. Only `longjmp` can leave it otherwise.
         let is_mask = self.file >= self.library && &*self.cx.name == MASK_FOR_HANDLER;
@@ -436,7 +438,9 @@ impl<'a> Lower<'a> {
         self.unsupported_if(in_loop, &format!("{what} in a loop with a contract"), range);
     }
 
-    /// Checks that the current frame lets code without a body write through a pointer.
+    /// Emits an unsupported edge that is taken if code without a body gets a `pointer` whose first
+    /// byte is outside the current frame. That the code otherwise stays within the frame is
+    /// reported as an assumption.
     pub(super) fn check_opaque_write(&mut self, pointer: ExprId, range: Range) {
         if !self.options.has_frames || !self.is_evaluated() {
             return;
@@ -456,7 +460,8 @@ impl<'a> Lower<'a> {
         self.rely_on(Assumption::OpaqueFrame, range);
     }
 
-    /// Whether the current frame forbids writing `size` bytes or, without a size, freeing an object.
+    /// The run-time condition that the current frame forbids writing `size` bytes at `start` or,
+    /// without a size, freeing that object. A later pass fills in the test.
     pub(super) fn is_outside_frame(
         &mut self,
         start: ExprId,

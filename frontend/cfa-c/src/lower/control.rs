@@ -9,7 +9,8 @@ use crate::types::Type;
 use super::{Lower, Val};
 
 impl<'a> Lower<'a> {
-    /// Branches to `yes` or `no`. Invalidates the current node.
+    /// Lowers the C condition `cond` with short-circuit evaluation, to continue at `yes` if it is
+    /// true and at `no` otherwise. The caller must then set the current node.
     pub(super) fn branch(&mut self, cond: ExprRef, yes: NodeId, no: NodeId) {
         match self.ast().expr(cond) {
             Expr::Unary(Unary::Not, arg) => self.branch(*arg, no, yes),
@@ -98,7 +99,7 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Continues only if `cond` holds.
+    /// Emits an assumption: executions in which `cond` is false end here without an error.
     pub(super) fn only_if(&mut self, cond: ExprId, range: Range) {
         let (yes, no) = (self.fresh(), self.fresh());
         self.assume(cond, yes, no, range);

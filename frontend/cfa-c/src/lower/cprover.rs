@@ -104,7 +104,8 @@ impl<'a> Lower<'a> {
         Some(self.int_value(holds))
     }
 
-    /// A quantifier is unsupported if a bound has the given truth for this value of its variable.
+    /// Tests that a quantifier's bound excludes `value`: assigns it to `var`, and reaches an
+    /// unsupported edge if the condition in `bound` then has the truth value in `bound`.
     fn require_failure(&mut self, var: VarId, value: i128, bound: (ExprRef, bool), range: Range) {
         let value = self.exprs.constant(self.vars[var.index()].ty, value);
         self.emit(Op::Assign { var, value }, range);
@@ -118,7 +119,8 @@ impl<'a> Lower<'a> {
         self.flow_to(fails, range);
     }
 
-    /// See [`c_libc::Caller::state`].
+    /// Zero-initialised global ghost variables, shared by all requests with the same `name` and
+    /// `types`. See [`c_libc::Caller::state`].
     pub(super) fn state_of(&mut self, name: &str, types: Vec<IntTy>, range: Range) -> Vec<VarId> {
         let key = (name.to_owned(), types);
         if !self.applications.contains_key(&key) {

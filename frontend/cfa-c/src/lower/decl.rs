@@ -190,7 +190,8 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Captures the operations of a static initialiser.
+    /// Runs `run` as the lowering of a static initialiser, and returns the operations that it emits
+    /// instead of leaving them in the graph.
     pub(super) fn captured(&mut self, run: impl FnOnce(&mut Self)) -> Vec<Op> {
         let before = self.cur;
         let start = self.fresh();

@@ -13,7 +13,8 @@ use rustc_hash::FxHashMap;
 
 use super::Lower;
 
-/// The lowering of the construct at a source range.
+/// The lowering state paired with the source range of one construct. Implements the traits through
+/// which the helper crates emit code.
 pub(super) struct Construct<'l, 'a, Syntax = ()> {
     pub(super) lower: &'l mut Lower<'a>,
     pub(super) range: Range,
@@ -27,7 +28,8 @@ impl<'a> Lower<'a> {
     }
 }
 
-/// Implements methods by those of [`Lower`] that also take the range.
+/// Generates trait methods that forward to methods of [`Lower`], with the construct's source range
+/// as an extra argument.
 macro_rules! forward {
     ($(fn $name:ident($($arg:ident: $ty:ty),*) $(-> $ret:ty)? = $target:ident;)*) => {$(
         fn $name(&mut self, $($arg: $ty),*) $(-> $ret)? {

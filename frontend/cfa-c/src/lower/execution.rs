@@ -36,7 +36,7 @@ const DRIVER_VARIABLES: [&str; 2] = ["__afl_fuzz_ptr", "__afl_fuzz_len"];
 /// The variables of the library whose values the concrete world lacks.
 const MISSING_VARIABLES: [&str; 2] = ["tzname", "in6addr_loopback"];
 
-/// The state of a lowering for execution.
+/// The extra state of lowering a module for execution in the concrete world, and not for proofs.
 pub(super) struct Execution {
     /// Whether the concrete library has a function of some name.
     is_provided: fn(&str) -> bool,
@@ -130,7 +130,8 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// The function that stands for a symbol of the library.
+    /// The bodyless function that stands for `symbol` of the concrete library, created on first
+    /// use.
     fn import(&mut self, symbol: &str, span: Span) -> FuncId {
         let imports = &mut self.execution.as_mut().expect("the module is for execution").imports;
         if let Some(&func) = imports.get(symbol) {

@@ -16,7 +16,7 @@ use super::unsequenced::{OperandBoundary, OperandStart};
 use super::{DEPTH_LIMIT, Lower, Val};
 
 impl<'a> Lower<'a> {
-    /// The value of an expression.
+    /// Lowers an expression with its side effects and checks, and returns its value.
     pub(super) fn value(&mut self, at: ExprRef) -> Val {
         let value = self.subscripted_value(at);
         self.expose(&value);
@@ -171,7 +171,8 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// `left && right;` as a statement.
+    /// Lowers `left && right` if `is_and`, and otherwise `left || right`, where the value is
+    /// discarded.
     fn discard_logical(&mut self, is_and: bool, left: ExprRef, right: ExprRef, range: Range) {
         let value = self.value(left);
         let before = self.cur;
@@ -332,7 +333,8 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Extracts an integer or pointer; an opaque value emits an unsupported edge.
+    /// The CFA expression and C type of a scalar, which may be floating. Any other value yields an
+    /// unsupported edge and a placeholder.
     pub(super) fn integer(&mut self, value: Val, range: Range) -> (ExprId, Type) {
         let (why, ty) = match value {
             Val::Int(_, Type::VaList) => ("variable argument list as a value".into(), Type::Void),
@@ -371,7 +373,8 @@ impl<'a> Lower<'a> {
         result
     }
 
-    /// Converts and returns the expression; the type is an integer or pointer type.
+    /// Converts `value` to the scalar type `to`, which may be floating, and returns the CFA
+    /// expression of its bits.
     pub(super) fn convert_int(&mut self, value: Val, to: &Type, range: Range) -> ExprId {
         match self.convert(value, to, range) {
             Val::Int(expr, Type::VaList) if *to == Type::VaList => expr,
@@ -443,7 +446,8 @@ impl<'a> Lower<'a> {
         value
     }
 
-    /// Saves the values that the edges may change.
+    /// Replaces by temporaries those `values` that read a variable which the edges with the indices
+    /// `edges` may assign.
     pub(super) fn save_changed(
         &mut self,
         values: &mut [Val],

@@ -45,7 +45,7 @@ impl Lower<'_> {
         (lowered, self.sites)
     }
 
-    /// Takes the graph and its tables.
+    /// Moves the graph, variables, functions and objects into a `Module` that starts at `start`.
     pub(super) fn take_module(&mut self, start: NodeId, main: FuncId) -> Module {
         let memory = take(&mut self.memory);
         Module {

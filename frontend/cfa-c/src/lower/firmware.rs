@@ -19,7 +19,8 @@ use super::{Binding, Init, Lower, Rank};
 use crate::layout::size_align;
 
 impl Lower<'_> {
-    /// Resolves the handlers, and the functions that the options name.
+    /// Finds the program's interrupt and signal handlers, from attributes and from the names in the
+    /// firmware options.
     pub(super) fn find_handlers(&mut self) -> Result<(), LoadError> {
         let (firmware, mut found) = (&self.options.firmware, Vec::new());
         for (file, ast) in self.asts.iter().enumerate() {
@@ -64,7 +65,8 @@ impl Lower<'_> {
         self.inits.push(Init { ops, rank: Rank::Explicit, span });
     }
 
-    /// Records what the attributes of a static object mean to the hardware.
+    /// Records the address space (flash, EEPROM) and the linker section of a static object, as its
+    /// attributes give them.
     pub(super) fn note_placement(
         &mut self,
         declaration: &c_sema::model::Declaration<'_>,
@@ -147,7 +149,8 @@ impl Lower<'_> {
             && self.unit().qualification(lvalue).top().volatile
     }
 
-    /// Ends the operation that starts at `begin` and that no handler interrupts, if there is one.
+    /// If `begin` is given, records that no interrupt handler runs between that node and the
+    /// current one.
     pub(super) fn end_uninterrupted(&mut self, begin: Option<NodeId>, range: Range) {
         if let Some(begin) = begin {
             let end = self.node_of_its_own(range);

@@ -96,7 +96,8 @@ impl Lower<'_> {
         (self.inits[at].rank == Rank::Declared).then_some((lvalue, at))
     }
 
-    /// See [`c_libc::Caller::read_global`].
+    /// Reads a global variable of the library, if the program uses it. See
+    /// [`c_libc::Caller::read_global`].
     pub(super) fn read_global(&mut self, name: &str, range: Range) -> Option<Val> {
         let (lvalue, _) = self.imported_global(name)?;
         Some(self.rvalue(lvalue, range))

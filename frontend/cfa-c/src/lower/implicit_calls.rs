@@ -22,9 +22,11 @@ enum Action {
 #[derive(Clone, Copy)]
 pub(super) struct Cleanup {
     action: Action,
-    /// The rest of the block.
+    /// The source range in which the cleanup is pending: from its declaration to the end of the
+    /// block.
     visible: Range,
-    /// The numbers of scopes and of targets of `break` and `continue` around the declaration.
+    /// The number of open blocks at the declaration. The next fields likewise count the enclosing
+    /// targets of `break` and `continue`.
     scopes: usize,
     breaks: usize,
     continues: usize,
@@ -37,7 +39,7 @@ impl<'a> Lower<'a> {
         self.push_cleanup(Action::Call(call), (at, scope.1));
     }
 
-    /// Registers a statement for the exits of the current block.
+    /// Registers the `statement` of a `_Defer`, to run at each exit of the current block.
     pub(super) fn defer(&mut self, statement: StmtRef) {
         let start = self.ast().stmt_range(statement).0;
         let end = self.cx.blocks.last().expect("a statement is in a block").range.1;
@@ -71,7 +73,7 @@ impl<'a> Lower<'a> {
         self.cx.cleanups = pending;
     }
 
-    /// Leaves the innermost scope at its end.
+    /// Closes the innermost block, and emits its cleanup calls and deferred statements.
     pub(super) fn leave_block(&mut self) {
         let depth = self.cx.blocks.len();
         self.run_cleanups(|cleanup| cleanup.scopes >= depth);
@@ -129,7 +131,8 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// The constructors or destructors in ascending order, with their priorities, files and offsets.
+    /// The destructors if `at_exit`, and otherwise the constructors, as (function, priority, file,
+    /// source offset), sorted by the last three.
     pub(super) fn hooks(&mut self, at_exit: bool) -> Vec<(cfa::FuncId, u64, usize, u32)> {
         let mut hooks = Vec::new();
         for (file, ast) in self.asts.iter().enumerate() {

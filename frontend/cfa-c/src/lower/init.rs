@@ -20,7 +20,7 @@ use super::{Lower, Val};
 enum Background {
     /// Zeros, which need not be written again.
     Zeroed,
-    /// The caller zeroes what remains.
+    /// Not yet zeroed: the caller afterwards zeroes the parts that the initialiser has not written.
     Pending,
     /// Whatever the object held before.
     Indeterminate,

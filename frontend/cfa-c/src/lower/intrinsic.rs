@@ -14,7 +14,8 @@ use super::lvalue::Place;
 use super::{Init, Lower, Rank, Val};
 
 impl<'a> Lower<'a> {
-    /// Lowers a call of an intrinsic; `None` for other functions and outside the library.
+    /// Lowers a call of an intrinsic, a primitive that only the C models of the library may use.
+    /// Returns `None` for other functions and in user code.
     pub(super) fn intrinsic(&mut self, call: &Call<'_, 'a>) -> Option<Val> {
         let Call { name, args, range, .. } = *call;
         if self.file < self.library {
@@ -71,7 +72,8 @@ impl<'a> Lower<'a> {
         self.emit(Op::Assign { var, value }, range);
     }
 
-    /// The result of a function that is over-approximated by any value of a scalar type.
+    /// An unmodelled value of the scalar type `ty` that stands for the result of the function
+    /// `name`.
     pub(super) fn unmodelled(&mut self, name: &str, ty: &Type, range: Range) -> Val {
         self.havoc(
             HavocOrigin::Unmodelled { what: format!("result of '{name}'").into() },
@@ -80,7 +82,8 @@ impl<'a> Lower<'a> {
         )
     }
 
-    /// Any value of a scalar type.
+    /// Emits a havoc with the given `origin`, and returns the arbitrary value of the scalar type
+    /// `ty`.
     pub(super) fn havoc(&mut self, origin: HavocOrigin, ty: &Type, range: Range) -> Val {
         let var = self.typed_temporary(ty);
         self.emit(Op::Havoc { var, origin }, range);

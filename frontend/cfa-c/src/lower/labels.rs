@@ -55,7 +55,7 @@ impl<'a> Lower<'a> {
         node
     }
 
-    /// `&&label`.
+    /// Lowers GNU C's `&&label` to the address of an empty object that stands for the label.
     pub(super) fn label_address(&mut self, name: LabelName<'a>, range: Range) -> Val {
         let ty = Type::Pointer(Type::Void.into());
         if let Some((_, addr)) = self.cx.label_addresses.iter().find(|(other, _)| *other == name) {
@@ -71,7 +71,8 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// `goto *value;`
+    /// Lowers the computed `goto *value;`. The case split over the labels is added at the end of
+    /// the function.
     pub(super) fn goto_value(&mut self, value: ExprRef, range: Range) {
         let pointer = Type::Pointer(Type::Void.into());
         let value = self.value(value);

@@ -24,7 +24,8 @@ use super::{Binding, Init, Lower, Rank, Val};
 
 /// The state of the lowering that concerns the C library.
 pub(super) struct Libc {
-    /// The result of [`c_libc::usages`] for each file.
+    /// For each file and expression, how much of the value the program observes; see
+    /// [`c_libc::usages`].
     pub(super) usages: Vec<Vec<Usage>>,
     /// Where `errno` is, if the program uses it.
     pub(super) errno: Option<Place>,
@@ -32,9 +33,10 @@ pub(super) struct Libc {
     pub(super) characters_restricted: bool,
     /// Further facts about the whole program that matter for calls of the library.
     pub(super) program: c_libc::ProgramFacts,
-    /// The user's entries, and those of the library.
+    /// The specification entries of the user and of the C library.
     pub(super) specifications: Rc<Specifications>,
-    /// The objects in which entries return results, by name and layout.
+    /// The addresses of the static buffers in which specified functions return results, by name and
+    /// (size, alignment).
     pub(super) static_objects: FxHashMap<(String, (u64, u64)), ExprId>,
     /// The temporaries of models that point into the library's own state.
     state_pointers: FxHashSet<VarId>,
@@ -58,8 +60,9 @@ impl Libc {
 }
 
 impl<'a> Lower<'a> {
-    /// Records the pointers into the library's state. Models get them from helpers that are given no
-    /// pointer, such as `__open_descriptors()`, and use them at once.
+    /// If `op`, in a model, assigns a pointer into the library's own state to a temporary, records
+    /// that temporary. Models get such pointers from helpers that take no pointer, such as
+    /// `__open_descriptors()`, and use them at once.
     pub(super) fn note_state_pointer(&mut self, op: &Op) {
         let is_pointer = |ty: &Type| matches!(ty, Type::Pointer(_));
         let var = match *op {
@@ -122,8 +125,9 @@ impl<'a> Lower<'a> {
         result
     }
 
-    /// The child of `vfork` runs in the frame of the caller, which an unsupported step in the model
-    /// cannot change. So the parent takes such a step in the caller too.
+    /// Emits an unsupported edge on the path on which `vfork` returns to the parent. The child runs
+    /// in the caller's stack frame and may have changed its variables, which an unsupported edge
+    /// inside the model would not cover.
     fn resume_parent(&mut self, result: &Val, range: Range) {
         let is_parent = match *result {
             Val::Int(child, _) => self.exprs.outside(child, -1, 0),
@@ -161,14 +165,16 @@ impl<'a> Lower<'a> {
         Some(value)
     }
 
-    /// Whether a library model reads characters that a `scanf` format may have constrained.
+    /// Whether the function being lowered is a library model that reads stream characters which a
+    /// `scanf` format of the program may have constrained.
     pub(super) fn reads_restricted(&self) -> bool {
         self.file >= self.library
             && self.libc.characters_restricted
             && c_libc::reads_characters(&self.cx.name)
     }
 
-    /// Whether the type of a model is compatible with the program's declaration.
+    /// Whether a model of type `ty` may define `name`: the program either does not declare the
+    /// name, or declares it as a function of a compatible type without a body.
     pub(super) fn can_define(&self, name: &str, ty: &FunctionType) -> bool {
         let Some(Binding::Func(func)) = self.externals.get(name) else {
             return !self.externals.contains_key(name);
@@ -179,7 +185,8 @@ impl<'a> Lower<'a> {
         c_libc::fits_declaration(ty, &self.signatures[func.index()].function_type())
     }
 
-    /// A value of a scalar type that is chosen once per execution and `subject`.
+    /// An implementation-defined value of a scalar type: an input that is chosen at start-up, and
+    /// shared by all uses of `subject`.
     pub(super) fn implementation_choice(
         &mut self,
         subject: &str,
@@ -204,7 +211,8 @@ impl<'a> Lower<'a> {
         value
     }
 
-    /// Calls a helper of the library, which is linked only if the program can observe its effect.
+    /// Calls a helper model and returns its result. Returns `None` and emits nothing at file scope,
+    /// or if the helper is not linked because the program cannot observe its effect.
     pub(super) fn call_if_linked(
         &mut self,
         helper: &str,
@@ -311,20 +319,24 @@ impl<'a> Lower<'a> {
         Some(self.call_values(func, values, range))
     }
 
-    /// Whether the program may register exit handlers.
+    /// Whether code may run at `exit`: `atexit` handlers, destructors, or the flushing of stream
+    /// buffers that the program has supplied.
     pub(super) fn has_exit_handlers(&self) -> bool {
         let is_linked = |model| self.library_function(model).is_some();
         is_linked("__run_exit_handlers") || is_linked(c_libc::USE_BUFFERS) || self.has_destructors()
     }
 
-    /// See [`c_libc::run_exit_handlers`].
+    /// Emits the calls of the handlers that the non-returning function `name` runs. See
+    /// [`c_libc::run_exit_handlers`].
     pub(super) fn run_exit_handlers(&mut self, name: &str, range: Range) {
         let usage = Usage::Discarded;
         let call = Call { name, func: None, args: &[], evaluated: None, usage, range };
         c_libc::run_exit_handlers(&mut self.library_call(&call).0, name);
     }
 
-    /// Ends a call of a function that the program may not define; see [`c_libc::use_buffers`].
+    /// Emits what follows a call of a function that the program does not define: an unsupported
+    /// edge if a `<math.h>` function lacks its declaration or a model would hide races, and the
+    /// effects of [`c_libc::use_buffers`].
     pub(super) fn after_library_call(&mut self, call: &Call<'_, 'a>) {
         if self.symbols.definition(self.file, call.name).is_some() {
             return;
@@ -347,7 +359,8 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// See [`c_libc::may_end_process`].
+    /// In user code, adds a path on which the call of `function` ends the process and runs the exit
+    /// handlers. See [`c_libc::may_end_process`].
     pub(super) fn may_end_process(&mut self, function: &str, range: Range) {
         let usage = Usage::Discarded;
         let call = Call { name: "exit", func: None, args: &[], evaluated: None, usage, range };
@@ -357,7 +370,9 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// A return from `main` is a call of `exit` (C17 5.1.2.2.3).
+    /// Emits the end of the entry function, up to its `exit` node: exit handlers and the leak
+    /// check. A return from `main` acts as a call of `exit` (C17 5.1.2.2.3); another entry function
+    /// runs the handlers only if unfreed memory is checked.
     pub(super) fn end_of_main(&mut self, exit: NodeId, range: Range) {
         if self.cur == exit {
             return;
@@ -381,7 +396,8 @@ impl<'a> Lower<'a> {
         self.edge(self.cur, exit, Op::Skip, range);
     }
 
-    /// Keeps the result of the entry function in globals: its objects belong to the caller.
+    /// Copies the result of the entry function to globals, so that the objects it points to, which
+    /// belong to the caller, do not count as leaked.
     fn hand_over_result(&mut self, range: Range) {
         let parts = self.signatures[self.cx.func.index()].ret_parts.clone().unwrap_or_default();
         for part in self.cx.ret_var.into_iter().chain(parts.iter().map(|slot| slot.var)) {

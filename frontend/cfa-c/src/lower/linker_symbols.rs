@@ -29,7 +29,8 @@ impl<'a> Lower<'a> {
             && !c_libc::names::GLOBALS.iter().any(|(name, _)| *name == key.name)
     }
 
-    /// The place of an undefined object that is a linker's symbol, or has the name or type of one.
+    /// The place of an undefined object if it is a symbol that the linker defines. The place is
+    /// unmodelled if only the name or type suggests such a symbol. `None` for an ordinary object.
     pub(super) fn linker_symbol(&mut self, key: SymbolKey<'a>, ty: &Type) -> Option<Place> {
         let (word, is_taken) = (self.machine.size_type(), self.preanalysis.is_symbol_taken(key));
         match linker::linker_symbol(key.name, self.options) {
@@ -56,7 +57,8 @@ impl<'a> Lower<'a> {
         self.annotations.undefined.contains(&object).then_some(object)
     }
 
-    /// A pointer as an integer. The address of an undefined object may be any number.
+    /// Converts a pointer to an integer, which exposes its object. The constant address of an
+    /// object that no file defines becomes an unmodelled number.
     pub(super) fn exposed(&mut self, pointer: ExprId, range: Range) -> ExprId {
         let Some(object) = self.undefined_object(pointer) else {
             return self.exprs.expose(pointer);
@@ -70,7 +72,8 @@ impl<'a> Lower<'a> {
         self.any_integer(origin, self.machine.size_type(), range)
     }
 
-    /// Makes it unsupported to compare or subtract the addresses of an undefined object and another.
+    /// Emits an unsupported edge if two constant pointers that are compared or subtracted point to
+    /// different objects, of which one is defined in no file.
     pub(super) fn relate_symbols(&mut self, pointers: [ExprId; 2], range: Range) {
         let [Some((one, _)), Some((other, _))] = pointers.map(|at| self.exprs.as_address(at))
         else {
@@ -85,7 +88,8 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Makes it unsupported to move a pointer out of an undefined object by a constant.
+    /// Emits an unsupported edge if `pointer` is a constant address outside the bounds of an object
+    /// that no file defines.
     pub(super) fn confine_to_symbol(&mut self, pointer: ExprId, range: Range) {
         if let Some(object) = self.undefined_object(pointer)
             && let Some((_, offset)) = self.exprs.as_address(pointer)

@@ -44,7 +44,8 @@ fn restriction(ty: &Type) -> Option<Restricted> {
 }
 
 impl Lower<'_> {
-    /// Lowers an intrinsic, given its name without the prefix; `None` if there is no such one.
+    /// Lowers an intrinsic `__cpa_loop_<name>`, by which generated code marks the parts of a loop
+    /// contract; `None` for an unknown `name`.
     pub(super) fn loop_marker(&mut self, name: &str, args: &[ExprRef], range: Range) -> Option<()> {
         if !self.is_evaluated() {
             return Some(());
@@ -120,7 +121,8 @@ impl Lower<'_> {
         Some(())
     }
 
-    /// Lowers the terms of a measure to code that no execution reaches.
+    /// Lowers the terms of a `decreases` clause, given as pairs of (source text, expression), to
+    /// disconnected code, and keeps them for the next loop statement.
     fn measure(&mut self, args: &[ExprRef]) -> Option<()> {
         let (interrupted, mut terms) = (self.cur, Vec::new());
         for &[text, term] in args.as_chunks().0 {
@@ -174,7 +176,8 @@ impl Lower<'_> {
         self.forbid(is_outside, clause);
     }
 
-    /// Records an assignment to an lvalue, if that is a local in memory or a member of one.
+    /// If the assigned expression `at` is a variable in memory or a member of one, records the
+    /// variables in its address as written locals of all enclosing loops with contracts.
     pub(super) fn note_assignment(&mut self, mut at: ExprRef, lvalue: &Lvalue) {
         while let Expr::Member { object, arrow: false, .. } = *self.ast().expr(at) {
             at = object;
@@ -192,7 +195,8 @@ impl Lower<'_> {
         self.options.has_contracts || self.sites.wanted()
     }
 
-    /// Records the type of a new variable.
+    /// Records that the named variable `var` is a Boolean or a pointer, if `ty` says so, so that a
+    /// havoc which replaces a loop can respect the type.
     pub(super) fn note_variable(&mut self, var: VarId, ty: &Type) {
         if self.may_cut_loops()
             && !self.vars[var.index()].temporary
@@ -202,7 +206,8 @@ impl Lower<'_> {
         }
     }
 
-    /// Records the type of an lvalue that has just been written.
+    /// Records that the store just emitted writes a Boolean or a pointer, if `lvalue` is one, so
+    /// that a havoc which replaces a loop can respect the type.
     pub(super) fn note_store(&mut self, lvalue: &Lvalue) {
         if self.may_cut_loops()
             && self.is_evaluated()
@@ -214,7 +219,9 @@ impl Lower<'_> {
         }
     }
 
-    /// Records an array that is converted to a pointer. One with a single element may be flexible.
+    /// Records the address and size of an array that decays to a pointer, as a hint for inferring
+    /// what loops write. Arrays of fewer than two elements are left out, since they may be
+    /// flexible.
     pub(super) fn note_array(&mut self, address: ExprId, ty: &Type) {
         if self.may_cut_loops()
             && matches!(ty, Type::Array(_, Some(2..)))

@@ -14,7 +14,8 @@ use super::lvalue::{Place, Slot};
 use super::{Binding, Lower};
 
 impl<'a> Lower<'a> {
-    /// Opens a loop statement. Its head must be the first node that was created for it.
+    /// Starts to record a loop statement for loop abstraction, with the locals that are visible in
+    /// it. The loop's head must be the first node that was created for the statement.
     pub(super) fn begin_site(&mut self, header: Header) {
         if !self.sites.wanted() || self.file >= self.library {
             return;
@@ -52,7 +53,8 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Records the variables and functions of the current file.
+    /// Records the global variables and functions of the current file for loop abstraction, if loop
+    /// sites are wanted.
     pub(super) fn record_file(&mut self) {
         if !self.sites.wanted() {
             return;

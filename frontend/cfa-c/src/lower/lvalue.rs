@@ -34,9 +34,11 @@ pub(super) struct Lvalue {
     pub(super) place: Place,
     pub(super) ty: Type,
     pub(super) bits: Option<Bits>,
-    /// Whether a read is an input.
+    /// Whether each read yields a new input, as for a volatile object if the firmware options say
+    /// so.
     pub(super) is_input: bool,
-    /// Whether no handler can interrupt an access or update, which they otherwise could.
+    /// Whether the lvalue is `_Atomic` in a program with threads or handlers, so that an access or
+    /// update must not be interrupted.
     pub(super) is_atomic: bool,
     /// Whether the lvalue has the qualifier `__flash`.
     pub(super) is_in_flash: bool,
@@ -276,7 +278,8 @@ impl<'a> Lower<'a> {
         Some(part)
     }
 
-    /// The subobject at a bit offset. No access to a bit-field touches the bytes in `gaps`.
+    /// The lvalue of the subobject at the offset `bit` in `whole`; unmodelled unless the layout is
+    /// `known`. `width` is given for a bit-field, whose accesses avoid the bytes in `gaps`.
     pub(super) fn part(
         &mut self,
         whole: &Place,
@@ -298,7 +301,7 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// See [`places::load`].
+    /// Emits a read of a scalar from `place`. See [`places::load`].
     pub(super) fn load(
         &mut self,
         place: &Place,
@@ -309,12 +312,12 @@ impl<'a> Lower<'a> {
         places::load(&mut self.emitter(range), place, ty, float)
     }
 
-    /// See [`places::store_at`].
+    /// Emits a write of a scalar to `place`. See [`places::store_at`].
     pub(super) fn store_at(&mut self, place: &Place, value: ExprId, range: Range) {
         places::store_at(&mut self.emitter(range), place, value);
     }
 
-    /// See [`places::temporary_place`].
+    /// Creates one temporary for each leaf of an aggregate type. See [`places::temporary_place`].
     pub(super) fn temporary_place(&mut self, ty: &Type) -> Place {
         places::temporary_place(&mut self.emitter((0, 0)), ty)
     }

@@ -131,7 +131,7 @@ struct Signature {
     vars: Vec<Rc<[Slot]>>,
     /// The global variables that pass the parts of a returned structure.
     ret_parts: Option<Rc<[Slot]>>,
-    /// The hidden parameter for a large result.
+    /// The hidden parameter with the address at which a large structure result is stored.
     ret_address: Option<VarId>,
     variadic: bool,
     /// The hidden parameter of a definition that reads its variadic arguments.
@@ -228,12 +228,13 @@ struct Lower<'a> {
     links: Links<'a>,
     /// Whether the code being lowered runs before the entry function.
     before_start: bool,
-    /// The result of [`Lower::is_preemptible`].
+    /// Whether a handler or a thread may interrupt the program, according to the preanalysis.
     preemptible: bool,
     memory: Memory,
     multiword: multiword::Multiword,
     inits: Vec<Init>,
-    /// The initialiser of each static object, keyed by its first variable or its address.
+    /// The index in `inits` of each static object's initialiser, keyed by the object's first
+    /// variable or its address.
     init_of: FxHashMap<ExprId, usize>,
     names: UniqueNames,
     calls: Vec<(Arc<str>, NodeId, Span)>,
@@ -244,16 +245,18 @@ struct Lower<'a> {
     /// What the passes must know about the source.
     annotations: Annotations,
     undefined_variables: undefined_variables::UndefinedVariables,
-    /// The number of operand groups so far.
+    /// The number of groups of unsequenced operands so far, from which each new group gets its
+    /// number.
     groups: usize,
     /// Whether all objects with external linkage lie in memory, because the program dereferences a
     /// pointer from the environment, which may point to any of them.
     externals_in_memory: bool,
     inlined: c_expand::InlinedEffects,
-    /// The first file that defines library functions.
+    /// The index of the first file with library models. All earlier files are the user's.
     library: usize,
     checks: checks::Checks,
-    /// The state of each uninterpreted function, by name and signature.
+    /// The ghost variables that `state_of` has created, such as the log of an uninterpreted
+    /// function, by name and types.
     applications: FxHashMap<(String, Vec<cfa::IntTy>), Vec<VarId>>,
     open_contracts: contracts::OpenContracts,
     libc: libc::Libc,
@@ -265,7 +268,8 @@ struct Lower<'a> {
     /// The bodyless functions whose behaviour is assumed.
     undefined: BTreeSet<String>,
     fixed_code: c_expand::FixedCode,
-    /// See [`cfa::CheckedModule::drafts`].
+    /// Guessed specification entries for functions without a body, by name. See
+    /// [`cfa::CheckedModule::drafts`].
     drafts: std::collections::BTreeMap<Arc<str>, String>,
     /// What functions without a body can reach; created for the first such function.
     pointees: Option<c_sema::pointees::PointeeBuilder<'a>>,
@@ -313,7 +317,7 @@ pub(crate) fn lower_for_execution<'a>(
     Ok(lowering.into_executable(main))
 }
 
-/// The state before the first declaration.
+/// Creates the initial state of lowering. Fails if semantic analysis has found an error in a unit.
 fn begin<'a>(
     Units { sources, asts, symbols, model, library }: Units<'a>,
     options: &'a Options,
@@ -447,7 +451,7 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// The model of the current unit.
+    /// The semantic model (types and resolved names) of the current translation unit.
     fn unit(&self) -> UnitModel<'a> {
         self.model.unit(self.file, self.ast())
     }
@@ -533,20 +537,21 @@ impl<'a> Lower<'a> {
         self.graph.node(self.cx.func, false)
     }
 
-    /// Appends an operation at the current node.
+    /// Appends an operation at the current node, after the check that the frame of a contract
+    /// permits its writes.
     fn emit(&mut self, op: Op, range: Range) {
         self.check_frame(&op, range);
         self.emit_unchecked(op, range);
     }
 
-    /// Appends an operation that no frame condition restricts.
+    /// Appends an operation without checking its writes against the frame of a contract.
     fn emit_unchecked(&mut self, op: Op, range: Range) {
         let next = self.fresh();
         self.edge(self.cur, next, op, range);
         self.cur = next;
     }
 
-    /// Continues at `node`.
+    /// Adds a skip edge from the current node to `node`, which becomes the current node.
     fn flow_to(&mut self, node: NodeId, range: Range) {
         self.edge(self.cur, node, Op::Skip, range);
         self.cur = node;

@@ -16,13 +16,14 @@ use super::{Init, Lower, Rank, Val};
 /// The state of the lowering that concerns arithmetic and vector types of several words.
 #[derive(Default)]
 pub(super) struct Multiword {
-    /// The constants that temporaries are bound to.
+    /// A map from the temporaries that hold words of multiword values to their constant values,
+    /// where known.
     pub(super) constants: FxHashMap<ExprId, ExprId>,
     rounding: Option<VarId>,
 }
 
 impl Lower<'_> {
-    /// See [`words::words`].
+    /// Splits an arithmetic value into its words, in address order. See [`words::words`].
     pub(super) fn words(&mut self, value: Val, range: Range) -> Vec<ExprId> {
         words::words(&mut self.emitter(range), value)
     }
@@ -69,7 +70,8 @@ impl Lower<'_> {
         Some(Lvalue::new(self.offset_place(&whole.place, offset), (**element).clone()))
     }
 
-    /// The first operand of a subscript, where a vector acts as an array.
+    /// Prepares the operand `a` of `a[i]`: a vector decays to a pointer like an array, and an
+    /// integer gets a standard type.
     pub(super) fn subscripted(&mut self, value: Val, range: Range) -> Val {
         match value {
             Val::Aggregate(place, Type::Vector(element, count)) => {

@@ -50,7 +50,7 @@ pub(super) struct Memory {
     pub(super) alignments: FxHashMap<usize, u64>,
     pub(super) standard_streams: Vec<ObjectId>,
     pub(super) stream_allocator: Option<FuncId>,
-    /// See [`cfa::Module::thread_locals`].
+    /// The objects of which each thread has its own copy. See [`cfa::Module::thread_locals`].
     pub(super) thread_locals: Vec<cfa::ObjectId>,
     /// Where the objects would end if they were placed densely.
     end: Option<u64>,
@@ -97,7 +97,8 @@ impl<'a> Lower<'a> {
         Some(self.exprs.address(id, 0, self.machine.size_type()))
     }
 
-    /// Records that a value may be kept, if it points into a declared object.
+    /// If `value` is the address of a declared object, with any offset, marks the object as
+    /// `is_exposed`: the program may keep a pointer to it.
     pub(super) fn expose(&mut self, value: &Val) {
         let &Val::Int(mut pointer, Type::Pointer(_)) = value else { return };
         while let ExprKind::Pointer(PointerExpr::Offset { base, .. }) = self.exprs.get(pointer).kind
@@ -190,15 +191,18 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Records that an object may share its storage with others (C17 6.4.5p7, 6.5.2.5p7).
+    /// Records the object at `address` as a string or compound literal, which may share its storage
+    /// with other literals (C17 6.4.5p7, 6.5.2.5p7). `bytes` are its contents, if known.
     pub(super) fn note_literal(&mut self, address: ExprId, bytes: Option<Vec<u8>>) {
         if let Some((object, _)) = self.exprs.as_address(address) {
             self.annotations.literals.insert(object, Literal { bytes });
         }
     }
 
-    /// Allocates a static object. `more` is the size in bytes of its flexible array member, if
-    /// known.
+    /// Creates the storage of a static object: variables if its address is not `taken` and its type
+    /// can be split, and otherwise memory. `more` is the size in bytes of its flexible array
+    /// member; `None` means unknown, and makes the object unmodelled. `local` is the name for
+    /// messages.
     pub(super) fn static_binding(
         &mut self,
         name: &str,
@@ -242,7 +246,9 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Allocates a local object; `filled` indicates that it is initialised immediately.
+    /// Creates the storage of a local that is declared at the source offset `at`, and returns it
+    /// with the action that starts its lifetime. `filled` says that the local is initialised at
+    /// once, and `taken` that its address is taken.
     pub(super) fn local_binding(
         &mut self,
         name: &str,
@@ -323,7 +329,8 @@ impl<'a> Lower<'a> {
         (Binding::Place(Place::Memory(addr), ty), LifetimeStart::Alloc { var, size, align })
     }
 
-    /// Starts the lifetime of an object.
+    /// Emits the start of a local's lifetime: its allocation, if needed, and indeterminate contents
+    /// unless it is `filled` by an initialiser at once.
     pub(super) fn start_lifetime(&mut self, lifetime: &LifetimeStart, filled: bool, range: Range) {
         if let LifetimeStart::Declared(object, _) = *lifetime {
             self.emit(ObjectOp::StorageLive(object).into(), range);

@@ -121,7 +121,7 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// A value of type `int`, such as a truth value, whose expression may have another width.
+    /// Casts `value`, such as a truth value of another width, to the target's `int`.
     pub(super) fn int_value(&mut self, value: ExprId) -> Val {
         Val::Int(self.exprs.cast(value, self.machine.int()), Type::int(self.machine))
     }

@@ -74,7 +74,7 @@ impl<'a> Lower<'a> {
         self.is_checked(Fault::ForbiddenNull)
     }
 
-    /// Lists attributes that are not checked as assumptions.
+    /// Reports the attributes `names` as unchecked assumptions, if promises are checked here.
     pub(super) fn trust(&mut self, names: impl IntoIterator<Item = &'static str>, range: Range) {
         if self.checks_promises() {
             for name in names {
@@ -83,7 +83,8 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Checks the arguments of a call against the declarations of the callee.
+    /// Emits the checks that the arguments satisfy the callee's `promises`, such as `nonnull`, and
+    /// reports unmodelled attributes as assumptions.
     pub(super) fn check_arguments(
         &mut self,
         call: &Call<'_, 'a>,
@@ -96,7 +97,8 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Checks the arguments of a function that the program defines.
+    /// Checks the arguments of a call against the promises of `func`, a function that the program
+    /// defines. Promises that the checks in the body already cover are left out.
     pub(super) fn check_call_of_body(&mut self, func: FuncId, call: &Call<'_, 'a>, values: &[Val]) {
         let Some(mut promises) = self.promises.get(&func).map(|it| Promises::clone(it)) else {
             return;
@@ -160,7 +162,8 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Checks the value that a `return` statement has stored.
+    /// Checks the value that a `return` statement has stored against the current function's
+    /// attributes `returns_nonnull` and `alloc_size`.
     pub(super) fn check_result(&mut self, range: Range) {
         if let Some(promises) = self.promises.get(&self.cx.func).cloned()
             && let Some(var) = self.cx.ret_var
@@ -174,7 +177,8 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Checks that the current function may return (C17 6.7.4p8).
+    /// At a return from a function that is declared `noreturn`, emits a guard that always fails
+    /// (C17 6.7.4p8).
     pub(super) fn check_may_return(&mut self, range: Range) {
         let never_returns = self.promises.get(&self.cx.func).is_some_and(|it| it.never_returns);
         if !never_returns || !self.is_checked(Fault::UnreachableReached) {
@@ -234,8 +238,9 @@ impl<'a> Lower<'a> {
         is_declared && !self.is_described(name)
     }
 
-    /// What a function returns if it is an allocator without a body. It is a handle if the program
-    /// can neither look into the object nor pass it to `free`.
+    /// The kind of resource that `func` returns, if its attributes declare it as an allocator and
+    /// it has no body. The resource is a handle if the program can neither look into the object nor
+    /// pass it to `free`.
     pub(super) fn allocated_resource(&self, func: FuncId) -> Option<Resource> {
         let (promises, signature) = (self.promises.get(&func)?, &self.signatures[func.index()]);
         let Type::Pointer(pointee) = &signature.ret else { return None };
@@ -305,8 +310,9 @@ impl<'a> Lower<'a> {
             || own.is_some_and(|own| own.is_pure || own.read_only.contains(&parameter))
     }
 
-    /// Lets no counterexample pass a function without a body that may count a reference to a structure
-    /// from a declared allocator, or become its owner.
+    /// Blocks counterexamples after a call of a function without a body that gets a structure from
+    /// a declared allocator. The function may count a reference to the structure or become its
+    /// owner, which is not modelled.
     pub(super) fn may_take_ownership(
         &mut self,
         call: &Call<'_, 'a>,
@@ -390,8 +396,9 @@ impl<'a> Lower<'a> {
         promises
     }
 
-    /// Limits what a function without a body writes at each argument to what its declarations permit.
-    /// An array of numbers whose length is not constant is written here.
+    /// Returns, for each argument of a function without a body, how much its declarations let it
+    /// write there. An array of numbers whose length is not constant is havocked here, and then
+    /// needs no further write.
     pub(super) fn limit_writes(
         &mut self,
         call: &Call<'_, 'a>,

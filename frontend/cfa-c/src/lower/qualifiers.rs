@@ -9,8 +9,8 @@ use super::assumptions::Assumption;
 use super::{Binding, Lower, Val};
 
 impl<'a> Lower<'a> {
-    /// Makes a static object read-only if it is defined as `const` and writes are checked. The
-    /// contents of a large one become its table.
+    /// Makes a static object read-only if it is defined as `const` and writes to constants are
+    /// checked. The initialiser of a large such object is evaluated to a table.
     pub(super) fn protect_constant(&mut self, declaration: &Declaration<'a>, binding: &Binding) {
         let unit = self.unit();
         if self.checks.has(cfa::Fault::WriteToConstant)
@@ -24,8 +24,9 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Records whether the expression that has just been lowered accesses a volatile object.
-    /// Casting the qualifier away and passing the address to a library function count as accesses.
+    /// If the expression just lowered accesses a volatile object other than as an input, reports
+    /// the assumption that only the program changes the object. Casting the qualifier away and
+    /// passing the address to a library function count as accesses.
     pub(super) fn note_access(&mut self, at: ExprRef, value: &Val) {
         if !self.has_qualifiers[self.file] {
             return;

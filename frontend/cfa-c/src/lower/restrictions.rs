@@ -9,7 +9,8 @@ use super::{Lower, Val};
 use crate::ast::{Binary, Expr, ExprRef, Range};
 
 impl<'a> Lower<'a> {
-    /// Lowers a call that assumes a condition or asks whether one can hold; `None` for others.
+    /// Lowers a call of an assumption function such as `__VERIFIER_assume`, or of the coverage goal
+    /// `__CPROVER_cover`; `None` for other functions.
     pub(super) fn restriction_or_goal(&mut self, call: &Call<'_, 'a>) -> Option<Val> {
         let &Call { name, args: &[cond], range, .. } = call else { return None };
         let mark = match name {
@@ -53,7 +54,8 @@ impl<'a> Lower<'a> {
         self.condition(value, call.range)
     }
 
-    /// Assumes `a || b` as `if (!a) assume(b)`, so that `b` gets marks of its own.
+    /// Emits the assumption `cond` with `mark`. A condition with alternatives is split: `a || b` is
+    /// assumed as `if (!a) assume(b)`, so that `b` gets marks of its own.
     fn assume_parts(&mut self, cond: ExprRef, mark: Mark) {
         let range = self.expr_range(cond);
         match *self.ast().expr(cond) {

@@ -20,7 +20,7 @@ use super::lvalue::{PARTS, Place};
 use super::promises::Writable;
 use super::{Binding, Lower, Signature, Val};
 
-/// Code that is not analysed.
+/// Code whose effects are over-approximated: a function without a body, or inline assembly.
 enum OpaqueCode {
     Function(Arc<str>),
     Assembly,
@@ -45,8 +45,9 @@ impl OpaqueCode {
 }
 
 impl<'a> Lower<'a> {
-    /// The effects of a call of a function outside the library: it may write what the types of its
-    /// arguments lead to, within the `limits` for each, and call the functions that it finds there.
+    /// Emits the assumed effects of a function without a body that is not in the C library. The
+    /// function may write the memory that is reachable by the types of its arguments, within the
+    /// `limits` for each, and call the functions that it finds there.
     pub(super) fn assume_effects(
         &mut self,
         call: &Call<'_, 'a>,
@@ -109,8 +110,9 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Lets a call change the variables that no file defines, of which some may be declared only in
-    /// later blocks.
+    /// Emits a call of a generated function that havocs the variables which no file defines, since
+    /// `callee` may change them. The function's body is added later, because later blocks may
+    /// declare more such variables.
     fn write_undefined_variables(&mut self, callee: &str, range: Range) {
         let has_any = self.symbols.externals().any(|(name, symbol)| {
             let key = SymbolKey { name, unit: None };
@@ -155,7 +157,8 @@ impl<'a> Lower<'a> {
         self.call_stub(OpaqueCode::Assembly, arguments, range);
     }
 
-    /// What types say about the memory that code which is not analysed is given.
+    /// The table that describes, by type, which memory and functions code without a body can reach
+    /// through a pointer. Created on first use.
     fn pointees(&mut self) -> &mut PointeeBuilder<'a> {
         let builder = self.pointees.take().unwrap_or_else(|| {
             let units = self.asts.iter().enumerate().map(|(file, ast)| self.model.unit(file, ast));
@@ -170,7 +173,9 @@ impl<'a> Lower<'a> {
         self.pointees.insert(builder)
     }
 
-    /// Calls a new stub, unless there are no `arguments`. Returns the edge.
+    /// Creates a stub that stands for the effects of the `opaque` code on the memory that
+    /// `arguments` reach, and emits its call. Returns the call's edge, or `None` if there are no
+    /// arguments.
     fn call_stub(
         &mut self,
         opaque: OpaqueCode,

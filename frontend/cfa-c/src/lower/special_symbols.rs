@@ -26,7 +26,8 @@ impl Lower<'_> {
         })
     }
 
-    /// Records the assumptions about linking on which the use of an identifier rests.
+    /// For a use of the identifier `name`, checks its declared type against its definition, and
+    /// reports the assumptions about undefined weak symbols and inline definitions.
     pub(super) fn note_reference(&mut self, at: ExprRef, name: &str, range: Range) {
         if !matches!(self.binding(at), Some(Binding::Func(_) | Binding::Place(..))) {
             return;

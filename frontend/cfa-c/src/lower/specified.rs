@@ -14,7 +14,8 @@ use super::call::Call;
 use super::{Init, Lower, Rank, Val};
 
 impl<'a> Lower<'a> {
-    /// Lowers a call of an alias as one of its target; `None` for other functions.
+    /// Lowers a call of a name that a specification declares as an alias, as a call of the alias's
+    /// target; `None` for other functions.
     pub(super) fn call_alias(&mut self, call: &Call<'_, 'a>) -> Option<Val> {
         let specifications = Rc::clone(&self.libc.specifications);
         let alias = alias_for(&specifications, call.name)?;
@@ -67,7 +68,8 @@ impl<'a> Lower<'a> {
         result
     }
 
-    /// Expands the entry of a function; `None`, and no code, if it has none.
+    /// Emits the checks and effects of the callee's specification entry, and returns the call's
+    /// result. Returns `None` and emits nothing if there is no entry.
     pub(super) fn call_entry(&mut self, call: &Call<'_, 'a>, values: &[Val]) -> Option<Val> {
         let (mut out, description) = self.library_call(call);
         let result = c_libc::expand_entry(&mut out, &description, values)?;
@@ -75,7 +77,8 @@ impl<'a> Lower<'a> {
         Some(result)
     }
 
-    /// See [`c_libc::Caller::static_object`].
+    /// The address of a zero-initialised static object, shared by all requests with the same `name`
+    /// and `layout` (size, alignment). See [`c_libc::Caller::static_object`].
     pub(super) fn static_object(&mut self, name: &str, layout: (u64, u64), range: Range) -> ExprId {
         let (key, word) = ((name.to_owned(), layout), self.machine.size_type());
         if let Some(&known) = self.libc.static_objects.get(&key) {
@@ -93,7 +96,8 @@ impl<'a> Lower<'a> {
         addr
     }
 
-    /// Ends the process by a call of the function `name`.
+    /// Emits the end of the process by the function `name`, such as `exit`: its exit handlers and
+    /// the leak check. The code that follows is unreachable.
     pub(super) fn end_process(&mut self, name: &str, range: Range) {
         self.run_exit_handlers(name, range);
         self.check_exit(Roots::StaticAndStack, range);

@@ -153,7 +153,7 @@ impl<'a> Lower<'a> {
         done
     }
 
-    /// The body of a loop is a block even without braces (C17 6.8.5p5).
+    /// Lowers the body of a loop, which is a block of its own even without braces (C17 6.8.5p5).
     fn substatement(&mut self, at: StmtRef) -> Result<(), ParseError> {
         if !matches!(self.ast().stmt(at), Stmt::Expr(_)) {
             return self.stmt(at);

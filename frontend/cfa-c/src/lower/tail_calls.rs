@@ -12,7 +12,9 @@ use crate::ast::{Expr, ExprRef, Range};
 use super::Lower;
 
 impl Lower<'_> {
-    /// Records the value of a `return` statement, if it is a forced tail call.
+    /// If the operand `value` of a `return` is a `musttail` call and memory is checked, records
+    /// that the function's locals end before the call. With large structures or `alloca`, the call
+    /// is unsupported.
     pub(super) fn note_tail_call(&mut self, value: ExprRef) {
         let Expr::Call(_, args) = self.ast().expr(value) else { return };
         if !self.ast().tail_calls.contains(&value) || !self.checks.has_memory() {
@@ -30,15 +32,15 @@ impl Lower<'_> {
         }
     }
 
-    /// Whether the current function has objects that belong to no block.
+    /// Whether the current function mentions `alloca`, whose objects belong to no block.
     fn calls_alloca(&self) -> bool {
         let function = self.funcs[self.cx.func.index()].span;
         self.ast().exprs.iter().any(|(expr, (start, _))| (function.start..function.end).contains(start)
  && matches!(expr, Expr::Ident(name) if matches!(cfa::plain_name(name), "alloca" | "alloca_with_align")))
     }
 
-    /// Leaves the current function if the call at `range`, whose arguments have been evaluated, is a
-    /// forced tail call.
+    /// If the call at `range` is a `musttail` call, emits a step at the function's closing brace,
+    /// so that the locals' lifetimes end before the call. The arguments must already be evaluated.
     pub(super) fn leave_before_call(&mut self, range: Range) {
         if self.cx.tail_call == Some(range) {
             let end = self.funcs[self.cx.func.index()].span.end;

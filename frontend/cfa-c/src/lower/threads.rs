@@ -34,7 +34,8 @@ impl Lower<'_> {
         self.end_uninterrupted(begin, range);
     }
 
-    /// Refuses to read or assign an atomic lvalue that is no scalar.
+    /// In a program with threads, emits an unsupported edge for an access to an `_Atomic`
+    /// structure, union or multiword value.
     pub(super) fn refuse_atomic_aggregate(&mut self, lvalue: &Lvalue, range: Range) {
         let is_aggregate = matches!(lvalue.ty, Type::Record(_)) || lvalue.ty.is_multiword();
         if lvalue.is_atomic && is_aggregate && self.has_threads() {
@@ -42,7 +43,8 @@ impl Lower<'_> {
         }
     }
 
-    /// Notes that the edges from `first` on access a bit-field.
+    /// For race detection, records that the edges from index `first` on access the memory location
+    /// that `lvalue` shares with adjacent bit-fields. Does nothing for other lvalues.
     pub(super) fn note_bit_field(&mut self, lvalue: &Lvalue, first: usize, kind: AccessKind) {
         if let (Place::Memory(unit), Some(bits)) = (&lvalue.place, lvalue.bits)
             && self.has_threads()

@@ -17,7 +17,7 @@ use super::{Lower, Val};
 
 /// The most Booleans of one object that are restricted to 0 and 1.
 const MAX_BOOLEANS: usize = 1024;
-/// The functions of AddressSanitizer that forbid accesses to bytes behind their first argument.
+/// The functions of AddressSanitizer that make memory at their first argument inaccessible.
 const POISONING: [&str; 2] =
     ["__asan_poison_memory_region", "__sanitizer_annotate_contiguous_container"];
 
@@ -116,7 +116,9 @@ impl<'a> Lower<'a> {
         self.may_end_process("the call", range);
     }
 
-    /// Emits the case of a call through a pointer in which that points to no function of the program.
+    /// Emits the unsupported branch of an indirect call, on which the pointer matches no function
+    /// of the program. The unknown callee may call the functions among `values`, and may end the
+    /// process.
     pub(super) fn refuse_callee(&mut self, values: &[Val], range: Range) {
         self.unsupported(Construct::InvalidCallee, range);
         let usage = c_libc::Usage::Discarded;
@@ -158,7 +160,7 @@ impl<'a> Lower<'a> {
         Val::Aggregate(place, ty.clone())
     }
 
-    /// The offsets of the first bytes of a type that can only be 0 or 1.
+    /// The byte offsets of the `_Bool` parts of a type, at most `MAX_BOOLEANS` of them.
     pub(super) fn boolean_offsets(&self, ty: &Type) -> Vec<u64> {
         crate::layout::boolean_offsets(ty, self.records, self.machine, MAX_BOOLEANS)
     }
@@ -177,7 +179,8 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Gives a pointer to the first Boolean of an array the type of a pointer to the whole array.
+    /// If `arg` is an array whose elements are or contain Booleans, gives its decayed `value` the
+    /// type of a pointer to the whole array. Other values are unchanged.
     pub(super) fn with_array_type(&mut self, arg: ExprRef, value: &Val) -> Val {
         if let Val::Int(pointer, Type::Pointer(target)) = value
             && !self.boolean_offsets(target).is_empty()
@@ -212,7 +215,8 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Adds the assumptions about the undefined functions that are called.
+    /// Adds sentences to the report's list of assumptions: about the called functions without a
+    /// body, pointers from outside the program, and the program's own `__CPROVER_` functions.
     pub(super) fn assume_environment(&mut self) {
         for func in &self.funcs {
             if func.body.is_some() && names::belongs_to_cbmc(&func.name) {

@@ -20,7 +20,8 @@ pub(super) struct UndefinedVariables {
     pub(super) variables: BTreeMap<VarId, bool>,
     /// The addresses of the undefined variables in memory, each with the offsets of its Booleans.
     pub(super) objects: BTreeMap<ExprId, Vec<u64>>,
-    /// The function of each call, as a stub without arguments.
+    /// For each call that may change the variables, the generated function that havocs them, as a
+    /// stub without arguments.
     pub(super) writers: Vec<Stub>,
 }
 

@@ -33,7 +33,8 @@ pub(super) struct OperandBoundary {
 }
 
 impl Lower<'_> {
-    /// Starts an operand group at the current node.
+    /// Starts a group of mutually unsequenced operands, such as the arguments of a call, at the
+    /// current node.
     pub(super) fn begin(&mut self) -> OperandStart {
         self.groups += 1;
         OperandStart { node: self.cur, edge: self.graph.edges.len(), group: self.groups }
@@ -58,8 +59,9 @@ impl Lower<'_> {
         }
     }
 
-    /// Records that only one of the evaluation orders of an expression is analysed. Returns the
-    /// operation that must precede it if the options require all orders.
+    /// Records that only one evaluation order of the expression at `span` is analysed. If the
+    /// options require all orders or loop sites, returns an unsupported operation for the caller to
+    /// emit.
     pub(super) fn assume_one_order(&mut self, span: Span) -> Option<Op> {
         self.evaluation_order.get_or_insert(span);
         (self.options.require_all_orders || self.options.loop_sites)

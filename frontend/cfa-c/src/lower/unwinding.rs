@@ -9,7 +9,9 @@ use super::Lower;
 use crate::ast::Range;
 
 impl Lower<'_> {
-    /// Starts a loop statement at `head`, and returns where its back edges must lead.
+    /// Starts a loop statement at `head`, and returns the node to which its back edges must lead.
+    /// If the loop has an unwinding bound, that node counts the iterations and checks the bound;
+    /// otherwise it is `head`.
     pub(super) fn enter_loop(&mut self, head: NodeId, range: Range) -> NodeId {
         let function = (&*self.cx.name, self.cx.start);
         let bound = loop_bound(self.ast(), &self.sources[self.file], function, range, self.options);

@@ -35,7 +35,8 @@ impl Lower<'_> {
         Some(var)
     }
 
-    /// Records the C-level type information of a variable.
+    /// Records what the C type `ty` says about `var` beyond its width: the floating-point format
+    /// and, for loop contracts, whether it is a Boolean or a pointer.
     pub(super) fn describe(&mut self, var: VarId, ty: &Type) {
         self.vars[var.index()].float = ty.format();
         self.note_variable(var, ty);

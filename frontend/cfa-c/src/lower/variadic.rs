@@ -12,7 +12,8 @@ use super::lvalue::Place;
 use super::{Lower, Val};
 
 impl<'a> Lower<'a> {
-    /// The value of a call of `va_start`, `va_arg`, `va_copy` or `va_end`.
+    /// Lowers a call of the builtin for `va_start`, `va_arg`, `va_copy` or `va_end`; `None` for
+    /// other functions and unsuitable operands.
     pub(super) fn variable_list(
         &mut self,
         name: &str,

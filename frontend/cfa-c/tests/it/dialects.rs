@@ -47,7 +47,8 @@ fn clang_pads_atomic_structures() {
     check(types, "sizeof(big)", [17, 17, 17]);
 }
 
-/// Whether a declaration leaves a variable without a value.
+/// Whether lowering the local `declaration` in `dialect` emits a havoc, that is, leaves some bytes
+/// uninitialised.
 fn leaves_bytes(declaration: &str, dialect: Dialect) -> bool {
     let text = format!("union u {{ char c; long l; }}; int main(void) {{ {declaration}; }}");
     load(&text, dialect).edges.iter().any(|edge| matches!(edge.op, Op::Havoc { .. }))

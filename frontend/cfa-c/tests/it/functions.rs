@@ -156,7 +156,8 @@ fn assumptions_and_ends() {
     );
 }
 
-/// Initialisers and sizes that cannot be lowered exactly are unsupported.
+/// A range designator with side effects and an array length from a huge range designator are
+/// unsupported.
 #[test]
 fn initialisers_and_sizes_that_are_refused() {
     for (text, construct) in [
@@ -398,7 +399,8 @@ fn truth_of_arguments() {
     );
 }
 
-/// A function with empty parentheses takes the arguments of the type of the pointer.
+/// A function that is defined with empty parentheses is a possible callee of a pointer whose type
+/// has parameters.
 #[test]
 fn empty_parentheses_take_any_arguments() {
     check(

@@ -91,7 +91,8 @@ fn native_trace(executable: &Path, case: i128) -> Vec<i128> {
     trace
 }
 
-/// The program with the models, in which the values that they over-approximate are inputs.
+/// Loads `file`, preprocessed with the flag `variant`, and turns the unmodelled results and choices
+/// of the library models into inputs, so that a search can choose them.
 fn model(file: &Path, variant: &str) -> Program {
     let source =
         Source { name: file.display().to_string(), text: cc(file, &["-E", "-P", variant]) };
@@ -119,7 +120,8 @@ fn model(file: &Path, variant: &str) -> Program {
     program
 }
 
-/// Best-first search over sequences of choices, which prefers those that match more of the trace.
+/// Searches for inputs with which the models reproduce `trace`, the observations of the test `case`
+/// on real glibc. The search is best-first, and prefers choices that match more of the trace.
 fn reproduce(
     program: &Program,
     machine: &mut Interpreter,
@@ -159,8 +161,8 @@ fn reproduce(
     ))
 }
 
-/// Supplies the case, glibc's trace and a sequence of choices; then proposes values for the next
-/// one.
+/// The source of inputs for one run of the search. Supplies the case, glibc's trace and the fixed
+/// `choices`, and then collects candidate values for the next choice.
 struct Oracle<'a> {
     program: &'a Program,
     case: i128,

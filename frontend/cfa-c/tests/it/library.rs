@@ -47,7 +47,8 @@ fn addresses_are_passed_as_numbers_too() {
     }
 }
 
-/// Whether a program has the stores of `%n`. Nothing in it may be unsupported.
+/// Whether the lowered program contains the stores of a `%n` conversion. Asserts that nothing in
+/// the program is unsupported.
 fn stores_count(text: &str) -> bool {
     let program = load(text);
     assert_eq!(unsupported(&program), [""; 0], "{text}");
@@ -92,8 +93,8 @@ fn formats_that_store_numbers() {
     }
 }
 
-/// Systems differ in whether `swprintf` gets the size of its buffer, and in the width of its
-/// characters.
+/// The format of `swprintf` is scanned for `%n` both with the Windows signature (no size, 16-bit
+/// characters) and with the standard one.
 #[test]
 fn functions_that_differ_between_systems() {
     let windows = "int swprintf(unsigned short *, const unsigned short *, ...); int main(void) { unsigned short b[9];";
@@ -106,7 +107,7 @@ fn functions_that_differ_between_systems() {
     assert!(stores_count(&format!("{standard} int n; return swprintf(b, 9, (int *)0, &n); }}")));
 }
 
-/// Unmodelled output of `sprintf` cannot support a counterexample.
+/// The output of `sprintf` for `%f` is lowered to unmodelled values.
 #[test]
 fn unmodelled_output_is_poison() {
     let program = load(
@@ -211,7 +212,8 @@ fn variables_that_are_read_by_formats() {
     assert_eq!(stores("int k, *p = &k; scanf(\"%d\", p); return k;"), 1);
 }
 
-/// A call of `scanf` may be unsequenced with a use of the variable it writes.
+/// An evaluation order is assumed only if a `scanf` call is unsequenced with a possible use of what
+/// it writes.
 #[test]
 fn orders_of_reading_by_formats() {
     let assumed = |main: &str| {
@@ -299,7 +301,8 @@ fn comparators_with_side_effects() {
     }
 }
 
-/// A user function keeps its definition even if it has the name of an intrinsic.
+/// A user function with the name of a library helper keeps its own side effects, so that its call
+/// needs a choice of evaluation order.
 #[test]
 fn names_of_the_library_in_programs() {
     let program = load(

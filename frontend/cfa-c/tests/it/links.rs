@@ -7,8 +7,8 @@ use cfa::{NodeId, Op, Program, Property};
 
 use crate::load;
 
-/// The unsupported constructs that can be reached along edges, and whether something else leads to
-/// an error.
+/// Returns the unsupported constructs that are reachable in the CFA of `text`, and whether the
+/// entry node leads to an error target.
 fn found(text: &str) -> (Vec<String>, bool) {
     let program = load(&format!("void reach_error(void); {text}"));
     let reachable = reachable(&program);

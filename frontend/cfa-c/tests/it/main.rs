@@ -39,7 +39,7 @@ fn load(text: &str) -> Program {
     try_load(text, MachineModel::ILP32).unwrap_or_else(|error| panic!("{error}"))
 }
 
-/// Compares the dump without locations.
+/// Asserts that the CFA dump of the program `text`, without source locations, equals `expect`.
 fn check(text: &str, expect: Expect) {
     let dump = load(text).dump();
     let lines: Vec<&str> =
@@ -47,8 +47,8 @@ fn check(text: &str, expect: Expect) {
     expect.assert_eq(&(lines.join("\n") + "\n"));
 }
 
-/// Compares the dump of the body of `main`, which is put around statements; `x`, `y`, `z` are `int`
-/// variables and functions are declared as usual.
+/// Wraps `statements` in a `main` after `PRELUDE`, which declares the `int` variables `x`, `y`, `z`
+/// and some functions. Asserts that the CFA dump of `main` equals `expect`.
 fn check_body(statements: &str, expect: Expect) {
     let text = format!("{PRELUDE}int main(void) {{ {statements} }}");
     let dump = load(&text).dump();

@@ -39,7 +39,8 @@ impl Run<'_> {
         }
     }
 
-    /// The bytes of an access; each belongs to the region of all accesses to it.
+    /// The address range of an access. Asserts that no byte is accessed through two regions, and
+    /// that the access is one aligned cell if the region has a fixed width.
     fn access(&mut self, addr: ExprId, bits: u32, region: RegionId) -> std::ops::Range<u64> {
         let start = u64::try_from(self.value(addr)).expect("addresses are not negative");
         let range = start..start + u64::from(bits / 8);

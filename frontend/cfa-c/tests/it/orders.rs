@@ -10,7 +10,7 @@ use rand_pcg::Pcg64Mcg;
 
 use crate::unsequenced::{places, program, results};
 
-/// An expression.
+/// A C expression for testing evaluation orders.
 enum Tree {
     Number(i64),
     Read(&'static str),
@@ -19,7 +19,7 @@ enum Tree {
     Comma(Box<Tree>, Box<Tree>),
 }
 
-/// A value as a function of events.
+/// The value of an expression, in terms of the results of its reads and calls (events).
 #[derive(Clone)]
 enum Value {
     Number(i64),
@@ -35,7 +35,7 @@ struct Event {
     before: Vec<usize>,
 }
 
-/// The shared variables.
+/// The values of the global variables that the test expressions read and their calls change.
 #[derive(Clone, Copy, Default)]
 struct State {
     g: i64,

@@ -121,7 +121,8 @@ fn parameters_that_point_into_one_object() {
     }
 }
 
-/// Variables that hold both integers and addresses.
+/// Comparing an integer that may hold an address with a small constant does not depend on the
+/// placement of objects.
 #[test]
 fn numbers_among_addresses() {
     let text = "typedef unsigned long U; int a; int run(U arg) { return arg < 10; }
@@ -129,7 +130,7 @@ fn numbers_among_addresses() {
     assert_eq!(dependences(text, MachineModel::ILP32), [""; 0]);
 }
 
-/// The direction in which bytes are copied does not matter between different objects.
+/// The address comparison by which `memmove` chooses its direction causes no placement dependence.
 #[test]
 fn library_functions_compare_addresses() {
     let text = "void *memmove(void *, const void *, unsigned); char a[9], b[9];
@@ -137,7 +138,8 @@ fn library_functions_compare_addresses() {
     assert_eq!(dependences(text, MachineModel::ILP32), [""; 0]);
 }
 
-/// Both branches test the same value, which is chosen afresh on each visit.
+/// A comparison of pointers to different objects is evaluated once per visit into a
+/// placement-dependent variable, which both branches test.
 #[test]
 fn a_branch_that_depends_on_the_layout() {
     crate::check(
@@ -161,7 +163,8 @@ fn a_branch_that_depends_on_the_layout() {
     );
 }
 
-/// Variables and members of structures that can only point into one object.
+/// Subtracting or ordering pointers does not depend on the placement if they can point into only
+/// one object, but does if there may be several.
 #[test]
 fn the_only_object_of_its_class() {
     let program = |more: &str| {

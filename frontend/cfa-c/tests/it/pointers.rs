@@ -5,7 +5,7 @@ use expect_test::{Expect, expect};
 
 use crate::check;
 
-/// Compares the dump of a program for both machines.
+/// Asserts the CFA dump of a program: `narrow` for ILP32 and `wide` for LP64.
 fn check_models(text: &str, narrow: Expect, wide: Expect) {
     check(text, narrow);
     let dump = crate::try_load(text, cfa::MachineModel::LP64).expect("it loads").dump();

@@ -39,7 +39,8 @@ fn is_choice(op: &Op) -> bool {
     }
 }
 
-/// The numbers of assumptions about the order and of order choices.
+/// Counts the reported assumptions of left-to-right evaluation, and the edges that choose an
+/// evaluation order.
 pub(super) fn places(program: &Program) -> (usize, usize) {
     let assumed = program.assumptions.iter().filter(|text| text.contains("left to right"));
     (assumed.count(), program.edges.iter().filter(|edge| is_choice(&edge.op)).count())
@@ -64,7 +65,8 @@ fn check(statements: &[&str], expect: (usize, usize)) {
     }
 }
 
-/// Answers with the choices that are given, then with 0.
+/// An input source that returns the given choices and then 0. The second field counts the inputs
+/// read.
 struct Choices(Vec<i128>, usize);
 
 impl Inputs for Choices {
@@ -78,7 +80,7 @@ impl Inputs for Choices {
     }
 }
 
-/// The values that `x` can have at the end.
+/// The final values of `x` after `statement`, over all evaluation orders that the lowering offers.
 pub(super) fn results(statement: &str) -> Vec<i128> {
     let mut program = program(statement, MachineModel::LP64);
     assert_eq!(places(&program).0, 0, "{statement}");

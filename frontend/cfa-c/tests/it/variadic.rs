@@ -6,7 +6,8 @@ use std::rc::Rc;
 use cfa::{Op, Property};
 use cfa_interp::{Code, End, Interpreter, NoInputs, Setup, Storage};
 
-/// How the only run ends: with 0, or the unsupported construct.
+/// Runs `body` as the body of `main`, and describes how the run ends: `returned`, `an input` if it
+/// needs one, or the text of the unsupported construct.
 fn run(body: &str) -> String {
     let text = format!(
         "typedef __builtin_va_list va_list; int vprintf(const char *, va_list); int unknown(int, va_list);

@@ -22,7 +22,8 @@ fn program(declarations: &str, first: &str, second: &str, delay: usize) -> Strin
     )
 }
 
-/// `reader` has a fault only because of `writer`, whichever of them is in the earlier fork.
+/// Asserts that exactly the line of the C code `reader`, which fails only because of `writer`,
+/// stays open. Tries both orders of the two, with and without forks and worker threads.
 fn stays_open(declarations: &str, writer: &str, reader: &str) {
     for delay in 0..3 {
         for (first, second, line) in [(writer, reader, 3), (reader, writer, 2)] {
@@ -72,7 +73,8 @@ fn extent_of_an_array() {
     );
 }
 
-/// The fork that divides the pool cannot be merged, and must leave no unit for its part behind.
+/// A fault is still reported if it is caused in a fork that divides a pool. Such a fork cannot be
+/// merged, and must leave no unit for its part behind.
 #[test]
 fn pool_that_one_fork_divides() {
     let declarations = "char pool[71]; int at, table[4]; void set(int *p) { *p = 1; }";

@@ -21,8 +21,8 @@ const PRELUDE: &str = "typedef unsigned long size_t, uintptr_t; int nondet_int(v
     *memmove(void *, const void *, size_t); size_t strlen(const char *); \
     char *strcpy(char *, const char *);";
 
-/// The precisions with which the tests run. The first inlines small functions, and the second only
-/// allocators.
+/// The precisions with which the tests run. The first inlines small functions, the second only
+/// allocators, and the third is the coarse one.
 const PRECISIONS: [Precision; 3] = [UNITS, Precision { inlined: 0, ..UNITS }, COARSE_UNITS];
 
 /// Runs one pass over a text with the default checks.
@@ -69,7 +69,8 @@ fn lines_left_by(program: &Program, analyser: &Analyser<HeapDomain>) -> BTreeSet
     open.map(|check| program.location(check.span).line).collect()
 }
 
-/// In each program, an execution fails at the line that ends with `// FAULT`.
+/// In each program of `tests/it/faults`, the line that ends with `// FAULT`, at which an execution
+/// fails, stays open at every precision.
 #[test]
 fn faults_stay_open() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/faults");
@@ -86,7 +87,8 @@ fn faults_stay_open() {
     }
 }
 
-/// Each divisor is 0 in the join of two paths, and in the odd functions also on one of them.
+/// Analysing open units again proves the divisions whose divisor is 0 only in the join of two
+/// paths, and leaves the real faults open, with or without worker threads.
 #[test]
 fn open_units_get_more_paths_on_any_number_of_threads() {
     let function = |at: u32| {

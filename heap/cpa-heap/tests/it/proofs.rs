@@ -6,7 +6,8 @@ use algo_absint::UNITS;
 use crate::saved::before_and_after;
 use crate::{open_lines, open_lines_with_forks};
 
-/// Tests two variants of a program: `@` in `text` is replaced by `safe`, and then by `faulty`.
+/// Asserts that `text` is fully proved with `safe` in place of `@`, and not with `faulty`: neither
+/// in a plain pass, nor in forks, nor from the saved fixpoint of the safe program.
 fn check(text: &str, safe: &str, faulty: &str) {
     let open = |hole| Vec::from_iter(open_lines(&text.replace('@', hole), UNITS));
     assert_eq!(open(safe), Vec::<u32>::new(), "these lines are open");
@@ -345,7 +346,8 @@ fn tagged_tree() {
     check(text, "!", "");
 }
 
-/// Lists of two kinds of structures, whose pointers and numbers lie at the same offsets.
+/// C code that builds two kinds of structures in memory from `allocate`. One kind has a pointer at
+/// the offset where the other has a number.
 const USER_OF_ARENA: &str = "struct node { struct node *next; char *name; } *list;
     struct pair { long key; const char *value; } *last;
     int run(void) {

@@ -11,7 +11,7 @@ use cpa_heap::{FixpointStore, HeapDomain};
 
 use crate::{lines_left_by, load};
 
-/// What a pass leaves open, and its steps.
+/// The source lines that a pass leaves open, and the number of steps that it takes.
 pub(crate) struct Effect {
     pub(crate) open: BTreeSet<u32>,
     steps: u64,

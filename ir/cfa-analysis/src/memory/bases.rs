@@ -21,14 +21,14 @@ use super::points_to::PointsTo;
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Origin {
     Parameter(VarId),
-    /// The result of an edge.
+    /// The pointers derive from the value that the edge with this index produces.
     Edge(usize),
     Object(ObjectId),
     /// Several origins, or an edge that may execute repeatedly.
     Several,
 }
 
-/// The base of a pointer expression.
+/// The variable or other source from which a pointer expression is derived, ignoring offsets.
 #[derive(Clone, Copy)]
 enum Base {
     Var(VarId),
@@ -155,7 +155,8 @@ impl<'m> Bases<'m> {
         true
     }
 
-    /// The edges that access objects allocated by the same activation.
+    /// The indices of the loads, stores, zeroings and frees whose pointer can only come from an
+    /// allocation in the same activation of the function.
     pub(super) fn fresh(&self, input: &Input<'_>, found: &mut PointsTo<'_>) -> FxHashSet<usize> {
         let mut fresh = FxHashSet::default();
         for (at, edge) in &input.edges {
@@ -193,7 +194,8 @@ fn is_local(input: &Input<'_>, var: VarId) -> bool {
     matches!(input.module.vars[var.index()].scope, Scope::Local(_))
 }
 
-/// Strips integer offsets from an address.
+/// Finds the variable or declared object from which the address `id` is computed by adding offsets,
+/// such as `p` for `p + i`.
 fn base(input: &Input<'_>, found: &mut PointsTo<'_>, mut id: ExprId) -> Base {
     loop {
         let expr = input.module.exprs.get(id);

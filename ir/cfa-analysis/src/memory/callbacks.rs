@@ -10,9 +10,9 @@ use rustc_hash::FxHashSet;
 
 use super::provenance::{Provenance, Tag};
 
-/// The nodes of other functions that a call of `func` may reach, without those of interrupt and
-/// signal handlers. `callback` is the argument of that call through which `func` itself makes all
-/// its indirect calls. `leaving` has the edges that leave each node of the module.
+/// The nodes of other functions that a call of `func` may reach, excluding interrupt and signal
+/// handlers. `callback` is the function pointer passed in that call, through which `func` itself
+/// makes all its indirect calls. `leaving` has the edges that leave each node of the module.
 pub fn nodes_called_by(
     module: &Module,
     leaving: &Adjacency,

@@ -66,7 +66,8 @@ pub(super) fn bounded(at: Congruence) -> Congruence {
     }
 }
 
-/// An interval of accessed offsets.
+/// A field of a points-to class: a range of byte offsets that the program accesses in the class's
+/// objects, with the abstract value stored there.
 #[derive(Clone, Debug)]
 pub(super) struct Field {
     pub(super) start: i64,
@@ -79,10 +80,12 @@ pub(super) struct Field {
     pub(super) content: Value,
 }
 
-/// An equivalence class of objects.
+/// A points-to class: objects that the analysis has unified because one pointer may refer to any of
+/// them. The objects share one set of fields.
 #[derive(Clone, Default, Debug)]
 pub(super) struct Class {
-    /// The modulus of all access offsets; 0 if they are exact.
+    /// The period in bytes with which the fields repeat, as in an array: offsets are taken modulo
+    /// this number. 0 if all access offsets are exact.
     pub(super) stride: u64,
     /// Pairwise disjoint fields, by their start.
     pub(super) fields: BTreeMap<i64, Field>,
@@ -90,7 +93,8 @@ pub(super) struct Class {
     pub(super) align: u64,
     /// Whether the environment supplies the initial contents of one of the class's objects.
     pub(super) external: bool,
-    /// Whether one of the class's objects has a table, and so holds numbers that no edge stores.
+    /// Whether one of the class's objects has constant contents in a table, and so holds numbers
+    /// that no edge stores.
     pub(super) has_table: bool,
     /// Whether the class has several objects or allocation sites, whose layouts may differ.
     pub(super) unified: bool,
@@ -129,7 +133,8 @@ impl Class {
     }
 }
 
-/// All classes. The initial class of a declared object is its index.
+/// The points-to classes, as a union-find structure. Initially, each declared object is alone in
+/// the class that has the object's index.
 pub(super) struct Classes {
     sets: UnionFind<usize>,
     classes: Vec<Class>,
@@ -170,7 +175,8 @@ impl Classes {
         &self.classes[self.find(class)]
     }
 
-    /// Sets a flag of a class.
+    /// Sets the flag of `class` that `flag` selects, and records the class as changed if the flag
+    /// was clear.
     pub(super) fn set(&mut self, class: usize, flag: impl FnOnce(&mut Class) -> &mut bool) {
         let class = self.find(class);
         if !std::mem::replace(flag(&mut self.classes[class]), true) {
@@ -187,7 +193,8 @@ impl Classes {
         }
     }
 
-    /// Unifies a class with all classes whose addresses the program has inspected.
+    /// Unifies `class`, if given, with all classes whose address bits the program has inspected.
+    /// Returns the resulting class; `None` if there is no class at all.
     pub(super) fn unify_with_inspected(&mut self, class: Option<usize>) -> Option<usize> {
         if let [all] = self.inspected[..] {
             return self.unify(class, Some(all));
@@ -222,7 +229,8 @@ impl Classes {
         }
     }
 
-    /// Whether two values differ in more than the names of their classes.
+    /// Whether two abstract values differ after each class is replaced by its union-find
+    /// representative.
     pub(super) fn differ(&self, a: Value, b: Value) -> bool {
         let canonical = |value: Value| Value {
             class: value.class.map(|class| self.find(class)),
@@ -232,7 +240,8 @@ impl Classes {
         a != b && canonical(a) != canonical(b)
     }
 
-    /// Unifies two optional classes.
+    /// Merges the classes `a` and `b` with their fields, and returns the representative. If only
+    /// one class is given, returns its representative; if neither, `None`.
     pub(super) fn unify(&mut self, a: Option<usize>, b: Option<usize>) -> Option<usize> {
         let (Some(a), Some(b)) = (a, b) else { return a.or(b).map(|class| self.find(class)) };
         let (a, b) = (self.find(a), self.find(b));
@@ -264,7 +273,8 @@ impl Classes {
         Some(root)
     }
 
-    /// Ensures that an access lies within one field, and returns an offset in that field.
+    /// Creates or merges fields of `class` so that an access of `bytes` bytes at any of the offsets
+    /// `at` lies within one field. Returns an offset in that field.
     pub(super) fn ensure_field(&mut self, class: usize, at: Congruence, bytes: u32) -> i64 {
         let class = self.find(class);
         let at = at.modulo(self.classes[class].stride.into());
@@ -365,7 +375,8 @@ impl Classes {
         self.propagate();
     }
 
-    /// Joins each field that overlaps `size` bytes at `from` into the corresponding field at `to`.
+    /// Models a `memcpy`: joins each field that overlaps the `size` bytes at the pointer `from`
+    /// into the corresponding field at `to`. `size` is `None` if it is not constant.
     pub(super) fn copy(&mut self, to: Value, from: Value, size: Option<i128>) {
         let (Some((target, to)), Some((source, from))) =
             (to.class.zip(to.at), from.class.zip(from.at))

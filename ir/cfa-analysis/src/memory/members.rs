@@ -27,7 +27,8 @@ pub(super) struct Members {
     pub(super) has_literal: bool,
 }
 
-/// The members of each class.
+/// Summarises the objects of each points-to class, such as their sizes and whether there are
+/// several. The keys are the classes.
 pub(super) fn members(input: &Input<'_>, found: &mut PointsTo<'_>) -> FxHashMap<usize, Members> {
     let edges = &input.edges;
     let mut members: FxHashMap<usize, Members> = FxHashMap::default();

@@ -35,7 +35,8 @@ pub use regions::{Partition, UnknownAccess, partition, regions};
 pub use survey::{NeedsExternalsInMemory, Survey};
 pub use taint::{Carrier, Tainted, sources, taint, taint_by_name};
 
-/// What the analysis must know beyond the module.
+/// The inputs of the points-to analysis besides the module, chiefly what code outside the program
+/// is given and may point to.
 #[derive(Default)]
 pub struct Environment {
     /// The pointers that are given to code outside the program.
@@ -48,7 +49,8 @@ pub struct Environment {
     pub literals: Vec<ObjectId>,
     /// Whether pointers from the environment can point only to objects whose address is in memory.
     pub isolated: bool,
-    /// Whether all variables that a pointer from the environment may point to are objects.
+    /// Whether all C variables that a pointer from the environment may point to were lowered to
+    /// objects in memory, and not to IR variables.
     pub externals_in_memory: bool,
     /// Whether leak checks scan memory, so that no store is dead.
     pub scanned: bool,

@@ -8,7 +8,8 @@ use std::sync::Arc;
 
 use fixedbitset::{Block, FixedBitSet};
 
-/// The abstract objects `0..FIRST_OBJECT` stand for the absence of an object.
+/// The index of the first real abstract object. Lower indices stand for invalid, null and unknown
+/// pointers, which have no known object.
 pub(super) const FIRST_OBJECT: usize = 3;
 
 const BLOCK_BITS: usize = Block::BITS as usize;
@@ -16,8 +17,9 @@ const BLOCK_BITS: usize = Block::BITS as usize;
 /// A set of indices into [`Provenance::objects`](super::Provenance::objects).
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct ObjectSet {
-    /// Whether the set contains each index below [`FIRST_OBJECT`]. These members change more often
-    /// than the others.
+    /// Whether the set contains each index below [`FIRST_OBJECT`], that is, the invalid, null and
+    /// unknown pointers. These members are stored separately because they change more often than
+    /// the others.
     absent: [bool; FIRST_OBJECT],
     objects: Objects,
 }
@@ -102,7 +104,8 @@ impl ObjectSet {
         few.chain(many.into_iter().flat_map(FixedBitSet::ones))
     }
 
-    /// The members that a `mask` has too, in ascending order. It tests whole words.
+    /// The members that are also in `mask`, in ascending order. For speed, the sets are intersected
+    /// a machine word at a time.
     pub fn among(&self, mask: &FixedBitSet) -> impl Iterator<Item = usize> {
         let (few, many) = self.parts();
         let blocks = many.map_or(&[][..], FixedBitSet::as_slice).iter().zip(mask.as_slice());

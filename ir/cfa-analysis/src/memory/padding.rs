@@ -33,7 +33,8 @@ impl Footprint {
     }
 }
 
-/// The edges that choose and store padding to no effect.
+/// The indices of the edges that havoc and store padding bytes which no load can read. Such edges
+/// can be removed.
 pub(super) fn unobserved(input: &Input<'_>, found: &mut PointsTo<'_>) -> Vec<usize> {
     let module = input.module;
     let mut havocs: FxHashMap<VarId, usize> = FxHashMap::default();

@@ -46,15 +46,17 @@ pub enum Observation {
         /// The cleared bits that depend on the placement of the object.
         unknown: i128,
     },
-    /// The expression involves only bits below an alignment that the object has, but the reference
-    /// placement does not give it. It is therefore applied to the offset.
+    /// The expression involves only low address bits that the object's alignment fixes, but the
+    /// reference placement does not align the object that much. The operator is therefore applied
+    /// to the offset within the object instead of the address.
     OnOffset {
         /// Whether the result is an address in the same object, and not a remainder.
         is_address: bool,
     },
 }
 
-/// An expression that depends on the placement.
+/// Describes an expression whose value depends on where objects lie in memory, such as
+/// `(uintptr_t)p % 1000`, and how to over-approximate it.
 #[derive(Clone, Copy)]
 pub struct Dependence {
     /// The operand that is an address.
@@ -72,7 +74,8 @@ pub struct Dependence {
 /// What verdicts assume about the placement.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Assumption {
-    /// No object lies at an address that is given as a number.
+    /// No object lies at an address that the program gives as a number and compares pointers with,
+    /// such as a sentinel `(void *)0xdeadbeef`.
     NoSentinel,
     /// Addresses are not reused.
     NoReuse,
@@ -95,7 +98,8 @@ impl fmt::Display for Assumption {
     }
 }
 
-/// The placement dependences of a program.
+/// The expressions and variables whose values may depend on where objects lie in memory, and the
+/// assumptions made about that placement.
 #[derive(Default)]
 pub struct Dependences {
     /// The dependence that the outermost operator of an expression introduces.
@@ -132,7 +136,8 @@ impl Dependences {
     }
 }
 
-/// Analyses the reachable edges.
+/// Finds the expressions on reachable edges whose values depend on where objects lie in memory.
+/// `found` is the solved points-to analysis.
 pub(super) fn dependences(
     input: &Input<'_>,
     found: &mut PointsTo<'_>,
@@ -170,16 +175,19 @@ struct DependenceFinder<'s, 'i, 'p> {
     input: &'s Input<'i>,
     found: &'s mut PointsTo<'p>,
     members: FxHashMap<usize, Members>,
-    /// The result of [`PointsTo::by_copy`], once it is needed.
+    /// The more precise points-to analysis of [`PointsTo::by_copy`], computed on first use. The
+    /// inner `None` means that the program has no calls that would make it more precise.
     by_copy: Option<Option<PointsTo<'s>>>,
-    /// The result of [`punning::exact_comparison`].
+    /// The model of `memcmp`, if whether it finds a difference is independent of the placement; see
+    /// [`punning::exact_comparison`].
     exact_comparison: Option<FuncId>,
     /// The operands of the current operator that may be numbers or bytes of addresses.
     punned_operands: Vec<ExprId>,
     bases: &'s Bases<'s>,
     /// The location of the current edge.
     span: Span,
-    /// Whether the current edge checks an alignment, for which the reference placement is a witness.
+    /// Whether the current edge is an alignment check. A misalignment in the reference placement
+    /// suffices to violate such a check.
     checks_alignment: bool,
     seen: FxHashSet<ExprId>,
     result: Dependences,
@@ -233,7 +241,8 @@ impl DependenceFinder<'_, '_, '_> {
             || !(is_start || members.sizes.iter().all(|size| size.is_some_and(is_inside)))
     }
 
-    /// Records what the analysis of the outermost operator of an expression has found.
+    /// Records the placement `dependence` of the expression `id`, if any, and the variables in its
+    /// operands that may hold bytes of an address through type punning.
     fn record(&mut self, id: ExprId, dependence: Option<Dependence>) {
         if let Some(dependence) = dependence {
             self.result.exprs.insert(id, dependence);
@@ -291,7 +300,10 @@ impl DependenceFinder<'_, '_, '_> {
             .map_or(0, |class| i128::from(self.found.classes.get(class).align) - 1)
     }
 
-    /// The dependence of `part` on the operand `address`, if that is an address.
+    /// Describes the expression `part` as depending on the placement through the operand `address`,
+    /// to be over-approximated by `observation`. Returns `None` if the operand is not an address or
+    /// a library model handles it as a pointer. An operand that is an address only by possible type
+    /// punning is noted for run-time tracking instead.
     fn observe(
         &mut self,
         address: ExprId,
@@ -333,7 +345,8 @@ impl DependenceFinder<'_, '_, '_> {
                 })
     }
 
-    /// The dependence of the expression `id` on one of its two operands.
+    /// The placement dependence of the binary expression `id` on the first of `left` and `right`
+    /// that is an address, if any. `how` says how to over-approximate `id`.
     fn observe_either(
         &mut self,
         id: ExprId,
@@ -347,8 +360,10 @@ impl DependenceFinder<'_, '_, '_> {
         }
     }
 
-    /// The dependence of an order or distance, which provenance decides at run time if the operands
-    /// may or may not share an object.
+    /// The placement dependence of `id`, an ordering comparison or difference of the addresses
+    /// `left` and `right`. If the operands may or may not point into the same object, the
+    /// dependence is marked `relative`, so that their provenance decides at run time whether `id`
+    /// is exact.
     fn observe_relation(
         &mut self,
         id: ExprId,
@@ -376,13 +391,15 @@ impl DependenceFinder<'_, '_, '_> {
         Some(Dependence { relative, ..self.observe_either(id, left, right, how)? })
     }
 
-    /// The dependence of an operand, all of whose bits above the alignment are observed.
+    /// The placement dependence of an operand whose whole value is used: proofs treat all bits of
+    /// `address` above its object's alignment as arbitrary. `None` if there is no dependence.
     fn observe_bits(&mut self, address: ExprId) -> Option<Dependence> {
         let mask = !self.aligned_bits(address);
         self.observe(address, address, Observation::Bits(mask))
     }
 
-    /// The dependence of a test of a truncated address.
+    /// The placement dependence of a tested value `id` that is an address truncated to fewer bits
+    /// than a pointer, as in `if ((char)p)`. `None` for other values.
     fn fragment(&mut self, id: ExprId) -> Option<Dependence> {
         // The lowest bytes may be fixed by an alignment that the type does not show.
         let how = if self.input.module.exprs.ty(id).bits
@@ -395,7 +412,8 @@ impl DependenceFinder<'_, '_, '_> {
         if self.is_narrow(id) { self.observe(id, id, how) } else { None }
     }
 
-    /// The dependence that the outermost operator of an expression introduces.
+    /// How the outermost operator of the expression `id` makes its value depend on where objects
+    /// lie in memory; `None` if it does not.
     fn dependence(&mut self, id: ExprId) -> Option<Dependence> {
         match self.input.module.exprs.get(id).kind {
             ExprKind::Const(_) | ExprKind::Var(_) => None,
@@ -657,8 +675,10 @@ impl DependenceFinder<'_, '_, '_> {
         }
     }
 
-    /// The dependence of an operation on the `bits` of an address that its alignment fixes.
-    /// Allocations are aligned to 16 bytes only.
+    /// The placement dependence of the expression `id`, which uses only the low `bits` (a mask) of
+    /// `address` that the object's alignment fixes. There is one only for allocated objects and
+    /// masks above 15, since the reference placement aligns allocations to 16 bytes. `is_address`
+    /// says whether the result is an address and not a remainder.
     fn below_alignment(
         &mut self,
         id: ExprId,

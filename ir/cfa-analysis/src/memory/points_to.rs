@@ -57,7 +57,8 @@ pub(super) struct PointsTo<'p> {
     /// Whether a variable or a class has grown in this iteration.
     has_grown: bool,
     pub(super) converged: bool,
-    /// Whether an input is used as an address, and so may point anywhere.
+    /// Whether an input or a pointer from the environment may be used as an address. Such a pointer
+    /// may point anywhere.
     pub(super) wild: bool,
     /// Whether a load or a store may go through a pointer that the environment has supplied.
     accesses_unknown: bool,
@@ -73,9 +74,9 @@ impl<'p> PointsTo<'p> {
         Self::unsolved(input, Vec::new()).solved()
     }
 
-    /// Runs the points-to analysis, but returns `None` as soon as it is certain that a load or a
-    /// store goes through a pointer from the environment, unless the externals are in memory. The
-    /// module is then lowered again.
+    /// Runs the points-to analysis. Returns `None` as soon as it finds a load or store that may go
+    /// through a pointer from the environment, unless `Environment::externals_in_memory` is set.
+    /// The caller must then lower the module again with that setting.
     pub(super) fn for_regions(input: &'p Input<'p>) -> Option<Self> {
         let stops_at_unknown = !input.environment.externals_in_memory;
         Some(Self { stops_at_unknown, ..Self::unsolved(input, Vec::new()) }.solved())
@@ -176,7 +177,8 @@ impl<'p> PointsTo<'p> {
         false
     }
 
-    /// Whether no edge changes anything, whether or not it is on the worklist.
+    /// Evaluates all reachable edges once more, whether or not they are on the worklist, and
+    /// returns whether nothing changed.
     fn is_fixpoint(&mut self) -> bool {
         let was_wild = self.wild;
         for &(at, edge) in &self.input.edges {
@@ -213,7 +215,8 @@ impl<'p> PointsTo<'p> {
         self.phase >= phase
     }
 
-    /// Lets the environment supply the contents of all objects that it may write to.
+    /// Marks the classes and fields that code outside the program may write, so that their contents
+    /// count as supplied by the environment.
     fn escape(&mut self) {
         let mut written = Vec::new();
         if self.wild && self.input.environment.isolated {
@@ -261,7 +264,9 @@ impl<'p> PointsTo<'p> {
         Value { class, ..if others.is_some() { value.somewhere() } else { value } }
     }
 
-    /// The class and field offset of an access; `None` if the address has no object.
+    /// Records an access of `bytes` bytes at `addr`, creating or merging fields as needed. Returns
+    /// the points-to class and an offset in the accessed field; `None` if the address has no
+    /// object.
     pub(super) fn access(&mut self, addr: ExprId, bytes: u32) -> Option<(usize, i64)> {
         let value = self.target(addr);
         self.access_target(value, bytes)
@@ -285,7 +290,8 @@ impl<'p> PointsTo<'p> {
         Some((self.classes.find(class), start))
     }
 
-    /// The class of which an expression may be an address.
+    /// The points-to class into which the expression `addr` may point; `None` if the expression is
+    /// never an address.
     pub(super) fn pointed(&mut self, addr: ExprId) -> Option<usize> {
         match self.input.module.exprs.get(addr).kind {
             // The conditions of guards are large, and no truth value is an address.
@@ -406,7 +412,8 @@ impl<'p> PointsTo<'p> {
         }
     }
 
-    /// Makes a byte access of each end of a written range that may lie within an address.
+    /// Handles a write of `size` bytes at the pointer `start` that may overwrite part of a stored
+    /// address. Records a one-byte access at each end of the range that may not be word-aligned.
     fn divide_words(&mut self, start: Value, size: ExprId) {
         let Some(((class, first), size)) = start.class.zip(start.at).zip(self.value(size).at)
         else {
@@ -453,7 +460,8 @@ impl<'p> PointsTo<'p> {
         }
     }
 
-    /// An input that is compared with an address may equal that address.
+    /// Evaluates the branch condition `cond`. If it tests an input for equality with an address,
+    /// the input variable may from then on point into the class of that address.
     fn compare(&mut self, cond: ExprId) {
         let exprs = &self.input.module.exprs;
         self.value(cond);
@@ -604,14 +612,16 @@ impl<'p> PointsTo<'p> {
         }
     }
 
-    /// Records that the program looks at the bits of a value. A union needs no conversion for that.
+    /// If `value` may be an address, records that the program inspects the bits of addresses in its
+    /// class. Through a union, a program can do so without a cast.
     fn inspect(&mut self, value: Value) {
         if let Some(class) = value.class {
             self.classes.inspect(class);
         }
     }
 
-    /// Integer arithmetic, which wraps around and keeps the provenance of both operands.
+    /// The abstract value of the integer operation `left op right`. The operation wraps around, and
+    /// the result keeps the provenance of both operands.
     fn binary(&mut self, op: BinOp, left: ExprId, right: ExprId) -> Value {
         let exprs = &self.input.module.exprs;
         let (ty, constant) = (exprs.ty(left), exprs.as_const(right));
@@ -678,7 +688,8 @@ impl<'p> PointsTo<'p> {
         Value { at: Some(wrap(at, ty)), ..result }
     }
 
-    /// A number that is computed from `value` and is no address.
+    /// The abstract value of a number that is computed from `value` but is not an address, such as
+    /// a difference of pointers. The result remembers the class that it derives from.
     fn derived_number(&mut self, value: Value) -> Value {
         let derived = self.classes.unify(value.derived, value.class);
         Value { derived, bits: value.bits, input: value.input, ..Value::number(Congruence::TOP) }

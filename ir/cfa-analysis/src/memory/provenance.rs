@@ -19,7 +19,7 @@ use super::worklist::Worklist;
 /// The kind of a pointer's object, as it is represented at run time.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Tag {
-    /// There is no object.
+    /// The pointer has no object and is not null, for example because it is uninitialised.
     Invalid,
     /// The pointer is null, or derived from a null pointer.
     Null,
@@ -64,14 +64,16 @@ pub enum Offset {
     Bottom,
     /// The offset modulo 2^bits.
     Constant(i128),
-    /// The object does not follow from the value.
+    /// The offset is not one known constant, so the object's base address cannot be computed from
+    /// the pointer's value.
     Top,
 }
 
-/// An abstract pointer.
+/// An abstract pointer: the set of objects that a value may point into, and its byte offset in
+/// them.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Pointer {
-    /// Indices into [`Provenance::objects`].
+    /// The points-to set, as indices into [`Provenance::objects`].
     pub targets: ObjectSet,
     /// The offset from the start of the object, if there is one.
     pub offset: Offset,
@@ -104,7 +106,8 @@ impl Pointer {
         self.targets.iter().filter(|&object| object >= FIRST_OBJECT)
     }
 
-    /// Whether the pointer may have `tag`, which is `Invalid`, `Null` or `Unknown`.
+    /// Whether the pointer may be invalid, null or unknown, as selected by `tag`. Other tags must
+    /// not be passed.
     pub fn may_be(&self, tag: Tag) -> bool {
         self.targets.contains(tag as usize)
     }
@@ -122,15 +125,16 @@ impl Pointer {
 
 /// Where an expression gets its provenance from.
 pub enum Source {
-    /// An abstract object, at an offset.
+    /// The expression points into the abstract object with this index, at this offset.
     Object(usize, Offset),
-    /// A variable.
+    /// The expression has the provenance of the variable's value.
     Var(VarId),
     /// An operand, displaced by a number of bytes if that is constant.
     Displaced(ExprId, Option<i128>),
-    /// An operand of another width.
+    /// The expression converts this operand to another width and keeps its provenance.
     Cast(ExprId),
-    /// One of the branches of a conditional expression.
+    /// The expression is `cond ? yes : no`, with the operands in this order, and has the provenance
+    /// of the chosen branch.
     Ite(ExprId, ExprId, ExprId),
     /// One of two operands if the other is less than [`MARGIN`] in magnitude; otherwise as `Number`.
     Either([ExprId; 2]),
@@ -138,10 +142,12 @@ pub enum Source {
     Number,
 }
 
-/// The abstract pointers of a module.
+/// The result of a flow-insensitive points-to analysis: for each variable and region of a module,
+/// the objects and the offset that its values may point to.
 #[derive(Default)]
 pub struct Provenance {
-    /// The abstract objects.
+    /// The targets of points-to sets: first the invalid, null and unknown pointers, then the
+    /// declared objects, then the allocation sites.
     pub objects: Vec<AbstractObject>,
     /// The abstract object of each allocation edge.
     pub sites: FxHashMap<usize, usize>,
@@ -156,7 +162,7 @@ pub struct Provenance {
     addresses: Tainted,
     /// The objects whose initial contents come from the environment.
     external: FixedBitSet,
-    /// The objects that have tables.
+    /// The abstract objects whose constant contents are given by a `cfa::Table`.
     tables: FixedBitSet,
     by_tag: [FixedBitSet; Tag::Freed as usize + 1],
 }
@@ -261,7 +267,7 @@ impl Provenance {
         this
     }
 
-    /// The abstract objects that have a tag.
+    /// The set of the abstract objects whose kind is `tag`.
     pub fn tagged(&self, tag: Tag) -> &FixedBitSet {
         &self.by_tag[tag as usize]
     }
@@ -271,7 +277,8 @@ impl Provenance {
         FIRST_OBJECT + object.index()
     }
 
-    /// Applies the constraints of an edge. The parts of memory in `worklist` are the regions.
+    /// Propagates points-to sets along the edge `at`, and puts the readers of changed variables and
+    /// regions on `worklist`. `startup` holds the edges that run before the entry function.
     fn flow(
         &mut self,
         module: &Module,
@@ -343,7 +350,8 @@ impl Provenance {
         }
     }
 
-    /// The value of an expression on the current edge of `worklist`.
+    /// Evaluates the expression `id` to an abstract pointer, and records in `worklist` that the
+    /// current edge reads the variables involved.
     fn read(&self, module: &Module, worklist: &mut Worklist, id: ExprId) -> Pointer {
         self.evaluate(module, id, &mut |var| worklist.read_var(var))
     }
@@ -451,7 +459,8 @@ impl Provenance {
     }
 }
 
-/// The expressions into which an address flows other than as a distance or an alignment residue.
+/// The expressions, variables and regions that may hold an address. A difference of pointers or an
+/// alignment residue, such as `(uintptr_t)p & 7`, does not count.
 fn addresses(module: &Module, edges: &[usize]) -> Tainted {
     let exprs = &module.exprs;
     let declared = exprs.ids().filter(|&id| exprs.as_address(id).is_some()).map(Carrier::Expr);

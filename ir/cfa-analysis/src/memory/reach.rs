@@ -14,7 +14,8 @@ use super::points_to::PointsTo;
 use super::regions::accessed_pointer;
 use super::{Environment, Escape, Input};
 
-/// The objects of one points-to class that may be written.
+/// The objects of one points-to class that code outside the program may write through a pointer
+/// that it is given.
 pub struct Targets {
     /// Whether the escaping pointer itself points into these objects.
     pub direct: bool,
@@ -26,7 +27,8 @@ pub struct Targets {
     pub regions: Vec<RegionId>,
 }
 
-/// A function that code outside the program can find.
+/// A function of the program whose address outside code can reach from a pointer that it is given,
+/// and which it may therefore call.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Callback {
     /// The function's object.
@@ -35,7 +37,7 @@ pub struct Callback {
     pub is_typed: bool,
 }
 
-/// What is reachable from a pointer.
+/// What code outside the program may write and call by following a pointer that it is given.
 pub struct Reach {
     /// The classes that may be written.
     pub targets: Vec<Targets>,
@@ -112,7 +114,8 @@ impl Walk {
         walk
     }
 
-    /// The functions that may be found.
+    /// The functions whose addresses outside code may find by following the pointer `escape`, and
+    /// may therefore call.
     fn callbacks(
         &self,
         input: &Input<'_>,

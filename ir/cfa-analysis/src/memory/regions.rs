@@ -26,7 +26,8 @@ pub struct UnknownAccess {
     pub known: Arc<[(u64, u64)]>,
 }
 
-/// The regions of a module, and the other results of the first stage.
+/// The division of a module's memory into regions, with the other results of the unification-based
+/// points-to analysis.
 #[derive(Default)]
 pub struct Partition {
     /// The regions. [`RegionId::SHARED`] is the first.
@@ -182,7 +183,9 @@ impl Fields<'_> {
 }
 
 impl Partition {
-    /// A partition with the shared region alone; `None` as for [`partition`].
+    /// The initial partition, in which all memory is in the shared region. Like [`partition`],
+    /// returns `None` if the program dereferences a pointer from the environment but its external
+    /// variables are not in memory.
     fn undivided(input: &Input<'_>, found: &mut PointsTo<'_>) -> Option<Self> {
         let unknown = unknown_accesses(input, found);
         if !unknown.is_empty() && !input.environment.externals_in_memory {
@@ -275,7 +278,8 @@ impl Partition {
         }
     }
 
-    /// The regions that an operation accesses; `None` if it is no access.
+    /// The regions that the operation `op` of edge `at` accesses, which are created if necessary.
+    /// Empty for a dead store; `None` if the operation does not access memory.
     fn regions_of(
         &mut self,
         fields: &mut Fields<'_>,

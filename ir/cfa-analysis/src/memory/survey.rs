@@ -22,13 +22,15 @@ pub struct Survey {
     pub module: Module,
     /// The result of [`regions`](super::regions()).
     pub partition: Partition,
-    /// The loads and stores in place of each copy or fill.
+    /// For the edge index of each copy or fill, the range of edges with the loads and stores that
+    /// replace it.
     pub expansions: BTreeMap<usize, Range<usize>>,
     edges: Vec<usize>,
 }
 
 impl Survey {
-    /// Relates an analysed copy to its `original`.
+    /// Creates a survey of `original` from its analysed copy `module`, the copy's regions, and the
+    /// ranges of edges into which each copy or fill operation was expanded.
     pub fn new(
         original: &Module,
         module: Module,
@@ -40,12 +42,13 @@ impl Survey {
         Self { module, partition, expansions, edges }
     }
 
-    /// The reachable edges of the original, after its startup.
+    /// The indices of the reachable edges of the original module, except those that run before the
+    /// entry function.
     pub fn edges(&self) -> impl Iterator<Item = usize> {
         self.edges.iter().copied()
     }
 
-    /// The objects that the module's pointers may have.
+    /// Computes the points-to sets of the analysed copy of the module.
     pub fn provenance(&self) -> Provenance {
         let (edges, startup) = (self.module.reachable_edges(), self.module.startup_edges());
         Provenance::new(

@@ -76,7 +76,8 @@ pub fn sources(
     follow(&Vec::from_iter(forward.into_iter().map(|(from, to)| (to, from))), sinks)
 }
 
-/// The cell for the object that an address names.
+/// The value-flow node for the declared object that `address` names directly, as in `&table[i]`.
+/// `None` if the address comes from a pointer variable.
 fn object_cell(module: &Module, mut address: ExprId) -> Option<Carrier> {
     while let ExprKind::Pointer(PointerExpr::Offset { base, .. }) = module.exprs.get(address).kind {
         address = base;
@@ -127,7 +128,8 @@ fn flows<Carriers: IntoIterator<Item = Carrier>>(
     flows
 }
 
-/// What some `flows` lead to from `seeds`.
+/// The carriers that are reachable from `seeds`, inclusive, along `flows`, which are `(from, to)`
+/// pairs of carrier indices.
 fn follow(flows: &[(usize, usize)], seeds: Vec<Carrier>) -> Tainted {
     let mut open = Vec::from_iter(seeds.into_iter().map(Carrier::index));
     let indices = flows.iter().map(|&(from, to)| from.max(to)).chain(open.iter().copied());

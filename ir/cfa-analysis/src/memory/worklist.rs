@@ -8,7 +8,9 @@
 use cfa::VarId;
 use fixedbitset::{Block, FixedBitSet};
 
-/// The edges that are to be evaluated, by their positions in a list.
+/// The worklist of a points-to analysis. It tracks which edges read each variable and part of
+/// memory, so that a change schedules only those edges again. Edges are identified by their
+/// positions in the caller's list.
 pub(super) struct Worklist {
     pending: FixedBitSet,
     /// The edge that is being evaluated; `None` between rounds.

@@ -15,7 +15,8 @@ fn blocks(text: &str, min_size: usize) -> (Program, Blocks) {
     (program, blocks)
 }
 
-/// Control flow with calls: into the callee and back.
+/// The interprocedural control-flow edges as pairs of nodes. Each call becomes an edge into the
+/// callee and an edge back from its exit.
 fn flow(program: &Program) -> Vec<(NodeId, NodeId)> {
     let mut flow = Vec::new();
     for edge in &program.edges {

@@ -28,9 +28,10 @@ enum Use {
 }
 
 impl Instrumenter {
-    /// Instruments all uses of variables that may hold bytes of an address. A program whose loops
-    /// are bounded always gets shadow masks that track the address bits, since bounded model
-    /// checking is expected to prove it.
+    /// Makes the bits of an address arbitrary wherever the program may use them as an integer by
+    /// type punning, so that proofs hold for every placement. Shadow masks track exactly which bits
+    /// belong to addresses if there are few such uses. A program whose loops are bounded
+    /// (`is_bounded`) always gets masks, since bounded model checking is expected to prove it.
     pub(super) fn havoc_address_bits(&mut self, is_bounded: bool) {
         if !self.partition.placement.needs_shadows() {
             return;

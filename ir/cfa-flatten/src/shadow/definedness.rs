@@ -85,7 +85,9 @@ impl Instrumenter {
         self.module.exprs.with_operands(id, &operands)
     }
 
-    /// The mask of the uninitialised bits that never-written bytes at `addr` have.
+    /// Builds the mask of uninitialised bits for a value of type `ty` at `addr` that was never
+    /// written: all ones if its object starts uninitialised, otherwise zero. Inserts the necessary
+    /// metadata load before the edge `at`.
     fn initial_poison(&mut self, at: usize, addr: ExprId, ty: IntTy) -> ExprId {
         let [none, all] = [0, -1].map(|mask| self.module.exprs.constant(ty, mask));
         let Some(object) =

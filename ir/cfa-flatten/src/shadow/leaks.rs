@@ -15,7 +15,8 @@ use rustc_hash::FxHashSet;
 use super::Instrumenter;
 use super::state::{Field, TAG};
 
-/// The most root variables whose objects are counted.
+/// The maximum number of pointer variables for which the leak check counts the heap objects that
+/// they keep reachable. With more variables, none are counted.
 const MAX_COUNTED: usize = 8;
 
 /// A place at which leaks are checked.
@@ -27,7 +28,7 @@ struct Site {
     is_loop: bool,
 }
 
-/// A variable that may point to a heap object.
+/// A root of the leak check: a variable that may keep a heap object reachable.
 struct Root {
     var: VarId,
     /// For a local, the global that holds its object during calls that may end the process.
@@ -81,7 +82,8 @@ impl Instrumenter {
         }
     }
 
-    /// Adds the counter of live heap objects.
+    /// Adds a ghost variable that counts the live heap objects, updates it at allocations and
+    /// frees, and returns the variable.
     fn count_live_objects(&mut self) -> VarId {
         let ty = self.module.machine.size_type();
         let var = self.module.ghost("__live_objects", ty, Scope::Global);
@@ -111,8 +113,9 @@ impl Instrumenter {
         objects.any(|object| self.provenance.objects[object].tag == Tag::Heap)
     }
 
-    /// The variables whose objects are counted: none if there are too many. The locals of the `active`
-    /// functions are cleared on entry, since values from earlier calls are no roots.
+    /// The variables that may keep heap objects reachable at a leak check: globals, and locals of
+    /// the `active` functions. Empty if there are too many. Those locals are cleared on function
+    /// entry, since values from earlier calls are not roots.
     fn root_variables(&mut self, active: &BTreeSet<FuncId>) -> Vec<Root> {
         let (word, mut roots) = (self.module.machine.size_type(), Vec::new());
         for var in (0..self.module.vars.len()).map(VarId::new) {
@@ -163,7 +166,9 @@ impl Instrumenter {
         exprs.ite(holds, base, zero)
     }
 
-    /// Makes the caller's roots known for the duration of a call that may end the process.
+    /// Copies the heap objects that the caller's local `roots` point to into ghost globals for the
+    /// duration of the edge `call`. If the call ends the process, the leak check then sees these
+    /// objects as reachable.
     fn publish_locals(&mut self, call: usize, roots: &[Root]) {
         for op in self.forget_out_of_scope(call) {
             self.before(call, op);
@@ -180,8 +185,9 @@ impl Instrumenter {
         }
     }
 
-    /// The number of different live heap objects that root variables point to, if any can. The
-    /// operations that it needs are appended to `ops`.
+    /// Builds an expression that counts the distinct live heap objects to which `roots` point at
+    /// `site`; `None` if no root applies there. Appends to `ops` the operations that must run
+    /// first.
     fn count_held(&mut self, site: &Site, roots: &[Root], ops: &mut Vec<Op>) -> Option<ExprId> {
         let (func, word) = (self.module.func_of(site.edge), self.module.machine.size_type());
         let (mut bases, mut count) = (Vec::new(), None);
@@ -235,7 +241,9 @@ impl Instrumenter {
         ops
     }
 
-    /// The operations that look for a leak if `is_possible` holds.
+    /// The two operations of a leak check at the edge `at`. The first chooses a heap object that is
+    /// unreachable from `roots`, or 0. The second is a guard that reports `fault` if there is such
+    /// an object and `is_possible` holds.
     fn leak_guard(
         &mut self,
         at: usize,
@@ -256,7 +264,8 @@ impl Instrumenter {
         ]
     }
 
-    /// One node of each cycle from which its function cannot return. Other cycles are assumed to end.
+    /// The sites for leak checks in endless loops: one in each cycle from which the function cannot
+    /// return. Other cycles are assumed to end.
     fn endless_loops(&mut self) -> Vec<Site> {
         let graph = &self.module.graph;
         let successor = |node: usize, at: usize| {

@@ -112,7 +112,8 @@ fn escaping(
     escaping
 }
 
-/// The call graph of some edges, with its own edges reversed.
+/// The reversed call graph of the calls among `edges`: the "callees" of a function in the result
+/// are its callers.
 pub(super) fn callers(module: &Module, edges: &[usize]) -> CallGraph {
     let calls = edges.iter().filter_map(|&at| match module.graph.edges[at].op {
         Op::Call { callee, .. } => Some((callee, module.func_of(at))),
@@ -153,8 +154,8 @@ impl Instrumenter {
         }
     }
 
-    /// Finds the objects that may be freed or closed. The points-to sets do not say what an unsupported
-    /// call releases, nor which object an unknown pointer has.
+    /// Adds the objects that may be freed or closed to `may_die`. An unsupported call, or a release
+    /// through an unknown pointer, is taken to release any object of a suitable kind.
     pub(super) fn find_freed_objects(&mut self) {
         for &at in &self.edges {
             let op = &self.module.graph.edges[at].op;
@@ -214,7 +215,8 @@ impl Instrumenter {
             .any(|&site| may_accumulate(&self.module, &self.leaving, EdgeId::new(site)))
     }
 
-    /// The edges that free or close an object. This may need more metadata.
+    /// Lists the edges that free or close an object, each with the base address of the object.
+    /// Computing a base address may request further shadow state.
     pub(super) fn releases(&mut self) -> Vec<Release> {
         let mut releases = Vec::new();
         for edge in self.edges.clone() {

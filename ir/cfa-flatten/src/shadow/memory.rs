@@ -11,7 +11,8 @@ use super::Instrumenter;
 use super::lifetimes::RELEASABLE;
 use super::state::{Field, TAG};
 
-/// An operation through a pointer.
+/// A memory operation that is to be guarded, with the points-to set of its pointer and expressions
+/// for the metadata of its object.
 struct Access {
     edge: usize,
     span: Span,
@@ -70,7 +71,9 @@ impl Instrumenter {
             || self.annotations.prechecked.contains(&self.module.func_of(at))
     }
 
-    /// Guards against an overlap of two valid ranges, independently of where objects are placed.
+    /// Adds a guard at the edge `at` that fails if two valid byte ranges overlap, as `memcpy`
+    /// forbids. The ranges start at `pointers` and have the lengths `bytes`. The test does not
+    /// depend on where objects are placed.
     fn guard_overlap(&mut self, at: usize, pointers: [ExprId; 2], bytes: [ExprId; 2]) {
         let source = self.pointer(pointers[1]);
         if !self.pointer(pointers[0]).objects().any(|object| source.targets.contains(object)) {
@@ -96,7 +99,8 @@ impl Instrumenter {
         Access { edge, span, pointer: self.pointer(address), tag, base, operands }
     }
 
-    /// Whether the pointer has a tag; constantly false if none of its abstract objects has it.
+    /// Builds the condition that the object of `access` is of the kind `tag`. The condition is the
+    /// constant false if the points-to set has no such object.
     fn has_tag(&mut self, access: &Access, tag: Tag) -> ExprId {
         if !access.pointer.targets.is_disjoint(self.provenance.tagged(tag)) {
             self.module.exprs.equals(access.tag, tag as i128)
@@ -111,7 +115,8 @@ impl Instrumenter {
         }
     }
 
-    /// Guards against an object of one of the `live` kinds whose table entry has become `dead`.
+    /// Adds guards that report `fault` if the accessed object was of one of the `live` kinds but
+    /// its metadata now says `dead`, as for a use after `free`.
     fn fail_if_dead(&mut self, access: &Access, live: &[Tag], dead: Tag, fault: Fault) {
         let mut tables = ShortList::new();
         for &tag in live {

@@ -35,9 +35,9 @@ use self::state::Shadows;
 
 /// What the instrumentation must know about the source of a module.
 pub struct Annotations {
-    /// The blocks of the locals.
+    /// The source blocks in which locals are declared, which determine their lifetimes.
     pub scopes: Scopes,
-    /// The module's lvalues.
+    /// The source spans of the lvalues, by the expression for their address.
     pub lvalues: Lvalues,
     /// The library models whose accesses are covered by checks at their calls.
     pub prechecked: FxHashSet<FuncId>,
@@ -51,7 +51,8 @@ pub struct Annotations {
 pub(crate) struct Instrumented {
     pub(crate) module: Module,
     pub(crate) regions: Vec<Region>,
-    /// For each inserted edge, in their order, the edge to which it belongs. They are the last edges.
+    /// For each inserted edge, in order, the index of the original edge at which it was inserted.
+    /// The inserted edges are the last edges of the module.
     pub(crate) origins: Vec<usize>,
     /// The ghost variable that counts the live heap objects.
     pub(crate) heap_counter: Option<VarId>,
@@ -64,10 +65,11 @@ struct Insertions {
     after: Vec<Op>,
 }
 
-/// Collects operations to insert around edges, which keep their indices meanwhile.
+/// Adds memory guards and shadow state to a module. The operations to insert are collected on the
+/// side, so that edges keep their indices meanwhile.
 ///
-/// [`Instrumenter::new`] only states the guards. The larger part, which keeps the shadow state that they
-/// read up to date, waits for [`Instrumenter::finish`].
+/// [`Instrumenter::new`] only creates the guards. The larger part, which updates the shadow state
+/// that the guards read, waits for [`Instrumenter::finish`].
 pub(crate) struct Instrumenter {
     pub(crate) module: Module,
     annotations: Annotations,
@@ -98,7 +100,7 @@ pub(crate) struct Instrumenter {
     /// Whether the updates of the shadow state are yet to be collected.
     lacks_updates: bool,
     heap_counter: Option<VarId>,
-    /// What the checks assume.
+    /// The assumptions on which the checks rest, as text for the report.
     pub(crate) assumptions: Vec<String>,
 }
 
@@ -129,7 +131,9 @@ pub fn needs_instrumentation(
 }
 
 impl Instrumenter {
-    /// States the guards of a module that has the regions of `partition`.
+    /// Updates the points-to sets and collects the memory guards that `options` selects, for a
+    /// module that has the regions of `partition`. The updates of shadow state are added later, by
+    /// `finish`.
     pub(crate) fn new(
         module: Module,
         annotations: Annotations,
@@ -237,7 +241,8 @@ impl Instrumenter {
         self.insertions.entry(at).or_default().before.push(op);
     }
 
-    /// Inserts after an edge. An allocation stays adjacent to the zeroing of its object.
+    /// Schedules `op` for insertion after the edge `at`. After an allocation, `op` goes behind the
+    /// edges that zero the new object, which must stay adjacent to the allocation.
     fn after(&mut self, mut at: usize, op: Op) {
         if let Op::Alloc { .. } = self.op(at) {
             at = self.zeroings(self.module.graph.edges[at].dst).last().unwrap_or(at);
@@ -265,7 +270,8 @@ impl Instrumenter {
         std::iter::successors(next(node), move |&at| next(edges[at].dst))
     }
 
-    /// Inserts a guard before an edge.
+    /// Inserts before the edge `at` a guard that reports `fault` if `cond` holds. Does nothing if
+    /// that fault is not checked. `operands` are the values that describe a failure.
     fn guard(&mut self, at: usize, span: Span, fault: Fault, cond: ExprId, operands: Operands) {
         if self.has(fault) {
             self.before(

@@ -13,7 +13,8 @@ const LOWEST_ADDRESS: i128 = 1 << 16;
 const HIGHEST_ADDRESS: i128 = 1 << 62;
 
 impl Instrumenter {
-    /// Whether a pointer has an object.
+    /// Builds the run-time condition that `pointer` points into an object, and so is not invalid,
+    /// null or unknown.
     pub(super) fn has_object(&mut self, pointer: ExprId) -> ExprId {
         let value = self.pointer(pointer);
         if ![Tag::Invalid, Tag::Null, Tag::Unknown].into_iter().any(|tag| value.may_be(tag)) {
@@ -23,7 +24,8 @@ impl Instrumenter {
         self.module.exprs.outside(tag, 0, Tag::Unknown as i128)
     }
 
-    /// Whether a pointer has the tag `Invalid`, `Null` or `Unknown`.
+    /// Builds the run-time condition that `pointer` has the given `tag`, which must be `Invalid`,
+    /// `Null` or `Unknown`.
     fn lacks_object(&mut self, pointer: ExprId, tag: Tag) -> ExprId {
         if !self.pointer(pointer).may_be(tag) {
             return self.module.exprs.truth_const(false);
@@ -40,7 +42,8 @@ impl Instrumenter {
         }
     }
 
-    /// The operands that describe where a pointer points.
+    /// The operands with which a failed guard describes where a pointer points: `address` and the
+    /// base of its object, as an access of zero bytes.
     fn position(&mut self, address: ExprId) -> Operands {
         let (base, bytes) = (self.metadata(address, Field::Base), self.module.word(0));
         Operands::Access { address, base, bytes }

@@ -20,7 +20,8 @@ pub struct Local {
 }
 
 impl Local {
-    /// Whether the object's block contains a source offset.
+    /// Whether the object's block contains the source position `offset`. Always true if the object
+    /// lives until its function returns; otherwise false for `None`.
     pub(crate) fn encloses(&self, offset: Option<u32>) -> bool {
         self.block
             .is_none_or(|block| offset.is_some_and(|at| (block.start..block.end).contains(&at)))

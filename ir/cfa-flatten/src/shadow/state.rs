@@ -25,7 +25,8 @@ pub(super) const TAG: IntTy = IntTy { bits: 8, signed: false };
 /// lookup finds them in the metadata tables, like dynamic objects.
 const LINEAR_SEARCH: usize = 16;
 
-/// A component of the metadata of a value.
+/// One kind of shadow metadata of a value: the base, size or kind of a pointer's object, or a mask
+/// over the value's bits.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(super) enum Field {
     Base,
@@ -50,7 +51,8 @@ impl Field {
     }
 }
 
-/// The metadata created so far.
+/// The ghost variables, shadow regions and metadata tables that the instrumentation has created so
+/// far, on demand.
 pub(super) struct Shadows {
     vars: FxHashMap<(VarId, Field), VarId>,
     regions: FxHashMap<(RegionId, Field), RegionId>,
@@ -61,7 +63,8 @@ pub(super) struct Shadows {
     /// The pairs of a region and a metadata field for which the tables have all declared objects
     /// that the region's contents may point to.
     entered_regions: FxHashSet<(RegionId, Field)>,
-    /// Objects are in one group if a pointer may point to either.
+    /// Groups of abstract objects that share their metadata tables. Two objects are in one group if
+    /// some pointer may point to either.
     pub(super) groups: UnionFind<usize>,
     /// Metadata whose definitions are not yet instrumented.
     pending: Vec<(Carrier, Field)>,
@@ -120,7 +123,9 @@ impl Instrumenter {
         self.module.exprs.constant(TAG, tag as i128)
     }
 
-    /// The metadata of an expression. Base and size are arbitrary if there is no object.
+    /// Builds an expression for the metadata `field` of the value `id`, such as the size of the
+    /// object that it points into. Creates shadow state on demand. Base and size are arbitrary if
+    /// there is no object.
     pub(super) fn metadata(&mut self, id: ExprId, field: Field) -> ExprId {
         match field {
             Field::Poison => return self.poison(id),
@@ -172,7 +177,9 @@ impl Instrumenter {
         self.module.exprs.ite(is_large, unknown, null)
     }
 
-    /// The metadata of `value`, if it follows from its abstract value.
+    /// Builds the metadata `field` of the expression `value` from its points-to information
+    /// `pointer` alone, as when all possible objects have the same size. `None` if shadow state is
+    /// needed.
     fn derived(&mut self, pointer: &Pointer, value: ExprId, field: Field) -> Option<ExprId> {
         let ty = self.field_type(field, self.module.exprs.ty(value));
         let is_word = ty.bits == self.module.machine.pointer_bits;
@@ -189,7 +196,8 @@ impl Instrumenter {
         candidates.map(|object| self.field_of(object, field, ty)).all_equal_value().ok()?
     }
 
-    /// The distance of a pointer from its base. It mentions no address where that can be avoided.
+    /// Builds an expression for the byte offset of the pointer `id` within its object. Where
+    /// possible, the expression mentions no address.
     pub(super) fn offset(&mut self, id: ExprId) -> ExprId {
         if let Offset::Constant(offset) = self.pointer(id).offset {
             return self.module.exprs.constant(self.module.exprs.ty(id), offset);
@@ -261,7 +269,8 @@ impl Instrumenter {
         self.shadows.tables[&key]
     }
 
-    /// The store that updates a table, unless the table is never read.
+    /// The store that sets the metadata `field` to `value` for the object at the base address
+    /// `addr`, in the table for the abstract `object`. `None` if nothing reads that table.
     pub(super) fn update(
         &self,
         object: usize,
@@ -273,7 +282,8 @@ impl Instrumenter {
         Some(Op::Store { addr, value, region })
     }
 
-    /// Instruments the definitions of all metadata that is used, transitively.
+    /// Inserts the updates of all shadow variables and regions in use, at the edges that write the
+    /// shadowed values. Repeats for any further shadow state that these updates read.
     pub(super) fn propagate_shadows(&mut self) {
         let mut definitions: FxHashMap<Carrier, ShortList<usize>> = FxHashMap::default();
         let mut calls = vec![Vec::new(); self.module.funcs.len()];
@@ -313,8 +323,8 @@ impl Instrumenter {
         self.poison_new_objects();
     }
 
-    /// If a variable is a parameter, adds one for its metadata field. `calls` has the call edges of
-    /// each function.
+    /// If `var` is a parameter, adds a ghost parameter for its metadata `field`, and passes the
+    /// argument's metadata at every call. `calls` has the call edges of each function.
     fn pass_as_parameter(&mut self, var: VarId, field: Field, calls: &[Vec<usize>]) {
         let Scope::Local(func) = self.module.vars[var.index()].scope else { return };
         let params = &mut self.module.funcs[func.index()].params;
@@ -398,7 +408,9 @@ impl Instrumenter {
         self.after(at, Op::Assign { var: shadow, value });
     }
 
-    /// The size or tag of a pointer that has just been loaded from a region.
+    /// Builds an expression for the size or tag (`field`) of the object of the pointer `value`,
+    /// which the edge `at` has just loaded from `region`. Unless the result is constant, it is
+    /// looked up by the pointer's base address.
     fn look_up(&mut self, at: usize, value: ExprId, region: RegionId, field: Field) -> ExprId {
         let content = self.provenance.regions[region.index()].clone();
         if let Some(constant) = self.derived(&content, value, field) {
@@ -458,8 +470,8 @@ impl Instrumenter {
         }
     }
 
-    /// The metadata field of the declared object at `base`, or `default` if it is none of
-    /// `objects`.
+    /// Builds a chain of conditionals that compares `base` with the address of each of the declared
+    /// `objects` and yields that object's metadata `field`, or `default` if none matches.
     fn search(&mut self, objects: &[usize], base: ExprId, field: Field, default: ExprId) -> ExprId {
         let (word, ty) = (self.module.machine.size_type(), self.module.exprs.ty(default));
         let get = |this: &mut Self, object, field, ty| {

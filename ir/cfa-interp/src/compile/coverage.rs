@@ -10,7 +10,8 @@ use crate::code::{Instr, Reg};
 const MAX_SKIPS: usize = 4;
 
 impl Compiler<'_> {
-    /// Counts a branch, unless it belongs to a check or the next branches imply its count.
+    /// If coverage is enabled, emits an instruction that counts how often the branch edge `id` is
+    /// taken. Skips the branches of checks, and those whose count the next branches imply.
     pub(super) fn record_branch(&mut self, id: EdgeId) {
         let edge = self.program.edge(id);
         if !self.setup.coverage || self.is_check(edge.src) {
@@ -23,7 +24,9 @@ impl Compiler<'_> {
         }
     }
 
-    /// Records the operands of a comparison if the current edge belongs to a check.
+    /// If coverage is enabled and the current edge belongs to a check, emits an instruction that
+    /// records the distance between the compared registers. The distance tells a fuzzer how close
+    /// the check came to failing.
     pub(crate) fn record_margin(&mut self, left: Reg, right: Reg) {
         if self.setup.coverage && self.is_check(self.program.edge(self.edge).src) {
             self.emit(Instr::Margin(left, right, self.margins));

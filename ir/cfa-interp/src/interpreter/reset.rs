@@ -9,7 +9,8 @@ use crate::code::Instr;
 use crate::memory::{Memory, OutOfMemory};
 use crate::{End, NoInputs};
 
-/// The state after the instructions with which every run begins.
+/// The state after the input-independent initialisation with which every run begins. A reset
+/// restores this state instead of repeating the initialisation.
 pub(super) struct Start {
     pc: usize,
     registers: Vec<u64>,

@@ -20,13 +20,15 @@ fn machine(program: &Program) -> Interpreter {
     machine
 }
 
-/// The observable final state.
+/// The final state of a run, for comparison: how it ended, its number of steps and the values of
+/// all variables.
 fn seen(program: &Program, machine: &Interpreter, end: End) -> (End, u64, Vec<Option<i128>>) {
     let vars = (0..program.vars.len()).map(|index| machine.variable(program, VarId::new(index)));
     (end, machine.step_count(), vars.collect())
 }
 
-/// Runs a program with and without acceleration; returns the number of pauses without.
+/// Asserts that a program ends in the same state with and without loop acceleration. Returns how
+/// often the unaccelerated run paused for lack of fuel.
 fn both(text: &str) -> u64 {
     let program =
         try_load(text, MachineModel::LP64).unwrap_or_else(|error| panic!("{error}\n{text}"));

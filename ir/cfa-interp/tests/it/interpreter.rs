@@ -16,7 +16,8 @@ fn code(program: &Program, storage: Storage, steps: bool) -> Rc<Code> {
     Rc::new(Code::new(program, &Setup { steps, ..Setup::new(&targets, storage) }).unwrap())
 }
 
-/// Compiles a program and runs it; prints the global variable `checksum`. None without a compiler.
+/// Compiles the C program `text` with GCC, runs it, and returns the final value of its global
+/// variable `checksum`. `None` if GCC is not installed.
 fn compiled(name: &str, text: &str) -> Option<u32> {
     let directory = tempfile::tempdir().unwrap();
     let folder = directory.path();

@@ -17,7 +17,7 @@ use crate::havoc::{Rewrite, rewrite_with_havocs};
 struct Observed {
     vars: Vec<bool>,
     regions: Vec<bool>,
-    /// The expressions whose variables are marked, for each [`Use`].
+    /// For each [`Use`], the expressions whose variables have been processed already.
     visited: [FixedBitSet; 2],
 }
 
@@ -42,7 +42,8 @@ impl Use {
     }
 }
 
-/// Makes NaN results nondeterministic where their bits may be observed.
+/// Gives each NaN that a floating-point operation produces an arbitrary sign and payload, if the
+/// program may observe its bits, for example through a union.
 pub(crate) fn havoc_observed(module: &mut Module, regions: &[Region]) {
     let results = |id| module.exprs.get(id).kind.is_float();
     if !module.exprs.ids().any(results) {
@@ -71,7 +72,8 @@ pub(crate) fn havoc_observed(module: &mut Module, regions: &[Region]) {
     });
 }
 
-/// How the operands of an operation are used, in their order.
+/// For each operand of `op`, in order, whether its bit pattern may be observed or only its numeric
+/// value matters.
 fn uses(module: &Module, observed: &Observed, op: &Op) -> ShortList<Use> {
     match op {
         Op::Assign { var, .. } => smallvec![Use::of(observed.vars[var.index()])],
@@ -89,7 +91,8 @@ fn uses(module: &Module, observed: &Observed, op: &Op) -> ShortList<Use> {
     }
 }
 
-/// Marks what an operation observes. Returns whether no later call can mark more.
+/// Adds to `observed` the variables and regions whose bit patterns `op` may expose. Returns `true`
+/// if `op` need not be visited again in the fixpoint iteration.
 fn mark(module: &Module, observed: &mut Observed, op: &Op) -> bool {
     let mut is_final = true;
     for (expr, used) in op.operands().into_iter().zip(uses(module, observed, op)) {
@@ -130,7 +133,8 @@ fn mark_vars(module: &Module, observed: &mut Observed, id: ExprId, used: Use) {
     }
 }
 
-/// Propagates the use of an expression to its operands, in order.
+/// Given how the expression `id` is `used`, says for each of its operands whether the bit pattern
+/// may be observed or only the numeric value matters.
 fn operand_uses(module: &Module, id: ExprId, used: Use) -> ShortList<Use> {
     let expr = module.exprs.get(id);
     match expr.kind {
@@ -155,7 +159,8 @@ fn operand_uses(module: &Module, id: ExprId, used: Use) -> ShortList<Use> {
     }
 }
 
-/// Whether `id` is the constant that `of_sign` derives from the sign bit of its width.
+/// Whether `id` is an unsigned 32-bit or 64-bit constant equal to `of_sign(s)`, where `s` is the
+/// mask of the sign bit at that width.
 fn is_mask(module: &Module, id: ExprId, of_sign: impl Fn(i128) -> i128) -> bool {
     match module.exprs.ty(id) {
         IntTy { bits: bits @ (32 | 64), signed: false } => {

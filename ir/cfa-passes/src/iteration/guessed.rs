@@ -36,7 +36,8 @@ pub struct GuessedLoop {
     pub quantities: BTreeMap<VarId, Quantity>,
 }
 
-/// A value at the head of a loop. Memory that cannot be read counts as 0.
+/// A value that a guessed loop invariant can mention, measured at the loop head. Memory that cannot
+/// be read counts as 0.
 pub enum Quantity {
     /// The number of complete iterations, modulo 2^64.
     Count,
@@ -44,13 +45,14 @@ pub enum Quantity {
     Variable(VarId),
     /// The integer at a distance in bytes from a pointer.
     Cell(Base, i64, IntTy),
-    /// A pointer.
+    /// The byte offset of this pointer within its object.
     Pointer(Base),
     /// The value that another quantity has when the loop is entered.
     First(Box<Quantity>),
 }
 
-/// What has been added to the module for a loop.
+/// The iteration counter and the invariant's failure nodes that were added to the module for a loop
+/// with a guessed invariant.
 pub struct Places {
     /// The variable that counts the loop's iterations. An execution is also an execution of the
     /// original program until such a counter is havocked.
@@ -144,7 +146,8 @@ pub fn abstract_loops(
     Some((program, places))
 }
 
-/// Some edges, without the stores that name an object whose lifetime starts at one of them.
+/// Removes from `edges` the stores and zeroings that directly name an object whose lifetime starts
+/// within `edges`, such as an array declared in a loop body.
 fn without_own_stores(module: &Module, mut edges: Vec<usize>) -> Vec<usize> {
     let started = |&at: &usize| match module.graph.edges[at].op.as_object() {
         Some(&ObjectOp::StorageLive(object)) => Some(object),
@@ -165,7 +168,8 @@ fn without_own_stores(module: &Module, mut edges: Vec<usize>) -> Vec<usize> {
     edges
 }
 
-/// What the current frame must permit for an edge.
+/// The permission that the edge `at` needs from the current frame: to write a range or to free an
+/// object. `None` if the edge neither writes nor frees memory.
 fn needed_permit(module: &mut Module, at: usize) -> Option<Permit> {
     let op = &module.graph.edges[at].op;
     let (start, size) = match (op, op.as_object()) {
@@ -182,7 +186,9 @@ fn needed_permit(module: &mut Module, at: usize) -> Option<Permit> {
     Some(Permit { start, size, bit_field: None })
 }
 
-/// Inserts the code for the invariant of a loop, and records its places in the contract.
+/// Inserts the code that assumes a loop's guessed invariant after the havoc and asserts it after an
+/// iteration. Records the insertion points in `contract`, and returns the iteration counter and the
+/// nodes at which the assertions fail.
 fn insert_contract(
     module: &mut Module,
     guess: &GuessedLoop,
@@ -235,7 +241,8 @@ fn marker(code: &mut Builder<'_>) -> EdgeId {
     code.module.graph.last_edge()
 }
 
-/// Refuses a write without an object, or outside the current frame.
+/// Emits code that reaches an unsupported edge if the write `needed` has no object or lies outside
+/// the current frame. Returns a placeholder test, which the frame instrumentation fills in later.
 fn require_permit(code: &mut Builder<'_>, needed: Permit) -> FrameTest {
     let (var, value) = (code.temporary(IntTy::INT), code.module.exprs.truth_const(true));
     code.emit(Op::Assign { var, value });
@@ -246,7 +253,8 @@ fn require_permit(code: &mut Builder<'_>, needed: Permit) -> FrameTest {
     FrameTest { edge, needed }
 }
 
-/// A new variable with the current value of a quantity.
+/// Emits code that stores the current value of `quantity` in a new variable, and returns that
+/// variable. `count` is the loop's iteration counter.
 fn measure(code: &mut Builder<'_>, quantity: &Quantity, count: ExprId) -> VarId {
     let value = match *quantity {
         Quantity::First(ref quantity) => return measure(code, quantity, count),
@@ -268,7 +276,9 @@ fn measure(code: &mut Builder<'_>, quantity: &Quantity, count: ExprId) -> VarId 
     var
 }
 
-/// The conjuncts of an invariant, given the variables for the first values.
+/// Emits code that measures the quantities of the guessed invariant, and returns its conjuncts as
+/// expressions of the module. `saved` maps the quantities that were measured at loop entry to their
+/// variables; `count` is the iteration counter.
 fn invariant(
     code: &mut Builder<'_>,
     guess: &GuessedLoop,

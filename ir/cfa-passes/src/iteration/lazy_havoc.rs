@@ -10,10 +10,13 @@ use cfa::{BinOp, CmpOp, ExprId, Module, ObjectOp, Op, Role, Scope, VarId};
 
 use super::targets::havoc_variable;
 
-/// The start and the end of the hull of all ranges that one havoc has covered.
+/// Two ghost variables with the start and end address of the smallest range that includes all
+/// memory which one havoc operation has covered.
 type Hull = [VarId; 2];
 
-/// Rewrites the copies from an object of [`Role::HavocSource`], and all that reads memory.
+/// Over-approximates the havoc of memory ranges without a loop. Each copy from an object of
+/// [`Role::HavocSource`] only records its destination range. Later loads from that range yield
+/// arbitrary values; loading a pointer or copying from it is unsupported.
 pub(super) fn apply(module: &mut Module) {
     let (word, edges) = (module.machine.size_type(), 0..module.graph.edges.len());
     let mut hulls = Vec::new();

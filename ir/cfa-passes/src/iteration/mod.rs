@@ -61,7 +61,8 @@ const OUTSIDE_ENCLOSING_FRAME: &str = "write that needs an assigns clause in a l
 pub struct LoopContracts {
     /// The loops. Each loop precedes the loops that are nested in it.
     pub loops: Vec<LoopContract>,
-    /// The types of variables, where they restrict the values.
+    /// The variables of type `_Bool` or of pointer type, which a havoc must not give arbitrary
+    /// bits.
     pub variables: FxHashMap<VarId, Restricted>,
     /// Facts about the source that help to guess which memory a loop writes.
     pub hints: Hints,
@@ -113,7 +114,8 @@ struct NaturalLoop {
     has_other_entry: bool,
 }
 
-/// What the pass has decided for a loop.
+/// How a loop with a contract will be replaced by one iteration: its edges, the variables and
+/// memory to havoc, and any obstacle.
 struct Plan {
     graph: NaturalLoop,
     variables: IndexSet<VarId>,
@@ -127,7 +129,8 @@ struct Plan {
 pub(crate) struct Plans(Vec<Plan>);
 
 impl Plans {
-    /// Finds the loops, and what they write.
+    /// For each loop in `contracts`, determines its edges, what it writes, and whether anything
+    /// prevents replacing it by one iteration.
     pub(crate) fn new(module: &Module, contracts: &LoopContracts, jumps: &LongJumps) -> Self {
         if contracts.loops.is_empty() {
             return Self(Vec::new());
@@ -241,8 +244,9 @@ fn may_be_target(role: Role) -> bool {
     !matches!(role, Role::StaticLocal | Role::Errno | Role::LeakRoot | Role::ContractState)
 }
 
-/// The variables of a frame, and its memory beyond what the clauses list. If the loop has such
-/// clauses, that memory is only the locals that the loop assigns by name.
+/// Derives a loop's frame from its `writes`. Returns all variables to havoc, and the memory to
+/// havoc beyond what the `assigns` clauses list. If the loop has such clauses, that memory is only
+/// the locals that the loop assigns by name.
 fn frame(
     module: &Module,
     contract: &LoopContract,
@@ -284,7 +288,8 @@ fn frame(
     (variables, merged(&guesses))
 }
 
-/// The accesses with each array in place of its elements, if there are many or it is a target anyway.
+/// Replaces writes to single elements of an array by one write to the whole array, if there are
+/// more than `MAX_ELEMENTS` of them or `accesses` includes the whole array anyway.
 fn merged(accesses: &IndexSet<Access>) -> IndexSet<Access> {
     let widened = |access: &Access| Access::new(access.pointer.clone(), Width::Any);
     let mut elements = FxHashMap::<Access, usize>::default();
@@ -300,7 +305,8 @@ fn merged(accesses: &IndexSet<Access>) -> IndexSet<Access> {
     accesses.iter().map(merge).collect()
 }
 
-/// Makes the function of a loop unsupported.
+/// Inserts an unsupported edge, described by `obstacle`, at the entry of the function whose loop
+/// contract cannot be applied.
 fn refuse(module: &mut Module, contract: &LoopContract, obstacle: &str) {
     let body =
         module.funcs[module.func_of(contract.begin.index()).index()].body.expect("it has a loop");
@@ -310,7 +316,8 @@ fn refuse(module: &mut Module, contract: &LoopContract, obstacle: &str) {
     });
 }
 
-/// Marks both ends of the back edge that a loop loses.
+/// Adds the marks `IterationStart` and `IterationEnd` around the one iteration that replaces a
+/// loop. They stand for the two ends of the removed back edge.
 fn mark(module: &mut Module, contract: &LoopContract, sites: &mut Sites) {
     let span = module.graph[contract.begin].span;
     for (mark, at) in [
@@ -323,7 +330,8 @@ fn mark(module: &mut Module, contract: &LoopContract, sites: &mut Sites) {
     }
 }
 
-/// Turns a loop into one iteration, and returns its frame.
+/// Replaces a loop by one arbitrary iteration: havocs what the loop may write, and redirects the
+/// back edges to the checks after an iteration. Returns the loop's frame condition.
 fn cut(
     module: &mut Module,
     contract: &LoopContract,

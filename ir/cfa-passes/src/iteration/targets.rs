@@ -27,7 +27,7 @@ pub enum Contents {
     Scalar(IntTy, Option<Restricted>),
     /// Integers, each with its offset in bytes.
     Parts(Vec<(u64, IntTy)>),
-    /// Units of the given number of bytes.
+    /// A sequence of integers that each have the given number of bytes.
     Units(u32),
 }
 
@@ -141,8 +141,8 @@ pub(super) fn havoc_variable(code: &mut Builder<'_>, var: VarId, restriction: Op
     }
 }
 
-/// Gives the memory of `target` arbitrary contents, unless the target is empty. A pointer stays in
-/// its object.
+/// Emits code that gives the memory of `target` arbitrary contents. A pointer stays in its object.
+/// The caller must branch around this code if the target is empty.
 pub(super) fn havoc_target(code: &mut Builder<'_>, target: &Target) {
     let (addr, region) = (target.start, RegionId::SHARED);
     match target.contents {
@@ -187,7 +187,8 @@ fn exceeds_one(code: &mut Builder<'_>, byte: ExprId) -> ExprId {
     code.module.exprs.cmp(CmpOp::Lt, one, byte)
 }
 
-/// The bytes that the Booleans among some targets hold now; 0 for an empty target.
+/// Emits a load of each `_Bool` among `targets`, and returns the loaded bytes. An empty target
+/// yields 0.
 pub(super) fn booleans_of(code: &mut Builder<'_>, targets: &[Target]) -> Vec<ExprId> {
     let mut bytes = Vec::new();
     for &Target { start: addr, ref contents, .. } in targets {
@@ -198,7 +199,8 @@ pub(super) fn booleans_of(code: &mut Builder<'_>, targets: &[Target]) -> Vec<Exp
     bytes
 }
 
-/// Refuses the executions in which a Boolean has changed to a byte other than 0 and 1.
+/// Emits an unsupported edge for the executions in which a `_Bool` has changed, from its byte in
+/// `before` to that in `now`, to a value other than 0 and 1.
 pub(super) fn refuse_invalid_booleans(code: &mut Builder<'_>, before: &[ExprId], now: &[ExprId]) {
     for (&before, &now) in before.iter().zip(now) {
         let (differs, is_invalid) =
@@ -208,7 +210,8 @@ pub(super) fn refuse_invalid_booleans(code: &mut Builder<'_>, before: &[ExprId],
     }
 }
 
-/// Writes a pointer with any offset in the object of `old`. One without an object becomes unknown.
+/// Emits code that havocs the pointer `old` within its object; a pointer without an object gets an
+/// unmodelled value. `write` builds the operation that stores the new pointer.
 fn move_pointer(code: &mut Builder<'_>, old: ExprId, write: impl Fn(ExprId) -> Op) {
     let word = code.module.machine.size_type();
     let object = code.query(Query::Object, old);
@@ -226,7 +229,9 @@ fn move_pointer(code: &mut Builder<'_>, old: ExprId, write: impl Fn(ExprId) -> O
     code.flow_to(after);
 }
 
-/// The objects that some variables and the pointers among some targets point to now; 0 for none.
+/// Emits queries for the objects that the pointer `variables`, and the pointers stored in
+/// `targets`, currently point into. Returns one expression for each pointer, which is 0 if it has
+/// no object.
 pub(super) fn objects_of(
     code: &mut Builder<'_>,
     variables: &[VarId],
@@ -241,7 +246,9 @@ pub(super) fn objects_of(
     pointers.into_iter().map(|pointer| code.query(Query::Object, pointer)).collect()
 }
 
-/// Refuses the executions in which a pointer had an object `before`, and has another one `now`.
+/// Emits an unsupported edge for the executions in which a pointer had an object `before` a loop
+/// iteration and does not have the same object `now`. The havoc of a loop covers only moves within
+/// an object.
 pub(super) fn refuse_moves(code: &mut Builder<'_>, before: &[ExprId], now: &[ExprId]) {
     for (&before, &now) in before.iter().zip(now) {
         let differs = code.module.exprs.cmp(CmpOp::Ne, before, now);

@@ -21,7 +21,8 @@ use cfa_analysis::ModRef;
 use indexmap::IndexSet;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-/// The most accesses in the summary of a function. Further ones become unknown.
+/// The maximum number of written ranges that the summary of a function lists. Further writes count
+/// as going to unknown memory.
 const MAX_SUMMARY: usize = 256;
 
 /// The types of scalars that cannot take all values of their bits.
@@ -33,12 +34,13 @@ pub enum Restricted {
     Pointer,
 }
 
-/// What the source says about memory. It makes guesses more precise, and may be empty.
+/// Facts from the C source, such as array sizes, that refine the guesses at which memory a loop
+/// writes. The hints may be empty.
 #[derive(Clone, Default)]
 pub struct Hints {
     /// The address and the size in bytes of each array that is converted to a pointer.
     pub arrays: Vec<(ExprId, u64)>,
-    /// The types that stores write, by the indices of their edges.
+    /// The stores that write a `_Bool` or a pointer, by the indices of their edges.
     pub stores: FxHashMap<usize, Restricted>,
     /// The edges that stand for a write at an address, with the number of bytes if that is known.
     pub opaque: FxHashMap<usize, (ExprId, Option<ExprId>)>,
@@ -104,7 +106,8 @@ pub struct Write {
     pub written: Written,
 }
 
-/// The analysis of the loops of a module.
+/// The analysis that finds which variables a loop and its callees write, and guesses the written
+/// memory in terms of the state at loop entry.
 pub struct Writes<'m> {
     module: &'m Module,
     graph: &'m RawGraph,
@@ -114,11 +117,13 @@ pub struct Writes<'m> {
     bodies: Vec<Vec<usize>>,
     arrays: FxHashMap<Base, Vec<Range<i64>>>,
     summaries: FxHashMap<FuncId, Rc<[Option<Access>]>>,
-    /// Whether the guesses for loops have only variables and constants, as those for functions do.
+    /// Whether the guessed addresses and sizes for a loop may use only plain variables and
+    /// constants, as those in function summaries always do.
     has_simple_bases: bool,
 }
 
-/// The edges of a loop or of a function.
+/// A loop or function body whose writes are being analysed, with the definitions of its variables
+/// and the objects that it creates.
 struct Code<'m> {
     /// The operations that give values to each variable.
     definitions: FxHashMap<VarId, Vec<&'m Op>>,
@@ -142,7 +147,8 @@ impl Pointer {
         Self { base, offset: Some(0), array: None }
     }
 
-    /// The pointer after it is moved by `offset`, within an `array` that is relative to itself.
+    /// The pointer advanced by `offset` bytes, or by a varying amount for `None`. `array` is the
+    /// byte range, relative to the old pointer, of an array in which the result stays.
     fn moved(self, offset: Option<i64>, array: Option<&Range<i64>>) -> Self {
         let Some(start) = self.offset else { return self };
         let shifted =
@@ -153,7 +159,8 @@ impl Pointer {
         Self { base: self.base, offset, array: shifted.or(self.array.filter(stays)) }
     }
 
-    /// The pointer that is stored where this one points.
+    /// The pointer that is stored where this pointer points; `None` if this pointer's offset
+    /// varies.
     fn loaded(self) -> Option<Self> {
         Some(Self::to(Base::Loaded(self.base.into(), self.offset?)))
     }
@@ -277,7 +284,8 @@ impl<'m> Writes<'m> {
         code
     }
 
-    /// Whether a variable has a value when the code is entered.
+    /// Whether `var` exists before the loop or function `code` is entered: it is a global, is
+    /// declared outside the loop, or is a parameter of the function.
     fn is_older(&self, code: &Code<'_>, var: VarId) -> bool {
         self.module.vars[var.index()].scope == Scope::Global
             || match &code.owner {
@@ -286,7 +294,9 @@ impl<'m> Writes<'m> {
             }
     }
 
-    /// Whether an expression keeps the value that it has on entry, and may be part of a summary.
+    /// Whether `expr` can be evaluated on entry to `code` to describe a write: it cannot fail, and
+    /// reads only older variables that `code` does not assign. For a function, or with simple
+    /// bases, it must also be a plain variable or constant.
     fn is_fixed(&self, code: &Code<'_>, expr: ExprId) -> bool {
         let exprs = &self.module.exprs;
         let keeps_value = |var| self.is_older(code, var) && !code.definitions.contains_key(&var);
@@ -296,7 +306,8 @@ impl<'m> Writes<'m> {
             && exprs.vars(expr).into_iter().all(keeps_value)
     }
 
-    /// The memory that an edge writes, itself or by its callee.
+    /// Guesses the memory ranges that `edge` or its callee writes, in terms of the state on entry
+    /// to `code`. A `None` element is a write without a guess.
     fn accesses(&mut self, code: &Code<'_>, edge: usize) -> Vec<Option<Access>> {
         let (module, mut op) = (self.module, &self.graph.edges[edge].op);
         while let Some(ObjectOp::When(_, inner) | ObjectOp::UnlessSameObject(_, inner)) =
@@ -329,7 +340,8 @@ impl<'m> Writes<'m> {
         pointers.map(|pointer| Some(Access::new(pointer?, width))).collect()
     }
 
-    /// The width of a copy. Its size may have been saved in a variable.
+    /// The extent of a write of `size` bytes: exact if the size is known on entry to `code`,
+    /// possibly through a variable that is assigned once, and otherwise `Width::Any`.
     fn bytes(&self, code: &Code<'_>, mut size: ExprId) -> Width {
         if let ExprKind::Var(var) = self.module.exprs.get(size).kind
             && !self.is_older(code, var)
@@ -372,7 +384,8 @@ impl<'m> Writes<'m> {
         accesses
     }
 
-    /// The values of a base of a callee, whose expressions `passed` translates to the caller's.
+    /// Translates the pointer `base` from a callee's summary into its possible values in the
+    /// calling `code`. `passed` replaces the callee's parameters by the arguments.
     fn pointers_of_base(
         &self,
         code: &Code<'_>,
@@ -389,7 +402,8 @@ impl<'m> Writes<'m> {
         }
     }
 
-    /// The memory that a function writes, in terms of its parameters and of globals.
+    /// Guesses the memory that `func` and its callees write, in terms of its parameters and of
+    /// globals. A `None` element is a write without a guess. The result is cached.
     fn summary(&mut self, func: FuncId) -> Rc<[Option<Access>]> {
         if let Some(known) = self.summaries.get(&func) {
             return known.clone();
@@ -427,7 +441,8 @@ impl<'m> Writes<'m> {
         self.search(code, expr, 0, &mut FxHashSet::default())
     }
 
-    /// The values of `expr + bytes`, without those of the variables that have been `seen`.
+    /// The possible values of the pointer `expr + bytes`, in terms of the state on entry to `code`,
+    /// found by following definitions. Variables in `seen` are not followed again.
     fn search(
         &self,
         code: &Code<'_>,
@@ -460,7 +475,8 @@ impl<'m> Writes<'m> {
         found.into_iter().map(|pointer| Some(pointer?.moved(Some(offset), array))).collect()
     }
 
-    /// The values of a variable that the code may change. `read` is the expression for it.
+    /// The possible values of the pointer variable `var`: those of its definitions in `code`, and
+    /// its value on entry, `read`, if it has one. Empty if `var` is already in `seen`.
     fn values(
         &self,
         code: &Code<'_>,
@@ -504,7 +520,8 @@ fn varying(pointers: Pointers) -> Pointers {
     pointers.into_iter().map(|pointer| Some(pointer?.moved(None, None))).collect()
 }
 
-/// The pointers that some cells hold. Those of a new object may point anywhere.
+/// The pointers obtained by loading from the addresses `cells`. An empty list stands for an object
+/// that the code creates, whose contents may point anywhere.
 fn loaded(cells: Pointers) -> Pointers {
     if cells.is_empty() {
         return vec![None];

@@ -10,9 +10,9 @@ use rustc_hash::FxHashSet;
 use super::Orders;
 
 impl Orders<'_> {
-    /// At each call of `qsort` or `bsearch`, keeps either the exact model or the model that
-    /// compares in any order. No execution makes the call of the latter that the lowering has
-    /// emitted.
+    /// Chooses the model for each call of `qsort` or `bsearch`: the exact one if the comparator has
+    /// no side effects, and otherwise one that compares elements in any order. No execution makes
+    /// the extra call of the latter model that the lowering has emitted.
     pub(super) fn choose_sorting_models(&mut self) {
         let sorts = &self.sequencing.sorts;
         if sorts.is_empty() {
@@ -37,7 +37,8 @@ impl Orders<'_> {
         }
     }
 
-    /// Whether the code at some nodes has no side effect.
+    /// Whether the comparator code at `nodes` has no effect by which the order of its calls could
+    /// be observed, such as writing non-local state, terminating or reaching an error.
     fn only_compares(&self, nodes: &FxHashSet<NodeId>, leaving: &Adjacency) -> bool {
         let module = &*self.module;
         let effects = self.mod_ref.of_bodies(nodes.iter().map(|&node| module.graph.func(node)));

@@ -39,7 +39,8 @@ pub const UNSPECIFIED_ORDER: &str = "unspecified order of evaluation";
 /// The evaluations whose order C leaves unspecified.
 #[derive(Clone, Default)]
 pub struct Sequencing {
-    /// The operands, in the order in which their evaluation ends.
+    /// The pairs of unsequenced evaluations that involve a call, in the order in which their
+    /// evaluation ends.
     pub pairs: Vec<Unsequenced>,
     /// The edges of all unsequenced operands, also of those without calls.
     pub edges: Vec<cfa::UnsequencedEdges>,
@@ -58,7 +59,8 @@ pub struct Sequencing {
 }
 
 impl Sequencing {
-    /// Records the edges of an operand, and those of all operands to its left.
+    /// Records that the edges `right` of an operand are unsequenced with the edges `left` of all
+    /// earlier operands. Does nothing if either range is empty.
     pub fn note_edges(&mut self, left: Range<usize>, right: Range<usize>) {
         if !left.is_empty() && !right.is_empty() {
             self.edges.push(cfa::UnsequencedEdges { left, right, is_order_assumed: false });
@@ -77,7 +79,7 @@ pub struct Unsequenced {
     pub left: Operand,
     /// The next operand.
     pub right: Operand,
-    /// The source of the group.
+    /// The source span of the expression to which the operands belong.
     pub span: Span,
 }
 
@@ -103,7 +105,8 @@ struct Footprint {
     called: Effects,
 }
 
-/// The state of the pass.
+/// The state of the pass that finds operands whose unspecified evaluation order matters, as in
+/// `f() + g()`, and encodes the alternative orders.
 struct Orders<'m> {
     module: &'m mut Module,
     sequencing: &'m Sequencing,
@@ -123,7 +126,8 @@ struct Orders<'m> {
     resolutions: FxHashMap<Range<usize>, Resolution>,
 }
 
-/// What the pass assumes.
+/// The evaluation orders that the pass has left unexplored, and on which the results therefore rest
+/// as assumptions.
 #[derive(Default)]
 pub(crate) struct Assumed {
     /// The first expression of which only one order is analysed.
@@ -145,9 +149,10 @@ enum Resolution {
     LeftToRight,
 }
 
-/// Encodes all orders of conflicting operands where possible. Where loop sites are kept, nothing is
-/// copied. The other conflicts are unsupported if the options require all orders. The `scratch`
-/// variables carry no value from one operand to another.
+/// Where the evaluation order of operands matters, as it may in `f() + g()`, adds a
+/// nondeterministic choice among the orders if possible, and returns what remains assumed. With
+/// `Options::loop_sites`, no orders are added. A remaining conflict is unsupported if the options
+/// require all orders. The `scratch` variables carry no value from one operand to another.
 pub(crate) fn resolve(
     module: &mut Module,
     sequencing: &Sequencing,
@@ -224,7 +229,8 @@ pub fn is_shared(var: &cfa::Var) -> bool {
     var.scope == Scope::Global && !var.temporary
 }
 
-/// What other functions can see.
+/// The global variables through which calls in different operands can affect each other, and the
+/// expressions that read them.
 struct Shared {
     vars: FixedBitSet,
     /// The expressions that read a variable that other functions can see.
@@ -246,7 +252,9 @@ impl Shared {
         Self { vars, exprs: readers }
     }
 
-    /// Adds the visible effects of an edge. One that `is_fresh` accesses no shared memory.
+    /// Adds to `effects` the effects of `edge` that other functions can observe. If `is_fresh`, the
+    /// edge accesses only memory that the same activation has allocated, and just its use of
+    /// variables counts.
     fn add_effects(&self, effects: &mut Effects, module: &Module, edge: usize, is_fresh: bool) {
         let op = &module.graph.edges[edge].op;
         let is_shared = |var: &VarId| self.vars.contains(var.index());
@@ -320,7 +328,8 @@ impl Orders<'_> {
         footprint
     }
 
-    /// The reads that are deferred until an operand's value is used.
+    /// The reads of globals and memory that happen only when the value of `operand` is used, after
+    /// its edges, such as the read of `g` in `g + f()`.
     fn late_effects(&self, operand: &Operand) -> Effects {
         let mut late = Effects::default();
         late.reads.extend(&operand.globals);
@@ -336,7 +345,8 @@ impl Orders<'_> {
         !region.others && region.objects.iter().all(|&id| accepts(id, &objects[id.index()]))
     }
 
-    /// Whether a call in one evaluation conflicts with the other evaluation.
+    /// Whether the order of two evaluations matters because one changes what the other accesses,
+    /// with at least one of the two accesses inside a called function.
     fn conflict(&self, left: &Footprint, right: &Footprint) -> bool {
         // A callee's locals live for one call only.
         let is_private = |region: RegionId| {
@@ -356,7 +366,7 @@ impl Orders<'_> {
             || interfere(&left.own, &right.called)
     }
 
-    /// The variable `errno`, if the effects set it to any value.
+    /// The variable `errno`, if `effects` include a call that sets it to an arbitrary value.
     fn clobbered(&self, effects: &Effects) -> Option<VarId> {
         let (errno, clobber) = self.sequencing.errno?;
         effects.callees.contains(&clobber).then_some(errno)

@@ -71,10 +71,10 @@ impl Neighbours {
 }
 
 impl Orders<'_> {
-    /// Emits all permutations of an operand group. The outgoing edges of its start node must have
-    /// been moved to `first` by [`Neighbours::split`].
-    /// Returns `None`, and emits nothing, if they do not cover all orders or
-    /// are too many.
+    /// Emits a nondeterministic choice among the permutations of a group's conflicting operands.
+    /// The outgoing edges of the group's start node must have been moved to `first` by
+    /// [`Neighbours::split`]. Returns `None`, and emits nothing, if permuting whole operands would
+    /// miss an order or copy too much code.
     pub(super) fn explore_orders(
         &mut self,
         group: &[&Unsequenced],
@@ -155,8 +155,9 @@ impl Orders<'_> {
         Some(if are_all_covered { Resolution::AllPermuted } else { Resolution::SomePermuted })
     }
 
-    /// The subgraph from `entry` to `exit`, if it has no other entry and no other exit except
-    /// program termination.
+    /// The subgraph from `entry` to `exit`, if it is small enough to copy and has no other entry,
+    /// and no other exit except program termination. `end` is the function's exit node, which must
+    /// not lie inside.
     fn piece(&self, entry: NodeId, exit: NodeId, end: Option<NodeId>) -> Option<Subgraph> {
         let mut piece = Subgraph { entry, exit, edges: Vec::new(), nodes: FxHashSet::default() };
         if entry == exit {
@@ -257,8 +258,9 @@ impl Orders<'_> {
         events.iter().all(|at| !after.contains(&self.module.graph.edges[*at].src))
     }
 
-    /// Whether reordering respects all variable dependences between operands, and all dependences
-    /// of the glue code.
+    /// Whether the operands `atoms` may be reordered: none writes a variable that another uses, and
+    /// the code between them (`glue`) can be moved past the conflicting operands, whose indices are
+    /// `involved`.
     fn may_move(&mut self, atoms: &[OperandGraph], glue: &[Subgraph], involved: &[usize]) -> bool {
         let variables: Vec<_> = atoms.iter().map(|atom| self.variables(&atom.piece)).collect();
         let apart = |(reads, writes): &(BTreeSet<VarId>, BTreeSet<VarId>),

@@ -8,7 +8,7 @@ use itertools::Itertools;
 use super::{Results, State};
 use crate::{Lowered, NeedsExternalsInMemory};
 
-/// A module at one point of the pipeline.
+/// A textual dump of a module after one pass of the pipeline.
 pub struct Dump {
     /// The pass that has run last, or `lowering`.
     pub after: &'static str,

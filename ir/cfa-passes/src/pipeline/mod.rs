@@ -63,10 +63,12 @@ pub(crate) struct State<'o> {
     pub(crate) results: Results,
 }
 
-/// What passes hand to later ones. A field that names a property is empty until a pass gives it.
+/// The analysis results that passes hand on to later passes. A field whose comment names a property
+/// is empty until a pass establishes that property.
 #[derive(Default)]
 pub(crate) struct Results {
-    /// What the passes assume, in their order.
+    /// The assumptions that the passes have made, as text for the report, in the order of the
+    /// passes.
     pub(crate) assumptions: Vec<String>,
     /// The edges that passes have added with addresses that they know to be valid. They get no checks.
     pub(crate) valid_accesses: FxHashSet<usize>,
@@ -94,7 +96,7 @@ pub(crate) struct Results {
     analysed_edges: Vec<usize>,
     /// [`Property::PointsTo`]: whether the program accesses, allocates or frees memory.
     pub(crate) has_memory: bool,
-    /// The objects of the pointers, as the last pass that has needed them has found them.
+    /// The points-to sets, as of the last pass that updated them.
     pub(crate) provenance: Provenance,
     /// [`Property::StrayingAccesses`]: their edges and addresses.
     straying: Vec<(usize, ExprId)>,

@@ -15,7 +15,7 @@ use crate::{
     sections, stubs, tail_recursion, threads, unmapping,
 };
 
-/// The pass that runs a function and has its name.
+/// Defines a `Pass` that runs the given function and is named after it.
 macro_rules! pass {
     ($run:ident) => {
         Pass { name: stringify!($run), run: $run, needs: &[], gives: &[], destroys: &[] }

@@ -14,7 +14,8 @@ pub(super) enum Property {
     /// The interpreter can run the module: no store is removed, and nothing is over-approximated
     /// that a run decides.
     Executable,
-    /// Frame conditions are code, and each loop with a contract is one iteration.
+    /// Frame conditions have been translated into run-time tests, and each loop with a contract is
+    /// replaced by one arbitrary iteration.
     FrameCode,
     /// The strings of `argv` are allocated.
     ArgumentStrings,
@@ -22,13 +23,13 @@ pub(super) enum Property {
     OpenFloatResults,
     /// The code after an assertion of a false constant is connected to the graph.
     Continuations,
-    /// Each function that code outside the program may call has a call.
+    /// Each function that code outside the program may call has an explicit call edge in the graph.
     Callbacks,
     /// `setjmp` and `longjmp` are branches and returns.
     Jumps,
     /// The guard of an overflow that is certain does not end the execution.
     NonFatalOverflows,
-    /// Tail recursions over memory are loops.
+    /// Tail-recursive functions that access memory have been turned into loops.
     TailLoops,
     /// The symbols of the linker point into allocated sections.
     SectionObjects,
@@ -45,9 +46,11 @@ pub(super) enum Property {
     InputGuards,
     /// Accesses to objects that are poisoned for AddressSanitizer are unsupported.
     PoisonGuards,
-    /// No load or store goes to a device.
+    /// Accesses to device memory have been replaced, so that no remaining load or store goes to a
+    /// device.
     DeviceAccesses,
-    /// Handlers run wherever they can make a difference.
+    /// Calls that run interrupt and signal handlers are inserted wherever a handler can make a
+    /// difference.
     Preemption,
     /// The graph has all calls and jumps that an execution can make.
     AllControlFlow,
@@ -75,7 +78,7 @@ pub(super) enum Property {
     StrayingAccesses,
     /// The stubs write the memory that their arguments reach.
     StubBodies,
-    /// The graph for the replay of counterexamples is saved.
+    /// A copy of the graph has been saved, on which counterexamples are replayed.
     ReplayGraph,
     /// An access whose address has passed through an integer is unsupported if it lies outside its
     /// object.

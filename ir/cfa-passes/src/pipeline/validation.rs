@@ -8,8 +8,8 @@ use itertools::Itertools;
 
 use super::{Properties, Property, State};
 
-/// Checks that the module is well formed, and has each of the `properties` that its text can show.
-/// Takes linear time.
+/// Checks that the module is well formed, and has those of the `properties` that can be checked
+/// syntactically. Takes linear time.
 pub(super) fn validate(
     State { module, results, .. }: &State<'_>,
     properties: &Properties,
@@ -52,7 +52,7 @@ mod tests {
     use super::*;
     use crate::pipeline::{PASSES, Pass, PassResult};
 
-    /// Runs the pipeline with other code for one pass.
+    /// Runs the pipeline on a small fixed program, with `run` in place of the pass `name`.
     fn run_with(name: &str, run: fn(&mut State<'_>) -> PassResult) {
         let text = "struct { int cells[999]; } a, b; int main(void) { a = b; return a.cells[1]; }";
         let (source, options) =

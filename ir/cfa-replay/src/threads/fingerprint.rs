@@ -16,8 +16,8 @@ use super::{Runner, World};
 use crate::objects::{Kind, Object, Provenance, Value};
 use crate::open_inputs::InputId;
 
-/// Identifies the state of a world at a decision. It has 128 bits, so that two of 10^9 states are confused with a
-/// probability below 10^-20.
+/// A hash of the state of a paused world, by which a search recognises states that it has visited.
+/// It has 128 bits, so that two of 10^9 states are confused with a probability below 10^-20.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Fingerprint(u128);
 
@@ -141,7 +141,8 @@ impl Writer<'_, '_> {
         }
     }
 
-    /// The hash of an access and of all that the access happens before.
+    /// Hashes a recorded access to `object`, together with which threads and synchronisation
+    /// channels are ordered after it. Absolute clock values are left out.
     fn record(&self, object: usize, record: &Record) -> u128 {
         let (mut text, detector) = (Text::default(), &self.world.detector);
         (self.identity(object), &record.access).hash(&mut text);
@@ -158,7 +159,8 @@ impl Writer<'_, '_> {
 }
 
 impl<'p> Runner<'p> {
-    /// The fingerprint of a world at a decision. The world forgets the accesses that can no longer race.
+    /// Hashes all state of a paused `world` that determines how it can continue. First removes from
+    /// the world the recorded accesses that can no longer race.
     pub fn fingerprint(&self, world: &mut World<'p>) -> Fingerprint {
         let is_active = |id: &ThreadId| !world.threads[id.index()].is_over();
         let active = Vec::from_iter(world.ids().filter(is_active));

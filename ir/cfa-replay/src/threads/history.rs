@@ -23,7 +23,8 @@ pub(super) struct History {
     failure: Option<Ending>,
     /// The latest race of the guard with each target.
     races: BTreeMap<NodeId, Ending>,
-    /// See [`Interleaving::turns`].
+    /// The order in which threads pass their gates, which a compiled run follows to reproduce the
+    /// schedule; see [`Interleaving::turns`].
     turns: Vec<Turn>,
     /// The next turns of the threads that are at a gate. Each starts when its thread does something that others may notice.
     at_gate: FxHashMap<ThreadId, Turn>,
@@ -121,7 +122,8 @@ impl World<'_> {
 }
 
 impl History {
-    /// The events without the accesses to objects that only one thread has used.
+    /// Builds the interleaving to report for the violation of `target`, without the accesses to
+    /// objects that only one thread has used. `None` if no failure was recorded.
     fn interleaving(mut self, target: NodeId) -> Option<Interleaving> {
         let mut ending = self.races.remove(&target).or(self.failure)?;
         let mut users: FxHashMap<usize, FxHashSet<ThreadId>> = FxHashMap::default();
@@ -148,7 +150,9 @@ impl History {
 }
 
 impl<'p> Runner<'p> {
-    /// The name of the function with gates that the user's call on an edge calls, in a replay.
+    /// The name of the callee of the edge `call`, if the call is in the user's code and the callee
+    /// is one of `GATED_FUNCTIONS`, at which a compiled run can pause a thread. Always `None`
+    /// outside a replay.
     pub(super) fn gated_function(&self, world: &World<'p>, call: Option<usize>) -> Option<&'p str> {
         let call = call.filter(|_| world.history.is_some())?;
         let Op::Call { callee, .. } = self.module.graph.edges[call].op else { return None };
@@ -157,9 +161,10 @@ impl<'p> Runner<'p> {
         (is_users && GATED_FUNCTIONS.contains(&name)).then_some(name)
     }
 
-    /// Repeats the execution of a `world` that has just reached a target, with one value for each input. The
-    /// `schedule` has the thread that was resumed at each switch. `None` if that execution does not reach the
-    /// target, or depends on what is not modelled.
+    /// Repeats the execution of `original`, which has just reached `target`, with one value for
+    /// each input, and returns it as a counterexample. `schedule` has the thread that was resumed
+    /// at each switch. `None` if the repetition misses the target or depends on something
+    /// unmodelled.
     pub fn replay(
         &mut self,
         original: &World<'p>,

@@ -14,10 +14,12 @@ use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use super::races::{Access, Channel};
 
-/// An object with more kinds of accesses is exposed as a whole.
+/// The maximum number of distinct accesses that the lockset analysis remembers for one object.
+/// Beyond that, all bytes of the object count as possibly racing.
 const MAX_USES: usize = 512;
 
-/// A kind of access to an object.
+/// An access as the lockset analysis remembers it: its bytes, kind, atomicity, thread and held
+/// locks.
 #[derive(PartialEq, Eq, Hash)]
 struct Use {
     bytes: Range<i128>,
@@ -61,7 +63,8 @@ pub(super) struct Locksets {
 }
 
 impl Locksets {
-    /// Notes an access of a thread to the object at an address, while other threads may run.
+    /// Records an `access` by `thread`, which holds `locks`, to the object at `address`. Marks as
+    /// exposed the bytes on which it may race with an earlier access for lack of a common lock.
     pub(super) fn note(
         &mut self,
         address: u64,
@@ -98,7 +101,8 @@ impl Locksets {
         }
     }
 
-    /// Notes that a thread has released a lock which it does not hold.
+    /// Stops relying on locks, so that all bytes count as possibly racing. Called when a thread has
+    /// released a lock that it does not hold.
     pub(super) fn distrust_locks(&mut self) {
         self.has_changed |= !std::mem::replace(&mut self.is_void, true);
     }

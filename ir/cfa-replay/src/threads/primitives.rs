@@ -15,7 +15,8 @@ use crate::machine::Stop;
 use crate::objects::{Provenance, Value};
 use crate::stack::Stack;
 
-/// The number that the models have for the first thread.
+/// The thread identifier that the library models see for the main thread. Later threads are
+/// numbered consecutively.
 pub(super) const FIRST_NUMBER: i128 = 1;
 
 impl<'p> Runner<'p> {

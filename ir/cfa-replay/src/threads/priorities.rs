@@ -9,7 +9,7 @@ use super::World;
 use super::world::{Status, Wait};
 use crate::objects::{Objects, Range};
 
-/// The `int` that holds a priority.
+/// The memory location and type of the `int` that holds a task's priority.
 pub(super) type PriorityWord = (Range, IntTy);
 
 /// A time since the start of the scheduler.
@@ -72,8 +72,9 @@ impl World<'_> {
             && self.ids().any(has_work)
     }
 
-    /// Whether an enabled thread may go on: no more urgent one can, and none that could would wake earlier. The models
-    /// do nothing in an [independent](Self::is_independent) step.
+    /// Whether priorities and deadlines permit the enabled thread `id` to run next: no more urgent
+    /// thread can run, and no eligible thread would wake earlier. Always true without priorities,
+    /// and for an [independent](Self::is_independent) step, in which the models do nothing.
     pub fn has_precedence(&self, id: ThreadId) -> bool {
         if self.priorities.is_empty() || self.is_independent(id) {
             return true;

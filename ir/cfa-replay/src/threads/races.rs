@@ -13,7 +13,8 @@ use cfa::NodeId;
 use cfa::threads::{AccessKind, MemoryOrder};
 use cpa_core::interleaving::ThreadId;
 
-/// An edge of the module. In a library model it counts once for each call from the user's code.
+/// An edge of the module, paired with the user's call that led there if the edge is in a library
+/// model.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(super) struct Site {
     pub(super) edge: usize,
@@ -51,7 +52,8 @@ impl Access {
     }
 }
 
-/// For each thread, how many of its releases happen before some point.
+/// A vector clock: for each thread, how many of its releases happen before some point of the
+/// execution.
 #[derive(Clone, Default)]
 pub(super) struct Clock(Rc<Vec<u32>>);
 
@@ -81,7 +83,8 @@ impl Clock {
     }
 }
 
-/// An earlier access.
+/// A past access, with its thread and logical time, against which later accesses are tested for
+/// races.
 #[derive(Clone)]
 pub(super) struct Record {
     pub(super) access: Access,
@@ -100,7 +103,8 @@ pub(super) struct ThreadClocks {
     pub(super) unfenced: Clock,
 }
 
-/// What threads synchronise through.
+/// Something through which threads synchronise, such as a lock. Each channel has a vector clock
+/// that a release updates and an acquire reads.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum Channel {
     /// The atomic object, lock or the like at an address.
@@ -129,7 +133,8 @@ impl Detector {
         Self { threads: vec![main], channels: BTreeMap::new(), records: BTreeMap::new() }
     }
 
-    /// Adds the next thread, which follows all that its parent has done.
+    /// Adds the vector clocks of a new thread. All that `parent` has done so far happens before the
+    /// new thread's start.
     pub(super) fn spawn(&mut self, parent: ThreadId) {
         let mut now = self.threads[parent.index()].now.clone();
         now.tick(ThreadId(self.threads.len() as u32));
@@ -154,15 +159,18 @@ impl Detector {
         now.tick(thread);
     }
 
-    /// An atomic load, which reads the latest store.
+    /// Updates the vector clocks for an atomic load by `thread`, which reads the latest store at
+    /// `address`. An acquiring load synchronises at once, and a relaxed one at the thread's next
+    /// acquire fence.
     pub(super) fn load(&mut self, thread: ThreadId, address: u64, order: MemoryOrder) {
         let Some(released) = self.channels.get(&Channel::Object(address)) else { return };
         let clocks = &mut self.threads[thread.index()];
         if order.acquires() { clocks.now.join(released) } else { clocks.unfenced.join(released) }
     }
 
-    /// An atomic store. The store of a read-modify-write operation continues all release sequences;
-    /// any other store continues only the sequence of its own thread.
+    /// Updates the vector clocks for an atomic store by `thread` to `address`. The store of a
+    /// read-modify-write operation (`is_update`) continues all release sequences; any other store
+    /// continues only the sequence of its own thread.
     pub(super) fn store(
         &mut self,
         thread: ThreadId,
@@ -229,7 +237,8 @@ impl Detector {
         races
     }
 
-    /// Drops what has been released through an object that has ended, since its addresses may be used again.
+    /// Drops the vector clocks of the locks and atomics within `addresses`. Called when their
+    /// object's lifetime ends, since the addresses may be reused.
     pub(super) fn forget_channels(&mut self, addresses: Range<u64>) {
         self.channels.retain(|channel, _| match channel {
             Channel::Object(address)

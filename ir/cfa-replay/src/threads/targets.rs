@@ -13,7 +13,8 @@ use super::races::Site;
 /// edge.
 type Key = (Fault, Option<usize>, Option<Span>);
 
-/// What is needed of a [`Guard`].
+/// The parts of a [`Guard`] that the runner needs to report its failure, such as its target and
+/// whether it is fatal.
 #[derive(Clone, Copy)]
 pub(super) struct Found {
     pub(super) span: Span,
@@ -23,7 +24,8 @@ pub(super) struct Found {
 
 pub(super) struct Targets {
     guards: FxHashMap<Key, Found>,
-    /// The targets of the guards whose faults no execution shows, and those that only the program has.
+    /// The targets that the runner cannot decide: those of faults that it does not detect, and
+    /// those that exist only in the flattened program.
     undecided: FxHashSet<NodeId>,
     /// The location in the program of each node of the module, with its span, if it is a target that
     /// belongs to no guard.
@@ -67,7 +69,8 @@ impl Targets {
         !self.undecided.contains(&target)
     }
 
-    /// The target that a node is, if it is looked for.
+    /// If the module's `node` is a requested target that belongs to no guard, returns its location
+    /// in the program and its span.
     pub(super) fn at(&self, node: NodeId) -> Option<(NodeId, Span)> {
         self.watched[node.index()]
     }

@@ -44,7 +44,7 @@ pub(super) enum Status {
     Halted,
 }
 
-/// Who takes care of the end of a thread.
+/// Whether a thread is still joinable, is being joined, has been joined or is detached.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum Claim {
     Joinable,
@@ -104,7 +104,8 @@ pub(super) struct Thread {
     /// Whether the thread has computed for a whole quantum since it has last blocked, so that a
     /// timeout may end meanwhile.
     pub(super) is_busy: bool,
-    /// Whether the thread's node has been tested for a target.
+    /// Whether the runner has already tested if the thread's current node is a target, so that each
+    /// arrival is reported once.
     pub(super) has_arrived: bool,
 }
 
@@ -180,7 +181,7 @@ impl<'p> World<'p> {
         }
     }
 
-    /// The number of the threads that have been created, with the first.
+    /// The number of threads created so far, including the main thread.
     pub fn thread_count(&self) -> usize {
         self.threads.len()
     }
@@ -190,7 +191,7 @@ impl<'p> World<'p> {
         self.current
     }
 
-    /// Answers a question by some of its values.
+    /// Answers `question` by restricting its input to the subset `values`.
     pub fn answer(&mut self, question: Question, values: Values) {
         self.inputs.narrow(question.input, values);
     }
@@ -287,7 +288,8 @@ impl<'p> World<'p> {
         blocked.into_iter().map(|(id, _, site)| (id, site)).collect()
     }
 
-    /// Whether a wait lasts as long as a thread is blocked.
+    /// Whether `wait` depends on the thread `other`: it is a wait for a lock that `other` holds, or
+    /// a join of `other`.
     fn waits_for(&self, wait: Wait, other: ThreadId) -> bool {
         match wait {
             Wait::Word { object, offset, .. } => {

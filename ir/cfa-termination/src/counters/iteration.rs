@@ -10,14 +10,16 @@ use numeric::Interval;
 
 use crate::counters::{Counter, Loop, Place};
 
-/// The most bytes between a pointer and an address that stands for it.
+/// The greatest distance in bytes from a loop's counter pointer at which an access still counts as
+/// an access through that pointer.
 const MAX_DISTANCE: i128 = 4096;
 
 /// The special distance that marks a quotient of the loop counter's value at the loop head, where
 /// that value is positive. No sum of constants has this lower bound.
 pub(crate) const QUOTIENT: Interval = Interval::new(-(1 << 100), -1);
 
-/// What all paths have found out about the counter's value at the head, plus a `distance`.
+/// A fact about the counter's value at the loop head that all paths through the iteration have
+/// established so far, such as by a comparison.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Test {
     /// The counter's value at the loop head plus `distance` differs from a value that the
@@ -32,8 +34,8 @@ pub(crate) enum Test {
     },
     /// Memory has been accessed at a bounded distance from the counter's value at the loop head.
     IsAccessed,
-    /// The counter is a pointer that has been found to lie before another one, as seen in a
-    /// direction.
+    /// The counter is a pointer that, moving in the given direction, has not yet reached another
+    /// pointer, as after the test `p < end`.
     IsBefore(Direction),
 }
 
@@ -45,7 +47,7 @@ pub(crate) struct Iteration {
     pub(crate) tests: Vec<Test>,
 }
 
-/// An operand without the conversions that keep its value.
+/// Strips the outer casts that preserve the value of the expression `id`.
 fn unconverted(exprs: &Exprs, id: ExprId) -> ExprId {
     match exprs.get(id).kind {
         ExprKind::Cast(operand) if Interval::of_type(exprs.ty(operand)).fits(exprs.ty(id)) => {
@@ -76,7 +78,8 @@ fn base_of(exprs: &Exprs, address: ExprId) -> (ExprId, Interval) {
     (root, distance + signed_range(exprs, index) * Interval::constant(scale.into()))
 }
 
-/// Whether accesses of two types at two addresses have no byte in common.
+/// Whether two accesses, each an address and a type, certainly share no byte. This is shown only
+/// for addresses at known distances from the same base pointer.
 fn is_apart(exprs: &Exprs, one: (ExprId, IntTy), other: (ExprId, IntTy)) -> bool {
     let [(base, own), (other_base, others)] =
         [one, other].map(|(address, _)| base_of(exprs, address));
@@ -109,7 +112,8 @@ impl Iteration {
         }
     }
 
-    /// The distance of the value of an expression from that of the counter at the head.
+    /// The range by which the value of the expression `id` differs from the value that `counter`
+    /// had at the loop head, in bytes for a pointer. `None` if the two are not known to be related.
     fn distance(&self, exprs: &Exprs, counter: Counter, id: ExprId) -> Option<Interval> {
         let constant = |id| {
             Some(signed_range(exprs, id)).filter(|it| it.low == it.high && !counter.is_pointer)
@@ -150,7 +154,9 @@ impl Iteration {
         }
     }
 
-    /// Whether the counter is a pointer, and an address is close to it. A large subscript could make up for its steps.
+    /// Whether `counter` is a pointer and `address` is within `MAX_DISTANCE` bytes of its value at
+    /// the loop head. Only such an access bounds the pointer, since a large subscript could cancel
+    /// its movement.
     fn is_near_pointer(&self, exprs: &Exprs, counter: Counter, address: ExprId) -> bool {
         let is_near = |distance: Interval| distance.leq(Interval::new(-MAX_DISTANCE, MAX_DISTANCE));
         counter.is_pointer && self.distance(exprs, counter, address).is_some_and(is_near)
@@ -162,7 +168,9 @@ impl Iteration {
         }
     }
 
-    /// The constant distance of an operand that has the type of the counter, which is a number.
+    /// The constant `c` such that the compared operand `id` equals the value of `counter` at the
+    /// loop head plus `c`. `None` if there is none, the counter is a pointer, or the operand has
+    /// another type.
     fn tested_distance(&self, exprs: &Exprs, counter: Counter, id: ExprId) -> Option<i128> {
         let id = unconverted(exprs, id);
         let is_number = !counter.is_pointer && exprs.ty(id) == counter.ty;
@@ -249,7 +257,8 @@ impl Iteration {
         }
     }
 
-    /// The effect of an edge.
+    /// The transfer function: updates which places hold `counter` plus a distance, and which tests
+    /// it has passed, for the operation `op`.
     pub(crate) fn take(&mut self, cycle: &Loop<'_>, counter: Counter, op: &Op) {
         let (exprs, mut result) = (&cycle.module.exprs, None);
         match *op {

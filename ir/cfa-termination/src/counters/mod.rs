@@ -53,7 +53,7 @@ pub enum Place {
 /// A number or a pointer that may serve as the counter of a loop.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Counter {
-    /// Where the counter is at the head of the loop.
+    /// The variable or memory that holds the counter at the loop head.
     pub place: Place,
     /// The counter's type.
     pub ty: IntTy,
@@ -77,7 +77,8 @@ pub struct Loop<'m> {
 const MAX_VISITS: u32 = 4;
 
 impl Loop<'_> {
-    /// The direction in which a counter moves, if that shows that no execution returns to the head for ever.
+    /// Tries to prove that the loop terminates because every iteration moves `counter` towards a
+    /// bound. Returns the direction of that movement on success, and otherwise `None`.
     pub fn direction(&self, counter: Counter) -> Option<Direction> {
         let end = self.end_of_iteration(counter)?;
         let step = *end.distances.get(&counter.place)?;
@@ -93,7 +94,8 @@ impl Loop<'_> {
             .then_some(direction)
     }
 
-    /// What holds whenever an iteration has come back to the head.
+    /// Runs a data-flow analysis over one iteration, and returns the facts about `counter` that
+    /// hold on every path back to the head. `None` if no path returns there.
     fn end_of_iteration(&self, counter: Counter) -> Option<Iteration> {
         let (edges, mut leaving) =
             (&self.module.graph.edges, FxHashMap::<NodeId, Vec<usize>>::default());
@@ -121,7 +123,8 @@ impl Loop<'_> {
         known.remove(&self.head).map(|(end, _)| end)
     }
 
-    /// Whether an expression has the same value in all iterations.
+    /// Whether the expression reads only local variables that the loop does not write, and so has
+    /// the same value in all iterations.
     fn is_invariant(&self, id: ExprId) -> bool {
         let is_kept = |var: &VarId| {
             self.module.vars[var.index()].scope != cfa::Scope::Global

@@ -39,7 +39,8 @@ pub enum Builtins {
 const SIZE: &str = "__typeof__(sizeof 0)";
 const OFFSET: ScalarType = ScalarType::Int(IntTy { bits: 64, signed: true });
 
-/// The code for each loop of the program, or why there is none.
+/// For each loop of the program, the C code of its memory abstraction, or the reason why that
+/// strategy does not apply.
 pub(crate) fn templates(facts: &Facts<'_>, builtins: Builtins) -> Vec<Result<Template, String>> {
     let program = facts.program;
     let sources = &program.checked.sources[..program.checked.module.library];
@@ -122,14 +123,14 @@ fn print(
 /// The start and the size of a range of memory, as C.
 type Range = (String, String);
 
-/// The parts of the emitted code.
+/// The C code of the memory abstraction of one loop, while it is being assembled.
 struct Code<'a> {
     site: &'a Site<'a>,
     builder: &'a Builder<'a>,
     iteration: &'a Iteration<'a>,
     invariant: &'a Invariant<'a>,
     printer: Printer<'a>,
-    /// The function that checks obligations.
+    /// The name of the generated C function that asserts the loop's proof obligations.
     check: String,
     prefix: &'a str,
     builtins: Builtins,
@@ -147,14 +148,16 @@ struct Code<'a> {
 }
 
 impl<'a> Code<'a> {
-    /// Declares a variable at the entry; returns its name.
+    /// Emits a declaration that saves the C expression `value` in a new variable of type `ty` when
+    /// the loop is entered. Returns the variable's name, of which `role` is a part.
     fn save(&mut self, ty: &str, role: &str, value: &str) -> String {
         let name = format!("{}{role}{}", self.prefix, self.entry.len());
         self.entry.push(format!("{ty} {name} = {value};"));
         name
     }
 
-    /// A call of one of CBMC's functions.
+    /// Returns the C text `__CPROVER_name(arguments)`, and adds the function's prototype to the
+    /// emitted code.
     fn builtin(&mut self, name: &str, arguments: &str) -> String {
         let (result, parameters) = match name {
             "same_object" => ("_Bool", "const void *, const void *".to_owned()),
@@ -171,7 +174,8 @@ impl<'a> Code<'a> {
         format!("__VERIFIER_nondet_memory({start}, {size})")
     }
 
-    /// Adds a conjunct to the invariant.
+    /// Adds the C condition `holds` to the guessed invariant: emits code that assumes it after the
+    /// havoc, and records it to be asserted.
     fn assume(&mut self, holds: String) {
         self.later.push(format!("if (!({holds})) abort();"));
         self.asserted.push(holds);
@@ -186,8 +190,9 @@ impl<'a> Code<'a> {
         }
     }
 
-    /// Adds the range of a guess to the frame: `width` bytes, or else its array or its object. An
-    /// invalid one is empty.
+    /// Adds the memory at the guessed address of a store to the frame, and emits its havoc: `width`
+    /// bytes if the offset is known, or else the whole array or object. Returns the range's start
+    /// and size as C; an invalid range is empty. `text` names the store in errors.
     fn range(&mut self, guess: &Pointer, width: Option<u64>, text: &str) -> Result<Range, String> {
         let (offset, size) = match (guess.offset.zip(width), &guess.array, &guess.base) {
             (Some((offset, width)), ..) => (offset, Some(width)),
@@ -239,7 +244,9 @@ impl<'a> Code<'a> {
         self.iteration.is_certain(edge).then_some(address)
     }
 
-    /// Adds a range to the frame that grows with the iterations, if a store has a constant stride.
+    /// Emits a havoc of the bytes that the store at `span` has swept over in earlier iterations, as
+    /// `a[i++] = 0` does. The store writes `width` bytes. Returns the range up to and including the
+    /// current iteration, or `None` unless the address has a constant, non-zero stride.
     fn sweep(&mut self, span: Span, width: u64) -> Option<Range> {
         let address = self.destination(span)?;
         let stride = self.invariant.slope(address).filter(|stride| *stride != 0)?;
@@ -260,7 +267,8 @@ impl<'a> Code<'a> {
         Some(hull(format!("{}count", self.prefix)))
     }
 
-    /// Adds the target of a store to the frame, and makes the store check that it is in there.
+    /// Adds the ranges that a store is guessed to write to the loop's frame, and wraps the store's
+    /// destination in an assertion that it lies in one of them.
     fn store(&mut self, unit: UnitModel<'_>, span: Span, store: &Store) -> Result<(), String> {
         let text = spelling(unit, store.target);
         // Only SV-COMP can havoc a range that grows with the iterations.
@@ -301,7 +309,8 @@ impl<'a> Code<'a> {
         Ok(())
     }
 
-    /// Makes an lvalue have a value at the head.
+    /// Adds `lvalue == value` to the guessed invariant: emits the assignment `lvalue = value` in
+    /// place of a havoc, and records the equation to be asserted.
     fn define(&mut self, lvalue: &str, value: &str) {
         self.later.push(format!("{lvalue} = {value};"));
         self.asserted.push(format!("{lvalue} == ({value})"));
@@ -332,7 +341,8 @@ impl<'a> Code<'a> {
         Ok(())
     }
 
-    /// Gives a pointer any offset in one of its objects, or the offset that its step implies.
+    /// Emits C code that gives the pointer `name` its value after any number of iterations: the
+    /// offset that its constant step implies, or else any offset in one of its guessed objects.
     fn havoc_pointer(&mut self, name: &str, pointer: &PointerVariable) -> Result<(), String> {
         let ty = format!("__typeof__({name})");
         let first = self.save(&ty, "first", name);

@@ -15,7 +15,7 @@ use crate::builder::Term;
 use crate::emit::subtraction::c_expression;
 use crate::strategy::memory::iteration::{Cell, object_of};
 
-/// A `char *` at a distance in bytes from a pointer.
+/// The C expression `(char *)pointer + bytes`.
 pub(super) fn displaced(pointer: &str, bytes: i64) -> String {
     match bytes {
         0 => format!("(char *){pointer}"),
@@ -34,7 +34,8 @@ fn load(pointer: &str, bytes: i64, ty: &str) -> String {
 }
 
 impl<'a> Code<'a> {
-    /// The pointer that a guess of the frame starts from.
+    /// A C expression for `base`, the pointer from which a guessed range of the frame is measured;
+    /// `None` if it cannot be written at the loop.
     pub(super) fn base(&self, base: &Base) -> Option<String> {
         match base {
             Base::Object(object) => self.address(*object),
@@ -49,7 +50,9 @@ impl<'a> Code<'a> {
         Some(format!("&{}", self.site.owner_of_object(object)?.name))
     }
 
-    /// A variable of a term, if it is a pointer.
+    /// A C expression for the pointer that `var` stands for: the address of an object, the contents
+    /// of a cell, or a pointer variable. Returns `None` if `var` is no pointer or cannot be written
+    /// at the loop.
     pub(super) fn pointer(&self, var: VarId) -> Option<String> {
         if let Some(object) = object_of(var) {
             return self.address(object);
@@ -71,26 +74,30 @@ impl<'a> Code<'a> {
         self.iteration.cells.iter().find(|cell| cell.var == var)
     }
 
-    /// The contents of a cell. Its offset must be a constant: an index may be invalid before the loop.
+    /// A C expression that reads `cell` as the type `ty`. Returns `None` unless the address is a
+    /// loop-invariant pointer plus a constant, since an index may be invalid before the loop.
     fn contents(&self, cell: &Cell<'a>, ty: &str) -> Option<String> {
         let (pointer, offset) = self.split(cell.addr)?;
         let bytes = offset.as_const()?.try_into().ok()?;
         (self.invariant.slope(cell.addr)? == 0).then(|| load(&pointer, bytes, ty))
     }
 
-    /// An address as its only pointer and a signed number of bytes.
+    /// Splits an address into the C text of its base pointer and a signed offset in bytes; `None`
+    /// unless it has exactly one pointer that can be written in C.
     fn split(&self, address: Term<'a>) -> Option<(String, Term<'a>)> {
         let (base, offset) = self.iteration.split(address)?;
         Some((self.pointer(base)?, offset))
     }
 
-    /// A term that is an address, as a `char *`.
+    /// Prints an address as a C expression of type `char *`, which is null if the base pointer is.
+    /// Returns `None` if C cannot express it at the loop.
     pub(super) fn place(&mut self, address: Term<'a>) -> Option<String> {
         let (pointer, offset) = self.split(address)?;
         Some(unless_null(&pointer, &format!("(char *){pointer} + ({})", self.integer(offset)?)))
     }
 
-    /// A term as an integer. The first values that it mentions are saved at the entry.
+    /// Prints a term as an integer expression of C, if possible. If the term refers to values at
+    /// the entry of the loop, also emits the declarations that save them.
     pub(super) fn integer(&mut self, term: Term<'a>) -> Option<String> {
         let mut names = BTreeMap::new();
         for var in term.vars() {

@@ -29,7 +29,7 @@ const HARMLESS: &str = "abort abs bswap16 bswap32 bswap64 clz clzl clzll ctz ctz
 /// All that a loop writes.
 #[derive(Default)]
 pub(super) struct Frame<'a> {
-    /// The variables of the CFA, except for `pointers`.
+    /// The CFA variables that the loop assigns, except for those in `pointers`.
     pub(super) variables: BTreeSet<VarId>,
     /// The pointers that are assigned by name.
     pub(super) pointers: BTreeMap<&'a str, PointerVariable>,
@@ -62,7 +62,7 @@ pub(super) struct Store {
     edge: usize,
 }
 
-/// The frames of the loops of a program.
+/// Computes the frames of a program's loops: the variables and memory that each loop writes.
 pub(super) struct Frames<'p> {
     module: &'p Module,
     /// The program's graph, including the stores that no load observes.
@@ -159,7 +159,9 @@ impl<'p> Frames<'p> {
             || HARMLESS.split_whitespace().chain(COPIES).any(|known| known == plain)
     }
 
-    /// Fails if the expressions of a loop may do what its edges do not show.
+    /// Fails with the reason if the loop's source may have effects that its CFA edges do not show,
+    /// such as assembly, a call through a pointer or of an unknown or weak function, or an access
+    /// to an unsupported type.
     fn check_loop(
         &self,
         site: &Site<'_>,
@@ -196,7 +198,8 @@ impl<'p> Frames<'p> {
         }
     }
 
-    /// Fails if the callees of a loop may do what their edges do not show.
+    /// Fails with the reason if a function that the loop calls may have effects that its CFA edges
+    /// do not show, such as a call of an unknown function. Library models are not examined.
     fn check_callees(&self, site: &Site<'_>) -> Result<(), String> {
         let program = site.program;
         let is_in_callee = |node: NodeId| {
@@ -265,7 +268,7 @@ impl Store {
     }
 }
 
-/// The tokens of an expression, on one line.
+/// The source text of an expression, joined into one line and without line markers.
 pub(super) fn spelling(unit: UnitModel<'_>, expr: ExprRef) -> String {
     let (start, end) = unit.ast().expr_range(expr);
     let lines = unit.text()[start as usize..end as usize].lines().map(str::trim);

@@ -12,7 +12,8 @@ use crate::builder::{Builder, COUNT, Term};
 /// A sum of terms with their factors. The term `None` is 1.
 type Sum = BTreeMap<Option<ExprId>, i128>;
 
-/// A variable or a cell that keeps its value from one iteration to the next.
+/// A loop-carried variable or cell: the value that one iteration leaves in it is still there in the
+/// next.
 pub(crate) struct Carried<'b> {
     pub(crate) current: Term<'b>,
     /// The value of the variable or cell when the loop is entered.
@@ -68,7 +69,7 @@ impl<'b> Invariant<'b> {
         term.substitute(&|var| Some(self.carried.get(&var)?.first))
     }
 
-    /// The value of an induction variable.
+    /// The closed form `first + k * step` of an induction variable after k iterations.
     pub(crate) fn induction(&self, var: VarId) -> Term<'b> {
         let first = self.carried[&var].first;
         first + self.count().cast(first.ty()) * self.steps[&var]
@@ -168,7 +169,8 @@ impl<'b> Invariant<'b> {
         }
     }
 
-    /// Guesses about a variable that is no induction variable.
+    /// The guessed invariants for a variable without a constant step, such as that it takes only
+    /// certain values, or never falls below its value at the entry of the loop.
     fn of_variable(&self, var: VarId) -> Vec<(Claim, Term<'b>)> {
         let Carried { current, first, .. } = self.carried[&var];
         let changes = self.iteration.changes.get(&var).map_or(&[][..], Vec::as_slice);
@@ -239,8 +241,9 @@ impl<'b> Invariant<'b> {
         found
     }
 
-    /// Bounds on the iteration count k, from the comparisons of induction variables that all
-    /// iterations have passed.
+    /// Guesses bounds on the iteration count k from comparisons of induction variables, such as
+    /// `i < n`, that every iteration passes. Only branches whose other side is `alternative` are
+    /// used.
     fn bounds(&self, alternative: Alternative) -> Vec<(Claim, Term<'b>)> {
         let mut found = Vec::new();
         for branch in &self.iteration.branches {
@@ -275,8 +278,9 @@ impl<'b> Invariant<'b> {
         Some((distance.cast(COUNT) - i128::from(op != CmpOp::Le)) / approach)
     }
 
-    /// What a branch suggests about variables that are no induction variables: that a check of them
-    /// holds, or that they reach a limit and do not exceed it.
+    /// Guesses an invariant from a branch on a loop-carried variable without a constant step: the
+    /// condition itself if the other side fails, and otherwise `a <= b` for the condition `a < b`.
+    /// Returns `None` for other branches.
     fn retained(&self, branch: &Branch<'b>) -> Option<Term<'b>> {
         let (cond, vars) = (branch.cond, branch.cond.vars());
         let is_irregular = |var| self.carried.contains_key(var) && !self.steps.contains_key(var);
@@ -297,7 +301,8 @@ fn signed(ty: IntTy) -> IntTy {
     IntTy { signed: true, ..ty }
 }
 
-/// Adds a multiple of a term, regardless of conversions.
+/// Adds `factor * term` to `sum`, expanding sums, differences and constant multiples, and ignoring
+/// casts.
 fn add(sum: &mut Sum, term: Term<'_>, factor: i128) {
     let (base, offset) = split(term);
     let mut add_atom = |atom, amount: i128| {
@@ -326,7 +331,8 @@ fn ratio(multiple: &Sum, unit: &Sum) -> Option<i128> {
     (Sum::from_iter(scaled) == *multiple).then_some(ratio)
 }
 
-/// The least and the greatest amount that an assignment adds.
+/// The least and the greatest amount that an assignment adds to its variable; `None` unless the
+/// amount consists of constants and at most one value of a narrower type.
 fn increment(Change { old, new }: Change<'_>) -> Option<(i128, i128)> {
     let (old_base, old_offset) = split(old);
     let (mut base, offset) = split(new);
@@ -347,7 +353,8 @@ fn increment(Change { old, new }: Change<'_>) -> Option<(i128, i128)> {
     (base.id == old_base.id).then_some((low + constant, high + constant))
 }
 
-/// A term as the sum of another one and a constant, regardless of conversions.
+/// Splits a term into a base and a constant addend, ignoring casts: `(long)(x + 3) - 1` gives
+/// `(x, 2)`.
 fn split(term: Term<'_>) -> (Term<'_>, i128) {
     let constant = |id| term.at(id).as_const().map(|value| signed(term.ty()).wrap(value));
     let (rest, added) = match term.kind() {

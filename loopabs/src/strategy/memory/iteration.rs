@@ -32,7 +32,8 @@ pub(crate) struct Cell<'b> {
     is_pointer: bool,
 }
 
-/// An assignment to a variable or a cell.
+/// An assignment to a variable or a cell within an iteration, given by the values before and after
+/// it.
 #[derive(Clone, Copy)]
 pub(crate) struct Change<'b> {
     pub(crate) old: Term<'b>,
@@ -58,10 +59,11 @@ pub(crate) struct Branch<'b> {
     pub(crate) alternative: Alternative,
 }
 
-/// The values that differ from those at the head.
+/// The symbolic values of the variables and cells that have changed since the loop head.
 type Values<'b> = BTreeMap<VarId, Term<'b>>;
 
-/// What one iteration does, outside of its callees.
+/// The result of symbolically executing one iteration of a loop without entering callees: the
+/// assignments, branches and memory accesses from which invariants are guessed.
 pub(crate) struct Iteration<'b> {
     builder: &'b Builder<'b>,
     pub(crate) cells: Vec<Cell<'b>>,
@@ -141,7 +143,8 @@ impl<'b> Iteration<'b> {
             || self.builder.site.facts.is_pointer(var)
     }
 
-    /// An address as its only pointer and a signed number of bytes.
+    /// Splits an address into its base pointer and a signed offset in bytes, such as `p` and
+    /// `4 * i`. Returns `None` unless exactly one of its variables is a pointer.
     pub(crate) fn split(&self, address: Term<'b>) -> Option<(VarId, Term<'b>)> {
         let pointers = address.vars().into_iter().filter(|var| self.is_pointer(*var));
         let [base] = Vec::from_iter(pointers).try_into().ok()?;
@@ -229,7 +232,9 @@ impl<'b> Iteration<'b> {
         }
     }
 
-    /// The variable and the type of the cell of an access.
+    /// Finds or creates the tracked cell for an access of type `ty` at `addr`, and returns the
+    /// cell's auxiliary variable and type. Returns `None` if the address is not loop-invariant or
+    /// there are too many cells.
     fn cell(
         &mut self,
         addr: Term<'b>,

@@ -23,14 +23,15 @@ use crate::effects::Facts;
 use crate::graft::{Role, Tag};
 use crate::{Augmented, Guess, Purpose, Strategy};
 
-/// The name of a guess about a loop.
+/// Identifies one conjunct of the guessed invariant of a loop, so that it can be left out once it
+/// is refuted.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum Claim {
     /// The number of iterations does not wrap around.
     Counts,
-    /// Each iteration adds the same constant.
+    /// Each iteration adds the same constant to the variable.
     Step(VarId),
-    /// Each iteration adds a bounded amount.
+    /// Each iteration adds a bounded amount to the variable.
     Drift(VarId),
     /// The variable has its first value, or one of the invariant values that are assigned to it.
     Values(VarId),
@@ -94,7 +95,8 @@ impl Augmented {
     }
 }
 
-/// The guesses about a loop that can be expressed in `module`, and their names.
+/// Guesses an invariant for a loop, from the conjuncts that are not `refuted` and can be expressed
+/// in `module`. Returns the loop with that invariant, and the claim that identifies each conjunct.
 fn guess(
     site: &Site<'_>,
     module: &mut Module,
@@ -120,7 +122,9 @@ fn guess(
     Some((GuessedLoop { head, own, invariant: conjuncts, exprs, quantities }, claims))
 }
 
-/// What a variable of a guess stands for; `None` for the state of checks.
+/// What the variable `var` of a guessed invariant denotes in `module`: the iteration count, a value
+/// at the loop's entry, a pointer, a cell or a program variable. Returns `None` if the module has
+/// no counterpart, as for shadow state.
 fn quantity(invariant: &Invariant<'_>, module: &mut Module, var: VarId) -> Option<Quantity> {
     let Invariant { iteration, carried, .. } = invariant;
     if var == invariant.counter {

@@ -35,7 +35,8 @@ fn number(random: &mut Pcg64Mcg) -> u16 {
         .unwrap()
 }
 
-/// A new word over earlier ones, and its value.
+/// Builds a random 16-bit operation over earlier `words`, each given with its concrete value.
+/// Returns the new word and its expected value.
 fn grow(circuit: &mut Circuit, words: &[(Word, u16)], random: &mut Pcg64Mcg) -> (Word, u16) {
     let [(a, x), (b, y), (c, z)] = [3, 6, words.len()]
         .map(|recent| *words[words.len().saturating_sub(recent)..].choose(random).unwrap());

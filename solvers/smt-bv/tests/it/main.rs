@@ -52,7 +52,8 @@ proptest! {
         }
     }
 
-    /// Several queries share a solver, so that instances and array lemmas are reused.
+    /// Tests on random formulas that models satisfy the query and that Z3 confirms unsatisfiable
+    /// cores. Several queries share a solver, so that SAT instances and array lemmas are reused.
     #[test]
     fn models_and_cores_are_right(bytes in prop::collection::vec(any::<u8>(), 40..400)) {
         let (mut terms, mut decoder) = (Terms::new(), Decoder::new(&bytes, false));
@@ -97,7 +98,8 @@ fn reads_at_equal_indices_agree() {
     assert_eq!(model.holds(&b.terms, differ), Some(true));
 }
 
-/// Bit-blasting alone does not finish on 64-bit polynomials.
+/// Tests that the solver derives `x + y == (n + 1)^2` from `x == n^2` and `y == 2n + 1`, and needs
+/// both. Bit-blasting alone does not finish on such 64-bit polynomials.
 #[test]
 fn a_polynomial_invariant_is_inductive() {
     let mut b = Builder::new(64);

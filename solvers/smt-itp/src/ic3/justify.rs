@@ -10,7 +10,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::generalise::atom;
 use smt::term::{Evaluator, Sort, SymId, Term, TermId, Terms, Value};
 
-/// Values of instances.
+/// The values of variables and inputs in a model, by symbol and instance index.
 pub(crate) type State = FxHashMap<(SymId, u32), Value>;
 
 /// The value of an instance in a state, with model completion.
@@ -92,7 +92,8 @@ impl Justification<'_> {
         }
     }
 
-    /// Selects a controlling operand: one that is already justified, or else the simplest.
+    /// Among `reasons`, operands that each suffice to explain the value of a conjunction or
+    /// disjunction, picks one that is already justified, or else the simplest.
     fn cheapest(&self, reasons: impl Iterator<Item = TermId>) -> Option<TermId> {
         reasons.min_by_key(|&t| {
             let shape = match self.terms.get(atom(self.terms, t)) {

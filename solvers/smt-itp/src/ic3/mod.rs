@@ -49,7 +49,7 @@ pub(crate) struct Ic3 {
     fixpoint: Budget,
 }
 
-/// What is known about one path program.
+/// The state of IC3 on one path program, which is kept so that a later path can continue from it.
 #[derive(Default)]
 struct Progress {
     frames: Frames,
@@ -148,7 +148,8 @@ fn locations(task: &Task<'_>) -> BTreeMap<u32, Option<u32>> {
     (0..task.path.len() - 1).map(|cut| (task.location(cut), hinted(cut))).collect()
 }
 
-/// States that reach the end of the path program.
+/// A proof obligation of IC3: a cube of states at a location that can reach the end of the path
+/// program, and must be shown unreachable.
 struct Obligation {
     location: u32,
     /// Sorted literals.
@@ -211,7 +212,8 @@ impl Search<'_, '_> {
         }
     }
 
-    /// The lemmas that the refutation of the path needs.
+    /// Extracts an interpolant sequence from the frames, keeping only the lemmas that the
+    /// refutation of the path needs.
     fn sequence(&mut self) -> Result<Proposal, String> {
         let (task, frames) = (&mut *self.task, &self.progress.frames);
         let gave_up = || "the solver gave up on the frames".to_owned();
@@ -285,8 +287,9 @@ impl Search<'_, '_> {
         Ok(true)
     }
 
-    /// Lifts a state from which `transition` leads into the obligation `successor`. If it is an
-    /// initial state, records the execution instead and returns `false`.
+    /// Generalises `state`, from which `transition` leads into the obligation `successor` (or to
+    /// the end), to a cube and appends that to `obligations`. If `state` is initial, records the
+    /// execution instead and returns `false`.
     fn add_obligation(
         &mut self,
         obligations: &mut Vec<Obligation>,
@@ -312,8 +315,9 @@ impl Search<'_, '_> {
         Ok(true)
     }
 
-    /// Whether the frames below `level` reach a cube at a location, or the end. On a self-loop the
-    /// negation of the cube is assumed, which makes this a check of relative induction.
+    /// Checks whether one transition from frame `level - 1` can reach `cube` at `location`; `None`
+    /// is the end of the path program. On a self-loop the negation of the cube is assumed, which
+    /// makes this a check of relative induction.
     fn consecution(
         &mut self,
         location: Option<u32>,

@@ -6,7 +6,8 @@ use expect_test::{Expect, expect};
 use super::problems::{Problem, all, one};
 use super::*;
 
-/// Solves with the given engines, all cuts being one location, and shows the interpolants.
+/// Solves `problem` with the given engines, all cuts being one location. Returns the result and the
+/// portfolio.
 fn solve(problem: &mut Problem, engines: Vec<EngineKind>) -> (PathResult, Portfolio) {
     let hints = one_location(&problem.query);
     let mut portfolio = Portfolio::new(PortfolioConfig { engines, ..untimed() });

@@ -235,7 +235,7 @@ pub(super) fn replay(terms: &Terms, query: &PathQuery, witness: &Witness) {
     assert_eq!(block, query.blocks.len(), "the witness reaches the end");
 }
 
-/// The default configuration without timeouts.
+/// The default configuration without step limits.
 pub(super) fn untimed() -> PortfolioConfig {
     PortfolioConfig {
         engine_steps: Steps::MAX,

@@ -271,7 +271,7 @@ fn noise(ctx: &mut Ctx, n: usize) -> Vec<Vec<Code>> {
     blocks
 }
 
-/// The first block is infeasible.
+/// A test path like `noise` whose first block is infeasible by itself.
 fn front(ctx: &mut Ctx, n: usize) -> Vec<Vec<Code>> {
     let mut blocks = noise(ctx, n);
     let one = ctx.is("x", 1);
@@ -279,7 +279,7 @@ fn front(ctx: &mut Ctx, n: usize) -> Vec<Vec<Code>> {
     blocks
 }
 
-/// The last block is infeasible.
+/// A test path like `noise` whose last block is infeasible by itself.
 fn back(ctx: &mut Ctx, n: usize) -> Vec<Vec<Code>> {
     let mut blocks = noise(ctx, n);
     let (one, two) = (ctx.is("x", 1), ctx.is("x", 2));

@@ -81,7 +81,8 @@ fn query(ctx: &mut Ctx, choices: &[u8]) -> PathQuery {
 
 type State = [i128; 3];
 
-/// All states after a block from one state, of a mode with values from 0 to 3.
+/// All states in which the block `dag` can end from one of `starts`, by exhaustive execution with
+/// values from 0 to 3.
 fn runs(ctx: &mut Ctx, dag: &BlockDag, starts: &BTreeSet<State>) -> BTreeSet<State> {
     let syms: Vec<SymId> = NAMES.iter().map(|n| ctx.sym(n)).collect();
     let position = |sym: SymId| syms.iter().position(|&s| s == sym).expect("a program variable");

@@ -316,7 +316,8 @@ proptest! {
     }
 }
 
-/// Conditional writes give exponentially many paths from a read to the array variable.
+/// Tests that a read over 32 conditional writes is translated and solved, although exponentially
+/// many paths lead from the read to the array variable.
 #[test]
 fn a_read_over_many_choices_depends_on_one_cell() {
     let mut terms = Terms::new();

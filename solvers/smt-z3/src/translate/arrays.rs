@@ -25,7 +25,8 @@ pub(crate) struct Cell {
 /// The value of a read and the distinct cells that it depends on.
 type Read = (Dynamic, Vec<usize>);
 
-/// The cells introduced so far.
+/// The state of Ackermann's reduction of arrays: the fresh constants (*cells*) that stand for reads
+/// of array variables.
 #[derive(Default)]
 pub(crate) struct Cells {
     pub(crate) all: Vec<Cell>,
@@ -75,7 +76,9 @@ impl Translator {
         }
     }
 
-    /// Reduces a read to cells. Its operands must be in the memo.
+    /// Translates `array[index]` without arrays, as a case distinction over stored values and fresh
+    /// cells. Returns the value and the cells that it depends on. The operands must already be
+    /// translated.
     pub(super) fn read(
         &mut self,
         terms: &Terms,

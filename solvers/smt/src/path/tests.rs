@@ -149,7 +149,8 @@ fn check_formula(terms: &mut Terms, program: &Program, syms: &[SymId], exclusive
     check_represents(terms, &formula, syms, |terms, start| executions(terms, program, syms, start));
 }
 
-/// Whether a formula has exactly the end states that `expected` computes, for all start states.
+/// Asserts that, from every start state, `formula` has exactly the end states that `expected`
+/// computes.
 fn check_represents(
     terms: &mut Terms,
     formula: &PathFormula,

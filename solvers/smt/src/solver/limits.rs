@@ -54,7 +54,8 @@ impl Limits {
         Deadline::after(self.steps.unwrap_or(Steps::MAX))
     }
 
-    /// Asks the [`Allowance`]. The answer is zero if the interrupt flag is set.
+    /// The steps that the [`Allowance`] grants now, regardless of the call's own limit: unlimited
+    /// without an allowance, and zero if the interrupt flag is set.
     pub fn allowed(&self) -> Steps {
         if self.interrupt.as_ref().is_some_and(|flag| flag.load(Ordering::Relaxed)) {
             return Steps::ZERO;
@@ -62,7 +63,8 @@ impl Limits {
         self.allowance.as_ref().map_or(Steps::MAX, |allowance| (allowance.0)())
     }
 
-    /// Tells whether a call that starts now must stop. It is cheap enough for a solver's inner loop.
+    /// Returns a predicate that becomes true once a call that starts now has used up its steps or
+    /// is interrupted. The predicate is cheap enough for a solver's inner loop.
     pub fn stop_condition(&self) -> impl Fn() -> bool + 'static {
         let (limits, deadline) = (self.clone(), self.deadline());
         move || deadline.is_over() || limits.interrupted()

@@ -12,7 +12,8 @@ pub struct Recorded<S, F> {
     out: F,
     printer: SmtLib,
     started: bool,
-    /// The terms whose axioms are in force, and their number before each open scope.
+    /// The terms whose axioms, such as the bounds of a symbol, are asserted in the open scopes of
+    /// the script.
     specified: IndexSet<TermId>,
     scopes: Vec<usize>,
 }

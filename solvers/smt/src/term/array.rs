@@ -16,11 +16,13 @@ use super::writes::{Attributes, Writes};
 /// Maximum number of possibly aliasing writes that a read is expanded over.
 const MAX_ALIASES: usize = 8;
 
-/// Limits for merging arrays: layers of both sides together, and writes that only one side has.
+/// The maximum number of store nodes that two arrays together may have above their common ancestor,
+/// for an if-then-else of them to be merged into stores.
 const MAX_LAYERS: usize = 16;
 const MAX_ONE_SIDED: usize = 64;
 
-/// The result of looking up a read in a layer.
+/// The result of comparing the index of an array read with the writes of one store node (a
+/// *layer*).
 enum Lookup {
     /// The read must alias this write.
     Hit(TermId),
@@ -233,7 +235,8 @@ impl Terms {
         self.nested_merge(c, t, e, common)
     }
 
-    /// An array and its nearest ancestors, outermost first.
+    /// `array` and the arrays below its successive store nodes, outermost first, up to a fixed
+    /// depth.
     fn spine(&self, array: TermId) -> Vec<TermId> {
         let below = |&array: &TermId| self.layer(array).map(|(below, ..)| below);
         std::iter::successors(Some(array), below).take(MAX_LAYERS + 1).collect()

@@ -10,7 +10,8 @@ use super::node::{BvBin, BvUn, Term};
 use super::semantics::{bv_bin, bv_un, extract, mask, sext, signed_max};
 use super::store::Terms;
 
-/// Depth limit for narrowing and known-bits analysis.
+/// The depth limit for pushing a truncation into a term, and for finding the bits of a term that
+/// are always set.
 const NARROWING: u32 = 6;
 
 impl Terms {
@@ -72,7 +73,8 @@ impl Terms {
         self.intern(Term::BvBin(op, a, b))
     }
 
-    /// Signed division of operands that are never negative is unsigned division.
+    /// Rewrites a signed division, remainder or right shift to its unsigned counterpart, if the
+    /// operands are known not to be negative; otherwise `None`.
     fn unsigned_instead(&mut self, op: BvBin, width: u32, a: TermId, b: TermId) -> Option<TermId> {
         let unsigned = match op {
             BvBin::Sdiv => BvBin::Udiv,

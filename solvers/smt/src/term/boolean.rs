@@ -75,8 +75,9 @@ impl Terms {
         }
     }
 
-    /// De Morgan's law. The result is cached, because simplification may hide that it is the
-    /// complement of `t`.
+    /// The negation of `t`, a conjunction or disjunction of literals, by De Morgan's law; `kind` is
+    /// the connective of the result. The result is cached, because simplification may hide that it
+    /// is the complement of `t`.
     fn negated_cube(&mut self, kind: Connective, t: TermId) -> TermId {
         if let Some(&known) = self.complements.get(&t) {
             return known;

@@ -237,7 +237,7 @@ impl Printer<'_, '_> {
         }
     }
 
-    /// `mem[i := x, i + 1 := y]`
+    /// Prints an array with its writes, as in `mem[i := x, i + 1 := y]`.
     fn store(
         &mut self,
         array: TermId,

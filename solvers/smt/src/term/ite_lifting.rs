@@ -13,7 +13,7 @@ use super::store::Terms;
 
 /// Maximum recursion depth of constructors.
 const MAX_DEPTH: u32 = 64;
-/// Maximum number of new leaves per operation.
+/// The maximum number of leaves of an if-then-else tree to which one operation is newly applied.
 const MAX_LEAVES: usize = 1 << 10;
 
 /// A summary of the leaves of an if-then-else tree.
@@ -37,7 +37,8 @@ impl Leaves {
     }
 }
 
-/// An operation with a hole for one operand.
+/// An operation with all operands fixed but one (the *hole*), to be applied to each leaf of an
+/// if-then-else tree.
 #[derive(Copy, Clone, Eq, PartialEq, Hash, Debug)]
 pub(super) enum LeafOp {
     Eq(TermId),
@@ -70,8 +71,9 @@ pub(super) enum Comparison {
 }
 
 impl Terms {
-    /// Pushes `op` to the leaves of the tree `t`, provided that all are constants, or with
-    /// `one_open` all but one.
+    /// Applies `op` to each leaf of the if-then-else tree `t`, as in `(c ? 1 : 2) + 1` to
+    /// `c ? 2 : 3`. `None` unless all leaves are constants (with `one_open`, all but one) and the
+    /// tree is small enough.
     pub(super) fn on_leaves(&mut self, op: LeafOp, t: TermId, one_open: bool) -> Option<TermId> {
         if !matches!(self.get(t), Term::Ite(..)) {
             return None;

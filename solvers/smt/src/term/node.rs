@@ -132,8 +132,8 @@ pub enum FpUn {
     },
 }
 
-/// A node. Read it with [`Terms::get`](super::Terms::get); only the constructors of
-/// [`Terms`](super::Terms) make nodes.
+/// The operator and operands of an SMT term. Read it with [`Terms::get`](super::Terms::get); only
+/// the constructors of [`Terms`](super::Terms) make nodes.
 #[derive(Clone, Eq, PartialEq, Hash, Debug)]
 pub enum Term {
     /// True.

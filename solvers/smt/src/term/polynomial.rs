@@ -170,7 +170,9 @@ impl Terms {
         }
     }
 
-    /// Selects the leading monomial, preferably a variable for which the equation can be solved.
+    /// Selects the monomial by which the equation `difference = 0` is normalised, preferably a
+    /// variable for which it can be solved. Only coefficients with exactly `twos` trailing zero
+    /// bits are considered.
     fn leading(&self, width: u32, difference: &Polynomial, twos: u32) -> Leading {
         let candidates =
             || difference.iter().filter(|(m, c)| !m.is_empty() && c.trailing_zeros() == twos);
@@ -216,7 +218,8 @@ impl Terms {
     }
 }
 
-/// Maximum number of candidates compared by coefficient size.
+/// The maximum number of variables whose resulting coefficients are compared when choosing the one
+/// for which to solve an equation.
 const MAX_COMPARED: usize = 8;
 
 struct Leading {

@@ -179,7 +179,8 @@ fn sort_name(sort: Sort) -> String {
     }
 }
 
-/// The float with the given bits.
+/// The SMT-LIB text that reinterprets the bit-vector `bits` as a floating-point number of `width`
+/// bits.
 fn number(width: u32, bits: &str) -> String {
     format!("({} {bits})", to_fp(width))
 }
@@ -246,7 +247,7 @@ fn quote(name: &str) -> String {
     format!("|{}|", name.replace(['|', '\\'], "_"))
 }
 
-/// The variants of the operator enums are named after their SMT-LIB symbols.
+/// The SMT-LIB name of `op`: `prefix` and the variant's name in lower case, such as `bvadd`.
 fn operator(prefix: &str, op: impl std::fmt::Debug) -> String {
     format!("{prefix}{op:?}").to_lowercase()
 }

@@ -31,7 +31,8 @@ struct NodeInfo {
     has_array: bool,
 }
 
-/// The hash-consing store. Building needs `&mut`, reading `&`.
+/// The hash-consing store of SMT terms and symbols. Its constructors simplify the terms that they
+/// build.
 #[derive(Clone, Debug)]
 pub struct Terms {
     id: StoreId,
@@ -44,7 +45,8 @@ pub struct Terms {
     /// The negations of cubes and clauses.
     pub(super) complements: FxHashMap<TermId, TermId>,
     pub(super) leaf_memo: FxHashMap<(LeafOp, TermId), TermId>,
-    /// Comparisons of trees over the same condition.
+    /// A cache of the branch-by-branch comparisons of two if-then-else terms with the same
+    /// condition.
     pub(super) compared: FxHashMap<(Comparison, TermId, TermId), TermId>,
     pub(super) selections: FxHashMap<(TermId, TermId), TermId>,
     pub(super) polynomials: FxHashMap<TermId, Arc<Polynomial>>,

@@ -21,7 +21,8 @@ struct Node {
     kind: NodeKind,
 }
 
-/// `Arc` compares addresses first, so shared subtrees are not visited. `attributes` is a cache.
+/// Structural equality, which ignores the cached `attributes`. `Arc` compares addresses first, so
+/// shared subtrees are not visited.
 impl PartialEq for Node {
     fn eq(&self, other: &Self) -> bool {
         self.hash == other.hash && self.kind == other.kind

@@ -18,6 +18,7 @@ fn number_bits(width: u32, v: f64) -> u128 {
     }
 }
 
+/// The reference result of `x op y` on the bits of floats of `width` bits, computed in `f64`.
 /// Double rounding is harmless, since binary64 has more than twice the precision of binary32
 /// (Figueroa, 1995).
 pub fn float_binary(op: FpBin, width: u32, x: u128, y: u128) -> u128 {

@@ -68,7 +68,8 @@ const BINARY: [BvBin; 13] = [
     BvBin::Xor,
 ];
 
-/// Decodes expressions, sometimes reusing subexpressions to trigger rewrites on equal operands.
+/// Generates test expressions from a string of random bytes, sometimes reusing subexpressions to
+/// trigger rewrites on equal operands.
 pub struct Decoder<'a> {
     bytes: std::slice::Iter<'a, u8>,
     pool: Vec<(Sort, Rc<Expr>)>,
@@ -182,7 +183,8 @@ impl<'a> Decoder<'a> {
         Sort::Bv(self.unit * (1 + self.below(8) as u32))
     }
 
-    /// A small array, so that indices often alias.
+    /// Picks the index and element widths of an array sort. They are small, so that indices often
+    /// alias.
     fn any_array(&mut self) -> (u32, u32) {
         let element = [Sort::Bv(1), Sort::Bv(3), Sort::Bv(8)][self.below(3)];
         match element {
@@ -397,7 +399,8 @@ fn urem(a: u128, b: u128) -> u128 {
     if b == 0 { a } else { a % b }
 }
 
-/// SMT-LIB defines the signed operators by case distinction on the sign bits.
+/// The reference semantics of signed division, by the case distinction on the sign bits with which
+/// SMT-LIB defines it.
 fn sdiv(width: u32, a: u128, b: u128) -> u128 {
     let negative = |v: u128| v >> (width - 1) == 1;
     match (negative(a), negative(b)) {

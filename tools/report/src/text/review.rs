@@ -14,7 +14,7 @@ const MIN_LINES: usize = 3;
 const WIDTH: usize = 100;
 
 impl Review<'_> {
-    /// A paragraph for each cause.
+    /// The output that lists the open source lines, with one paragraph for each cause.
     pub(super) fn open_lines(&self, style: Style) -> Vec<String> {
         let share = (MAX_LINES / self.groups.len().max(1)).max(MIN_LINES);
         let mut lines = Vec::new();

@@ -6,7 +6,7 @@ use cpa_core::Verdict;
 use super::{LOCK_LOOP, check, check_preset};
 use crate::UNIFYING_VIEW;
 
-/// Nested loops, branches and calls.
+/// A C program with nested loops, branches and calls.
 const MIXED: &str = "
 extern int __VERIFIER_nondet_int(void);
 extern void abort(void);
@@ -65,7 +65,8 @@ fn threshold_of_the_largest_block_is_large_block_encoding() {
     }
 }
 
-/// Section 3.2: one abstraction per two iterations, and blocks twice as long.
+/// Tests that ending blocks only at loop heads beyond a length threshold unrolls the loop (section
+/// 3.2): there is one abstraction per two iterations, and blocks are about twice as long.
 #[test]
 fn conjunction_of_threshold_and_loop_heads_unrolls_loops() {
     let and = |k: &'static str| {
@@ -98,8 +99,9 @@ fn conjunction_of_threshold_and_loop_heads_unrolls_loops() {
     assert_eq!(unrolled.statistic("Max ABE block size"), "20");
 }
 
-/// abs_k alone: blocks end anywhere; the graph inside them stays acyclic although they contain
-/// loops.
+/// Tests that a bounded loop is proved if blocks end only at a length threshold (the operator
+/// abs_k), and never because of a loop head. The ARG inside such a block stays acyclic although the
+/// block contains loops.
 #[test]
 fn thresholds_without_loop_heads_prove_bounded_loops() {
     for k in ["2", "7", "40"] {

@@ -6,7 +6,8 @@ use cpa_core::Verdict;
 use super::check_preset;
 use crate::HEADER;
 
-/// The verdict and the number of refinements.
+/// Verifies a `main` with the given `body` by `preset`. Returns the verdict and the number of CEGAR
+/// refinements.
 fn refine(preset: &str, body: &str, options: &[(&str, &str)]) -> (Verdict, u64) {
     let text = format!("{HEADER} int main(void) {{ {body} }}");
     let checked = check_preset(&text, "main", preset, options);
@@ -44,7 +45,8 @@ fn an_error_after_many_iterations_is_found_with_and_without_unwinding() {
     }
 }
 
-/// The two visits of the loop head have different call stacks, so they form no cycle.
+/// Tests that a program which calls a function with a loop from two sites is proved. The two visits
+/// of the loop head have different call stacks, so they must not be treated as a cycle.
 #[test]
 fn calls_from_different_sites_are_not_repeated() {
     let text = format!(

@@ -7,8 +7,9 @@ use cpa_core::Verdict;
 use super::{Checked, LOCK_LOOP, check};
 use crate::UNIFYING_VIEW;
 
-/// One refinement with one predicate, on the lock at the loop head; figures 2.5b and 2.6: the root,
-/// the loop head, and the loop head again, covered.
+/// Asserts that `run` has proved `LOCK_LOOP` as in figures 2.5b and 2.6: with one refinement, one
+/// predicate on the lock, and three abstraction states (the root, the loop head, and the loop head
+/// again, covered). `case` labels failures.
 fn is_proof_of_lock_loop(run: &Checked, case: &str) {
     assert_eq!(run.verdict, Verdict::True, "{case}");
     assert_eq!(run.analysis.cegar.counters().refinements, 1, "{case}");

@@ -61,7 +61,8 @@ fn both_strategies_together() {
     assert_eq!(run.statistic("Number of predicates discovered"), "1");
 }
 
-/// Strengthening breaks a covering: `a` is no longer 0 in the second iteration.
+/// An unsafe C program on which IMPACT must undo a covering after strengthening a state: `a` is no
+/// longer 0 in the second iteration.
 const UNCOVERED: &str = "
 extern int __VERIFIER_nondet_int(void);
 extern void abort(void);
@@ -79,7 +80,8 @@ int main(void) {
 }
 ";
 
-/// A protocol whose flag follows its states.
+/// A safe C program with a protocol state machine in a loop, and a flag whose value depends on the
+/// state.
 const PROTOCOL: &str = "
 extern int __VERIFIER_nondet_int(void);
 extern void abort(void);

@@ -18,14 +18,16 @@ use crate::templates::Templates;
 use crate::templates::arrays::ranges::Row;
 use crate::terms::{any_index, apply};
 
-/// The maximum number of patterns.
+/// The maximum number of the program's conditions on array elements that are generalised to
+/// quantified candidates.
 const CONDITIONS: usize = 12;
 /// The number of rows probed when testing a disjunction for being a tautology.
 const OTHERS: usize = 8;
 /// The maximum distance between the elements of a pattern.
 const REACH: i128 = 3;
 
-/// A condition in which some variables denote array elements.
+/// A condition of the program in which some variables hold array elements, such as
+/// `a[i] <= a[i + 1]`. It is generalised to a candidate about all elements of a range.
 pub(super) struct Pattern {
     cond: ExprId,
     /// The base of the array, if known.
@@ -34,7 +36,7 @@ pub(super) struct Pattern {
     elements: Vec<(VarId, i128)>,
     /// A variable in the condition and the offset that makes it the first element's index.
     index: Option<(VarId, i128)>,
-    /// The other variables.
+    /// The variables of the condition that are neither array elements nor the index.
     others: Vec<VarId>,
     ty: IntTy,
     /// The distance from the first element to the last one.
@@ -57,7 +59,8 @@ pub(super) struct Disjunct<'s> {
 }
 
 impl<'s> Disjunct<'s> {
-    /// Returns `None` if there is too little evidence.
+    /// A disjunct for `pattern` on array number `at`, given its truth value at each sampled
+    /// element. `None` if fewer than three of these are known.
     pub(super) fn new(at: usize, pattern: &'s Pattern, truths: Vec<Option<bool>>) -> Option<Self> {
         (known(&truths) >= 3).then_some(Disjunct { at, pattern, truths })
     }
@@ -199,7 +202,8 @@ impl Templates<'_> {
         rows.iter().map(truth).collect()
     }
 
-    /// The pattern or its negation, if all rows agree.
+    /// The pattern or its negation at the quantified index of array `at`, whichever agrees with all
+    /// known `truths`. `None` if they disagree or fewer than three are known.
     pub(super) fn condition(
         &mut self,
         at: usize,
@@ -235,7 +239,8 @@ impl Templates<'_> {
         found
     }
 
-    /// Whether some probe values falsify both literals.
+    /// Whether some trial values of the array elements falsify both `a` and `b`, each a pattern
+    /// with its polarity. If so, their disjunction is no tautology.
     fn is_falsifiable(&self, a: (&Disjunct, bool), b: (&Disjunct, bool), rows: &[Row]) -> bool {
         rows.iter().step_by(rows.len().div_ceil(OTHERS)).any(|&(sample, index, value)| {
             let fails = |(open, truth): (&Disjunct, bool), (first, step): (i128, i128)| {

@@ -74,7 +74,8 @@ impl Templates<'_> {
         Columns { powers: (1..=3).map(power).collect(), element, others }
     }
 
-    /// The facts that hold in all rows, and whether they determine the element.
+    /// Candidate facts about element `k` of array number `at` that hold for all sampled elements
+    /// `rows`, and whether the facts determine the element's value.
     pub(super) fn element_facts(
         &mut self,
         at: usize,

@@ -37,13 +37,16 @@ const SCALARS: usize = 7;
 /// The maximum number of arrays per cut point.
 const ARRAYS: usize = 6;
 
-/// A fact about the elements `k..=k + reach`, with `reach`.
+/// A formula about the array elements `k..=k + reach`, where `k` is the quantified index, paired
+/// with `reach`.
 type Fact = (TermId, i128);
 
-/// The maximum number of flag variables.
+/// The maximum number of flags (variables with two or three constant values) on which facts about
+/// array elements may be conditional.
 const FLAGS: usize = 3;
 
-/// The ingredients of facts about elements.
+/// The arrays, scalars, conditions and flags from which quantified candidates at a cut point are
+/// built.
 struct Vocabulary {
     arrays: Vec<usize>,
     scalars: Vec<Observable>,

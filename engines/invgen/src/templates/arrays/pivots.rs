@@ -18,7 +18,8 @@ const PIVOTS: usize = 8;
 /// The number of upper bounds tried for a pivot at a boundary.
 const ENDS: usize = 2;
 
-/// A distinguished element.
+/// An array element with which all elements of a range are compared, such as `a[m]` in the
+/// candidate `a[k] <= a[m]` for all `k`.
 pub(super) struct Pivot {
     index: Observable,
     /// An exclusive upper bound on the index, beyond which nothing is claimed.
@@ -26,7 +27,8 @@ pub(super) struct Pivot {
 }
 
 impl Templates<'_> {
-    /// The accessed elements and their predecessors, then the elements at range boundaries.
+    /// The elements of `array` with which whole ranges are compared: the accessed elements and
+    /// their predecessors, then the elements at range boundaries.
     pub(super) fn pivots(&mut self, array: &Array) -> Vec<Pivot> {
         let used = iproduct!(&array.uses, [0, -1]).filter_map(|(at, shift)| self.index(at, shift));
         let used = used.unique_by(|index| index.values.clone()).take(PIVOTS);
@@ -50,7 +52,8 @@ impl Templates<'_> {
         pivots
     }
 
-    /// Comparisons with each pivot and, with `pairs`, disjunctions of two such comparisons.
+    /// The comparisons of element `k` of array `at` with a pivot that hold for all sampled elements
+    /// `rows`. With `pairs`, also disjunctions of two such comparisons.
     pub(super) fn pivot_facts(
         &mut self,
         at: usize,

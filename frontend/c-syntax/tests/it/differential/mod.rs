@@ -43,8 +43,9 @@ fn blanked(source: &str) -> String {
     text.replace(mode, &" ".repeat(mode.len()))
 }
 
-/// The first difference between the trees of a text, if there is one; `Err` if `lang-c` cannot read
-/// it.
+/// Parses `source` with this crate and with `lang-c`, and returns the first difference in prefix
+/// notation, as (ours, theirs). `None` if the trees agree, and `Err` if `lang-c` cannot parse the
+/// text.
 fn difference(source: &str) -> Result<Option<(String, String)>, String> {
     let text = blanked(source);
     let config = lang_c::driver::Config::with_gcc();
@@ -101,7 +102,9 @@ fn programs_of_the_repository() {
     }
 }
 
-/// `CFA_TASKS` names a folder of C files, which are all compared.
+/// This parser and `lang-c` give the same tree for each C file that `lang-c` can parse in the
+/// folder which the environment variable `CFA_TASKS` names. Without that variable, the test does
+/// nothing.
 #[test]
 fn programs_of_a_collection() {
     let Some(folder) = std::env::var_os("CFA_TASKS") else { return };

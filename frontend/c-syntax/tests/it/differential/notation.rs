@@ -148,7 +148,8 @@ impl Writer<'_> {
         }
     }
 
-    /// Name and type; `old` are the declarations of parameters in the old style.
+    /// The name that `declarator` declares and its type in prefix notation, given the `base` type.
+    /// `old` has the names and types of the parameters of a K&R definition.
     fn declared(
         &self,
         mut base: String,

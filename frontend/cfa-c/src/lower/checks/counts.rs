@@ -13,7 +13,7 @@ use crate::lower::lvalue::{Lvalue, Place};
 use crate::lower::{Lower, Val};
 use crate::types::Type;
 
-/// The object that holds the length of a member.
+/// The member that a `counted_by` attribute names as the length of an array or pointer member.
 pub(in crate::lower) struct Counter {
     /// The expression that selects the counted member.
     member: ExprRef,
@@ -22,7 +22,8 @@ pub(in crate::lower) struct Counter {
 }
 
 impl Lower<'_> {
-    /// Records the counter of the member of `record` that an expression selects.
+    /// If the expression `member` selects a member of `record` with a `counted_by` attribute,
+    /// remembers the counter for the check of a following subscript.
     pub(in crate::lower) fn note_counter(&mut self, member: ExprRef, record: &Lvalue) {
         self.checks.counter = None;
         let Some(declaration) = self.unit().member_declaration(member) else { return };
@@ -59,7 +60,8 @@ impl Lower<'_> {
         Some(counter)
     }
 
-    /// Guards a subscript of a counted member whose elements have the type `element`.
+    /// Emits a guard that fails unless `index` is within the current value of a `counted_by`
+    /// counter. `element` is the array's element type.
     pub(in crate::lower) fn check_count(
         &mut self,
         counter: Counter,

@@ -11,7 +11,8 @@ use crate::lower::{Binding, Lower};
 use crate::types::Type;
 
 impl Lower<'_> {
-    /// Records a local of the current block, and the variables that were created for it.
+    /// Records the declaration offset and the enclosing block of a local, from which passes derive
+    /// its lifetime. `vars` are the indices of the variables that were created for it.
     pub(in crate::lower) fn note_local(
         &mut self,
         binding: &Binding,

@@ -27,9 +27,11 @@ pub(super) struct Checks {
     /// pragma.
     faults: Faults,
     selected: Faults,
-    /// How subscript expressions are used, unless they are read.
+    /// Whether each lvalue, identified by its span, is read, is written or only has its address
+    /// taken. A missing subscript counts as read.
     uses: FxHashMap<Span, Use>,
-    /// The array that was last converted to a pointer, and its length.
+    /// The source range and the length of the array expression that most recently decayed to a
+    /// pointer.
     decayed: Option<(Range, ExprId)>,
     /// The counter of the member that was last selected.
     counter: Option<counts::Counter>,
@@ -94,7 +96,8 @@ impl Lower<'_> {
         }
     }
 
-    /// Whether the options and the pragmas ask for a check at a place.
+    /// Whether `fault` is checked at `range`: a pragma there overrides the options. If a pragma
+    /// disables a selected check, that is recorded as an assumption.
     fn is_on(&mut self, fault: Fault, range: Range) -> bool {
         let is_selected = self.checks.selected.contains(&fault);
         let setting = self.ast().check_pragmas.setting(fault, range.0);
@@ -132,14 +135,17 @@ impl Lower<'_> {
         }
     }
 
-    /// Permits an expression to have an indeterminate value.
+    /// Exempts the expression `at` from the check for uninitialised reads, because its value is
+    /// discarded or only copied.
     pub(super) fn mark_unread(&mut self, at: ExprRef) {
         if self.checks.has(Fault::UninitializedRead) {
             self.checks.unread.insert(self.span(self.expr_range(at)));
         }
     }
 
-    /// Checks the value of an lvalue or call of the user's code, or a character in a string model.
+    /// Emits the checks that a value just read is initialised and, for `_Bool`, is 0 or 1.
+    /// Initialisation is checked for lvalues and call results in user code, and for the characters
+    /// that string models inspect.
     pub(super) fn check_read(&mut self, at: ExprRef, value: &Val) {
         use Expr::{Call, Ident, Index, Member};
         let inspects_string = self.file >= self.library

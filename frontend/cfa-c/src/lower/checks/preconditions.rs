@@ -44,6 +44,7 @@ impl<'a> Lower<'a> {
         }
     }
 
+    /// The number of bytes from `pointer` to the end of the member array that `arg` names, if any.
     /// See [`c_libc::Caller::room_in_member`].
     pub(in crate::lower) fn room_in_member(
         &mut self,
@@ -82,7 +83,8 @@ impl<'a> Lower<'a> {
         Some(self.saved(room, range))
     }
 
-    /// Checks an argument of a macro of `<ctype.h>`.
+    /// Emits a guard that the argument of a `<ctype.h>` macro lies in -128..=255, the range of
+    /// glibc's tables.
     pub(in crate::lower) fn check_character(&mut self, value: ExprId, range: Range) {
         if self.is_checked(Fault::Precondition) {
             let cond =

@@ -8,7 +8,8 @@ use crate::lower::lvalue::{Lvalue, Place};
 use crate::lower::{Lower, Val};
 use crate::types::Type;
 
-/// What happens to an lvalue.
+/// Whether an lvalue is read, is written or only has its address taken, which determines the fault
+/// of an invalid subscript.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(in crate::lower) enum Use {
     Read,
@@ -28,7 +29,8 @@ impl Use {
 }
 
 impl Lower<'_> {
-    /// Records the use of an lvalue that is about to be lowered, and of the subscripts it is part of.
+    /// Records how the lvalue `at`, which is about to be lowered, is used. The use also applies to
+    /// the objects that contain it, such as `a[i]` for `a[i].m`.
     pub(in crate::lower) fn mark_use(&mut self, mut at: ExprRef, usage: Use) {
         while self.checks.has_memory() {
             self.checks.uses.entry(self.span(self.expr_range(at))).or_insert(usage);
@@ -37,7 +39,8 @@ impl Lower<'_> {
         }
     }
 
-    /// Records the source of an lvalue, which its accesses are attributed to.
+    /// Records the source span of an lvalue in memory, so that failing accesses to its address are
+    /// reported there.
     pub(in crate::lower) fn note_lvalue(&mut self, at: ExprRef, lvalue: &Lvalue) {
         if let Place::Memory(address) = lvalue.place
             && (self.checks.has_memory() || self.checks.has(Fault::NonTermination))
@@ -73,7 +76,8 @@ impl Lower<'_> {
         (range == self.expr_range(at) && !is_flexible).then_some(length)
     }
 
-    /// Guards the subscript of an array of known `length`, or else of a pointer.
+    /// Emits the bounds guard of a subscript if the array's `length` is known. Otherwise guards
+    /// only against an overflow of `index * sizeof(of)`.
     pub(in crate::lower) fn check_subscript(
         &mut self,
         index: &Val,
@@ -106,7 +110,8 @@ impl Lower<'_> {
         }
     }
 
-    /// Guards against a byte offset that wraps around, and so may seem to be in bounds.
+    /// Emits a guard that fails if `index * sizeof(of)` overflows, since a byte offset that wraps
+    /// around may seem to be in bounds.
     pub(super) fn check_scaling(&mut self, index: &Val, of: &Type, range: Range) {
         let fault = self.checks.uses.get(&self.span(range)).unwrap_or(&Use::Address).fault();
         c_expand::arith::check_scaling(&mut self.emitter(range), index, of, fault);

@@ -34,7 +34,8 @@ fn value(terms: &Terms, t: TermId, env: &Env) -> Value {
     terms.eval(t, &mut |sym, _| env_value(terms, env, sym))
 }
 
-/// The shape that the documentation of [`Term`] promises.
+/// Asserts that all subterms of `t` have the normal form that the documentation of [`Term`]
+/// promises, such as sorted operands and no double negation.
 fn check_shape(terms: &Terms, t: TermId) {
     let constant = |x: TermId| terms.as_value(x).is_some();
     for s in terms.post_order(&[t], |_| false) {
