@@ -99,16 +99,17 @@ fn open_lines_are_grouped_and_counted_in_every_format() {
         verify_text(&many_lines(), &[&["--unwind", "2"], arguments].concat()).0
     };
     let short = run(&[]);
+    assert!(short.contains("24 of 40 proved (60 %), 16 open\n"), "{short}");
+    assert!(short.contains(":47:3: 15 lines where a loop may exceed"), "{short}");
+    let complete = run(&["--list-open"]);
     for part in [
         "16 open lines: a loop may exceed its unwinding bound\n",
-        "(and 1 more check)\n  ... and 4 more lines (all with --list-open)\n",
         "\n  Next: raise the bound with --unwind",
-        "\n  far                      15       0         0      15\n",
-        "\n  (1 other function)       24      24         0       0\n",
+        "\n  far        15       0         0      15\n",
+        "\n  near       24      24         0       0\n",
     ] {
-        assert!(short.contains(part), "{part}\n{short}");
+        assert!(complete.contains(part), "{part}\n{complete}");
     }
-    let complete = run(&["--list-open"]);
     assert_eq!(complete.matches(": bounded [").count(), 30, "{complete}");
     assert!(complete.contains("\n  near ") && !complete.contains(": proved ["), "{complete}");
 

@@ -191,8 +191,11 @@ fn the_inputs_of_a_violation_are_tried_again() {
         "--steplimit",
         "60G",
     ]);
-    let output =
-        command.args(["--cores", "1", "--stop-on-fail"]).current_dir(root).output().unwrap();
+    let output = command
+        .args(["--cores", "1", "--stop-on-fail", "--stats"])
+        .current_dir(root)
+        .output()
+        .unwrap();
     let printed = String::from_utf8(output.stdout).unwrap();
     assert!(
         printed.contains("has resumed") && printed.contains("Found by: execution"),

@@ -205,10 +205,9 @@ fn a_failing_call_is_confirmed_and_listed_after_memory_errors() {
     violations(&result).into_iter().for_each(assert_confirmed);
     let text = String::from_utf8(folder.run(&COMMON[1..], &[]).stdout).unwrap();
     let position = |part| text.find(part).unwrap_or_else(|| panic!("{text}"));
-    assert!(
-        position("error[out-of-bounds-write]") < position("let call number 2 of `malloc` fail")
-    );
-    assert!(position("let call number 2 of `malloc` fail") < position("error[signed-overflow]"));
+    assert!(text.contains("let call number 2 of `malloc` fail"), "{text}");
+    assert!(position(": out-of-bounds write in `") < position(", after a failed call"));
+    assert!(position(", after a failed call") < position(": signed integer overflow in `"));
     assert!(text.contains("violation (out-of-bounds-write)"), "{text}");
 }
 

@@ -33,8 +33,10 @@ impl Executor<'_> {
                 if !holds {
                     break;
                 }
-                let Some(value) = state.vars.get(&var).cloned() else { break };
-                holds = self.equal_at(time, &state.facts, &value, &wanted)?;
+                holds = match state.vars.get(&var).cloned() {
+                    Some(value) => self.equal_at(time, &state.facts, &value, &wanted)?,
+                    None => false,
+                };
             }
             if !holds {
                 summary.vars.remove(&var);

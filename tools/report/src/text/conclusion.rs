@@ -49,7 +49,7 @@ impl Summary {
         rest.extend(self.scope());
         rest.extend(self.notes.iter().map(|note| format!("Note: {note}")));
         rest.extend(self.assumed(style));
-        if style.lists_open() {
+        if style.lists_open() || !self.statistics.is_empty() {
             rest.extend(self.found_by.iter().map(|stage| format!("Found by: {stage}")));
         }
         rest.extend(self.warnings_and_reason());
