@@ -119,7 +119,11 @@ pub(crate) struct Args {
     pub(crate) write_baseline: Option<PathBuf>,
     /// Like --baseline, for the same command on a git revision.
     #[arg(long, value_name = "REVISION", help_heading = "Review of a change")]
+    #[arg(conflicts_with_all = ["baseline", "write_baseline"])]
     pub(crate) since: Option<String>,
+    /// The arguments as they were given, for repeating the command on another revision.
+    #[arg(skip)]
+    pub(crate) command_line: Vec<String>,
     /// Print a description of the task for a project, and go on only after a line on standard input.
     #[arg(long, hide = true, conflicts_with_all = ["dump", "validate_witness"])]
     pub(crate) describe: bool,

@@ -46,7 +46,10 @@ pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
     if arguments.get(1).is_some_and(|first| first == project::LITANI_OPTION) {
         return exit_code(project::run_litani_job(&arguments[2..])).into();
     }
-    if let Some(revision) = since::take_revision(&mut arguments) {
+    let is_project = arguments.iter().any(|it| it == "--project" || it.starts_with("--project="));
+    if (is_project || arguments.iter().any(|it| it == "--lsp"))
+        && let Some(revision) = since::take_revision(&mut arguments)
+    {
         return exit_code(since::run(&revision, &arguments[1..])).into();
     }
     if let Some(at) = arguments.iter().position(|it| it == "--lsp") {
@@ -54,17 +57,18 @@ pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
         let served = own_path().and_then(|verifier| lsp::serve(&verifier, arguments.split_off(1)));
         return exit_code(served.map(|()| 0)).into();
     }
-    if arguments.iter().any(|it| it == "--project" || it.starts_with("--project=")) {
+    if is_project {
         return run_project(arguments).into();
     }
     if arguments[1..] == ["-h"] {
         return u8::from(print(help::SHORT).is_err()).into();
     }
+    let command_line = arguments[1..].to_vec();
     let arguments = arguments.into_iter();
     limits::bound_reservations();
     crate::crash::report_fatal_signals();
     let args = match Args::try_parse_from(input::flags::respell(arguments.map(expand_preset))) {
-        Ok(args) => args,
+        Ok(args) => Args { command_line, ..args },
         Err(error) if error.kind() == ErrorKind::DisplayVersion => {
             let printed = print(&format!("cpa-verify {VERSION} ({})", smt_z3::version()));
             return u8::from(printed.is_err()).into();
@@ -175,7 +179,8 @@ fn configuration(args: &Args) -> Result<Config, Failure> {
 /// Runs a session under the watchdog and prints its reply. Returns the exit code.
 fn supervise(session: &Arc<Session>) -> Result<i32, Failure> {
     let (args, interruption) = (&session.args, project::Interruption::watch()?);
-    let baseline = args.baseline.as_deref().map(Baseline::read).transpose()?;
+    args.since.as_deref().map_or(Ok(()), since::require_revision)?;
+    let mut baseline = args.baseline.as_deref().map(Baseline::read).transpose()?;
     let signal = || interruption.signal();
     let panic_message = Arc::new(OnceLock::new());
     let slot = Arc::clone(&panic_message);
@@ -204,6 +209,16 @@ fn supervise(session: &Arc<Session>) -> Result<i32, Failure> {
             (_, Some(limit)) => summary.reason.map(|it| it.replace(&cancelled, &limit.to_string())),
             (_, None) => summary.reason,
         };
+    }
+    if signal() != 0 {
+        summary.unfinished.get_or_insert_with(|| "the run was interrupted".into());
+    }
+    if let Some(revision) = args.since.as_ref().filter(|_| signal() == 0) {
+        let findings = session.monitor.ledger().as_ref().map(|it| it.campaign.findings.clone());
+        let failing =
+            Vec::from_iter(findings.unwrap_or_default().values().map(|it| it.case.clone()));
+        let earlier = since::baseline(revision, &args.command_line, &failing, &interruption)?;
+        baseline = Some(earlier).filter(|_| signal() == 0);
     }
     if let Some(baseline) = &baseline {
         summary.compare_with(baseline);

@@ -69,6 +69,9 @@ pub(crate) fn advise(results: &Results<'_>, limit: Option<&Stop>, summary: &mut 
         summary.unfinished = Some(format!(
             "abstract interpretation did not end (pass '{pass}'), so open lines may be unexamined"
         ));
+    } else if matches!(ledger.outlook.passes, (0, 1..)) && !has_stopped_on_purpose {
+        summary.unfinished =
+            Some("the run ended before abstract interpretation began; raise the limit".into());
     }
     let (reached, all) = summary.runs.as_ref().map_or((0, 0), |runs| runs.reached_and_all());
     let lacks_samples =

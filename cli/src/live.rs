@@ -16,8 +16,12 @@ use crate::output::{print, style};
 /// Whether violations are printed before the end of the run. A baseline tells only at the end which
 /// violations are new, and a run that stops at the first violation has nothing to wait for.
 pub(crate) fn is_wanted(args: &Args) -> bool {
-    let is_text = !args.json && !args.sarif && !args.quiet && args.dump.is_none();
-    is_text && args.baseline.is_none() && !args.stop_on_fail && args.input.spec.is_none()
+    let is_text = !args.json && !args.sarif && !args.events && !args.quiet && args.dump.is_none();
+    is_text
+        && args.baseline.is_none()
+        && args.since.is_none()
+        && !args.stop_on_fail
+        && args.input.spec.is_none()
 }
 
 /// Prints the diagnostics of some violated checks, and adds them to `printed`. After a failure,

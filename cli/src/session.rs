@@ -244,7 +244,7 @@ impl Session {
         let executable = Arc::clone(self.executable.get()?);
         let mut testing = self.samples.testing(executable, args, &input.options, self.caller());
         if let Some(cache) = &args.input.cache {
-            testing.plan.earlier_corpus = cache.corpus(input);
+            testing.plan.earlier_corpus.extend(cache.corpus(input));
         }
         Some(testing)
     }
@@ -389,6 +389,7 @@ impl Session {
         ledger.identifies_findings = args.sarif
             || args.write_sarif.is_some()
             || args.baseline.is_some()
+            || args.since.is_some()
             || args.write_baseline.is_some();
         ledger.patience = Patience::of_run(args, &self.config, &ledger, self.limits.cpu_time());
         ledger.read_reviews().map_err(Failure::Input)?;

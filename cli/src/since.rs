@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-//! `--since REVISION`: one run writes the baseline of that revision, and a second run is compared
-//! with the baseline.
+//! `--since REVISION`: a run on that revision writes the baseline for the run on the working tree.
 //!
-//! If the change adds the harness, the first run verifies the old code with the new harness. If the
+//! The revision is verified last, and starts from the test cases that fail in the working tree.
+//! Otherwise an old bug would count as new whenever only one of the two searches happens to find it.
+//! A project and the language server need their baseline from the start, so they get it first.
+//!
+//! If the change adds the harness, the revision's run verifies the old code with the new harness. If the
 //! revision cannot be verified at all, the baseline is empty, so that every finding counts as new.
 
 use std::path::{Path, PathBuf};
@@ -13,8 +16,58 @@ use baseline::revision::Checkout;
 use baseline::{Baseline, Finding};
 use project::Interruption;
 use report::verdict::{EXIT_OPEN, EXIT_VIOLATED};
+use test_case::TestCase;
 
 const OPTION: &str = "--since";
+
+/// The options that name an output. The run on the revision must not overwrite the user's files.
+const OUTPUTS: [&str; 9] = [
+    "--crash-file",
+    "--harness",
+    "--lcov",
+    "--output-path",
+    "--report",
+    "--reproducers",
+    "--witness",
+    "--write-dictionary",
+    "--write-sarif",
+];
+
+/// Fails unless the revision can be checked out, so that the user need not wait for this error.
+pub(crate) fn require_revision(revision: &str) -> Result<(), String> {
+    Checkout::new(revision)
+        .map(drop)
+        .map_err(|why| format!("cannot compare with {revision}: {why}"))
+}
+
+/// Verifies `revision` with `arguments`, starting from the `failing` test cases, and returns its findings.
+pub(crate) fn baseline(
+    revision: &str,
+    arguments: &[String],
+    failing: &[TestCase],
+    interruption: &Interruption,
+) -> Result<Baseline, String> {
+    let verify = || {
+        let test_cases = tempfile::NamedTempFile::new()?;
+        fs::write(&test_cases, serde_json::to_vec(failing)?)?;
+        let mut arguments = arguments.to_vec();
+        take_revision(&mut arguments);
+        EarlierRun {
+            verifier: &std::env::current_exe()?,
+            interruption,
+            revision,
+            arguments: &arguments,
+            test_cases: Some(test_cases.path()),
+        }
+        .baseline()
+    };
+    let (baseline, note) =
+        verify().map_err(|error| format!("cannot compare with {revision}: {error}"))?;
+    if let Some(note) = note {
+        eprintln!("Note: {note}");
+    }
+    Ok(baseline)
+}
 
 /// Removes `--since` from a command line, and returns the revision.
 pub(crate) fn take_revision(arguments: &mut Vec<String>) -> Option<String> {
@@ -39,8 +92,13 @@ pub(crate) fn run(revision: &str, arguments: &[String]) -> Result<u8, String> {
     let failed = |error: io::Error| format!("cannot compare with {revision}: {error}");
     let verifier = std::env::current_exe().map_err(failed)?;
     let interruption = Interruption::watch()?;
-    let earlier =
-        EarlierRun { verifier: &verifier, interruption: &interruption, revision, arguments };
+    let earlier = EarlierRun {
+        verifier: &verifier,
+        interruption: &interruption,
+        revision,
+        arguments,
+        test_cases: None,
+    };
     let (baseline, note) = earlier.baseline().map_err(failed)?;
     if let Some(code) = interruption.exit_code() {
         return Ok(code);
@@ -65,6 +123,8 @@ struct EarlierRun<'a> {
     interruption: &'a Interruption,
     revision: &'a str,
     arguments: &'a [String],
+    /// A file for `--first-test-cases`.
+    test_cases: Option<&'a Path>,
 }
 
 impl EarlierRun<'_> {
@@ -105,9 +165,15 @@ impl EarlierRun<'_> {
         let scratch = tempfile::tempdir()?;
         let (baseline, errors) = (scratch.path().join("baseline"), scratch.path().join("errors"));
         let mut arguments = Vec::from_iter(self.arguments.iter().map(|it| checkout.redirected(it)));
-        // If the second run fails, a log of the revision must not pass for its result.
-        take_value("--write-sarif", &mut arguments);
         let mut command = Command::new(self.verifier);
+        for option in OUTPUTS {
+            if take_value(option, &mut arguments).is_some() {
+                command.arg(option).arg(scratch.path().join(option));
+            }
+        }
+        if let Some(file) = self.test_cases {
+            command.arg("--first-test-cases").arg(file);
+        }
         command.args(arguments).arg("--write-baseline").arg(&baseline);
         command.current_dir(checkout.working_directory());
         command.stdout(Stdio::null()).stderr(fs::File::create(&errors)?);

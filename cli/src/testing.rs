@@ -56,6 +56,9 @@ pub(crate) struct TestArgs {
     /// Write the lines that the runs have reached, as a tracefile of lcov.
     #[arg(long, value_name = "FILE", help_heading = "Test cases")]
     pub(crate) lcov: Option<PathBuf>,
+    /// Test cases in JSON that are run before any search; --since passes the failing ones of the working tree.
+    #[arg(long, hide = true)]
+    pub(crate) first_test_cases: Option<PathBuf>,
     /// Do not run the program on test cases. Proofs get all the time, and violations have paths in place of commands.
     #[arg(long, help_heading = "Test cases")]
     #[arg(conflicts_with_all = ["samples", "corpus", "dictionary", "write_dictionary", "reproducers", "lcov"])]
@@ -90,6 +93,8 @@ pub(crate) struct Samples {
     /// The test case, and the part of it, that a file of the corpus goes into.
     template: (TestCase, Part),
     tokens: Vec<Bytes>,
+    /// The test cases of `--first-test-cases`.
+    first_cases: Vec<TestCase>,
 }
 
 impl Samples {
@@ -108,7 +113,12 @@ impl Samples {
             cases: Vec::new(),
             template: (TestCase::default(), Part::Input),
             tokens: Vec::new(),
+            first_cases: Vec::new(),
         };
+        if let Some(path) = &args.tests.first_test_cases {
+            let malformed = |error| Failure::Input(format!("{}: {error}", path.display()));
+            samples.first_cases = serde_json::from_slice(&read(path)?).map_err(malformed)?;
+        }
         for command in &args.tests.samples {
             samples.add_command(command, !args.tests.corpus.is_empty())?;
         }
@@ -226,6 +236,7 @@ impl Samples {
         let may_allocation_fail = options.allocation == Allocation::MayFail;
         let plan = Plan {
             samples: self.cases.clone(),
+            earlier_corpus: self.first_cases.clone(),
             read_entry: Some(test_case::read_entry),
             dictionary: self.tokens.clone(),
             ..Plan::new(executable, concrete_libc::Options { entry, may_allocation_fail })

@@ -23,7 +23,7 @@ use submit::SubmitArgs;
 
 /// Runs verifiers on sets of verification tasks under resource limits.
 ///
-/// Exit codes: 0 success; 1 invalid input or I/O error; 2 wrong verdict, a lost task for `compare`,
+/// Exit codes: 0 success; 1 invalid input or I/O error; 2 wrong verdict, a lost task or a slowdown for `compare`,
 /// or a missing run for `merge`; 130 interrupted.
 #[derive(Debug, Parser)]
 #[command(name = "cpa-bench", version, arg_required_else_help = true)]

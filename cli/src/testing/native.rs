@@ -75,6 +75,8 @@ impl SanitizerBuild {
                 source.text.split(MARKER).next().unwrap_or_default().trim_start_matches('\u{feff}');
             let mut flags = unit.compiler.flags();
             flags.extend(unit.compiler.wrapv.then(|| "-fwrapv".into()));
+            // The project's own driver of a fuzz target gives way to the driver of the runtime.
+            flags.extend((caller == Caller::Fuzzer).then(|| "-Dmain=__cpa_unused_main".into()));
             build.add(&format!("#line 1 {:?}\n{text}", source.name), flags)?;
         }
         build.add(

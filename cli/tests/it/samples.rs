@@ -289,3 +289,18 @@ fn options_that_cannot_apply_are_errors() {
     );
     assert!(error(&folder, &["--dictionary", "secret"]).contains("secret:1:1: expected"));
 }
+
+#[test]
+fn the_earlier_revision_is_run_on_the_failing_test_cases() {
+    let folder = hidden_fault();
+    folder.file("secret", "harmless");
+    let script = "git init -q && git add . && git -c user.name=a -c user.email=a@b commit -qm old";
+    assert!(
+        Command::new("sh").args(["-c", script]).current_dir(&*folder).status().unwrap().success()
+    );
+    // Only the search in the working tree has the sample that shows the old bug.
+    folder.file("secret", SECRET);
+    let output = folder.run(&COMMON[1..], &["--sample", "p secret", "--since", "HEAD"]);
+    let text = String::from_utf8(output.stdout).unwrap();
+    assert!(text.contains("Old violations") && !text.contains("New or worse violations"), "{text}");
+}

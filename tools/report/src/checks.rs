@@ -108,7 +108,7 @@ impl Status {
     pub(crate) const NAMES: [&str; 6] =
         ["proved", "violated", "unreachable", "bounded", "blocked", "unknown"];
 
-    /// Its name for a reader, who is also told of dead code.
+    /// The name of the status for a reader, in which a proof of dead code is called "dead".
     pub fn label(&self) -> &'static str {
         if let Status::Dead = self { "dead" } else { self.name() }
     }

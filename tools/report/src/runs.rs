@@ -42,7 +42,7 @@ pub struct Reproducer {
 }
 
 impl Reproducer {
-    /// Its lines in a diagnostic.
+    /// The lines that show the test case in a diagnostic.
     pub fn lines(&self) -> Vec<String> {
         let mut lines = vec![match &self.failing_call {
             Some(call) => {
@@ -138,7 +138,7 @@ impl Runs {
         }
         let open_lines = count(unreached.len() as i128, "open line");
         if !lists_open {
-            lines[0] += &format!(", but not {open_lines}");
+            lines[0] += &format!(", and missed {open_lines}");
             return lines;
         }
         lines.push(format!("Reached by no run: {open_lines}"));
