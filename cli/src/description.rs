@@ -97,6 +97,7 @@ fn describe(
 fn without_paths(args: &Args) -> Args {
     let mut args = args.clone();
     args.programs.clear();
+    args.command_line.clear();
     (args.config, args.timelimit, args.memlimit) = (None, None, None);
     args.report = args.report.map(|_| PathBuf::new());
     args.input.preprocessor.0.clear();
