@@ -53,9 +53,9 @@ const ATTACHING: [&str; 6] = ["fdopen", "dup", "dup2", "dup3", "mkfifo", "mkfifo
 /// The functions that open a file by its path.
 const OPENING: [&str; 4] = ["open", "openat", "fopen", "freopen"];
 
-/// The random devices, which satisfy each read. The models let any read be short or fail, so a
+/// The devices that satisfy each read. The models let any read be short or fail, so a
 /// counterexample that opens such a device may need an environment that cannot occur.
-const ENDLESS_DEVICES: [&str; 2] = ["/dev/random", "/dev/urandom"];
+const ENDLESS_DEVICES: [&str; 3] = ["/dev/random", "/dev/urandom", "/dev/zero"];
 
 /// Facts about the program that determine which implicit effects of library calls, such as accesses
 /// to hidden state, must be modelled.
