@@ -12,6 +12,7 @@ use cpa_heap_tables::Tables;
 use cpa_heap_values::flags::{FieldId, FlagVector, Flags};
 use cpa_heap_values::hull::{Hull, Values};
 use cpa_heap_values::initialisers::Initialisers;
+use cpa_heap_values::layers::Layers;
 use cpa_heap_values::tags::Variant;
 use cpa_heap_values::targets::{Class, Place, TargetSets};
 use cpa_heap_values::templates::Relation;
@@ -122,6 +123,8 @@ pub struct Heap {
     pub tables: Arc<Tables>,
     /// Whether states are kept small, so that the pass ends sooner.
     pub is_coarse: bool,
+    /// The layers that are switched on.
+    pub layers: Layers,
     /// The type of pointers and sizes.
     pub word: IntTy,
     /// The sets of targets that invariants and states refer to.
@@ -165,6 +168,7 @@ impl Heap {
             ir,
             tables,
             is_coarse: false,
+            layers: Layers::all(),
             sets: TargetSets::default(),
             classes,
             sites: FxHashMap::default(),

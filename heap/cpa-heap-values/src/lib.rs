@@ -17,6 +17,7 @@
 pub mod flags;
 pub mod hull;
 pub mod initialisers;
+pub mod layers;
 pub mod tags;
 pub mod targets;
 pub mod templates;

@@ -52,31 +52,18 @@
 //! | `forks`, `saved` | the merge of copies of the fixpoint; its use for an edited program |
 //! | `membership` | for the self-check: the meaning of states |
 
-mod blocks;
 mod cells;
-mod checks;
-mod commits;
-mod conditions;
-mod cursors;
 mod domain;
-mod eval;
+mod fields;
 mod forks;
 mod join;
 mod keys;
-mod library;
-mod lifetimes;
 mod membership;
-mod ownership;
-mod parts;
 mod saved;
-mod sentinels;
+mod scalars;
 mod state;
-mod strings;
 mod transfer;
 mod units;
-mod unpacking;
-mod variants;
-mod wrapping;
 
 pub use domain::HeapDomain;
 pub use saved::{FixpointStore, SavedFixpoint};

@@ -12,7 +12,7 @@ use linear_forms::numbers::{FAR, HUGE, Infeasible, Numbers, Range};
 use numeric::Interval;
 use serde::{Deserialize, Serialize};
 
-use crate::parts::Claim;
+use crate::fields::Claim;
 
 /// An index into the objects of one state.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]

@@ -17,7 +17,7 @@ use linear_forms::numbers::{Infeasible, Range};
 use numeric::Interval;
 use steps::Cost;
 
-use crate::blocks::Block;
+use crate::cells::Block;
 use crate::state::{State, Value};
 
 /// The number of cases at which conditions within an expression stop splitting the state.

@@ -11,9 +11,9 @@ use linear_forms::form::Form;
 use linear_forms::numbers::{HUGE, Infeasible};
 use numeric::Interval;
 
-use crate::blocks::Block;
+use crate::cells::Block;
+use crate::cells::Location;
 use crate::state::{Cell, Object, ObjectIndex, State, Value};
-use crate::unpacking::Location;
 
 /// The most bytes of a constant object that are searched for a character.
 const MAX_SCAN: i64 = 256;

@@ -20,7 +20,7 @@ use linear_forms::numbers::Range;
 use numeric::Interval;
 
 use crate::HeapDomain;
-use crate::blocks::Block;
+use crate::cells::Block;
 use crate::state::{Cell, Frame, Provenance, State, Value};
 
 /// A state in which a model returns, with its result.

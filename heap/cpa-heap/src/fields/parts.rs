@@ -21,8 +21,8 @@ use itertools::Itertools;
 use linear_forms::form::Form;
 use numeric::Interval;
 
+use crate::cells::Location;
 use crate::state::{ObjectIndex, State, Value};
-use crate::unpacking::Location;
 
 /// The bytes that the cursor of an arena has just advanced over, and that have not yet become a
 /// block.

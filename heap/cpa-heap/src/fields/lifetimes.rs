@@ -15,7 +15,7 @@ use cpa_heap_values::targets::{Class, TargetSet};
 use linear_forms::form::Form;
 use numeric::Interval;
 
-use crate::commits::Write;
+use crate::fields::Write;
 use crate::state::{Object, ObjectIndex, Pending, Sharing, State, Value};
 
 /// The flag in the status field of [`Class::GLOBALS`] that tells callers that a function has

@@ -18,9 +18,9 @@ use cpa_heap_values::tags::Tag;
 use cpa_heap_values::targets::{Class, Place};
 use numeric::Interval;
 
+use crate::cells::Location;
 use crate::cells::Places;
 use crate::state::{Cell, ObjectIndex, Pending, State};
-use crate::unpacking::Location;
 
 /// The greatest value that a number may have in order to be guessed to be a tag.
 const MAX_TAG: i128 = 1 << 10;

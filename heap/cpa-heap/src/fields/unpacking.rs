@@ -14,7 +14,7 @@ use linear_forms::form::Form;
 use linear_forms::numbers::{HUGE, Infeasible};
 use smallvec::SmallVec;
 
-use crate::cells::Places;
+use crate::cells::{Location, Places};
 use crate::state::{Cell, ObjectIndex, Pending, State, Value};
 
 /// The maximum number of related fields that one access loads into cells.
@@ -23,20 +23,6 @@ const MAX_UNPACKED: usize = 6;
 const MAX_GUESSED_PLACES: usize = 8;
 /// The flags which indicate that a field may hold a number for which no relation has been checked.
 const ARBITRARY: Flags = Flags::UNDEFINED.union(Flags::WILD);
-
-/// Some bytes at a distance from the anchor of an object.
-#[derive(Clone, Copy, PartialEq, Debug)]
-pub(crate) struct Location {
-    pub(crate) object: ObjectIndex,
-    pub(crate) offset: Form,
-    pub(crate) bytes: i64,
-}
-
-impl Cell {
-    pub(crate) fn location(&self) -> Location {
-        Location { object: self.object, offset: self.offset, bytes: self.value.bytes() }
-    }
-}
 
 /// A relation that holds between a location and another one, whatever the class of their object is.
 struct Link {

@@ -12,8 +12,8 @@ use linear_forms::numbers::{FAR, HUGE, Infeasible};
 use num_integer::gcd;
 use numeric::Interval;
 
+use crate::cells::Location;
 use crate::state::{Cell, State, Value};
-use crate::unpacking::Location;
 
 impl State {
     /// The bounds of a relation between two pointer fields, for an object in which the fields hold

@@ -11,7 +11,7 @@ use num_integer::gcd;
 use numeric::Interval;
 
 use crate::cells::Places;
-use crate::commits::Write;
+use crate::fields::Write;
 use crate::state::{ObjectIndex, Pending, State};
 
 /// A range of bytes in an object, with symbolic offset and length, that an operation such as a copy
