@@ -64,6 +64,7 @@ pub(crate) struct Functions {
     leaving: Vec<ArrayVec<EdgeId, 2>>,
     entering: Vec<u32>,
     bodies: Vec<OnceLock<Body>>,
+    start: OnceLock<Body>,
     loop_heads: OnceLock<BTreeSet<NodeId>>,
     pub(crate) calls: CallGraph,
 }
@@ -79,7 +80,15 @@ impl Functions {
         let operations = edges.iter().map(|&at| (cfg.func_of(cfg.edge(at).src), &cfg.edge(at).op));
         let calls = CallGraph::from_operations(cfg.funcs().len(), operations);
         let bodies = cfg.funcs().iter().map(|_| OnceLock::new()).collect();
-        Self { cfg, leaving, entering, bodies, loop_heads: OnceLock::new(), calls }
+        Self {
+            cfg,
+            leaving,
+            entering,
+            bodies,
+            start: OnceLock::new(),
+            loop_heads: OnceLock::new(),
+            calls,
+        }
     }
 
     /// Whether a small loop divides a variable or shifts it to the right, as one over the digits of a number does. The
@@ -159,7 +168,16 @@ impl Functions {
         self.bodies[func.index()].get_or_init(|| self.blocks_from(self.entry(func)))
     }
 
-    pub(crate) fn blocks_from(&self, start: NodeId) -> Body {
+    /// The body of `func` or, for `None`, the blocks from the start of the program: first the
+    /// initialisation of static objects, then the entry function.
+    pub(crate) fn body_or_start(&self, func: Option<FuncId>) -> &Body {
+        match func {
+            Some(func) => self.body(func),
+            None => self.start.get_or_init(|| self.blocks_from(self.cfg.start())),
+        }
+    }
+
+    fn blocks_from(&self, start: NodeId) -> Body {
         let (cfg, func) = (&self.cfg, self.cfg.func_of(start));
         let body = cfg.func(func).body.expect("called functions have bodies");
         let (mut blocks, mut positions) = (Vec::<Block>::new(), FxHashMap::from_iter([(start, 0)]));

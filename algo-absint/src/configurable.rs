@@ -11,39 +11,44 @@
 //! | all others | merge-sep |
 
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
 use std::fmt;
 use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::{EdgeId, FuncId, NodeId, Op, Program, Step};
 use cfa_analysis::{Blocks, Partitioning};
-use cpa_core::domain::{Env, Globals, Level, Resumable, Setting};
+use cpa_core::domain::{Call, Env, Globals, Interpretable, Level, Unit};
 use cpa_core::{Cpa, Cx, Merge, Stop};
 
-use crate::analyser::WHOLE;
+use crate::INLINING;
 use crate::blocks::{Block, Functions};
 use crate::calls::user_call;
 use crate::candidate::Candidate;
+use crate::erased::{AnyDomain, State};
 use crate::findings::{Findings, Log, Recorder};
-use crate::memoization::{Call, GraphId, Graphs};
 use crate::reachable::Feasible;
 use crate::skeleton::{Action, Skeleton};
+use crate::units::Units;
 
-/// The domain `D` as a component of a composite over [`ModuleCpa::skeleton`], after the locations and
+/// A domain as a component of a composite over [`ModuleCpa::skeleton`], after the locations and
 /// the call stack. It is also its own [`Reducer`](cpa_core::Reducer). Clones share the analysis.
 ///
 /// An exploration must use [`Remerge::Keep`](cpa_core::Remerge::Keep), and lie between
 /// [`begin_round`](Self::begin_round) and [`end_round`](Self::end_round).
-pub struct ModuleCpa<D: Resumable>(pub(crate) Rc<RefCell<Analysis<D>>>);
+#[derive(Clone)]
+pub struct ModuleCpa(pub(crate) Rc<RefCell<Analysis>>);
 
-pub(crate) struct Analysis<D: Resumable> {
+pub(crate) struct Analysis {
     program: Arc<Program>,
     pub(crate) skeleton: Rc<Skeleton>,
     /// The blocks of BAM, if that is the algorithm.
     blocks: Option<Rc<Blocks>>,
-    pub(crate) domain: D,
-    pub(crate) graphs: Graphs<D>,
-    iterations: Vec<Iteration<D>>,
+    pub(crate) domain: Box<dyn AnyDomain>,
+    pub(crate) units: Units,
+    /// The first state of each unit that this exploration has reached.
+    pub(crate) roots: BTreeMap<Unit, ModuleState>,
+    iterations: Vec<Iteration>,
     globals: Globals,
     /// The initial findings, in which no obligation is proved. The end of a round adds its log to a
     /// copy of them.
@@ -53,9 +58,9 @@ pub(crate) struct Analysis<D: Resumable> {
 }
 
 /// Bookkeeping for the exploration from one state at a loop head up to the next loop heads.
-struct Iteration<D: Resumable> {
+struct Iteration {
     head: NodeId,
-    recording: D::Iteration,
+
     /// Whether a greater state has replaced the loop-head state from which this iteration starts.
     /// The successors of the greater state then subsume the states of this iteration.
     is_replaced: bool,
@@ -66,28 +71,25 @@ struct Iteration<D: Resumable> {
 pub(crate) struct IterationId(usize);
 
 /// A state of a [`ModuleCpa`].
-pub struct ModuleState<D: Resumable>(pub(crate) Rc<Reached<D>>);
+#[derive(Clone)]
+pub struct ModuleState(pub(crate) Rc<Reached>);
 
-pub(crate) struct Reached<D: Resumable> {
+pub(crate) struct Reached {
     /// The state of the underlying domain. `None` (bottom) if an exit state of a BAM block is
     /// infeasible for the call to which it was applied.
-    pub(crate) state: Option<D::State>,
+    pub(crate) state: Option<State>,
     pub(crate) context: Context,
-    role: Role<D>,
-    /// For a state at the entry of a BAM block: how the reachability graph of the block covers the
-    /// state.
-    pub(crate) call: Option<Call<D>>,
+    role: Role,
+    /// For a state at the entry of a BAM block, the call with its unit.
+    pub(crate) call: Option<Call>,
     is_expanded: Cell<bool>,
 }
 
-/// The reachability graph, call stack and loop iteration to which a state belongs.
+/// The unit, call stack and loop iteration to which a state belongs.
 #[derive(Clone)]
 pub(crate) struct Context {
-    pub(crate) graph: GraphId,
-    /// The version of the footprint of the graph that covers all paths to the state.
-    pub(crate) version: u32,
-    /// The active call edges in the module. Calls outside the current reachability graph are taken
-    /// from the first use of the graph.
+    pub(crate) unit: Unit,
+    /// The active call edges of the module within the unit.
     pub(crate) calls: Rc<[EdgeId]>,
     /// The iteration to which all paths to the state belong, if there is one.
     pub(crate) iteration: Option<IterationId>,
@@ -95,12 +97,12 @@ pub(crate) struct Context {
 
 /// Whether a state is kept separate, joined with others, or widened as the candidate of a loop
 /// head.
-enum Role<D: Resumable> {
+enum Role {
     Separate,
     Join,
     Head {
         /// The candidate invariant of the loop head, which consists of exactly this state.
-        candidate: Candidate<D>,
+        candidate: Candidate,
         /// The iteration that starts here.
         iteration: IterationId,
         /// Whether the state has reached the loop head by going around a cycle.
@@ -108,58 +110,53 @@ enum Role<D: Resumable> {
     },
 }
 
-impl<D: Resumable> ModuleState<D> {
-    fn with_role(state: Option<D::State>, context: Context, role: Role<D>) -> Self {
+impl ModuleState {
+    fn with_role(state: Option<State>, context: Context, role: Role) -> Self {
         Self(Rc::new(Reached { state, context, role, call: None, is_expanded: Cell::new(false) }))
     }
 
     /// A state that is never merged.
-    pub(crate) fn new(state: Option<D::State>, context: Context) -> Self {
+    pub(crate) fn new(state: Option<State>, context: Context) -> Self {
         Self::with_role(state, context, Role::Separate)
     }
 }
 
-impl<D: Resumable> Clone for ModuleState<D> {
-    fn clone(&self) -> Self {
-        Self(Rc::clone(&self.0))
-    }
-}
-
-impl<D: Resumable> fmt::Debug for ModuleState<D> {
+impl fmt::Debug for ModuleState {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         fmt::Debug::fmt(&self.0.state, f)
     }
 }
 
-impl<D: Resumable> fmt::Display for ModuleState<D> {
+impl fmt::Display for ModuleState {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         fmt::Debug::fmt(self, f)
     }
 }
 
-impl<D: Resumable> Clone for ModuleCpa<D> {
-    fn clone(&self) -> Self {
-        Self(Rc::clone(&self.0))
-    }
-}
-
-impl<D: Resumable> ModuleCpa<D> {
+impl ModuleCpa {
     /// The analysis of the module of a program: for BAM if there is a `partitioning`, of which only
     /// the functions become blocks. Otherwise calls of recursive functions are not followed.
     /// The code of the domain must be that module.
-    pub fn new(program: &Arc<Program>, domain: D, partitioning: Option<Partitioning>) -> Self {
+    pub fn new(
+        program: &Arc<Program>,
+        domain: impl Interpretable,
+        partitioning: Option<Partitioning>,
+    ) -> Self {
         let cfg = domain.cfg().clone();
         let follows = |functions: &Functions, func| {
-            let is_replaced = cfg.is_model(func) && domain.has_model(func);
-            !is_replaced && (partitioning.is_some() || !functions.calls.is_recursive(func))
+            partitioning.is_some() || !functions.calls.is_recursive(func)
         };
         let skeleton = Rc::new(Skeleton::new(program, &cfg, follows));
         let find = |partitioning| Rc::new(Blocks::find(&skeleton.program, partitioning));
+        let mut domain: Box<dyn AnyDomain> = Box::new(domain);
+        domain.begin_pass(false);
+        domain.set_detail(INLINING.detail);
         let analysis = Analysis {
             program: Arc::clone(program),
             blocks: partitioning.map(find),
             skeleton,
-            graphs: Graphs::new(domain.epoch()),
+            units: Units::new(&mut *domain),
+            roots: BTreeMap::new(),
             domain,
             iterations: Vec::new(),
             globals: Globals::default(),
@@ -182,27 +179,30 @@ impl<D: Resumable> ModuleCpa<D> {
     /// Prepares an exploration. No state of an earlier one may be used again.
     pub fn begin_round(&self) {
         let this = &mut *self.0.borrow_mut();
-        let (detail, partitions) = (WHOLE.detail, WHOLE.partitions);
-        this.domain.begin_pass(Setting { detail, partitions, is_modular: false });
-        (this.graphs, this.log) = (Graphs::new(this.domain.epoch()), Log::default());
+        // A unit that this exploration does not reach must not stay stale.
+        for unit in this.units.ids() {
+            this.units.schedule(&mut *this.domain).begin(unit);
+        }
+        this.roots.clear();
+        this.log = Log::default();
         this.iterations.clear();
     }
 
-    /// Ends a complete exploration, and returns the edges that executions may take. `None` if a
-    /// flow-insensitive unknown has grown after it was read, so that another round is needed.
+    /// Ends a complete exploration, and returns the edges that executions may take. `None` if an unknown or an entry state has grown after it was read, so that another round is needed.
     ///
     /// # Errors
     /// If an assumption of the domain has not held.
     pub fn end_round(&self) -> Result<Option<Feasible>, Stop> {
         let this = &mut *self.0.borrow_mut();
-        if !this.globals.end_round() {
+        if !this.domain.is_valid() {
+            let name = this.domain.name();
+            return Err(Stop::GaveUp(format!("an assumption of the domain '{name}' fails")));
+        }
+        if !this.end_units() {
             return Ok(None);
         }
-        if !this.domain.is_valid() {
-            return Err(Stop::GaveUp(format!("an assumption of the domain '{}' fails", D::NAME)));
-        }
         let (functions, mut findings) = (&this.skeleton.functions, this.findings.clone());
-        findings.add(functions, &this.domain, &this.log);
+        findings.add(functions, &*this.domain, &this.log);
         Ok(Some(findings.feasible(&this.program, functions)))
     }
 
@@ -215,15 +215,25 @@ impl<D: Resumable> ModuleCpa<D> {
     }
 }
 
-impl<D: Resumable> Analysis<D> {
+impl Analysis {
     /// Runs `work` with the domain and an environment that logs alarms at `edge` of the module,
     /// under the call stack `calls`.
-    fn at(&mut self, calls: &[EdgeId], edge: EdgeId, work: impl FnOnce(&mut D, &mut Env<'_>)) {
+    fn at(
+        &mut self,
+        calls: &[EdgeId],
+        edge: EdgeId,
+        work: impl FnOnce(&mut dyn AnyDomain, &mut Env<'_>),
+    ) {
         let (obligations, call) =
             (&self.findings.obligations, user_call(&self.skeleton.functions.cfg, calls));
         let recorder =
             &mut Recorder { log: &mut self.log, obligations, edge, call, inlined_call: None };
-        work(&mut self.domain, &mut Env::new(calls, &mut self.globals, recorder));
+        work(&mut *self.domain, &mut Env::new(calls, &mut self.globals, recorder));
+    }
+
+    /// Whether BAM analyses `func` in graphs of its own.
+    fn is_block(&self, func: FuncId) -> bool {
+        self.blocks.as_ref().is_some_and(|blocks| blocks.of_function(func).is_some())
     }
 
     /// Whether a state need not be explored, since it follows from one that has been replaced.
@@ -231,15 +241,7 @@ impl<D: Resumable> Analysis<D> {
         context.iteration.is_some_and(|id| self.iterations[id.0].is_replaced)
     }
 
-    /// Hands the domain the recording of the iteration that `context` belongs to. A second call
-    /// takes the recording back.
-    fn swap_iteration(&mut self, context: &Context) {
-        if let Some(id) = context.iteration {
-            self.domain.swap_iteration(&mut self.iterations[id.0].recording);
-        }
-    }
-
-    fn post(&mut self, calls: &[EdgeId], step: Step, states: Vec<D::State>) -> Vec<D::State> {
+    fn post(&mut self, calls: &[EdgeId], step: Step, states: Vec<State>) -> Vec<State> {
         let mut next = Vec::new();
         self.at(calls, step.edge(), |domain, env| {
             states.into_iter().for_each(|state| domain.post(env, state, step, &mut next));
@@ -248,13 +250,8 @@ impl<D: Resumable> Analysis<D> {
     }
 
     /// The states after the edges of a block, other than its call.
-    fn straight_line(
-        &mut self,
-        calls: &[EdgeId],
-        block: &Block,
-        mut state: D::State,
-    ) -> Vec<D::State> {
-        self.domain.collect_if_grown(&mut state);
+    fn straight_line(&mut self, calls: &[EdgeId], block: &Block, mut state: State) -> Vec<State> {
+        self.domain.collect_garbage(&mut state, false);
         let (mut states, mut taken) = (vec![state], 0);
         for &edge in &block.edges {
             match self.skeleton.functions.cfg.edge(edge).op {
@@ -265,18 +262,13 @@ impl<D: Resumable> Analysis<D> {
             if states.is_empty() {
                 break;
             }
-            if states.len() > 4 * WHOLE.partitions {
+            if states.len() > 4 * INLINING.partitions {
                 let joined = states.into_iter().reduce(|one, other| self.domain.join(one, other));
                 states = Vec::from_iter(joined);
             }
             taken += 1;
         }
         self.log.reach(block.node, taken);
-        if let [state] = &mut states[..]
-            && self.skeleton.is_initialiser(block)
-        {
-            self.domain.initialised(state);
-        }
         states
     }
 
@@ -285,28 +277,25 @@ impl<D: Resumable> Analysis<D> {
         &mut self,
         calls: &[EdgeId],
         (edge, callee): (EdgeId, FuncId),
-        state: D::State,
-    ) -> Vec<D::State> {
+        state: State,
+    ) -> Vec<State> {
         let mut states = self.post(calls, Step::Enter(edge), vec![state]);
         self.log.skipped.insert(callee);
-        self.at(&[calls, &[edge]].concat(), edge, |domain, env| {
-            states.iter_mut().for_each(|state| domain.skip(env, callee, state));
-        });
+        states.iter_mut().for_each(|state| self.domain.skip(callee, state));
         self.post(calls, Step::Leave(edge), states)
     }
 
     /// The successors along a step of the skeleton.
-    fn transfer(&mut self, from: &Reached<D>, step: Step) -> Vec<ModuleState<D>> {
+    fn transfer(&mut self, from: &Reached, step: Step) -> Vec<ModuleState> {
         from.is_expanded.set(true);
         if self.is_obsolete(&from.context) {
             return Vec::new();
         }
-        let Some(state) = from.state.clone() else { return Vec::new() };
+        let Some(mut state) = from.state.clone() else { return Vec::new() };
         let (skeleton, mut context) = (Rc::clone(&self.skeleton), from.context.clone());
         let (program, calls) = (&*skeleton.program, &*from.context.calls);
         let edge = program.edge(step.edge());
-        self.resume(context.graph);
-        self.swap_iteration(&from.context);
+        self.resume(context.unit);
         let mut entered_block = None;
         let states = match skeleton.actions[step.edge().index()] {
             Action::StraightLine(position) => {
@@ -318,21 +307,22 @@ impl<D: Resumable> Analysis<D> {
             Action::Skip(edge, callee) => self.skip(calls, (edge, callee), state),
             Action::Call(edge, callee) if matches!(step, Step::Enter(_)) => {
                 context.calls = [calls, &[edge]].concat().into();
-                if self.blocks.as_ref().is_some_and(|blocks| blocks.of_function(callee).is_some()) {
+                if self.is_block(callee) {
                     entered_block = Some(callee);
                 }
                 self.post(calls, Step::Enter(edge), vec![state])
             }
-            Action::Call(edge, _) => {
+            Action::Call(edge, callee) => {
+                if !self.is_block(callee) {
+                    self.domain.leave_body(callee, &mut state);
+                }
                 let (_, outer) = calls.split_last().expect("the call stack matches each return");
                 context.calls = outer.into();
                 self.post(outer, Step::Leave(edge), vec![state])
             }
         };
-        self.swap_iteration(&from.context);
-        context.version = self.footprint_version();
         let node = step.destination(program);
-        let successor = |mut state: D::State| {
+        let successor = |mut state: State| {
             if let Some(block) = skeleton.block_at(node) {
                 self.domain.forget_dead(&mut state, program.node(node).func, &block.live);
             }
@@ -340,7 +330,7 @@ impl<D: Resumable> Analysis<D> {
                 return self.arrival(step, state, context.clone());
             };
             ModuleState(Rc::new(Reached {
-                call: Some(self.cover(callee, &state, &context)),
+                call: Some(self.cover(callee, &mut state, &context)),
                 state: Some(state),
                 context: context.clone(),
                 role: Role::Separate,
@@ -352,16 +342,15 @@ impl<D: Resumable> Analysis<D> {
 
     /// Wraps `state`, the result of `step`, as a state of the CPA. The destination of `step`
     /// determines whether the state is later widened, joined or kept separate.
-    fn arrival(&mut self, step: Step, mut state: D::State, context: Context) -> ModuleState<D> {
+    fn arrival(&mut self, step: Step, mut state: State, context: Context) -> ModuleState {
         let program = &self.skeleton.program;
         let (node, edge) = (step.destination(program), program.edge(step.edge()));
         let is_cycle = !matches!(step, Step::Enter(_)) && edge.dst <= edge.src;
         let (block, ends_recursion) =
             (self.skeleton.block_at(node), self.skeleton.ends_recursion(node));
         if ends_recursion || block.is_some_and(|block| block.loop_end.is_some()) {
-            self.domain.collect(&mut state);
-            let epoch = self.graphs.epoch(context.graph);
-            let candidate = Candidate::new(&mut self.domain, state, epoch, WHOLE.delay);
+            self.domain.collect_garbage(&mut state, true);
+            let candidate = Candidate::new(state, INLINING.delay);
             return self.head(node, candidate, context, is_cycle || ends_recursion);
         }
         let is_join = matches!(step, Step::Leave(_)) || block.is_some_and(|block| block.is_join);
@@ -374,45 +363,42 @@ impl<D: Resumable> Analysis<D> {
     fn head(
         &mut self,
         head: NodeId,
-        candidate: Candidate<D>,
+        candidate: Candidate,
         context: Context,
         is_cycle: bool,
-    ) -> ModuleState<D> {
+    ) -> ModuleState {
         let iteration = IterationId(self.iterations.len());
-        let (state, recording) = (self.domain.state(&candidate.inner), self.domain.iteration());
-        self.iterations.push(Iteration { head, recording, is_replaced: false });
+        let state = candidate.state.clone();
+        self.iterations.push(Iteration { head, is_replaced: false });
         let context = Context { iteration: Some(iteration), ..context };
         ModuleState::with_role(Some(state), context, Role::Head { candidate, iteration, is_cycle })
     }
 
-    fn merge(&mut self, new: &ModuleState<D>, reached: &Reached<D>) -> Merge<ModuleState<D>> {
+    fn merge(&mut self, new: &ModuleState, reached: &Reached) -> Merge<ModuleState> {
         let (ours, theirs) = (&reached.context, &new.0.context);
         let (Some(old), Some(state)) = (&reached.state, &new.0.state) else {
             return Merge::Separate;
         };
-        if ours.graph != theirs.graph || ours.calls != theirs.calls {
+        if ours.unit != theirs.unit || ours.calls != theirs.calls {
             return Merge::Separate;
         }
-        self.resume(ours.graph);
-        let mut context = Context { version: ours.version.max(theirs.version), ..ours.clone() };
+        self.resume(ours.unit);
+        let mut context = ours.clone();
         match (&reached.role, &new.0.role) {
             (
                 Role::Head { candidate, iteration, .. },
                 &Role::Head { iteration: other, is_cycle, .. },
             ) if self.iterations[iteration.0].head == self.iterations[other.0].head => {
-                let mut state = state.clone();
-                let is_included = self.domain.includes(&candidate.inner, &mut state);
-                if is_included && theirs.version <= ours.version {
+                if self.domain.leq(state, &candidate.state) {
                     return Merge::Contained;
                 }
-                let mut grown = candidate.copy(&mut self.domain, self.graphs.epoch(ours.graph));
-                let last = &mut self.iterations[iteration.0];
-                self.domain.learn(&mut grown.inner, &last.recording);
-                if !is_included && is_cycle {
-                    grown.widen(&mut self.domain, &mut state);
-                } else if !is_included {
-                    grown.join(&mut self.domain, &mut state);
+                let mut grown = candidate.clone();
+                if is_cycle {
+                    grown.widen(&mut *self.domain, state);
+                } else {
+                    grown.join(&mut *self.domain, state);
                 }
+                let last = &mut self.iterations[iteration.0];
                 last.is_replaced = true;
                 let head = last.head;
                 Merge::Changed(self.head(head, grown, context, is_cycle))
@@ -435,17 +421,16 @@ impl<D: Resumable> Analysis<D> {
     }
 }
 
-impl<D: Resumable> Cpa for ModuleCpa<D> {
-    type State = ModuleState<D>;
+impl Cpa for ModuleCpa {
+    type State = ModuleState;
     type Precision = ();
 
     fn name(&self) -> &'static str {
-        D::NAME
+        self.0.borrow().domain.name()
     }
 
     fn initial(&mut self, _: &mut Cx) -> Result<(Self::State, ()), Stop> {
-        let state = self.0.borrow_mut().domain.initial();
-        Ok((ModuleState::new(Some(state), Context::root(GraphId::MAIN, Rc::new([]))), ()))
+        Ok((self.0.borrow_mut().root(Unit::START), ()))
     }
 
     fn transfer(
@@ -456,10 +441,11 @@ impl<D: Resumable> Cpa for ModuleCpa<D> {
         (): &(),
     ) -> Result<Vec<Self::State>, Stop> {
         let mut this = self.0.borrow_mut();
-        if this.domain.is_exhausted() {
-            return Err(Stop::GaveUp("the abstract interpretation takes too many steps".into()));
+        let successors = this.transfer(&state.0, step);
+        if !this.domain.take_spawned().is_empty() {
+            return Err(Stop::GaveUp("threads and handlers need the technique ABSINT".into()));
         }
-        Ok(this.transfer(&state.0, step))
+        Ok(successors)
     }
 
     /// A state covers only itself, since `merge` absorbs what the state at a loop head includes.

@@ -5,30 +5,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cfa::{NodeId, Op, PointId, Program};
-use cpa_core::domain::{Cfg, Interpretable};
+use cpa_core::domain::{Cfg, Detail, Interpretable};
 use cpa_core::{
     Assurance, Cx, Engine, Facts, Invariants, Outcome, Progress, Reason, Statistics, Stop, Verdict,
-    Workers,
 };
 use steps::Cost;
 
 use crate::analyser::Request;
-use crate::companion::{Companion, UnitPasses};
 use crate::erased::AnyDomain;
 use crate::lines::{LineStates, Lines};
-use crate::{Alarm, Analyser, PRECISIONS, Precision, Reachable};
+use crate::{Alarm, Analyser, Extent, PRECISIONS, Precision, Reachable};
 
 /// The number of the pass that exports loop invariants: the first with all kinds of facts about the
 /// whole program.
 pub const INVARIANT_PASS: usize = 3;
-
-/// The number of the pass for which a [companion](AbstractInterpreter::with_companion) stands in. Each of
-/// its passes has a result with this number.
-const COMPANION_PASS: usize = 2;
-
-/// Creates the companion when its pass is due. Returns `None` if the companion's domain does not
-/// support the program.
-type Maker = Box<dyn FnOnce() -> Option<Box<dyn Companion>>>;
 
 /// The combined results of all passes up to a given pass. [`AbstractInterpreter`] publishes one in
 /// its [`Facts`] after each pass.
@@ -97,9 +87,6 @@ pub struct Wanted {
 /// It does not repeat a pass whose result is in its facts.
 pub struct AbstractInterpreter {
     analyser: Box<Analyser<dyn AnyDomain>>,
-    make_companion: Option<Maker>,
-    /// The companion analysis. `None` before its first pass and after its last.
-    companion: Option<Box<dyn Companion>>,
     facts: Facts,
     goal: Option<Goal>,
     /// The index of the next precision.
@@ -112,8 +99,7 @@ impl AbstractInterpreter {
     pub fn new(analyser: Analyser<impl Interpretable>, first: usize, wanted: Wanted) -> Self {
         Self {
             analyser: Box::new(analyser),
-            make_companion: None,
-            companion: None,
+
             facts: Facts::default(),
             goal: None,
             next: first,
@@ -132,42 +118,12 @@ impl AbstractInterpreter {
         Self { facts, goal: Some(goal), ..self }
     }
 
-    /// Replaces the coarse pass by the analyser that `make` returns, which must analyse the same
-    /// module in a domain with [units](cpa_core::domain::Units). The coarse pass still runs if
-    /// `make` returns `None` or its analyser gives up. The results do not depend on `workers`.
-    #[must_use]
-    pub fn with_companion<C: Interpretable + Clone>(
-        self,
-        make: impl FnOnce() -> Option<Analyser<C>> + 'static,
-        workers: Option<Workers>,
-    ) -> Self
-    where
-        Analyser<C>: Sync,
-    {
-        let boxed = || make().map(|analyser| Box::new(UnitPasses::new(analyser, workers)) as _);
-        Self { make_companion: Some(Box::new(boxed)), ..self }
-    }
-
-    /// Runs the next pass of the companion if one is due. Returns whether a result was published.
-    fn run_companion(&mut self, cx: &mut Cx) -> Result<bool, Stop> {
-        if let Some(make) = self.make_companion.take_if(|_| self.next + 1 == COMPANION_PASS) {
-            self.companion = make();
-        }
-        let Some(mut companion) = self.companion.take() else { return Ok(false) };
-        let has_result = companion.add_to(cx, &mut self.analyser.findings)?;
-        // Its states cannot be described in place of those of the pass.
-        if !has_result || self.wanted.lines.is_some() {
-            return Ok(false);
-        }
-        self.companion = Some(companion);
-        self.publish(cx, COMPANION_PASS, Invariants::new(), LineStates::new());
-        Ok(true)
-    }
-
     fn prove(&mut self, cx: &mut Cx) -> Result<Verdict, Stop> {
         while let Some(&precision) = PRECISIONS.get(self.next) {
-            if !self.run_companion(cx)? {
-                self.run_pass(cx, precision)?;
+            match self.run_pass(cx, precision) {
+                // A coarse pass may be slow because it has lost a pointer that the next one keeps.
+                Err(Stop::GaveUp(_)) if precision.detail == Detail::Coarse => self.next += 1,
+                ended => ended?,
             }
             let is_met = |goal: &Goal| goal.first_alarm(&self.facts).is_none();
             if !self.wanted.all_passes && self.goal.as_ref().is_none_or(is_met) {
@@ -194,7 +150,9 @@ impl AbstractInterpreter {
         self.wanted.all_passes &= lines.is_none() || !request.described.is_empty();
         let (invariants, mut states, ended) = match analyser.pass(cx, precision, &request) {
             Ok(exports) => (exports.invariants, exports.described, Ok(())),
-            Err(stop) if precision.is_modular => (Invariants::new(), LineStates::new(), Err(stop)),
+            Err(stop) if precision.extent == Extent::Modular => {
+                (Invariants::new(), LineStates::new(), Err(stop))
+            }
             Err(stop) => return Err(stop),
         };
         for line in request.described.into_keys() {

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What a pass records, and which guards that proves.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::collections::BTreeSet;
 
 use cfa::{
     CheckedModule, EdgeId, Fault, FuncId, FunctionRole, ListedGuard, Module, NodeId, Op, PointId,
@@ -16,7 +15,7 @@ use numeric::Interval;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::blocks::Functions;
-use crate::erased::{AnyDomain, Arguments, State};
+use crate::erased::{AnyDomain, State};
 use crate::self_check::Induction;
 
 /// A check that is not proved.
@@ -179,8 +178,7 @@ pub(crate) struct Obligation {
 /// A state with which executions may reach a location.
 #[derive(Clone, Debug)]
 pub struct Visit<S> {
-    /// The edges of the active calls, outermost first. Within a function that is summarised, the
-    /// state also stands for the other calls that the summary covers.
+    /// The edges of the active calls, outermost first. Only the calls within the unit are listed.
     pub calls: Vec<EdgeId>,
     /// The CFA node that is reached.
     pub node: NodeId,
@@ -203,16 +201,14 @@ pub(crate) struct Log {
     /// The library models for which the domain computed the effect of a fault-free call directly,
     /// without analysing the model's body.
     pub(crate) replaced: BTreeSet<FuncId>,
-    /// The arguments of the calls that were not followed.
-    pub(crate) calls: BTreeMap<FuncId, Arguments>,
+    /// The blocks of the loops whose effect the domain has computed directly. They lack states.
+    pub(crate) summarised: BTreeSet<NodeId>,
     /// The functions whose own code was not analysed, though their callees were.
     pub(crate) incomplete: BTreeSet<FuncId>,
     /// The states at the nodes that are watched.
     pub(crate) states: Vec<Visit<State>>,
     /// The results of the inductiveness tests of the self-check, which need no concrete runs.
     pub(crate) induction: Induction,
-    /// The logs of the summaries that were used, by their numbers.
-    pub(crate) summaries: FxHashMap<usize, Arc<Log>>,
 }
 
 impl Log {
@@ -225,12 +221,6 @@ impl Log {
         self.alarms.entry(obligation).and_modify(|old| *old = old.join(new)).or_insert(new);
     }
 
-    /// Records a call that is not followed.
-    pub(crate) fn add_call(&mut self, func: FuncId, arguments: &Arguments) {
-        let join = |known: &mut Arguments| _ = known.add(arguments, 0);
-        self.calls.entry(func).and_modify(join).or_insert_with(|| arguments.clone());
-    }
-
     pub(crate) fn add(&mut self, other: &Self) {
         other.blocks.iter().for_each(|(&block, &edges)| self.reach(block, edges));
         other.alarms.iter().for_each(|(&obligation, &raised)| self.raise(obligation, raised));
@@ -239,10 +229,8 @@ impl Log {
         self.skipped.extend(&other.skipped);
         self.replaced.extend(&other.replaced);
         self.incomplete.extend(&other.incomplete);
-        other.calls.iter().for_each(|(&func, arguments)| self.add_call(func, arguments));
+        self.summarised.extend(&other.summarised);
         self.states.extend(other.states.iter().cloned());
-        self.summaries
-            .extend(other.summaries.iter().map(|(&number, log)| (number, Arc::clone(log))));
     }
 
     /// Whether `obligation` is proved for each of the `calls` of its function. Empty unless there
@@ -273,18 +261,6 @@ impl Log {
         let distinct = failing_first.unique_by(|call| call.span);
         distinct.sorted_by_key(|call| (call.span.file, call.span.start)).collect()
     }
-
-    /// Adds the logs of all summaries that were used, directly or not.
-    pub(crate) fn flatten(&mut self) {
-        let mut done = FxHashSet::default();
-        while !self.summaries.is_empty() {
-            for (number, log) in std::mem::take(&mut self.summaries) {
-                if done.insert(number) {
-                    self.add(&log);
-                }
-            }
-        }
-    }
 }
 
 /// Records the alarms at an edge.
@@ -293,7 +269,7 @@ pub(crate) struct Recorder<'l> {
     pub(crate) obligations: &'l FxHashMap<Obligation, Option<Alarm>>,
     pub(crate) edge: EdgeId,
     pub(crate) call: Option<Span>,
-    /// In a pass with units, the edge that calls the innermost active user function, if the call is
+    /// The edge that calls the innermost active user function, if the call is
     /// inlined.
     pub(crate) inlined_call: Option<EdgeId>,
 }
@@ -328,7 +304,7 @@ pub(crate) struct Findings {
     /// another guard of the same operation.
     omitted: Vec<(Obligation, usize)>,
     /// The invariants between fields of objects, as C text with a source span. See
-    /// [`Units::invariants`](cpa_core::domain::Units::invariants).
+    /// [`Unknowns::invariants`](cpa_core::domain::Unknowns::invariants).
     pub(crate) object_invariants: Vec<(Span, String)>,
 }
 
@@ -417,7 +393,7 @@ impl Findings {
         &functions.calls.reachable(log.skipped.iter().copied()) | &log.incomplete
     }
 
-    /// Adds the proofs of a pass: removes the nodes and alarms that its flattened `log` excludes.
+    /// Adds the proofs of a pass: removes the nodes and alarms that its `log` excludes.
     pub(crate) fn add(&mut self, functions: &Functions, domain: &dyn AnyDomain, log: &Log) {
         let (cfg, unanalysed) = (&functions.cfg, Self::unanalysed(functions, log));
         let mut reached = FixedBitSet::with_capacity(cfg.node_count());
@@ -488,7 +464,7 @@ impl Findings {
                         alarm.calls.clone_from(&earlier.calls);
                     }
                     if let Some(earlier) = slot.as_ref().filter(|_| alarm.origin.is_none()) {
-                        // Only the heap domain knows origins and evidence.
+                        // Not every pass finds an origin, or evidence.
                         alarm.origin = earlier.origin;
                         if (earlier.cause, alarm.cause) == (Cause::SmallExcess, Cause::Range) {
                             alarm.cause = earlier.cause;

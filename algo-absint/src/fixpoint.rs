@@ -15,7 +15,8 @@ use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use crate::Nesting;
 use crate::blocks::{Body, Position};
-use crate::erased::{Candidate, Epoch, State};
+use crate::candidate::Candidate;
+use crate::erased::State;
 use crate::findings::Log;
 use crate::iterator::{Frontier, MAX_MODES, Pass, add_all};
 
@@ -56,7 +57,7 @@ struct Fixpoint<'f, 'p> {
     pass: &'f mut Pass<'p>,
     body: &'f Body,
     blocks: Range<Position>,
-    epoch: Epoch,
+
     entries: Vec<Arrival>,
     seeds: Seeds,
     partitions: IndexMap<Place, Partition, FxBuildHasher>,
@@ -72,27 +73,26 @@ impl Pass<'_> {
         mut entries: Vec<State>,
         frontier: &mut Frontier,
     ) -> Result<(), Stop> {
-        entries.iter_mut().for_each(|state| self.domain.collect(state));
+        entries.iter_mut().for_each(|state| self.domain.collect_garbage(state, true));
         let site = self.loop_site(body.blocks[blocks.start].node, &entries[0]);
-        let seeds = site.as_ref().and_then(|site| self.rounds.seeds.remove(site));
+        let seeds = site.as_ref().and_then(|site| self.solver.seeds.remove(site));
         let (is_seeded, start) = (seeds.is_some(), self.steps());
         let entries = entries
             .into_iter()
             .map(|state| Arrival { head: blocks.start, state, partition: None })
             .collect();
-        let epoch = self.domain.epoch();
+
         let mut fixpoint = Fixpoint {
             pass: self,
             body,
             blocks: blocks.clone(),
-            epoch,
             entries,
             seeds: seeds.unwrap_or_default(),
             partitions: IndexMap::default(),
         };
         fixpoint.ascend()?;
-        // What an iteration has added to the unknowns of units cannot be taken back.
-        if fixpoint.pass.domain.units().is_none() {
+        // What an iteration has added to the unknowns cannot be taken back.
+        if fixpoint.pass.domain.unknowns().is_none() {
             fixpoint.descend()?;
         }
         if fixpoint.pass.watched.induction {
@@ -103,12 +103,11 @@ impl Pass<'_> {
             && (is_seeded || self.steps() - start > self.precision.reused_loop)
         {
             let invariant = |(&place, partition): (&Place, &Partition)| {
-                (place, self.domain.state(&partition.candidate))
+                (place, partition.candidate.state.clone())
             };
-            self.rounds.seeds.insert(site, partitions.iter().map(invariant).collect());
+            self.solver.seeds.insert(site, partitions.iter().map(invariant).collect());
         }
-        for Partition { candidate, last, .. } in partitions.into_values() {
-            self.domain.end_loop(candidate);
+        for Partition { last, .. } in partitions.into_values() {
             self.log.add(&last.log);
             add_all(frontier, last.exits);
         }
@@ -136,18 +135,18 @@ impl Fixpoint<'_, '_> {
         let mut arrivals = std::mem::take(self.arrivals_mut(source));
         let origin =
             source.and_then(|source| self.partitions.get_index(source)).map(|entry| entry.0.0);
-        for arrival in arrivals.iter_mut().filter(|arrival| arrival.partition.is_none()) {
+        for arrival in &mut arrivals {
             let place = self.place(arrival);
             arrival.partition =
                 Some(self.partitions.get_index_of(&place).unwrap_or(self.partitions.len()));
             let Some(partition) = self.partitions.get_mut(&place) else {
-                self.pass.domain.collect(&mut arrival.state);
+                self.pass.domain.collect_garbage(&mut arrival.state, true);
                 let (domain, seed) = (&mut *self.pass.domain, self.seeds.remove(&place));
                 let is_seeded = seed.is_some();
                 let first = seed.unwrap_or_else(|| arrival.state.clone());
-                let mut candidate = domain.candidate(first, &self.epoch, self.pass.precision.delay);
-                if is_seeded && !domain.includes(&candidate, &mut arrival.state) {
-                    domain.join_candidate(&mut candidate, &mut arrival.state);
+                let mut candidate = Candidate::new(first, self.pass.precision.delay);
+                if is_seeded && !domain.leq(&arrival.state, &candidate.state) {
+                    candidate.join(domain, &arrival.state);
                 }
                 self.partitions.insert(
                     place,
@@ -155,12 +154,12 @@ impl Fixpoint<'_, '_> {
                 );
                 continue;
             };
-            if !self.pass.domain.includes(&partition.candidate, &mut arrival.state) {
+            if !self.pass.domain.leq(&arrival.state, &partition.candidate.state) {
                 let end = self.body.blocks[arrival.head].loop_end.unwrap_or(arrival.head);
                 if origin.is_some_and(|origin| (arrival.head..end).contains(&origin)) {
-                    self.pass.domain.widen_candidate(&mut partition.candidate, &mut arrival.state);
+                    partition.candidate.widen(self.pass.domain, &arrival.state);
                 } else {
-                    self.pass.domain.join_candidate(&mut partition.candidate, &mut arrival.state);
+                    partition.candidate.join(self.pass.domain, &arrival.state);
                 }
                 partition.is_stale = true;
             }
@@ -183,22 +182,10 @@ impl Fixpoint<'_, '_> {
                 head.map(|head| (self.body.blocks[head].loop_end, std::cmp::Reverse(head)))
             };
             let Some(index) = stale.min_by_key(depth) else { return Ok(()) };
-            let iteration = self.iterate(index)?;
-            let partition = &mut self.partitions[index];
-            partition.is_stale = self.pass.domain.guess(&mut partition.candidate);
-            current = index + usize::from(!partition.is_stale);
-            if !partition.is_stale {
-                partition.last = iteration;
-                self.absorb(Some(index));
-                continue;
-            }
-            partition.last = Iteration::default();
-            for source in (0..count).map(Some).chain([None]) {
-                let included =
-                    self.arrivals_mut(source).iter_mut().filter(|it| it.partition == Some(index));
-                included.for_each(|arrival| arrival.partition = None);
-                self.absorb(source);
-            }
+            self.partitions[index].last = self.iterate(index)?;
+            self.partitions[index].is_stale = false;
+            current = index + 1;
+            self.absorb(Some(index));
         }
     }
 
@@ -206,14 +193,14 @@ impl Fixpoint<'_, '_> {
     fn descend(&mut self) -> Result<(), Stop> {
         for index in 0..self.partitions.len() {
             let candidate = &self.partitions[index].candidate;
-            if !self.pass.domain.is_widened(candidate) && self.partitions.len() == 1 {
+            if !candidate.is_widened() && self.partitions.len() == 1 {
                 continue;
             }
             let arrivals =
                 self.partitions.values().flat_map(|it| &it.last.arrivals).chain(&self.entries);
             let own = arrivals.filter(|arrival| arrival.partition == Some(index));
             let states = own.map(|arrival| arrival.state.clone()).collect();
-            if !self.pass.domain.narrow(&mut self.partitions[index].candidate, states) {
+            if !self.partitions[index].candidate.narrow(self.pass.domain, states) {
                 continue;
             }
             let mut iteration = self.iterate(index)?;
@@ -222,7 +209,7 @@ impl Fixpoint<'_, '_> {
             let is_included = |arrival: &mut Arrival| {
                 arrival.partition = self.partitions.get_index_of(&self.place(arrival));
                 arrival.partition.is_some_and(|at| {
-                    self.pass.domain.includes(&self.partitions[at].candidate, &mut arrival.state)
+                    self.pass.domain.leq(&arrival.state, &self.partitions[at].candidate.state)
                 })
             };
             if is_last || !iteration.arrivals.iter_mut().all(is_included) {
@@ -241,11 +228,10 @@ impl Fixpoint<'_, '_> {
     fn test_induction(&mut self) {
         let (domain, induction) = (&mut *self.pass.domain, &mut self.pass.log.induction);
         for (&(head, _), Partition { candidate, last, .. }) in &self.partitions {
-            let invariant = domain.state(candidate);
             let is_iterated = last
                 .origin
                 .as_ref()
-                .is_some_and(|origin| domain.may_include(origin, &invariant, &self.epoch));
+                .is_some_and(|origin| domain.may_subsume(origin, &candidate.state));
             induction.require(
                 is_iterated,
                 self.body.blocks[head].node,
@@ -257,8 +243,8 @@ impl Fixpoint<'_, '_> {
         for arrival in arrivals.chain(&self.entries) {
             let partition = arrival.partition.and_then(|index| self.partitions.get_index(index));
             let is_covered = partition.is_some_and(|(&(head, _), partition)| {
-                let invariant = domain.state(&partition.candidate);
-                head == arrival.head && domain.may_include(&invariant, &arrival.state, &self.epoch)
+                head == arrival.head
+                    && domain.may_subsume(&partition.candidate.state, &arrival.state)
             });
             induction.require(
                 is_covered,
@@ -269,18 +255,13 @@ impl Fixpoint<'_, '_> {
     }
 
     /// Analyses one loop iteration from the candidate of partition `index`, with a separate log.
-    /// The domain may store in the candidate what it has observed during the iteration.
     fn iterate(&mut self, index: usize) -> Result<Iteration, Stop> {
         let (&(head, _), Partition { candidate, .. }) =
             self.partitions.get_index(index).expect("it exists");
-        let state = self.pass.domain.state(candidate);
+        let state = candidate.state.clone();
         let origin = self.pass.watched.induction.then(|| state.clone());
         let outer_log = std::mem::take(&mut self.pass.log);
-        self.pass.domain.begin_iteration();
-        self.pass.iterations += 1;
         let result = self.propagate(head, state);
-        self.pass.iterations -= 1;
-        self.pass.domain.end_iteration(&mut self.partitions[index].candidate);
         let log = std::mem::replace(&mut self.pass.log, outer_log);
         Ok(Iteration { log, origin, ..result? })
     }

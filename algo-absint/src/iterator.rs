@@ -12,12 +12,12 @@ use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashSet};
 use steps::Cost;
 
-use crate::blocks::{Body, Functions, Position};
-use crate::calls::{Summaries, user_call};
+use crate::Precision;
+use crate::blocks::{Block, Body, Functions, Position};
+use crate::calls::user_call;
 use crate::erased::{AnyDomain, State};
 use crate::findings::{Findings, Log, Recorder, Visit};
-use crate::units::Rounds;
-use crate::{Nesting, Precision};
+use crate::solver::Solver;
 
 /// The pseudo-position under which a frontier collects the states that return from the function.
 const RETURN: Position = Position::MAX;
@@ -35,7 +35,9 @@ pub(crate) type Frontier = BTreeMap<Position, Vec<State>>;
 pub(crate) struct Watched {
     /// The nodes whose states are logged.
     pub(crate) nodes: FxHashSet<NodeId>,
-    /// Whether the self-check tests that the final invariants and summaries are inductive.
+    /// The loop heads whose states are logged, unless the domain has a summary of the loop.
+    pub(crate) heads: FxHashSet<NodeId>,
+    /// Whether the self-check tests that the final invariants are inductive.
     pub(crate) induction: bool,
 }
 
@@ -52,11 +54,7 @@ pub(crate) struct Pass<'p> {
     pub(crate) log: Log,
     /// The edges of the active calls.
     pub(crate) calls: Vec<EdgeId>,
-    pub(crate) summaries: Summaries,
-    pub(crate) rounds: Rounds,
-    /// The nesting depth of the fixpoint iterations and trial iterations of loops that are in
-    /// progress.
-    pub(crate) iterations: usize,
+    pub(crate) solver: &'p mut Solver,
     pub(crate) transfers: u64,
     next_poll: u64,
     /// The step at which the analysis gives up.
@@ -71,9 +69,10 @@ impl<'p> Pass<'p> {
         globals: &'p mut Globals,
         functions: &'p Functions,
         findings: &'p Findings,
-        precision: Precision,
+        solver: &'p mut Solver,
         watched: &'p Watched,
     ) -> Self {
+        let precision = solver.precision;
         Self {
             cx,
             domain,
@@ -85,12 +84,10 @@ impl<'p> Pass<'p> {
             watched,
             log: Log::default(),
             calls: Vec::new(),
-            summaries: Summaries::default(),
-            rounds: Rounds::new(precision),
-            iterations: 0,
+            solver,
             transfers: 0,
             next_poll: 0,
-            last_step: precision.max_steps,
+            last_step: u64::MAX,
         }
     }
 
@@ -104,8 +101,7 @@ impl<'p> Pass<'p> {
     pub(crate) fn at(&mut self, edge: EdgeId, work: impl FnOnce(&mut dyn AnyDomain, &mut Env<'_>)) {
         let (obligations, call) = (&self.findings.obligations, user_call(self.cfg, &self.calls));
         let calls_user = |call: &EdgeId| matches!(self.cfg.edge(*call).op, Op::Call { callee, .. } if !self.cfg.is_model(callee));
-        let inlined_call =
-            self.domain.units().and_then(|_| self.calls.iter().copied().rfind(calls_user));
+        let inlined_call = self.calls.iter().copied().rfind(calls_user);
         let recorder = &mut Recorder { log: &mut self.log, obligations, edge, call, inlined_call };
         work(self.domain, &mut Env::new(&self.calls, self.globals, recorder));
     }
@@ -152,34 +148,15 @@ impl<'p> Pass<'p> {
         Vec::from_iter(self.join_all(states))
     }
 
-    /// Analyses the program from its `start`, whose first block may initialise the static objects.
-    pub(crate) fn program(&mut self, start: &Body) -> Result<(), Stop> {
-        let (first, mut states) = (&start.blocks[0], vec![self.domain.initial()]);
-        let is_initialiser =
-            first.node != self.functions.entry(start.func) && !first.edges.is_empty();
-        let (true, &[next]) = (is_initialiser, &first.successors[..]) else {
-            return self.run(start, 0, states).map(drop);
-        };
-        states = self.straight_line(start, 0, states)?;
-        if let [state] = &mut states[..] {
-            self.domain.initialised(state);
-        }
-        self.run(start, next, states).map(drop)
-    }
-
-    /// Analyses `body` from `states` at the block `start`, and returns the states in which the
+    /// Analyses `body` from a `state` at its entry, and returns the states in which the
     /// function returns.
-    pub(crate) fn run(
-        &mut self,
-        body: &Body,
-        start: Position,
-        states: Vec<State>,
-    ) -> Result<Vec<State>, Stop> {
+    pub(crate) fn run(&mut self, body: &Body, state: State) -> Result<Vec<State>, Stop> {
         let mut frontier = BTreeMap::new();
-        self.arrive(body, start, states, &mut frontier);
+        self.arrive(body, 0, vec![state], &mut frontier);
         self.sweep(body, 0..body.blocks.len(), &mut frontier)?;
-        let exits = frontier.remove(&RETURN).unwrap_or_default();
-        Ok(self.domain.end_body(body.func, exits))
+        let mut exits = frontier.remove(&RETURN).unwrap_or_default();
+        exits.iter_mut().for_each(|exit| self.domain.leave_body(body.func, exit));
+        Ok(exits)
     }
 
     /// Adds `states` to `frontier` at the block `position`, without the variables that are dead
@@ -243,7 +220,7 @@ impl<'p> Pass<'p> {
         if steps >= self.next_poll {
             self.next_poll = steps + POLL_INTERVAL;
             self.cx.check()?;
-            if steps > self.last_step || self.domain.is_exhausted() {
+            if steps > self.last_step || !self.domain.is_valid() {
                 return Err(Stop::GaveUp(
                     "the abstract interpretation takes too many steps".into(),
                 ));
@@ -253,7 +230,7 @@ impl<'p> Pass<'p> {
     }
 
     fn watch(&mut self, node: NodeId, states: &[State]) {
-        if self.watched.nodes.contains(&node) {
+        if self.watched.nodes.contains(&node) || self.watched.heads.contains(&node) {
             let visit = |state| Visit { calls: self.calls.clone(), node, state };
             self.log.states.extend(states.iter().cloned().map(visit));
         }
@@ -307,7 +284,7 @@ impl<'p> Pass<'p> {
         frontier: &mut Frontier,
     ) -> Result<(), Stop> {
         let block = &body.blocks[position];
-        states.iter_mut().for_each(|state| self.domain.collect_if_grown(state));
+        states.iter_mut().for_each(|state| self.domain.collect_garbage(state, false));
         let states = self.straight_line(body, position, states)?;
         if let Some(sides) = block.branch {
             let mut branches = [Vec::new(), Vec::new()];
@@ -344,21 +321,37 @@ impl<'p> Pass<'p> {
         Ok(frontier)
     }
 
-    /// Splits the state at the entry of a loop by what the domain learns from a trial iteration.
-    fn unswitched(
+    /// Moves each state at the loop head for which the domain can summarise the loop directly to
+    /// the loop exit. Returns the remaining states.
+    fn summarise_loop(
         &mut self,
         body: &Body,
         blocks: &Range<Position>,
-        state: State,
-    ) -> Result<Vec<State>, Stop> {
-        let log = std::mem::take(&mut self.log);
-        self.domain.begin_iteration();
-        self.iterations += 1;
-        let result = self.iteration(body, blocks, vec![state.clone()]);
-        self.iterations -= 1;
-        self.log = log;
-        let cases = self.domain.cases(state);
-        result.map(|_| cases)
+        mut states: Vec<State>,
+        frontier: &mut Frontier,
+    ) -> Vec<State> {
+        let own = &body.blocks[blocks.clone()];
+        // A summary has no states within the loop.
+        let is_watched = |block: &Block| {
+            let mut nodes = self.functions.straight_line(block.node).take(block.edges.len() + 1);
+            nodes.any(|node| self.watched.nodes.contains(&node))
+        };
+        if !self.watched.nodes.is_empty() && own.iter().any(is_watched) {
+            return states;
+        }
+        let mut exits = Vec::new();
+        let count = states.len();
+        states.retain(|state| {
+            self.domain.apply_loop(own[0].node, state).map(|it| exits.extend(it)).is_none()
+        });
+        if states.len() < count {
+            self.log.summarised.extend(own.iter().map(|block| block.node));
+            own.iter().for_each(|block| self.log.reach(block.node, block.edges.len()));
+            let mut successors = own.iter().flat_map(|block| &block.successors);
+            let &exit = successors.find(|it| !blocks.contains(it)).expect("the loop has an exit");
+            self.arrive(body, exit, exits, frontier);
+        }
+        states
     }
 
     /// Analyses the loop `blocks` completely, by a summary, unrolling or a fixpoint. Replaces the
@@ -388,13 +381,6 @@ impl<'p> Pass<'p> {
             if !is_counted && !is_over_digits && count + 1 >= self.precision.peeled {
                 break;
             }
-        }
-        let is_outermost = self.iterations == 0 && self.summaries.active.is_empty();
-        if self.precision.nesting == Nesting::Unswitched && states.len() == 1 && is_outermost {
-            let cases = self.unswitched(body, &blocks, states.remove(0))?;
-            return cases
-                .into_iter()
-                .try_for_each(|state| self.fixpoint(body, &blocks, vec![state], frontier));
         }
         if self.precision.paths == 1 || states.len() > self.precision.partitions {
             let level = if states.len() <= 2 { Level::Flags } else { Level::Modes };

@@ -14,7 +14,7 @@
 //! let property = cfa::Property::of(&cfa::Category::DEFAULT);
 //! let options = cfa::Options { faults: property.faults.clone(), ..Default::default() };
 //! let loaded = cfa_c::load_module(&[cfa::Source { name: "a.c".into(), text: text.into() }], &options)?;
-//! let mut analyser = Analyser::with_domain(cpa_memory::MemoryDomain::of(loaded.checked()));
+//! let mut analyser = Analyser::with_domain(cpa_heap::HeapDomain::of(loaded.checked()));
 //! analyser.refine(&cpa_core::Cx::unlimited(), PRECISIONS[0]).expect("there is no limit");
 //! let (reachable, checks) = (analyser.reachable(), cpa_core::Check::all(loaded.checked(), &property));
 //! assert!(checks.iter().flat_map(|check| &check.targets).all(|&target| !reachable.reaches(target)));
@@ -25,11 +25,12 @@
 //! |---|---|
 //! | `blocks`, `iterator` | control flow and liveness; trace partitioning and unrolling |
 //! | `fixpoint`, `candidate` | loop invariants; when to join and when to widen |
+//! | `calls`, `inlining` | how a call is analysed |
+//! | `units`, `solver` | the entry states and summaries of functions; their fixpoint |
+//! | `modular`, `focus` | the first pass; more precision where checks are open |
+//! | `rounds`, `forks`, `saved` | rounds on several threads; their merge; fixpoints for later runs |
+//! | `precision`, `analyser`, `findings`, `reachable` | the passes; their results |
 //! | `erased` | any domain as a trait object, so that the other modules are compiled only once |
-//! | `calls` | inlining, summaries and recursion |
-//! | `modular`, `forks` | the first pass; its functions on several threads |
-//! | `units`, `rounds`, `companion` | the fixpoint of a heap pass; its rounds on several threads; the order of those passes |
-//! | `analyser`, `findings`, `reachable` | the passes, and the fixpoint of flow-insensitive unknowns; their results |
 //! | `lines` | the states at lines, in terms of the source |
 //! | `self_check` | [`SelfCheck`], which tests each pass |
 //! | `engine` | [`AbstractInterpreter`], the analysis as a stage of a portfolio |
@@ -39,32 +40,38 @@ mod analyser;
 mod blocks;
 mod calls;
 mod candidate;
-mod companion;
 mod configurable;
 mod engine;
 mod erased;
 mod findings;
 mod fixpoint;
+mod focus;
 mod forks;
+mod inlining;
 mod iterator;
 mod lines;
 mod memoization;
 mod modular;
+mod precision;
 mod rankings;
 mod reachable;
 mod rounds;
+mod saved;
 mod self_check;
 mod skeleton;
+mod solver;
 mod threads;
 mod units;
 
-pub use analyser::{
-    Analyser, COARSE_UNITS, INLINING, Nesting, PRECISIONS, Precision, UNITS, WHOLE,
-};
+pub use analyser::Analyser;
 pub use configurable::{ModuleCpa, ModuleState};
 pub use cpa_core::domain::Cause;
 pub use engine::{AbstractInterpreter, INVARIANT_PASS, PassResult, Wanted};
 pub use findings::{Alarm, CallStatus, Visit};
 pub use lines::{LineStates, Lines};
+pub use precision::{
+    COARSE, Extent, INLINING, MODULAR, Nesting, OPEN_FUNCTIONS, PRECISE, PRECISIONS, Precision,
+};
 pub use reachable::{Feasible, Reachable};
+pub use saved::{FixpointStore, SavedFixpoint};
 pub use self_check::{SelfCheck, Tested, spot_check};

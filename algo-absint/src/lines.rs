@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use cfa::{NodeId, Span};
-use cpa_core::domain::Cfg;
 use itertools::Itertools;
 use rustc_hash::FxHashSet;
 
@@ -67,22 +66,17 @@ impl Analyser<dyn AnyDomain> {
 /// Describes the states at some lines. `visits` must include every visit of the lines' nodes.
 pub(crate) fn describe(
     domain: &mut dyn AnyDomain,
-    cfg: &Cfg,
+
     lines: LineNodes,
     visits: &[Visit<State>],
 ) -> LineStates {
     let visits = visits.iter().into_group_map_by(|visit| visit.node);
     let mut described = LineStates::new();
     for (line, (nodes, place)) in lines {
-        let mut states = Vec::new();
-        for visit in nodes.iter().filter_map(|node| visits.get(node)).flatten() {
-            states.push(domain.without_callers(cfg.func_of(visit.node), &visit.state));
-        }
-        if states.len() > MAX_CASES {
-            let joined = states.into_iter().reduce(|one, other| domain.join(one, other));
-            states = Vec::from_iter(joined);
-        }
-        let facts = states.iter().map(|state| domain.describe(state, cfg.checked(), place));
+        let here = nodes.iter().filter_map(|node| visits.get(node)).flatten();
+        let states = Vec::from_iter(here.map(|visit| &visit.state));
+        let states_per_case = if states.len() > MAX_CASES { states.len() } else { 1 };
+        let facts = states.chunks(states_per_case).map(|case| domain.describe(case, place));
         described.insert(line, facts.unique().collect());
     }
     described

@@ -1,19 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The modular pass: each function is analysed apart, for any memory and for the arguments of all its
-//! calls. Callers come first, so only recursive functions are analysed more than once. The functions at one
-//! level of the call graph are a *wave*, and can be analysed at the same time.
+//! The modular pass: the solver without summaries, and with a budget for each unit.
+//!
+//! A call extends the entry state of its callee, and then has any effect that the callee may have.
+//! So no unit depends on its callees. Callers come first, and only recursive functions are analysed
+//! more than once.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
+use std::sync::Arc;
 
-use cfa::FuncId;
+use cfa::{EdgeId, FuncId};
 use cpa_core::Stop;
+use cpa_core::domain::{Call, Unit};
 use rustc_hash::FxHashMap;
 
-use crate::blocks::Body;
-use crate::erased::Arguments;
+use crate::erased::State;
 use crate::findings::Log;
-use crate::forks::{Forks, Logs};
 use crate::iterator::Pass;
+use crate::units::{Analysed, Key};
 
 /// The base step limit for analysing one function. An allowance for each edge of the function is
 /// added.
@@ -22,87 +25,47 @@ const STEPS_PER_EDGE: u64 = 600;
 /// The cap on the step limit for analysing one function, however large the function is.
 const MAX_STEPS: u64 = 4_000_000;
 
-/// The accumulated arguments and the log of a function that the modular pass analyses separately,
-/// or of the start of the program.
-#[derive(Default)]
-struct Root {
-    arguments: Option<Arguments>,
-    analyses: u32,
-    log: Log,
-}
+/// A function whose entry state still grows after so many analyses is analysed for any arguments.
+const MAX_ANALYSES: u32 = 3;
 
-/// A request to analyse one function in the modular pass.
-pub(crate) struct Task {
-    func: FuncId,
-    arguments: Arguments,
-}
+/// The count of analyses that marks a unit whose entry state includes all calls.
+const GENERAL: u32 = u32::MAX;
 
-impl Root {
-    /// Enlarges the function's abstract arguments to include `new`. Returns whether they grew.
-    fn add(&mut self, new: Arguments) -> bool {
-        let Some(known) = &mut self.arguments else {
-            self.arguments = Some(new);
-            return true;
-        };
-        known.add(&new, self.analyses)
-    }
-}
+/// The number of earlier widenings that is claimed for an entry state, so that a domain does not try
+/// its thresholds one by one.
+const LATE_WIDENING: u32 = 100;
 
 impl Pass<'_> {
-    /// Runs the modular pass: analyses the program from `start`, and then, wave by wave, each
-    /// function that is called without being inlined or is entered from outside.
+    /// Analyses the stale units, from callers to callees, until none is left.
     ///
     /// # Errors
-    /// If the budget is exhausted. The log then holds the results for the completed functions.
-    pub(crate) fn each_function(
-        &mut self,
-        start: &Body,
-        mut forks: Option<&mut Forks>,
-    ) -> Result<(), Stop> {
-        let (cfg, levels) = (self.cfg, self.levels());
-        let (mut roots, mut result) = (BTreeMap::<Option<FuncId>, Root>::new(), Ok(()));
-        // A call from a later function waits for the next round. `None` is the start of the program.
-        let mut waves = BTreeMap::from([((0, 0), BTreeSet::from([None]))]);
+    /// If the budget is exhausted. The logs of the units still hold then.
+    pub(crate) fn solve_modularly(&mut self) -> Result<(), Stop> {
+        let levels = self.levels();
         for func in self.domain.entered_from_outside() {
-            if let Some(&level) = levels.get(&func) {
-                roots.entry(Some(func)).or_default().add(self.domain.any_arguments(func));
-                waves.entry((0, level)).or_default().insert(Some(func));
+            if levels.contains_key(&func) {
+                self.pass_any_arguments(func);
             }
         }
-        while let Some(((round, level), mut wave)) = waves.pop_first() {
-            wave.retain(|&func| roots.entry(func).or_default().log.incomplete.is_empty());
-            let task = |&func: &Option<FuncId>| {
-                Some(Task { func: func?, arguments: roots[&func].arguments.clone()? })
-            };
-            let logs: Logs = match (&result, wave.iter().map(task).collect(), &mut forks) {
-                (Err(stop), ..) => wave.iter().map(|_| Err(Stop::clone(stop))).collect(),
-                (Ok(()), None, _) => vec![self.analyse_body(start, |pass| pass.program(start))],
-                (Ok(()), Some(tasks), Some(forks)) => forks.analyse(self, tasks),
-                (Ok(()), Some(tasks), None) => {
-                    tasks.iter().map(|it| self.analyse_task(it)).collect()
-                }
-            };
-            let mut calls = Vec::new();
-            for (func, own) in std::iter::zip(wave, logs) {
-                let mut log = own.unwrap_or_else(|stop| {
-                    if result.is_ok() && !matches!(stop, Stop::GaveUp(_)) {
+        let (mut result, mut next_level) = (Ok(()), 0);
+        loop {
+            let mut stale = self.solver.units.stale(self.domain);
+            let level_of =
+                |&unit: &Unit| self.solver.units[unit].func().map_or(0, |it| levels[&it]);
+            // A call from a deeper function waits for the next sweep.
+            let first = stale.iter().map(level_of).min_by_key(|&level| (level < next_level, level));
+            let Some(level) = first else { return result };
+            stale.retain(|unit| level_of(unit) == level);
+            next_level = level + 1;
+            for unit in stale {
+                if let Err(stop) = result.clone().and_then(|()| self.analyse_within_budget(unit)) {
+                    self.leave_incomplete(unit);
+                    if !matches!(stop, Stop::GaveUp(_)) {
                         result = Err(stop);
                     }
-                    self.incomplete(func.unwrap_or(cfg.main()))
-                });
-                calls.extend(std::mem::take(&mut log.calls));
-                let root = roots.entry(func).or_default();
-                (root.log, root.analyses) = (log, root.analyses + 1);
-            }
-            for (callee, arguments) in calls {
-                if roots.entry(Some(callee)).or_default().add(arguments) {
-                    let next = (round + u32::from(levels[&callee] <= level), levels[&callee]);
-                    waves.entry(next).or_default().insert(Some(callee));
                 }
             }
         }
-        roots.values().for_each(|root| self.log.add(&root.log));
-        result
     }
 
     /// The depth of each function in the call graph: the length of the longest call chain that
@@ -131,45 +94,64 @@ impl Pass<'_> {
         levels
     }
 
-    pub(crate) fn analyse_task(&mut self, task: &Task) -> Result<Log, Stop> {
-        let body = self.functions.body(task.func);
-        self.analyse_body(body, |pass| {
-            let state = pass.domain.root(task.func, &task.arguments);
-            pass.run(body, 0, vec![state]).map(drop)
-        })
-    }
-
-    /// Runs `analyse` under the step limit for `body`, and returns the resulting log.
-    fn analyse_body(
-        &mut self,
-        body: &Body,
-        analyse: impl FnOnce(&mut Self) -> Result<(), Stop>,
-    ) -> Result<Log, Stop> {
+    fn analyse_within_budget(&mut self, unit: Unit) -> Result<(), Stop> {
+        let body = self.functions.body_or_start(self.solver.units[unit].func());
         let edges: usize = body.blocks.iter().map(|block| block.edges.len() + 1).sum();
         self.last_step =
             self.steps() + (STEPS_PER_FUNCTION + STEPS_PER_EDGE * edges as u64).min(MAX_STEPS);
-        let result = analyse(self);
-        let mut log = std::mem::take(&mut self.log);
-        log.flatten();
-        log.skipped.retain(|&callee| self.cfg.is_model(callee));
-        result.map(|()| log)
+        let analyses = self.solver.analyses.entry(unit).or_default();
+        *analyses = analyses.saturating_add(1);
+        self.analyse_unit(unit)
     }
 
-    /// The log for a function that was not analysed: it calls the user's functions with any arguments,
-    /// directly or through models.
-    fn incomplete(&self, func: FuncId) -> Log {
-        let (cfg, mut log) = (self.cfg, Log::default());
-        let mut open = vec![func];
+    /// The one unit that `func` has in a modular pass.
+    fn only_unit(&mut self, func: FuncId) -> Unit {
+        let key = Key { func, context: self.domain.default_context(), site: None };
+        self.solver.units.with_key(self.domain, key)
+    }
+
+    /// Makes the entry state of `func` cover its call on `edge` in the state `caller`.
+    pub(crate) fn pass_arguments(&mut self, edge: EdgeId, func: FuncId, caller: &mut State) {
+        let unit = self.only_unit(func);
+        let analyses = self.solver.analyses.get(&unit).copied().unwrap_or(0);
+        if analyses == GENERAL {
+            return;
+        }
+        let new = self.domain.reduce(Call { edge, func, unit }, caller, None);
+        let entry = self.solver.units[unit].entry.as_deref();
+        match self.domain.join_entry(entry, new, (analyses > 0).then_some(LATE_WIDENING)) {
+            None => {}
+            Some(_) if analyses >= MAX_ANALYSES => self.pass_any_arguments(func),
+            Some(grown) => self.solver.units.set_entry(self.domain, unit, grown),
+        }
+    }
+
+    /// Makes the entry state of `func` cover all calls.
+    fn pass_any_arguments(&mut self, func: FuncId) {
+        let unit = self.only_unit(func);
+        if self.solver.analyses.insert(unit, GENERAL) != Some(GENERAL) {
+            let entry = self.domain.any_entry(func);
+            self.solver.units.set_entry(self.domain, unit, entry);
+        }
+    }
+
+    /// Gives up on a unit for good. It proves nothing, and calls the user's functions with any
+    /// arguments, directly or through models.
+    fn leave_incomplete(&mut self, unit: Unit) {
+        self.solver.analyses.insert(unit, GENERAL);
+        self.solver.units.schedule(self.domain).stale.remove(unit.index());
+        let func = self.solver.units[unit].func().unwrap_or(self.cfg.main());
+        let (mut log, mut open) = (Log::default(), vec![func]);
         log.incomplete.insert(func);
         while let Some(caller) = open.pop() {
             for &callee in self.functions.calls.callees(caller) {
-                if !cfg.is_model(callee) {
-                    log.calls.insert(callee, self.domain.any_arguments(callee));
+                if !self.cfg.is_model(callee) {
+                    self.pass_any_arguments(callee);
                 } else if log.incomplete.insert(callee) {
                     open.push(callee);
                 }
             }
         }
-        log
+        self.solver.units[unit].last = Some(Arc::new(Analysed { log, steps: 0 }));
     }
 }

@@ -3,7 +3,7 @@
 //!
 //! | Module | Test |
 //! |---|---|
-//! | `induction` | loop invariants are inductive; summaries cover their calls and respect their frames |
+//! | `induction` | loop invariants are inductive |
 //! | `runs` | concrete runs stay within the states and alarms of the pass |
 //! | `spot_check` | a few short runs fail no proved check; it is cheap enough to precede each TRUE |
 //!
@@ -50,7 +50,7 @@ pub struct SelfCheck {
 pub struct Tested {
     /// The number of accepted passes.
     pub passes: u64,
-    /// The number of loop invariants and function summaries that were tested.
+    /// The number of loop invariants that were tested.
     pub invariants: u64,
     /// The number of concrete runs against which each pass is tested.
     pub runs: usize,

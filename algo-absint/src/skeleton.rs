@@ -33,9 +33,6 @@ pub(crate) struct Skeleton {
     /// For each node of the skeleton, the block that starts there, if any.
     starts: Vec<Option<Position>>,
     pub(crate) functions: Functions,
-    /// The basic blocks from the start of the program: first the initialisation of static objects,
-    /// then the entry function.
-    start: Body,
 }
 
 impl Skeleton {
@@ -47,7 +44,7 @@ impl Skeleton {
         follows: impl Fn(&Functions, FuncId) -> bool,
     ) -> Self {
         let functions = Functions::new(cfg.clone());
-        let start = functions.blocks_from(cfg.start());
+        let start = functions.body_or_start(None);
         let declaration = |function: &Function| Function {
             params: Vec::new(),
             ret: None,
@@ -62,7 +59,7 @@ impl Skeleton {
             if funcs[func.index()].body.is_some() {
                 continue;
             }
-            let body = if func == start.func { &start } else { functions.body(func) };
+            let body = if func == start.func { start } else { functions.body(func) };
             let first = nodes.len();
             let begin = |position: Position| NodeId::new(first + 2 * position);
             let end = |position: Position| NodeId::new(first + 2 * position + 1);
@@ -126,26 +123,17 @@ impl Skeleton {
             is_exact: false,
             ..original.clone()
         });
-        Self { program, actions, starts, functions, start }
+        Self { program, actions, starts, functions }
     }
 
     pub(crate) fn body(&self, func: FuncId) -> &Body {
-        if func == self.start.func { &self.start } else { self.functions.body(func) }
+        self.functions.body_or_start((func != self.program.main).then_some(func))
     }
 
     /// The block that starts at a location of the skeleton, if any.
     pub(crate) fn block_at(&self, node: NodeId) -> Option<&Block> {
         let position = self.starts[node.index()]?;
         Some(&self.body(self.program.node(node).func).blocks[position])
-    }
-
-    /// Whether `block` consists of exactly the initialisers of all static objects.
-    pub(crate) fn is_initialiser(&self, block: &Block) -> bool {
-        let cfg = &self.functions.cfg;
-        block.node == cfg.start()
-            && block.node != self.functions.entry(self.start.func)
-            && block.successors.len() == 1
-            && block.edges.last().is_some_and(|&last| !matches!(cfg.edge(last).op, Op::Call { .. }))
     }
 
     /// Whether a location of the skeleton is the exit of a recursive function.

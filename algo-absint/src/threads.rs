@@ -69,11 +69,6 @@ impl Threads {
         Self { workers, pool: None }
     }
 
-    /// Ends the threads, until they are needed again.
-    pub(crate) fn end(&mut self) {
-        self.pool = None;
-    }
-
     /// Runs `work` on each job, and returns the results in the order of `jobs`. A job must stop at
     /// the first budget check that fails.
     pub(crate) fn map<J: Send, R: Send>(

@@ -1,61 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The pass for a domain with [units](cpa_core::domain::Units): each function is analysed for all its calls, and again only
-//! when something has grown that it has read.
-//!
-//! A stale callee is analysed when its call is reached, but at most once in each round. So the results
-//! of a round are at hand where they are needed, and growth from several sources is taken in at once.
+//! The table of analysis units: the entry state and the summary of each function in each context.
 
-use std::collections::BTreeMap;
-use std::ops::Range;
+use std::ops::{Index, IndexMut};
 use std::sync::Arc;
 
-use cfa::{EdgeId, FuncId, FunctionRole, NodeId, Op};
-use cpa_core::domain::{Level, Unit};
-use cpa_core::{PartitionKey, Stop};
-use rustc_hash::{FxHashMap, FxHashSet};
+use cfa::{EdgeId, FuncId};
+use cpa_core::domain::{Call, Readers, Schedule, Unit, Unknowns};
+use rustc_hash::FxHashMap;
+use serde::{Deserialize, Serialize};
 
-use crate::Precision;
-use crate::blocks::{Block, Body, Position};
-use crate::erased::{AnyUnits, State};
-use crate::findings::{Log, Obligation};
-use crate::fixpoint::Seeds;
-use crate::iterator::{Frontier, Pass};
-use crate::rounds::UnitForks;
+use crate::erased::{AnyDomain, Context, State, Summary};
+use crate::findings::Log;
 
-/// The maximum number of nested analyses of units within which a callee is still analysed at its
-/// call.
-const MAX_NESTING: usize = 40;
-/// The maximum call depth at which a user function is inlined.
-const MAX_INLINING: usize = 8;
-/// The maximum estimated steps of an allocator function that is inlined. Allocators need inlining
-/// at every precision.
-const MAX_INLINED_ALLOCATOR: u64 = 480;
-/// The maximum estimated steps of an inlined library model. A more costly model, unless it
-/// allocates, gets a unit for each call.
-const MAX_INLINED_MODEL: u64 = 60;
-/// A pass gives up after so many rounds.
-const MAX_ROUNDS: u32 = 2000;
+/// How often one call may enlarge the entry state of a unit before the state is widened.
+const WIDENING_DELAY: u32 = 2;
 
-/// An analysis of a unit that is under way.
-pub(crate) struct Active {
-    unit: Unit,
-    func: FuncId,
-    refinements: usize,
-    /// The steps spent on other units whose analyses were nested in this analysis.
-    nested_steps: u64,
+/// A call of a library model in the user's code. The alarms in the model belong to that call.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct ModelCall {
+    pub(crate) edge: EdgeId,
+    /// The unit of the user's function that makes the call.
+    pub(crate) owner: Unit,
 }
 
-/// Identifies a loop by its unit, inlined calls and entry partition. The loop's invariants are
-/// saved under this key for the next analysis of the unit.
-#[derive(Clone, PartialEq, Eq, Hash)]
-pub(crate) struct LoopSite {
-    pub(crate) unit: Unit,
-    calls: Vec<EdgeId>,
-    head: NodeId,
-    /// The partition key of the state at the entry of the loop.
-    key: PartitionKey,
-    /// The [refinements](cpa_core::domain::Units::refinements) when the analysis of the unit began.
-    refinements: usize,
+/// Identifies a unit other than [`Unit::START`].
+#[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Key<C = Context> {
+    pub(crate) func: FuncId,
+    pub(crate) context: C,
+    /// If the function is a library model, the only call that the unit serves.
+    pub(crate) site: Option<ModelCall>,
 }
 
 /// The log and the cost of the latest analysis of a unit.
@@ -65,266 +39,228 @@ pub(crate) struct Analysed {
     pub(crate) steps: u64,
 }
 
-/// The caller through which a unit was first reached.
-#[derive(Clone, Copy)]
-pub(crate) struct FirstCall {
-    pub(crate) caller: Unit,
-    /// For the unit of a library model, the call in the user's code to which the alarms of the
-    /// model belong.
-    site: Option<EdgeId>,
+/// What has happened to a unit since the table was last copied for forks.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Updates {
+    pub(crate) is_analysed: bool,
+    pub(crate) has_entry_grown: bool,
+    pub(crate) has_summary_changed: bool,
 }
 
-/// The progress of a pass that analyses units in rounds until none is stale.
-pub(crate) struct Rounds {
-    pub(crate) last: BTreeMap<Unit, Arc<Analysed>>,
-    pub(crate) first_calls: BTreeMap<Unit, FirstCall>,
-    /// The units whose analysis has begun in this round, and those that belong to other forks.
-    pub(crate) visited: FxHashSet<Unit>,
-    pub(crate) active: Vec<Active>,
-    /// The invariants last found for each loop. A unit is analysed for ever larger states, so the
-    /// next fixpoint computation can start from these invariants.
-    pub(crate) seeds: FxHashMap<LoopSite, Seeds>,
-    /// The estimated number of steps of each function, including the callees that are inlined in
-    /// it.
-    pub(crate) costs: FxHashMap<FuncId, u64>,
-    /// The precision of the units that have not been [reopened](Self::reopened).
-    pub(crate) precision: Precision,
-    /// The units that have been reopened for another analysis, each with its own precision.
-    pub(crate) focus: FxHashMap<Unit, Precision>,
+/// What the solver has found about one unit. Copies share the states.
+#[derive(Clone, Default)]
+pub(crate) struct UnitData {
+    /// `None` for [`Unit::START`].
+    pub(crate) key: Option<Key>,
+    /// The unit that has first called this one. Until then, any states come from a saved fixpoint.
+    pub(crate) first_caller: Option<Unit>,
+    pub(crate) entry: Option<Arc<State>>,
+    /// How often each call has enlarged the entry state.
+    pub(crate) growths: FxHashMap<EdgeId, u32>,
+    pub(crate) summary: Option<Summary>,
+    /// The analyses that have read the summary.
+    pub(crate) callers: Readers,
+    pub(crate) last: Option<Arc<Analysed>>,
+    pub(crate) updates: Updates,
 }
 
-impl Rounds {
-    /// The progress at the start of a pass, when no unit has been analysed.
-    pub(crate) fn new(precision: Precision) -> Self {
-        let (last, first_calls, visited, active, seeds, costs, focus) = Default::default();
-        Self { last, first_calls, visited, active, seeds, costs, precision, focus }
+impl UnitData {
+    pub(crate) fn func(&self) -> Option<FuncId> {
+        self.key.as_ref().map(|key| key.func)
     }
 
-    /// The units whose last analysis raised an alarm for an obligation in `open`, each with the
-    /// steps of that analysis.
-    pub(crate) fn open_units(&self, open: &FxHashSet<Obligation>) -> Vec<(Unit, u64)> {
-        let is_open = |obligation| open.contains(obligation);
-        let open = self.last.iter().filter(|(_, last)| last.log.alarms.keys().any(is_open));
-        open.map(|(&unit, last)| (unit, last.steps)).collect()
+    pub(crate) fn site(&self) -> Option<ModelCall> {
+        self.key.as_ref()?.site
     }
 
-    /// The steps of the last analyses of all units.
+    /// The steps of the latest analysis, or 0 before the first.
     pub(crate) fn steps(&self) -> u64 {
-        self.last.values().map(|last| last.steps).sum()
+        self.last.as_ref().map_or(0, |last| last.steps)
     }
 
-    /// A copy of a fixpoint from which another pass goes on, with more precision in some units.
-    pub(crate) fn reopened(&self, units: &[Unit], precision: Precision) -> Self {
-        let focus = FxHashMap::from_iter(units.iter().map(|&unit| (unit, precision)));
-        let kept = self.seeds.iter().filter(|(site, _)| !focus.contains_key(&site.unit));
-        Self {
-            last: self.last.clone(),
-            first_calls: self.first_calls.clone(),
-            seeds: kept.map(|(site, seeds)| (site.clone(), seeds.clone())).collect(),
-            focus,
-            ..Self::new(self.precision)
-        }
+    fn is_reached(&self) -> bool {
+        self.key.is_none() || self.first_caller.is_some()
     }
 }
 
-impl Pass<'_> {
-    pub(crate) fn units(&mut self) -> &mut dyn AnyUnits {
-        self.domain.units().expect("the pass is for such a domain")
+/// All units of a pass. Each method takes the domain to which their states belong.
+#[derive(Clone, Default)]
+pub(crate) struct Units {
+    all: Vec<UnitData>,
+    by_key: FxHashMap<Key, Unit>,
+    /// The number of units of each function.
+    counts: FxHashMap<FuncId, usize>,
+    /// The schedule, if the domain has no unknowns that hold one.
+    schedule: Schedule,
+}
+
+impl Index<Unit> for Units {
+    type Output = UnitData;
+
+    fn index(&self, unit: Unit) -> &UnitData {
+        &self.all[unit.index()]
+    }
+}
+
+impl IndexMut<Unit> for Units {
+    fn index_mut(&mut self, unit: Unit) -> &mut UnitData {
+        &mut self.all[unit.index()]
+    }
+}
+
+impl Units {
+    /// The table at the start of a pass, with [`Unit::START`] as its only and stale unit.
+    pub(crate) fn new(domain: &mut dyn AnyDomain) -> Self {
+        let mut units = Self { all: vec![UnitData::default()], ..Self::default() };
+        units.unknowns(domain).add_unit();
+        units.make_stale(domain, Unit::START);
+        units
     }
 
-    /// The key under which the invariants of the loop at `head` are saved for the state `entry`.
-    /// `None` unless a unit is being analysed.
-    pub(crate) fn loop_site(&self, head: NodeId, entry: &State) -> Option<LoopSite> {
-        let &Active { unit, refinements, .. } = self.rounds.active.last()?;
-        let key = self.domain.key(entry, Level::Flags);
-        Some(LoopSite { unit, calls: self.calls.clone(), head, key, refinements })
+    /// All units, in the order in which they were found.
+    pub(crate) fn ids(&self) -> impl Iterator<Item = Unit> + use<> {
+        (0..self.all.len()).map(Unit::new)
     }
 
-    /// Moves each state at the loop head for which the domain can summarise the loop directly to
-    /// the loop exit. Returns the remaining states.
-    pub(crate) fn summarise_loop(
-        &mut self,
-        body: &Body,
-        blocks: &Range<Position>,
-        mut states: Vec<State>,
-        frontier: &mut Frontier,
-    ) -> Vec<State> {
-        let own = &body.blocks[blocks.clone()];
-        // A summary has no states within the loop.
-        let is_watched = |block: &Block| {
-            let mut nodes = self.functions.straight_line(block.node).take(block.edges.len() + 1);
-            nodes.any(|node| self.watched.nodes.contains(&node))
-        };
-        if !self.watched.nodes.is_empty() && own.iter().any(is_watched) {
-            return states;
-        }
-        let (Some(units), mut exits) = (self.domain.units(), Vec::new()) else { return states };
-        let count = states.len();
-        states.retain(|state| {
-            units.apply_loop(own[0].node, state).map(|it| exits.extend(it)).is_none()
-        });
-        if states.len() < count {
-            own.iter().for_each(|block| self.log.reach(block.node, block.edges.len()));
-            let mut successors = own.iter().flat_map(|block| &block.successors);
-            let &exit = successors.find(|it| !blocks.contains(it)).expect("the loop has an exit");
-            self.arrive(body, exit, exits, frontier);
-        }
-        states
+    /// The unknowns of `domain`, or an empty set of them.
+    pub(crate) fn unknowns<'a>(
+        &'a mut self,
+        domain: &'a mut dyn AnyDomain,
+    ) -> &'a mut dyn Unknowns {
+        domain.unknowns().unwrap_or(&mut self.schedule)
     }
 
-    /// Analyses units until none is stale.
-    pub(crate) fn each_unit(
-        &mut self,
-        start: &Body,
-        mut forks: Option<&mut UnitForks>,
-    ) -> Result<(), Stop> {
-        for unit in self.rounds.focus.clone().into_keys() {
-            self.units().reopen(unit);
-        }
-        for _ in 0..MAX_ROUNDS {
-            if self.units().stale().is_empty() {
-                self.rounds.last.values().for_each(|last| self.log.add(&last.log));
-                return Ok(());
-            }
-            // No analysis asks for the seeds from before a refinement.
-            let refinements = self.units().refinements();
-            self.rounds.seeds.retain(|site, _| site.refinements == refinements);
-            self.rounds.visited.clear();
-            match &mut forks {
-                Some(forks) => forks.round(self, start)?,
-                None => self.round(start)?,
-            }
-            self.units().end_round();
-        }
-        Err(Stop::GaveUp("the invariants of the heap do not converge".into()))
+    pub(crate) fn schedule<'a>(&'a mut self, domain: &'a mut dyn AnyDomain) -> &'a mut Schedule {
+        self.unknowns(domain).schedule()
     }
 
-    /// Analyses each unit that is stale now, unless it has been visited by then.
-    pub(crate) fn round(&mut self, start: &Body) -> Result<(), Stop> {
-        for unit in self.units().stale() {
-            if !self.rounds.visited.contains(&unit) {
-                self.analyse_unit(unit, Some(start))?;
+    pub(crate) fn make_stale(&mut self, domain: &mut dyn AnyDomain, unit: Unit) {
+        self.schedule(domain).stale.insert(unit.index());
+    }
+
+    /// The units that must be analysed again, in ascending order.
+    pub(crate) fn stale(&mut self, domain: &mut dyn AnyDomain) -> Vec<Unit> {
+        let mut stale = Vec::from_iter(self.schedule(domain).stale.ones().map(Unit::new));
+        stale.retain(|&unit| self[unit].is_reached());
+        stale
+    }
+
+    /// Ends a round, in which each stale unit was analysed. That may make further units stale.
+    pub(crate) fn end_round(&mut self, domain: &mut dyn AnyDomain) {
+        for unit in self.ids() {
+            // Its first call makes such a unit stale again.
+            if !self[unit].is_reached() {
+                self.schedule(domain).stale.remove(unit.index());
             }
         }
-        Ok(())
+        self.unknowns(domain).end_round();
     }
 
-    /// Analyses `unit` once and records the log. `start`, the body at which the program starts, is
-    /// needed only for [`Unit::START`].
-    fn analyse_unit(&mut self, unit: Unit, start: Option<&Body>) -> Result<(), Stop> {
-        self.rounds.visited.insert(unit);
-        let (func, state) = self.units().begin(unit);
-        let body = func
-            .map(|func| self.functions.body(func))
-            .or(start)
-            .expect("no call starts the program");
-        let calls = Vec::from_iter(self.rounds.first_calls.get(&unit).and_then(|call| call.site));
-        let outer = (std::mem::take(&mut self.log), std::mem::replace(&mut self.calls, calls));
-        let (refinements, first_step) = (self.units().refinements(), self.steps());
-        self.rounds.active.push(Active { unit, func: body.func, refinements, nested_steps: 0 });
-        let precision = self.rounds.focus.get(&unit).copied().unwrap_or(self.rounds.precision);
-        let outer_precision = std::mem::replace(&mut self.precision, precision);
-        let exits = self.run(body, 0, vec![state])?;
-        self.precision = outer_precision;
-        let nested_steps = self.rounds.active.pop().expect("it was pushed").nested_steps;
-        self.units().end(unit, exits);
-        let steps = self.steps() - first_step;
-        if let Some(caller) = self.rounds.active.last_mut() {
-            caller.nested_steps += steps;
-        }
-        let log = std::mem::replace(&mut self.log, outer.0);
-        self.rounds.last.insert(unit, Arc::new(Analysed { log, steps: steps - nested_steps }));
-        self.calls = outer.1;
-        Ok(())
-    }
-
-    /// The estimated number of steps of a function with those that are inlined in it.
-    fn inlined_cost(&mut self, func: FuncId) -> u64 {
-        if let Some(&known) = self.rounds.costs.get(&func) {
+    /// The unit with a key, which is added if it is new.
+    pub(crate) fn with_key(&mut self, domain: &mut dyn AnyDomain, key: Key) -> Unit {
+        if let Some(&known) = self.by_key.get(&key) {
             return known;
         }
-        // A recursive call costs as much as any other that is not inlined.
-        self.rounds.costs.insert(func, u64::MAX);
-        let cost = self.cost_of_body(func, |pass, callee| {
-            // Handlers do not make an allocator any less of one.
-            if pass.cfg.func(callee).role == FunctionRole::Dispatcher {
-                return Some(0);
-            }
-            let is_inlined = pass.cfg.is_model(callee) || pass.is_small(callee);
-            Some(pass.inlined_cost(callee)).filter(|&cost| is_inlined && cost < u64::MAX)
-        });
-        self.rounds.costs.insert(func, cost);
-        cost
+        let unit = Unit::new(self.all.len());
+        *self.counts.entry(key.func).or_default() += 1;
+        self.by_key.insert(key.clone(), unit);
+        self.all.push(UnitData { key: Some(key), ..UnitData::default() });
+        self.unknowns(domain).add_unit();
+        unit
     }
 
-    fn is_small(&mut self, func: FuncId) -> bool {
-        let cost = self.inlined_cost(func);
-        cost <= self.precision.inlined
-            || cost <= MAX_INLINED_ALLOCATOR && self.units().is_allocator(func)
-    }
-
-    /// Whether a library model is so costly that a call should keep its result from one analysis of the
-    /// caller to the next.
-    fn is_costly_model(&mut self, func: FuncId) -> bool {
-        !self.units().is_allocator(func) && self.inlined_cost(func) > MAX_INLINED_MODEL
-    }
-
-    /// Whether the library model `func` calls the user's code between points at which handlers may
-    /// run, as the model for a signal does. If such a model were inlined, each iteration of its
-    /// caller would repeat all those points.
-    fn is_interrupted_around_callback(&self, func: FuncId) -> bool {
-        let is_dispatcher =
-            |&callee: &FuncId| self.cfg.func(callee).role == FunctionRole::Dispatcher;
-        let callees = self.functions.calls.callees(func);
-        callees.iter().any(is_dispatcher)
-            && callees.iter().any(|callee| !self.cfg.is_model(*callee) && !is_dispatcher(callee))
-    }
-
-    /// The states at the exit of `func`, given the state at its `entry`. The innermost active call
-    /// must be the call of `func`.
-    pub(crate) fn exits_of_unit(
+    /// Chooses the unit for a call of `func` on `edge`. `site` is the user's call, if the function
+    /// is a library model.
+    pub(crate) fn select(
         &mut self,
-        call: EdgeId,
-        func: FuncId,
-        mut entry: State,
-    ) -> Result<Vec<State>, Stop> {
-        let is_model = self.cfg.is_model(func);
-        if is_model && let Some(exits) = self.units().apply_model(func, &entry) {
-            self.log.replaced.insert(func);
-            return Ok(exits);
-        }
-        let calls_it = |&edge: &EdgeId| matches!(self.cfg.edge(edge).op, Op::Call { callee, .. } if callee == func);
-        let is_active = self.calls.iter().filter(|edge| calls_it(edge)).count() > 1
-            || self.rounds.active.last().is_some_and(|active| active.func == func);
-        let is_users_call = !self.cfg.is_model(self.cfg.func_of(self.cfg.edge(call).src));
-        let has_own_unit = is_model
-            && (is_users_call || self.is_interrupted_around_callback(func))
-            && self.is_costly_model(func);
-        let is_inlined = is_model || self.calls.len() <= MAX_INLINING && self.is_small(func);
-        if is_inlined && !is_active && !has_own_unit {
-            let mut exits = self.run(self.functions.body(func), 0, vec![entry])?;
-            exits = self.merge(exits);
-            return Ok(exits);
-        }
-        // The alarms in a model belong to the user's call that has led there.
-        let is_in_user =
-            |edge: &EdgeId| !self.cfg.is_model(self.cfg.func_of(self.cfg.edge(*edge).src));
-        let site = self.calls.iter().copied().rfind(is_in_user).filter(|_| is_model);
-        if is_model && site.is_none() {
-            self.log.skipped.insert(func);
-        }
-        loop {
-            // After an analysis of the callee, more may be known about what it needs of the state.
-            let unit = self.units().call(site.unwrap_or(call), func, &mut entry, site.is_some());
-            let caller = self.rounds.active.last().expect("a unit makes the call").unit;
-            self.rounds.first_calls.entry(unit).or_insert(FirstCall { caller, site });
-            if !self.units().is_stale(unit)
-                || self.rounds.visited.contains(&unit)
-                || self.rounds.active.len() >= MAX_NESTING
-            {
-                return Ok(self.units().returns(unit, entry));
+        domain: &mut dyn AnyDomain,
+        (edge, func): (EdgeId, FuncId),
+        site: Option<EdgeId>,
+        caller: &State,
+    ) -> Call {
+        if site.is_none()
+            && let Some((context, most)) = domain.finer_context(func, caller)
+        {
+            let key = Key { func, context, site: None };
+            if self.by_key.contains_key(&key) || self.counts.get(&func).unwrap_or(&0) < &most {
+                return Call { edge, func, unit: self.with_key(domain, key) };
             }
-            self.analyse_unit(unit, None)?;
         }
+        let current = self.schedule(domain).current;
+        let owner = self[current].site().map_or(current, |site| site.owner);
+        let context = domain.context(func, caller);
+        let key = Key { func, context, site: site.map(|edge| ModelCall { edge, owner }) };
+        Call { edge: site.unwrap_or(edge), func, unit: self.with_key(domain, key) }
+    }
+
+    /// Makes the entry state of the called unit cover the state of a `caller`, with widening if the
+    /// same edge has enlarged it often.
+    pub(crate) fn enter(&mut self, domain: &mut dyn AnyDomain, call: Call, caller: &mut State) {
+        let data = &mut self[call.unit];
+        let new = domain.reduce(call, caller, data.summary.as_ref());
+        let growths = data.growths.get(&call.edge).copied().unwrap_or(0);
+        let widenings = growths.checked_sub(WIDENING_DELAY);
+        let grown = domain.join_entry(data.entry.as_deref(), new, widenings);
+        if grown.is_some() && data.entry.is_some() {
+            data.growths.insert(call.edge, growths + 1);
+        }
+        let restored = data.entry.as_deref().filter(|_| !data.is_reached());
+        if let Some(entry) = grown.or_else(|| restored.cloned()) {
+            self.set_entry(domain, call.unit, entry);
+        }
+    }
+
+    /// Replaces the entry state of a unit by a larger one, which makes the unit stale.
+    pub(crate) fn set_entry(&mut self, domain: &mut dyn AnyDomain, unit: Unit, entry: State) {
+        let current = self.schedule(domain).current;
+        self[unit].first_caller.get_or_insert(current);
+        self[unit].entry = Some(Arc::new(entry));
+        self[unit].updates.has_entry_grown = true;
+        self.make_stale(domain, unit);
+    }
+
+    /// The states in which a call that has been [entered](Self::enter) returns, as far as they are
+    /// known. The current unit becomes stale if the summary of the callee changes.
+    pub(crate) fn leave(
+        &mut self,
+        domain: &mut dyn AnyDomain,
+        call: Call,
+        caller: State,
+    ) -> Vec<State> {
+        let mut callers = std::mem::take(&mut self[call.unit].callers);
+        self.schedule(domain).read(&mut callers);
+        self[call.unit].callers = callers;
+        let UnitData { entry: Some(entry), summary: Some(summary), .. } = &self[call.unit] else {
+            return Vec::new();
+        };
+        domain.expand(call, caller, entry, summary)
+    }
+
+    /// Makes `unit` the current one and no longer stale. Returns the state at the start of its body.
+    pub(crate) fn begin(&mut self, domain: &mut dyn AnyDomain, unit: Unit) -> State {
+        self.schedule(domain).begin(unit);
+        self[unit].updates.is_analysed = true;
+        domain.begin_unit(unit, self[unit].entry.as_deref())
+    }
+
+    /// Updates the summary of the current `unit`, whose analysis has ended in the states `exits`.
+    pub(crate) fn end(&mut self, domain: &mut dyn AnyDomain, unit: Unit, exits: Vec<State>) {
+        if let Some(func) = self[unit].func()
+            && let Some(summary) = domain.summarise(unit, func, exits, self[unit].summary.as_ref())
+        {
+            self.set_summary(domain, unit, summary);
+        }
+    }
+
+    pub(crate) fn set_summary(&mut self, domain: &mut dyn AnyDomain, unit: Unit, summary: Summary) {
+        self[unit].summary = Some(summary);
+        self[unit].updates.has_summary_changed = true;
+        self.wake_callers(domain, unit);
+    }
+
+    /// Makes the units stale that have read the summary of `unit`.
+    pub(crate) fn wake_callers(&mut self, domain: &mut dyn AnyDomain, unit: Unit) {
+        let mut callers = std::mem::take(&mut self[unit].callers);
+        self.schedule(domain).wake(&mut callers);
     }
 }

@@ -19,7 +19,7 @@ const PATIENCE: Duration = Duration::from_secs(10);
 const IMPROVEMENT_PERCENTAGE: usize = 5;
 /// The number of passes of abstract interpretation that are worth a longer wait. Each may prove many
 /// lines, but none before its end.
-const MAIN_PASSES: usize = 3;
+const MAIN_PASSES: usize = 4;
 /// The time of the whole run up to which the main passes are waited for.
 const TIME_FOR_MAIN_PASSES: Duration = Duration::from_secs(50);
 /// A large program gets so many times its time for loading instead.

@@ -2,47 +2,41 @@
 //! Abstract domains (Cousot and Cousot, 1977), whichever algorithm runs them.
 //!
 //! A [`Domain`] is a lattice of states with a transfer relation. [`DomainCpa`] makes it a
-//! [`Cpa`](crate::Cpa). The iterator of `algo-absint` needs a few more abilities, which together are
-//! [`Interpretable`]; most domains get them by implementing [`Simple`].
+//! [`Cpa`](crate::Cpa). The abstract interpreter, `algo-absint`, also needs [`Passes`] and [`Calls`].
+//! Most domains get the latter by implementing [`Simple`].
 //!
 //! | Items | Role |
 //! |---|---|
 //! | [`Cfg`], [`Env`] | the code that is analysed; what a transfer may use besides its state |
-//! | [`Query`], [`Product`] | questions between domains; two domains that ask each other |
-//! | [`Unknown`], [`Globals`] | flow-insensitive facts that any domain reads and extends |
-//! | [`Passes`], [`Candidates`], [`Summaries`], [`Modular`], [`Parallel`] | the abilities for the iterator |
-//! | [`Units`], [`Schedule`] | for a domain that keeps the states at the entries and exits of functions itself; which of them it must analyse again |
+//! | [`Passes`] | the start of a pass, and the export of its results |
+//! | [`Calls`], [`Simple`] | how states enter and leave a function that is analysed as a [`Unit`] |
+//! | [`Unknowns`], [`Schedule`] | flow-insensitive facts; which units have read them |
+//! | [`Forkable`], [`Persistent`] | how unknowns are merged after a parallel round, and saved |
 //! | [`DomainCpa`], [`DomainReducer`] | a domain under CPA++ and BAM |
-//! | [`Resumable`] | what those algorithms need from a domain for modules |
 
-mod abilities;
 mod adapter;
 mod alarms;
+mod calls;
 mod cfg;
 mod globals;
-mod product;
-mod query;
+mod passes;
 mod schedule;
 mod simple;
-mod units;
+mod unknowns;
 
 use std::fmt::Debug;
 
 use cfa::{EdgeId, FuncId, Step, VarId};
 
-pub use self::abilities::{
-    CallKey, Candidates, Detail, Interpretable, Modular, Parallel, Passes, Resumable, Round,
-    Setting, Summaries,
-};
 pub use self::adapter::{DomainCpa, DomainReducer, Reached};
 pub use self::alarms::{Alarms, Cause, Known, Loss, Origin};
+pub use self::calls::{Call, Calls, Unit};
 pub use self::cfg::{Cfg, operands};
 pub use self::globals::{Globals, Lattice, Unknown};
-pub use self::product::Product;
-pub use self::query::{Bounds, Query, Question};
+pub use self::passes::{Detail, Interpretable, Passes};
 pub use self::schedule::{AdoptedAnalyses, Readers, Schedule};
-pub use self::simple::Simple;
-pub use self::units::{Merged, ParallelUnits, Unit, Units};
+pub use self::simple::{Exits, Simple};
+pub use self::unknowns::{Forkable, Persistent, UnitStates, Unknowns};
 use crate::PartitionKey;
 
 /// An abstract domain for one program. The value holds all that its states share, so that a state is
@@ -110,9 +104,6 @@ pub trait Domain {
         PartitionKey::NONE
     }
 
-    /// Answers another domain's question about a state, if it is of a kind that this one knows.
-    fn ask(&self, _state: &Self::State, _question: &mut Question<'_>) {}
-
     /// May forget the local variables of the innermost function other than the `live` ones, which
     /// are in ascending order.
     fn forget_dead(&self, _state: &mut Self::State, _func: FuncId, _live: &[VarId]) {}
@@ -134,25 +125,17 @@ pub enum Level {
 /// What a transfer may use besides its state.
 pub struct Env<'a> {
     /// The edges of the active calls, outermost first; empty if the algorithm does not track them.
-    /// A summary serves other calls too, so a domain may use these edges only to choose among sound
-    /// results.
+    /// Only the calls within the current [`Unit`] are listed.
     pub calls: &'a [EdgeId],
     /// The flow-insensitive unknowns.
     pub globals: &'a mut Globals,
     /// Receives the faults that may occur in the step.
     pub alarms: &'a mut dyn Alarms,
-    /// Puts a question to the other domains of a product.
-    others: &'a dyn Fn(&mut Question<'_>),
 }
 
 impl<'a> Env<'a> {
-    /// The environment of a domain that runs alone.
+    /// The environment of one transfer.
     pub fn new(calls: &'a [EdgeId], globals: &'a mut Globals, alarms: &'a mut dyn Alarms) -> Self {
-        Self { calls, globals, alarms, others: &|_| {} }
-    }
-
-    /// What the other domains of a product know about the state before the step, if anything.
-    pub fn ask<Q: Query>(&self, query: &Q) -> Option<Q::Answer> {
-        Question::put(query, self.others)
+        Self { calls, globals, alarms }
     }
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use cfa::{ExprId, Exprs, FuncId, NodeId, Op, Program, Step, VarId};
 use cpa_core::PartitionKey;
-use cpa_core::domain::{Cfg, Detail, Domain, Env, Level, Passes, Setting, Simple};
+use cpa_core::domain::{Cfg, Detail, Domain, Env, Level, Passes, Simple};
 use numeric::{FloatInterval, ValueInterval};
 
 use crate::input_box::{Input, InputBox};
@@ -225,8 +225,8 @@ impl Passes for IntervalDomain {
         Some(Self::along(Transfer::everywhere(Arc::clone(program)).into()))
     }
 
-    fn begin_pass(&mut self, setting: Setting) {
-        self.detail = setting.detail;
+    fn set_detail(&mut self, detail: Detail) {
+        self.detail = detail;
     }
 
     fn conditions(&self, state: &IntervalState, func: FuncId, exprs: &mut Exprs) -> Vec<ExprId> {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Incremental analysis: a run on an edited program resumes from the [`Record`] of an earlier one.
 //!
-//! Its heap passes start from the recorded fixpoints, and it ends as soon as it has decided all that the
+//! Its passes start from the recorded fixpoints, and it ends as soon as it has decided all that the
 //! earlier run has decided. It takes over no proof, and of a violation only the inputs, so a record cannot make a result wrong.
 //!
 //! It may leave a check open that a run from nothing decides: the invariants of the earlier version still
@@ -12,12 +12,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use algo_absint::PassResult;
+use algo_absint::{FixpointStore, PassResult, SavedFixpoint};
 use cfa::{CheckedModule, FuncId, PointId};
 use cfa_analysis::outline::{Correspondence, Name, Namer, Outline};
 use cfa_passes::Loaded;
 use cpa_core::{Check, CheckId, Facts, Outcome, Reason, Verdict};
-use cpa_heap::{FixpointStore, SavedFixpoint};
+use cpa_heap::HeapDomain;
 use serde::{Deserialize, Serialize};
 use steps::Steps;
 
@@ -55,7 +55,7 @@ impl Limits {
 #[derive(Serialize, Deserialize)]
 pub struct Record {
     outline: Outline,
-    fixpoints: Vec<Arc<SavedFixpoint>>,
+    fixpoints: Vec<Arc<SavedFixpoint<HeapDomain>>>,
     limits: Limits,
     /// The number of passes that the recorded run completed.
     passes: usize,
@@ -131,7 +131,7 @@ pub struct IncrementalRun {
     /// The name under which a record identifies each check, in the order of the checks.
     names: Vec<Name>,
     definitions: cfa::Definitions,
-    pub(crate) store: Arc<FixpointStore>,
+    pub(crate) store: Arc<FixpointStore<HeapDomain>>,
     /// What the earlier record says about the checks; `None` unless the run resumes.
     pub(crate) expectations: Option<Expectations>,
     note: Option<String>,

@@ -23,9 +23,8 @@ const KEPT_RUNS: usize = 64;
 const RUN_LENGTH: u64 = 1 << 12;
 /// The step budget for finding the fuzzer runs of the self-check.
 const FUZZING_STEPS: Steps = Steps::giga(1);
-/// The numbers of the passes whose states `--state-at` shows: the whole-program passes, up to the
-/// one with modes.
-const DESCRIBING_PASSES: RangeInclusive<usize> = 2..=4;
+/// The numbers of the passes whose states `--state-at` shows: the coarse and the precise one.
+const DESCRIBING_PASSES: RangeInclusive<usize> = 2..=3;
 
 impl Verifier {
     /// Creates the value for [`Verifier::self_check`], by fuzzing `program` briefly to collect

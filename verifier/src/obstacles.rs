@@ -22,7 +22,7 @@ use crate::search::{Run, is_limitation};
 const MAX_STEPS: Steps = Steps::giga(1);
 /// The number of passes of the analysis that finds the checks which may fail before any unsupported
 /// construct.
-const PASSES: usize = 4;
+const PASSES: usize = 5;
 
 impl Run<'_> {
     /// The checks that no execution fails without first passing an unsupported construct, according

@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The states, candidates and summaries of any domain, each in a box that hides its type.
+//! The states, contexts and summaries of any domain, each in a box that hides its type.
+//!
 //!
 //! The iterator gives a value only to the domain that has made it, or to a fork of that domain. A
 //! method that recovers the type panics if it is asked for another domain.
 
 use std::any::Any;
+use std::fmt::Debug;
+use std::hash::{BuildHasher, Hash, Hasher};
+use std::sync::Arc;
 
-use cpa_core::domain::{Candidates, Domain, Interpretable, Modular, Summaries};
-
-use crate::candidate;
+use cpa_core::domain::{Calls, Domain};
+use rustc_hash::FxBuildHasher;
 
 const SAME_DOMAIN: &str = "the iterator gives a value only to the domain that has made it";
 
@@ -25,21 +28,22 @@ fn downcast_mut<T: Any>(value: &mut dyn Any) -> &mut T {
 }
 
 /// A value that can be cloned without knowing its type.
-trait Cloneable: Any + Send + Sync {
+trait Cloneable: Any + Debug + Send + Sync {
     fn boxed_clone(&self) -> Box<dyn Cloneable>;
 }
 
-impl<T: Any + Clone + Send + Sync> Cloneable for T {
+impl<T: Any + Debug + Clone + Send + Sync> Cloneable for T {
     fn boxed_clone(&self) -> Box<dyn Cloneable> {
         Box::new(self.clone())
     }
 }
 
 /// A type-erased [`Domain::State`].
+#[derive(Debug)]
 pub(crate) struct State(Box<dyn Cloneable>);
 
 impl State {
-    pub(super) fn new<D: Domain>(state: D::State) -> Self {
+    pub(crate) fn new<D: Domain>(state: D::State) -> Self {
         Self(Box::new(state))
     }
 
@@ -85,88 +89,52 @@ impl Clone for State {
     }
 }
 
-/// A type-erased [`Candidates::Candidate`], with the counters that decide when widening starts.
-pub(crate) struct Candidate(pub(super) Box<dyn Any>);
-
-impl Candidate {
-    pub(super) fn get<D: Interpretable>(&self) -> &candidate::Candidate<D> {
-        downcast_ref(&*self.0)
-    }
-
-    pub(super) fn get_mut<D: Interpretable>(&mut self) -> &mut candidate::Candidate<D> {
-        downcast_mut(&mut *self.0)
-    }
-
-    pub(super) fn take<D: Interpretable>(self) -> candidate::Candidate<D> {
-        *downcast(self.0)
-    }
-}
-
-/// A type-erased [`Candidates::Epoch`].
-pub(crate) struct Epoch(pub(super) Box<dyn Any>);
-
-impl Epoch {
-    pub(super) fn get<D: Candidates + 'static>(&self) -> D::Epoch {
-        *downcast_ref(&*self.0)
-    }
-}
-
-/// A type-erased [`Candidates::Instance`].
-pub(crate) struct Instance(pub(super) Box<dyn Any>);
-
-impl Instance {
-    pub(super) fn get<D: Candidates + 'static>(&self) -> &D::Instance {
-        downcast_ref(&*self.0)
-    }
-}
-
-/// A type-erased [`Summaries::Summary`].
-pub(crate) struct Summary(pub(super) Box<dyn Any + Send + Sync>);
+/// A type-erased [`Calls::Summary`]. Its clones share the value.
+#[derive(Clone)]
+pub(crate) struct Summary(Arc<dyn Any + Send + Sync>);
 
 impl Summary {
-    pub(super) fn get<D: Summaries>(&self) -> &D::Summary {
+    pub(crate) fn new<D: Calls>(summary: D::Summary) -> Self {
+        Self(Arc::new(summary))
+    }
+
+    pub(crate) fn get<D: Calls>(&self) -> &D::Summary {
         downcast_ref(&*self.0)
     }
-
-    pub(super) fn get_mut<D: Summaries>(&mut self) -> &mut D::Summary {
-        downcast_mut(&mut *self.0)
-    }
 }
 
-/// A type-erased [`Modular::Arguments`]. The value carries its own join function, because a log
-/// joins arguments without access to the domain.
-pub(crate) struct Arguments {
-    values: Box<dyn Cloneable>,
-    add: fn(&mut Self, &Self, u32) -> bool,
+/// A type-erased [`Calls::Context`], with what it takes to be the key of a table.
+#[derive(Clone)]
+pub(crate) struct Context {
+    value: Arc<dyn Any + Send + Sync>,
+    hash: u64,
+    are_equal: fn(&Self, &Self) -> bool,
 }
 
-impl Arguments {
-    pub(super) fn new<D: Modular>(values: D::Arguments) -> Self {
+impl Context {
+    pub(crate) fn new<D: Calls>(context: D::Context) -> Self {
         Self {
-            values: Box::new(values),
-            add: |known, new, analyses| {
-                D::add_arguments(known.get_mut::<D>(), new.get::<D>(), analyses)
-            },
+            hash: FxBuildHasher.hash_one(&context),
+            value: Arc::new(context),
+            are_equal: |one, other| one.get::<D>() == other.get::<D>(),
         }
     }
 
-    pub(super) fn get<D: Modular>(&self) -> &D::Arguments {
-        downcast_ref(&*self.values)
-    }
-
-    pub(crate) fn get_mut<D: Modular>(&mut self) -> &mut D::Arguments {
-        downcast_mut(&mut *self.values)
-    }
-
-    /// Enlarges these arguments to include `new`, and returns whether they grew. See
-    /// [`Modular::add_arguments`].
-    pub(crate) fn add(&mut self, new: &Self, analyses: u32) -> bool {
-        (self.add)(self, new, analyses)
+    pub(crate) fn get<D: Calls>(&self) -> &D::Context {
+        downcast_ref(&*self.value)
     }
 }
 
-impl Clone for Arguments {
-    fn clone(&self) -> Self {
-        Self { values: self.values.boxed_clone(), add: self.add }
+impl PartialEq for Context {
+    fn eq(&self, other: &Self) -> bool {
+        (self.are_equal)(self, other)
+    }
+}
+
+impl Eq for Context {}
+
+impl Hash for Context {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.hash.hash(hasher);
     }
 }

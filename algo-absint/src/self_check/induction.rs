@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The conditions under which invariants and summaries hold, tested again when they are final.
+//! The conditions under which loop invariants hold, tested again when they are final.
 //!
-//! The search for them takes for granted that a widening includes its operands, that what a candidate
-//! has included stays included, and that a footprint has all writes. These tests do not.
+//! The search for them takes for granted that a widening includes its operands, and that what a
+//! candidate has included stays included. These tests do not.
 
 use cfa::NodeId;
 
-/// The results of testing that the invariants and summaries in a part of a pass are inductive.
+/// The results of testing that the loop invariants in a part of a pass are inductive.
 #[derive(Clone, Default)]
 pub(crate) struct Induction {
-    /// The number of invariants and summaries.
+    /// The number of loop invariants.
     pub(crate) tested: u64,
-    /// The first loop head or function entry at which a test has failed, and why.
+    /// The first loop head at which a test has failed, and why.
     pub(crate) failure: Option<(NodeId, &'static str)>,
 }
 

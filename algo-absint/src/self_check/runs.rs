@@ -28,7 +28,7 @@ pub(crate) struct Claims<'a> {
     pub(crate) domain: &'a dyn AnyDomain,
     pub(crate) functions: &'a Functions,
     pub(crate) checked: &'a CheckedModule,
-    /// The flattened log of the pass.
+    /// The log of the pass.
     pub(crate) log: &'a Log,
     /// The functions whose states the log does not record.
     pub(crate) unanalysed: &'a BTreeSet<FuncId>,
@@ -61,7 +61,7 @@ impl SelfCheck {
         Stop::Internal(self.failure.get_or_init(|| format!("{place}: {why}")).clone())
     }
 
-    /// Accepts a pass if its invariants and summaries are inductive.
+    /// Accepts a pass if its invariants are inductive.
     ///
     /// # Errors
     /// [`Stop::Internal`] if a test has failed, which is also recorded.
@@ -74,7 +74,7 @@ impl SelfCheck {
         Ok(())
     }
 
-    /// Accepts a pass if its invariants and summaries are inductive. A pass over the module must
+    /// Accepts a pass if its invariants are inductive. A pass over the module must
     /// also agree with the concrete runs.
     ///
     /// # Errors
@@ -167,14 +167,7 @@ impl<D: Interpretable + Concretisation> Comparison<'_, D> {
             }
         }
         let reasons = mismatches.iter().unique().take(4).join("; ");
-        let mut why =
-            format!("a run lies in none of the {} abstract states: {reasons}", states.len());
-        if let [state] = states[..] {
-            let Claims { domain, functions, checked, .. } = self.claims;
-            let facts = domain.describe(state, checked, functions.span(node));
-            why += &format!(" (the state is: {})", facts.join("; "));
-        }
-        Err(why)
+        Err(format!("a run lies in none of the {} abstract states: {reasons}", states.len()))
     }
 
     fn compare_invariants(&self, execution: &Execution<'_>) -> Result<(), Mismatch> {

@@ -103,7 +103,7 @@ impl Globals {
     }
 
     /// Lets all unknowns have any value from now on, since code that may extend them is not analysed.
-    pub(crate) fn forget(&mut self) {
+    pub fn forget(&mut self) {
         self.is_stale |= self.is_read;
         self.is_untracked = true;
     }

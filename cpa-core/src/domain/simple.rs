@@ -1,14 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Invariants and summaries for a domain whose states speak only of the program's variables.
+//! The calls of a domain whose states speak only of the program's variables.
+
+use std::collections::BTreeMap;
 
 use cfa::{FuncId, Scope, VarId};
 
-use super::{Candidates, Domain, Env, Modular, Round, Summaries};
+use super::{Call, Calls, Domain, Level, Unit};
+use crate::PartitionKey;
 
-/// A domain whose states have no symbols of their own, such as signs, intervals or octagons. Its
-/// candidates are states, and its summaries are pairs of an entry state and exit states.
+/// How often an exit state grows by a join before it is widened.
+const WIDENING_DELAY: u32 = 2;
+
+/// The number of exit states of a function beyond which all further ones are joined.
+const MAX_EXITS: usize = 8;
+
+/// A domain whose states have no symbols of their own, such as signs, intervals or octagons. Such a domain implements
+/// [`Calls`], with one unit for each function.
 ///
-/// By default a summary is about the callers' variables too, and so serves few calls. To change
+/// By default a summary is about the callers' variables too, and so mixes those of all calls. To change
 /// that, override both `reduce` and `expand`.
 pub trait Simple: Domain {
     /// Whether there are finitely many states, so that the CPA algorithm need not widen.
@@ -30,19 +39,6 @@ pub trait Simple: Domain {
     ) -> Self::State {
         exit.clone()
     }
-
-    /// Ends the lifetimes of the local objects of a function in a state at its exit.
-    fn leave_body(&mut self, _func: FuncId, _state: &mut Self::State) {}
-
-    /// For the self-check: `false` only if `general` lacks a state of `specific`. A domain whose
-    /// [`leq`](Domain::leq) may fail on the operands of a join needs another test.
-    fn may_subsume(&mut self, general: &Self::State, specific: &Self::State) -> bool {
-        self.leq(specific, general)
-    }
-
-    /// Drops the parts of a state that can no longer be used. Unless `is_forced` is set, this must
-    /// be cheap on average.
-    fn collect_garbage(&mut self, _state: &mut Self::State, _is_forced: bool) {}
 }
 
 /// Whether `var` is global or local to `func`. The locals of the function's callees are set anew in
@@ -51,117 +47,80 @@ fn is_shared(domain: &impl Domain, func: FuncId, var: VarId) -> bool {
     [Scope::Global, Scope::Local(func)].contains(&domain.cfg().var(var).scope)
 }
 
-impl<D: Simple> Candidates for D {
-    type Candidate = D::State;
-    type Epoch = ();
-    type Instance = ();
+/// The summary of a function in a [`Simple`] domain: an exit state for each partition key, with the
+/// number of times that the state has grown.
+#[derive(Clone)]
+pub struct Exits<S>(BTreeMap<PartitionKey, (S, u32)>);
 
-    fn epoch(&self) {}
+impl<D: Simple> Calls for D {
+    type Context = ();
+    type Summary = Exits<D::State>;
 
-    fn candidate(&mut self, seed: D::State, (): ()) -> D::State {
-        seed
+    fn reduce(&mut self, call: Call, caller: &mut D::State, _: Option<&Self::Summary>) -> D::State {
+        Simple::reduce(self, caller, |var| is_shared(self, call.func, var))
     }
 
-    fn state(&self, candidate: &D::State) -> D::State {
-        candidate.clone()
-    }
-
-    fn includes(&mut self, candidate: &D::State, state: &mut D::State) -> bool {
-        self.leq(state, candidate)
-    }
-
-    fn extend(
+    fn join_entry(
         &mut self,
-        candidate: &mut D::State,
-        state: &mut D::State,
-        round: Round,
-        widens: bool,
-    ) {
-        let (old, new) = (candidate.clone(), state.clone());
-        *candidate = if widens {
-            self.widen(old, new, round.count.saturating_sub(round.delay))
-        } else {
-            self.join(old, new)
-        };
-    }
-
-    fn keeps_instances(&self, _: &D::State) -> bool {
-        true
-    }
-
-    fn narrow(&mut self, candidate: &mut D::State, arrivals: Vec<D::State>) -> bool {
-        let Some(joined) = arrivals.into_iter().reduce(|one, other| self.join(one, other)) else {
-            return false;
-        };
-        let is_tighter = self.leq(&joined, candidate) && !self.leq(candidate, &joined);
-        if is_tighter {
-            *candidate = joined;
+        entry: Option<&D::State>,
+        new: D::State,
+        widenings: Option<u32>,
+    ) -> Option<D::State> {
+        let Some(entry) = entry else { return Some(new) };
+        if self.leq(&new, entry) {
+            return None;
         }
-        is_tighter
+        Some(match widenings {
+            Some(earlier) => self.widen(entry.clone(), new, earlier),
+            None => self.join(entry.clone(), new),
+        })
     }
 
-    fn may_include(&mut self, general: &D::State, specific: &D::State, _: Self::Epoch) -> bool {
-        self.may_subsume(general, specific)
-    }
-
-    fn collect(&mut self, state: &mut D::State) {
-        self.collect_garbage(state, true);
-    }
-
-    fn collect_if_grown(&mut self, state: &mut D::State) {
-        self.collect_garbage(state, false);
-    }
-}
-
-impl<D: Simple> Summaries for D {
-    type Summary = (D::State, Vec<D::State>);
-
-    fn skip(&mut self, env: &mut Env<'_>, _: FuncId, state: &mut D::State) {
-        env.globals.forget();
-        *state = self.top();
-    }
-
-    fn end_body(&mut self, func: FuncId, exits: &mut Vec<D::State>) {
-        exits.iter_mut().for_each(|exit| self.leave_body(func, exit));
-    }
-
-    fn without_callers(&self, func: FuncId, entry: &D::State) -> D::State {
-        self.reduce(entry, |var| is_shared(self, func, var))
-    }
-
-    fn summary(&mut self, entry: D::State, (): (), exits: Vec<D::State>) -> Self::Summary {
-        (entry, exits)
-    }
-
-    fn covers(&mut self, (general, _): &Self::Summary, entry: &mut D::State) -> Option<()> {
-        self.leq(entry, general).then_some(())
-    }
-
-    fn apply(
-        &mut self,
-        func: FuncId,
-        (_, exits): &Self::Summary,
-        entry: &D::State,
-        _: D::State,
-        (): &(),
-    ) -> Vec<Option<D::State>> {
-        let expand = |exit| Some(self.expand(entry, exit, |var| is_shared(self, func, var)));
-        exits.iter().map(expand).collect()
-    }
-}
-
-impl<D: Simple> Modular for D {
-    type Arguments = ();
-
-    fn arguments(&self, _: FuncId, _: &D::State) {}
-
-    fn any_arguments(&self, _: FuncId) {}
-
-    fn add_arguments((): &mut (), (): &(), _: u32) -> bool {
-        false
-    }
-
-    fn root(&mut self, _: FuncId, (): &()) -> D::State {
+    fn any_entry(&mut self, _: FuncId) -> D::State {
         self.top()
+    }
+
+    fn begin_unit(&mut self, _: Unit, entry: Option<&D::State>) -> D::State {
+        entry.cloned().unwrap_or_else(|| self.initial())
+    }
+
+    fn summarise(
+        &mut self,
+        _: Unit,
+        _: FuncId,
+        exits: Vec<D::State>,
+        earlier: Option<&Self::Summary>,
+    ) -> Option<Self::Summary> {
+        let mut all = earlier.map(|earlier| earlier.0.clone()).unwrap_or_default();
+        let mut has_grown = false;
+        for exit in exits {
+            let mut key = self.key(&exit, Level::Results);
+            if all.len() >= MAX_EXITS && !all.contains_key(&key) {
+                key = PartitionKey::NONE;
+            }
+            let known = all.get(&key).map(|(state, _)| state);
+            let growths = all.get(&key).map_or(0, |&(_, growths)| growths);
+            if let Some(grown) = self.join_entry(known, exit, growths.checked_sub(WIDENING_DELAY)) {
+                // The first analysis does not depend on its own result.
+                all.insert(key, (grown, growths + u32::from(earlier.is_some())));
+                has_grown = true;
+            }
+        }
+        has_grown.then_some(Exits(all))
+    }
+
+    fn expand(
+        &mut self,
+        call: Call,
+        caller: D::State,
+        _: &D::State,
+        Exits(exits): &Self::Summary,
+    ) -> Vec<D::State> {
+        let is_shared = |var| is_shared(self, call.func, var);
+        exits.values().map(|(exit, _)| Simple::expand(self, &caller, exit, is_shared)).collect()
+    }
+
+    fn skip(&mut self, _: FuncId, caller: &mut D::State) {
+        *caller = self.top();
     }
 }

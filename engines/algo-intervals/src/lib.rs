@@ -20,21 +20,15 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use algo_absint::{Analyser, Precision, Visit, WHOLE};
+use algo_absint::{Analyser, INLINING, Precision, Visit};
 use cfa::{NodeId, Program};
 use cpa_core::domain::{Detail, Interpretable};
 use cpa_core::{Assurance, Cx, Engine, Invariants, Outcome, Reason, Statistics, Stop, Verdict};
 use cpa_interval::{IntervalDomain, IntervalState, Transfer, ZonotopeDomain, Zonotopes};
 
 /// Inlines all calls, follows a few paths separately, and keeps loop invariants apart by flags.
-const FLAGS: Precision = Precision {
-    inlined: u64::MAX,
-    paths: 8,
-    partitions: 1,
-    delay: 2,
-    max_steps: 2_000_000,
-    ..WHOLE
-};
+const FLAGS: Precision =
+    Precision { paths: 8, partitions: 1, delay: 2, max_steps: 2_000_000, ..INLINING };
 /// Inlines all calls, follows a few paths separately, and keeps loop invariants apart by flags and
 /// by small counters.
 const COUNTERS: Precision = Precision { detail: Detail::Modes, ..FLAGS };

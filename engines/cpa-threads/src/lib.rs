@@ -76,7 +76,7 @@ use cfa::{
 };
 use cfa_analysis::CallGraph;
 use cpa_core::PartitionKey;
-use cpa_core::domain::{Cfg, Domain, Env, Level, Passes, Setting, Simple};
+use cpa_core::domain::{Cfg, Domain, Env, Level, Passes, Simple};
 use numeric::Interval;
 use rustc_hash::{FxHashMap, FxHashSet};
 use steps::Cost;
@@ -278,13 +278,9 @@ impl Passes for ThreadDomain {
         })
     }
 
-    fn begin_pass(&mut self, _setting: Setting) {
+    fn begin_pass(&mut self, _: bool) {
         self.obstacle = None;
         self.disciplines.clear();
-    }
-
-    fn is_exhausted(&self) -> bool {
-        self.obstacle.is_some()
     }
 
     fn is_valid(&self) -> bool {

@@ -16,6 +16,7 @@
 //! ```
 
 mod arenas;
+mod effects;
 mod scans;
 
 use std::collections::BTreeSet;
@@ -34,6 +35,7 @@ use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 pub use crate::arenas::BumpAllocators;
+pub use crate::effects::{Effect, Effects};
 pub use crate::scans::Scan;
 
 /// The most global variables whose values at the entry of a function are remembered.
@@ -120,12 +122,18 @@ pub struct Tables {
     pub may_execute_data: bool,
     /// Whether an execution ends at a copy between overlapping strings.
     pub checks_overlap: bool,
+    /// Whether an execution ends at an access outside of its object.
+    pub checks_bounds: bool,
+    /// Whether bytes may leave the program at edges that are not among the `outputs`.
+    pub has_unchecked_output: bool,
     /// The edges that check a buffer whose bytes leave the program.
     pub outputs: FxHashSet<EdgeId>,
     /// The number of edges of each function.
     pub sizes: Vec<usize>,
     /// What code that is not analysed may change.
     pub interference: Interference,
+    /// What each function may change.
+    pub effects: Effects,
 }
 
 impl Tables {
@@ -236,6 +244,9 @@ impl Tables {
             Vec::from_iter(module.exprs.ids().map(|id| *module.unplaced.get(&id).unwrap_or(&id)));
         let is_pointer = module.pointer_variables();
         list_heads.retain(|var| is_pointer[var.index()]);
+        let checks_bounds = [Fault::OutOfBoundsRead, Fault::OutOfBoundsWrite]
+            .iter()
+            .all(|fault| checked.options.faults.contains(fault));
         let bump_allocators = BumpAllocators::new(module, &edges, &is_pointer);
         Self {
             is_users,
@@ -247,6 +258,7 @@ impl Tables {
             initial,
             redundant,
             masks: masks(module, &edges, &calls),
+            effects: Effects::new(module, &edges, &calls),
             restored: restored_globals(module, &edges, &calls),
             calls_user: callers(
                 module,
@@ -279,6 +291,9 @@ impl Tables {
                 .collect(),
             may_execute_data: checked.calls.iter().any(|(name, ..)| maps_memory(name)),
             checks_overlap: checked.options.faults.contains(&Fault::OverlappingCopy),
+            checks_bounds,
+            has_unchecked_output: !checks_bounds
+                && checked.calls.iter().any(|(name, ..)| sends_bytes(name)),
             outputs: outputs(checked, &edges),
             sizes,
             interference: Interference::new(checked),

@@ -187,6 +187,9 @@ impl Heap {
         let exposed = other.exposure.classes.iter().map(|&class| renaming.class(class));
         self.absorb_exposure(exposed, other.exposure.is_total, other.exposure.is_transitive);
         self.has_given_up |= other.has_given_up;
+        if other.has_unanalysed_start {
+            self.note_unanalysed_start();
+        }
         Ok(renaming)
     }
 

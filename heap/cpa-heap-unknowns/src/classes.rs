@@ -36,8 +36,8 @@ pub enum Kind {
 pub struct ClassData {
     /// How the objects of the class are created.
     pub kind: Kind,
-    /// The declaration or allocation that the objects come from; `None` for the class of the global
-    /// variables.
+    /// The declaration or allocation that the objects come from; `None` for the global variables and
+    /// the anonymous classes.
     #[serde(skip)]
     pub origin: Option<Origin>,
     /// The edge that allocates the objects of the class.
@@ -139,6 +139,14 @@ impl ClassData {
         }
     }
 
+    /// Gives the unknowns of the class their greatest values. `word` is the type of sizes.
+    pub(crate) fn saturate(&mut self, word: cfa::IntTy) {
+        self.first_terminator = 0;
+        if self.size.is_empty() {
+            (self.size, self.is_many) = (Interval::of_type(word), true);
+        }
+    }
+
     /// A copy of the class data for saving, without the record of which units have read it.
     pub(crate) fn without_readers(&self) -> Self {
         let (readers, field_readers, extent_readers, holder_readers) = Default::default();
@@ -159,10 +167,15 @@ impl ClassData {
     }
 }
 
-/// The class of the global variables, followed by one for each declared object.
+/// The class of the global variables, the anonymous classes, and one for each declared object.
 pub(crate) fn declared_classes(module: &Module, tables: &Tables) -> Vec<ClassData> {
     let initialisers = Initialisers { module, contents: &tables.initial };
     let mut classes = vec![ClassData::new(Kind::Declared, None, Interval::constant(END.into()))];
+    for (kind, is_read_only) in
+        [(Kind::Heap, false), (Kind::Stack, false), (Kind::Library, false), (Kind::Library, true)]
+    {
+        classes.push(ClassData { is_read_only, ..ClassData::new(kind, None, NO_SIZE) });
+    }
     for (index, object) in module.objects.iter().enumerate() {
         let id = ObjectId::new(index);
         let is_stream = module.standard_streams.contains(&id);
@@ -233,7 +246,10 @@ impl Heap {
         Site { unit: self.schedule.current, calls, ..Site::of(self.edge, how) }
     }
 
-    fn add_class(&mut self, data: ClassData) -> Class {
+    fn add_class(&mut self, mut data: ClassData) -> Class {
+        if !self.has_fields() {
+            data.saturate(self.word);
+        }
         let class = Class(self.classes.len() as u32);
         self.sites.extend(data.site.clone().map(|site| (site, class)));
         self.classes.push(data);

@@ -124,7 +124,7 @@ impl Heap {
 
     /// Describes the relations between fields and the variants of tagged unions as C conditions,
     /// each with a source span at which one of its fields is read.
-    pub fn invariants(&self, checked: &CheckedModule) -> Vec<(Span, String)> {
+    pub(crate) fn described_invariants(&self, checked: &CheckedModule) -> Vec<(Span, String)> {
         let described = self.relations.iter().filter_map(|it| self.describe(checked, it));
         let fields = (0..self.fields.len() as u32).map(FieldId);
         let described =

@@ -171,7 +171,8 @@ impl Heap {
             Some(_) => return None,
             None => {}
         }
-        let is_pool = self.is_static(class) && self.class(class).wholes.is_empty();
+        let is_pool =
+            self.has_fields() && self.is_static(class) && self.class(class).wholes.is_empty();
         if !is_pool || !(alignment - 1..size).contains(&offset) {
             return None;
         }

@@ -4,7 +4,7 @@
 //! Each call records how its caller has changed the flags. So new flags reach all callees without an
 //! analysis of the units in between, and only the units that have read them become stale.
 
-use cpa_core::domain::Unit;
+use cpa_core::domain::{Schedule, Unit, Unknowns};
 use cpa_heap_values::flags::{Changes, FieldId, FlagVector, Flags};
 use indexmap::IndexMap;
 use rustc_hash::FxBuildHasher;
@@ -51,16 +51,20 @@ impl NewFields {
     }
 }
 
-impl Heap {
+impl Unknowns for Heap {
+    fn schedule(&mut self) -> &mut Schedule {
+        &mut self.schedule
+    }
+
     /// Adds the flag and scheduling entries for a new unit, which is not stale at first.
-    pub fn add_unit(&mut self) {
+    fn add_unit(&mut self) {
         self.flags.push(UnitFlags::default());
         self.schedule.add_unit();
     }
 
     /// Ends a round of the fixpoint by adding the delayed initial flags of new fields to the
     /// program's entry. If no unit is stale afterwards, no such flags are outstanding.
-    pub fn end_round(&mut self) {
+    fn end_round(&mut self) {
         loop {
             let latest = std::mem::take(&mut self.new_fields.of_this_round);
             let due = std::mem::replace(&mut self.new_fields.of_last_round, latest);
@@ -71,6 +75,16 @@ impl Heap {
         }
     }
 
+    fn refinements(&self) -> usize {
+        self.relations.len()
+    }
+
+    fn invariants(&self) -> Vec<(cfa::Span, String)> {
+        self.described_invariants(&self.ir)
+    }
+}
+
+impl Heap {
     /// Records that the current unit calls `callee` after the flag changes `changes`, and extends
     /// the entry flags of `callee` accordingly.
     pub fn note_call(&mut self, callee: Unit, changes: &Changes) {

@@ -33,7 +33,9 @@ impl Heap {
     /// Exposes `class`: a number may from now on be the address of one of its objects. Address
     /// arithmetic can lead from one part of a pool or arena to all other parts.
     pub(crate) fn expose_class(&mut self, class: Class) {
-        if std::mem::replace(&mut self.classes[class.index()].is_exposed, true) {
+        if !self.has_fields()
+            || std::mem::replace(&mut self.classes[class.index()].is_exposed, true)
+        {
             return;
         }
         self.exposure.classes.push(class);
@@ -98,7 +100,7 @@ impl Heap {
     /// Notes a read through a pointer with the [`Flags::WILD`] flags `wild`. The read uses all
     /// fields that the pointer may reach.
     pub fn note_wild_read(&mut self, wild: Flags) {
-        if wild.is_empty() {
+        if wild.is_empty() || !self.has_fields() {
             return;
         }
         if wild.contains(Flags::NUMBER) {
@@ -124,14 +126,26 @@ impl Heap {
     /// The classes of the objects that unanalysed code with the effects `damage` may change.
     pub fn changed_by(&mut self, damage: Damage) -> Vec<Class> {
         self.schedule.read(&mut self.census_readers);
-        let is_changed = |class: &Class| match self.class(*class).origin {
-            _ if self.class(*class).is_fixed => false,
+        let classes = (0..self.classes.len() as u32).map(Class);
+        classes.filter(|&class| self.is_changed_by(damage, class)).collect()
+    }
+
+    /// Whether code with the effects `damage` may change an object of `class`.
+    pub fn is_changed_by(&self, damage: Damage, class: Class) -> bool {
+        match self.class(class).origin {
+            _ if self.class(class).is_fixed || damage == Damage::None => false,
             Some(Origin::Declared(object)) => {
                 self.tables.interference.changes_object(damage, object)
             }
             Some(Origin::Allocated(_)) => true,
-            None => false,
-        };
-        (0..self.classes.len() as u32).map(Class).filter(is_changed).collect()
+            None => class.is_anonymous() && !self.has_fields(),
+        }
+    }
+
+    /// Notes the start of a thread or callback that is not analysed. All units then run again.
+    pub fn note_unanalysed_start(&mut self) {
+        if !std::mem::replace(&mut self.has_unanalysed_start, true) {
+            self.schedule.stale.insert_range(..);
+        }
     }
 }

@@ -156,6 +156,12 @@ pub struct Heap {
     pub users_edge: EdgeId,
     /// Whether a construct has been reached whose effects the domain does not cover.
     pub has_given_up: bool,
+    /// Whether a construct may be reached that starts a thread or callback which is not analysed.
+    pub has_unanalysed_start: bool,
+    /// What such code may change at any time, at the edge that is being analysed.
+    pub background: cpa_heap_tables::Effect,
+    /// All offsets in the [anonymous](Class::ANONYMOUS) classes; empty if the heap has fields.
+    pub anywhere: cpa_heap_values::targets::TargetSet,
     pub(crate) new_fields: NewFields,
 }
 
@@ -186,6 +192,9 @@ impl Heap {
             edge: EdgeId::new(0),
             users_edge: EdgeId::new(0),
             has_given_up: false,
+            has_unanalysed_start: false,
+            background: Default::default(),
+            anywhere: Default::default(),
             new_fields: NewFields::default(),
         }
     }
@@ -296,6 +305,10 @@ impl Heap {
         if let Some(field) = self.class(class).status {
             return field;
         }
+        if !self.has_fields() && class != Class::GLOBALS {
+            // No flag is ever read, so one field serves all classes.
+            return self.status(Class::GLOBALS);
+        }
         let field = self.pseudo_field(class);
         self.classes[class.index()].status = Some(field);
         if self.is_text(class) && !self.starts_terminated(class) {
@@ -327,6 +340,7 @@ impl Heap {
     /// The field that covers all elements of `place`. Extends an overlapping array field of the
     /// same layout, or creates a field, if necessary.
     pub fn field_at(&mut self, place: Place) -> FieldId {
+        assert!(self.has_fields(), "without that layer, states do not ask for fields");
         if let Some(field) = self.known_field(place) {
             return field;
         }

@@ -7,7 +7,7 @@
 //! ```
 //! use std::sync::Arc;
 //!
-//! use cpa_core::domain::Unit;
+//! use cpa_core::domain::{Unit, Unknowns};
 //! use cpa_heap_unknowns::{Heap, Source};
 //! use cpa_heap_values::hull::Values;
 //! use cpa_heap_values::targets::{Class, Place};
@@ -33,6 +33,7 @@
 //! | `exposure` | the objects that numbers may point to |
 //! | `relations`, `variants`, `description` | invariants between two fields; tagged unions; their text |
 //! | `owners` | the fields that hold the only pointers to their objects |
+//! | `saturation` | the heap without fields |
 //! | `divisions` | pools and arenas |
 //! | `absorption`, `saved` | the join of two copies; the unknowns as plain data, for an edited program |
 
@@ -45,6 +46,7 @@ mod exposure;
 mod heap;
 mod owners;
 mod relations;
+mod saturation;
 mod saved;
 mod variants;
 

@@ -11,7 +11,7 @@ impl Heap {
     /// Whether ownership is tracked for the objects of a class.
     pub fn is_ownable(&self, class: Class) -> bool {
         let data = self.class(class);
-        data.allocation.is_some() && data.kind != Kind::Stack
+        self.has_fields() && data.allocation.is_some() && data.kind != Kind::Stack
     }
 
     /// Whether ownership is tracked for the class of any of `targets`.

@@ -71,15 +71,15 @@ pub struct Restoration<'a> {
     /// The correspondence between the earlier program and the edited one.
     pub edit: &'a Correspondence,
     /// For each saved unit restored so far, its counterpart in the edited program, if any.
-    pub units: Vec<Option<Unit>>,
+    pub units: &'a [Option<Unit>],
     classes: Vec<Option<Class>>,
     fields: Vec<Option<FieldId>>,
 }
 
 impl<'a> Restoration<'a> {
-    /// Starts the restoration of `saved` for the program after `edit`.
-    pub fn new(saved: &'a SavedHeap, edit: &'a Correspondence) -> Self {
-        Self { saved, edit, units: Vec::new(), classes: Vec::new(), fields: Vec::new() }
+    /// Starts the restoration of `saved` for the program after `edit`, given the `units` so far.
+    pub fn new(saved: &'a SavedHeap, edit: &'a Correspondence, units: &'a [Option<Unit>]) -> Self {
+        Self { saved, edit, units, classes: Vec::new(), fields: Vec::new() }
     }
 
     /// The counterpart of the saved `class` in `heap`, added if necessary. The unit that allocates
@@ -87,14 +87,15 @@ impl<'a> Restoration<'a> {
     /// counterpart.
     pub fn add_class(&self, heap: &mut Heap, class: Class) -> Option<Class> {
         let data = &self.saved.classes[class.index()];
-        if class == Class::GLOBALS {
+        if class < Class::FIRST_DECLARED {
             return Some(class);
         }
         if data.kind == Kind::Block || !data.wholes.is_empty() {
             return None;
         }
         let Some(site) = &data.site else {
-            let own = Class::declared(self.edit.object(cfa::ObjectId::new(class.index() - 1))?);
+            let object = cfa::ObjectId::new(class.index() - Class::FIRST_DECLARED.index());
+            let own = Class::declared(self.edit.object(object)?);
             return (heap.class(own).is_fixed == data.is_fixed).then_some(own);
         };
         let calls = site.calls.iter().map(|&call| self.edit.edge(call)).collect::<Option<_>>()?;

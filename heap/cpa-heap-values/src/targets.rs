@@ -21,13 +21,27 @@ const MIN_DISTANCE: i128 = 4;
 pub struct Class(pub u32);
 
 impl Class {
-    /// One object whose fields are the global variables. The declared objects follow it.
+    /// One object whose fields are the global variables.
     pub const GLOBALS: Self = Self(0);
+
+    /// The targets of a pointer about which nothing is known. Each stands for all objects that fail the
+    /// same checks: those on the heap, on the stack, the other writable ones, and the read-only ones.
+    /// Unlike all other classes, these share their objects with others.
+    pub const ANONYMOUS: [Self; 4] = [Self(1), Self(2), Self(3), Self(4)];
+
+    /// The class of the first declared object.
+    pub const FIRST_DECLARED: Self = Self(5);
+
+    /// Whether this is one of the [`ANONYMOUS`](Self::ANONYMOUS) classes.
+    #[inline]
+    pub fn is_anonymous(self) -> bool {
+        Self::GLOBALS < self && self < Self::FIRST_DECLARED
+    }
 
     /// The class of a declared object.
     #[inline]
     pub fn declared(object: cfa::ObjectId) -> Self {
-        Self(object.index() as u32 + 1)
+        Self(object.index() as u32 + Self::FIRST_DECLARED.0)
     }
 
     /// The position of the class in tables of all classes.
@@ -214,7 +228,10 @@ impl Place {
 
     /// Whether the two may have a byte in common.
     pub fn overlaps(self, other: Self) -> bool {
-        if self.class != other.class || self.end() <= other.first || other.end() <= self.first {
+        if self.class != other.class && !self.class.is_anonymous() && !other.class.is_anonymous()
+            || self.end() <= other.first
+            || other.end() <= self.first
+        {
             return false;
         }
         let period = gcd(self.stride, other.stride);
@@ -443,9 +460,18 @@ impl TargetSets {
         self.get(set).binary_search_by_key(&class, |target| target.class).is_ok()
     }
 
-    /// Whether two sets have a class in common.
+    /// Whether a set has an [anonymous](Class::ANONYMOUS) class.
+    #[inline]
+    pub fn is_anonymous(&self, set: TargetSet) -> bool {
+        self.get(set).first().is_some_and(|target| target.class.is_anonymous())
+    }
+
+    /// Whether two sets may have an object in common.
     #[inline]
     pub fn intersect(&self, one: TargetSet, other: TargetSet) -> bool {
+        if self.is_anonymous(one) || self.is_anonymous(other) {
+            return !one.is_empty() && !other.is_empty();
+        }
         self.digests[one.0 as usize].0 & self.digests[other.0 as usize].0 != 0
             && (one == other || self.get(one).iter().any(|it| self.has_class(other, it.class)))
     }

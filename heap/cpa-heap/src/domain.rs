@@ -3,35 +3,24 @@
 
 use std::sync::Arc;
 
-use cfa::{CheckedModule, EdgeId, Fault, FuncId, Op, Program, Step, VarId};
+use cfa::{
+    CheckedModule, EdgeId, ExprId, Exprs, Fault, FuncId, NodeId, Op, Program, Span, Step, VarId,
+};
+use cfa_analysis::Damage;
 use cpa_core::PartitionKey;
-use cpa_core::domain::{Cfg, Detail, Domain, Env, Level, Passes, Setting, Simple, Unit, Units};
+use cpa_core::domain::{Cfg, Detail, Domain, Env, Level, Passes, Unknowns};
 use cpa_heap_tables::Tables;
 use cpa_heap_unknowns::Heap;
 use cpa_heap_values::flags::Flags;
+use cpa_heap_values::layers::Layers;
 use linear_forms::form::Form;
 use linear_forms::generalisation::Purpose;
 use linear_forms::numbers::Infeasible;
-use rustc_hash::FxHashMap;
 
-use crate::keys::Key;
-use crate::saved::FixpointStore;
 use crate::state::{Cell, Frame, State, Value};
 use crate::transfer::Transfer;
-use crate::units::UnitData;
+use crate::unanalysed::background;
 
-/// The faults that must be checked, since the domain relies on executions ending at each of them.
-const REQUIRED_CHECKS: [Fault; 9] = [
-    Fault::NullDereference,
-    Fault::InvalidPointer,
-    Fault::OutOfBoundsRead,
-    Fault::OutOfBoundsWrite,
-    Fault::UseAfterFree,
-    Fault::UseAfterScope,
-    Fault::WriteToConstant,
-    Fault::InvalidFree,
-    Fault::DoubleFree,
-];
 /// The number of symbols or objects beyond which a state is garbage-collected.
 const MAX_GARBAGE: usize = 250;
 /// The number of widenings at a loop head from which each result is normalised by a further join,
@@ -46,40 +35,21 @@ const LAST_CELLS: u32 = 24;
 pub struct HeapDomain {
     pub(crate) cfg: Cfg,
     pub(crate) heap: Heap,
-    pub(crate) units: Vec<UnitData>,
-    pub(crate) by_key: FxHashMap<Key, Unit>,
-    /// The number of contexts for which each function has a unit.
-    pub(crate) contexts: FxHashMap<FuncId, usize>,
-    /// The units whose analysis is suspended, each with the edge of its call.
-    pub(crate) active: Vec<(Unit, EdgeId)>,
-    pub(crate) store: Option<Arc<FixpointStore>>,
+    /// The layers that are switched on, except in a modular pass.
+    layers: Layers,
 }
 
 impl HeapDomain {
-    /// Creates the domain for the module `checked`. `None` unless the module checks all faults in
-    /// `REQUIRED_CHECKS`.
-    pub fn of(checked: &Arc<CheckedModule>) -> Option<Self> {
-        if !REQUIRED_CHECKS.iter().all(|fault| checked.options.faults.contains(fault)) {
-            return None;
-        }
-        Some(Self::empty(Arc::clone(checked), Arc::new(Tables::new(checked))))
+    /// Creates the domain for the module `checked`, with all layers.
+    pub fn of(checked: &Arc<CheckedModule>) -> Self {
+        let heap = Heap::new(Arc::clone(checked), Arc::new(Tables::new(checked)));
+        Self { cfg: Cfg::Module(Arc::clone(checked)), heap, layers: Layers::all() }
     }
 
-    /// The domain before a pass, with the start of the program as its only unit.
-    fn empty(ir: Arc<CheckedModule>, tables: Arc<Tables>) -> Self {
-        let mut domain = Self {
-            cfg: Cfg::Module(Arc::clone(&ir)),
-            heap: Heap::new(ir, tables),
-            units: Vec::new(),
-            by_key: FxHashMap::default(),
-            contexts: FxHashMap::default(),
-            active: Vec::new(),
-            store: None,
-        };
-        domain.unit_with(Key::Start);
-        domain.units[Unit::START.index()].is_called = true;
-        domain.heap.schedule.stale.grow_and_insert(Unit::START.index());
-        domain
+    /// Restricts the following passes to some `layers`.
+    #[must_use]
+    pub fn with_layers(self, layers: Layers) -> Self {
+        Self { layers, ..self }
     }
 
     /// A key for how a function ends in `state`: by a non-local jump or not, and with what kind of
@@ -115,13 +85,14 @@ impl HeapDomain {
         let is_users = |edge: &EdgeId| !module.is_model(module.func_of(edge.index()));
         let users_edge = env.calls.iter().copied().chain([edge]).rfind(is_users);
         (self.heap.edge, self.heap.users_edge) = (edge, users_edge.unwrap_or(edge));
+        self.heap.background = background(&self.heap, env.calls, edge);
     }
 
     fn enter(
         &mut self,
         mut state: State,
         func: FuncId,
-        args: &[cfa::ExprId],
+        args: &[ExprId],
     ) -> Result<State, Infeasible> {
         let mut frame = Frame::with_capacity(args.len());
         for (&param, &arg) in self.cfg.func(func).params.iter().zip(args) {
@@ -154,23 +125,27 @@ impl HeapDomain {
 }
 
 impl Domain for HeapDomain {
-    const NAME: &str = "heap";
+    const NAME: &str = "memory";
     type State = State;
 
     fn cfg(&self) -> &Cfg {
         &self.cfg
     }
 
-    /// Marks the pass as given up and returns a placeholder, because the domain has no state that
-    /// leaves the heap unconstrained.
     fn top(&mut self) -> State {
-        self.heap.has_given_up = true;
+        let mut state = self.initial();
+        state.pass_call(&mut self.heap, Damage::All, true);
+        state
+    }
+
+    fn initial(&mut self) -> State {
         State::empty(2)
     }
 
     fn post(&mut self, env: &mut Env<'_>, mut state: State, step: Step, next: &mut Vec<State>) {
         let (ir, edge) = (Arc::clone(&self.heap.ir), step.edge());
         self.move_to(edge, env);
+        state.suffer_background(&mut self.heap);
         if state.objects.len() > 2 * MAX_GARBAGE && edge.index() % MAX_GARBAGE == 0 {
             // One block may initialise a large table of addresses.
             self.collect_garbage(&mut state, true);
@@ -203,6 +178,7 @@ impl Domain for HeapDomain {
             unreachable!("only assumptions branch")
         };
         self.move_to(edge, env);
+        state.suffer_background(&mut self.heap);
         let heap = &mut self.heap;
         let sides = match state.truth(heap, cond) {
             Err(Infeasible) => return,
@@ -298,11 +274,7 @@ impl Domain for HeapDomain {
     }
 }
 
-impl Simple for HeapDomain {
-    fn leave_body(&mut self, func: FuncId, state: &mut State) {
-        state.forget_locals(&mut self.heap, func);
-    }
-
+impl Passes for HeapDomain {
     fn may_subsume(&mut self, general: &State, specific: &State) -> bool {
         general.may_include(&self.heap, specific)
     }
@@ -326,18 +298,22 @@ impl Simple for HeapDomain {
                 std::mem::replace(state, State::empty(0)).collected(&mut self.heap, Purpose::Merge);
         }
     }
-}
 
-impl Passes for HeapDomain {
     fn new(program: &Arc<Program>, cfg: &Cfg) -> Option<Self> {
-        Self::of(&program.checked).filter(|_| matches!(cfg, Cfg::Module(_)))
+        matches!(cfg, Cfg::Module(_)).then(|| Self::of(&program.checked))
     }
 
-    fn begin_pass(&mut self, setting: Setting) {
-        let empty = Self::empty(Arc::clone(&self.heap.ir), Arc::clone(&self.heap.tables));
-        *self = empty.with_store(self.store.take());
-        self.heap.is_coarse = setting.detail == Detail::Coarse;
-        self.restore();
+    fn begin_pass(&mut self, is_modular: bool) {
+        self.heap = Heap::new(Arc::clone(&self.heap.ir), Arc::clone(&self.heap.tables));
+        self.heap.select_layers(if is_modular {
+            self.layers - Layers::FIELDS
+        } else {
+            self.layers
+        });
+    }
+
+    fn set_detail(&mut self, detail: Detail) {
+        self.heap.is_coarse = detail == Detail::Coarse;
     }
 
     fn is_valid(&self) -> bool {
@@ -348,7 +324,22 @@ impl Passes for HeapDomain {
         !fault.is_leak() && fault != Fault::UninitializedRead
     }
 
-    fn units(&mut self) -> Option<&mut dyn Units<State>> {
-        Some(self)
+    fn unknowns(&mut self) -> Option<&mut dyn Unknowns> {
+        Some(&mut self.heap)
+    }
+
+    fn apply_loop(&mut self, head: NodeId, entry: &State) -> Option<Vec<State>> {
+        let &scan = self.heap.tables.scans.get(&head)?;
+        self.exits_of_scan(scan, entry)
+    }
+
+    fn conditions(&self, state: &State, func: FuncId, exprs: &mut Exprs) -> Vec<ExprId> {
+        state.conditions(&self.heap, func, exprs)
+    }
+
+    fn describe(&mut self, states: &[&State], place: Span) -> Vec<String> {
+        let views = Vec::from_iter(states.iter().map(|state| state.view(&self.heap)));
+        let joined = views.into_iter().reduce(|one, other| self.join(one, other));
+        joined.map(|state| state.describe(&self.heap, place)).unwrap_or_default()
     }
 }

@@ -126,7 +126,9 @@ impl State {
                 (0..2).any(|side| positions[side].is_some_and(|at| sides[side].cells[at].is_dirty));
             result.cells.push(cell);
         }
-        result.changes = sides[0].changes.join(&sides[1].changes);
+        if heap.has_fields() {
+            result.changes = sides[0].changes.join(&sides[1].changes);
+        }
         result
     }
 

@@ -3,15 +3,13 @@
 
 use std::sync::Arc;
 
-use cfa::{EdgeId, FuncId, Scope, VarId};
-use cpa_core::domain::Unit;
+use cfa::{FuncId, Scope, VarId};
 use cpa_heap_values::flags::Flags;
 use cpa_heap_values::targets::{Class, Place};
 use serde::{Deserialize, Serialize};
 
 use crate::HeapDomain;
 use crate::state::{State, Value};
-use crate::units::UnitData;
 
 /// The maximum total number of edges in the context-specific units of a function. One further unit
 /// serves all remaining calls.
@@ -28,7 +26,7 @@ const MAX_MASK_CONTEXTS: usize = 16;
 
 /// The property of one argument by which calling contexts are distinguished.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(crate) enum Passed {
+pub enum Passed {
     /// A pointer to a writable declared object, or to an allocated structure of one class. A
     /// pointer to a member also has the member's offset.
     Object(Class, Option<i128>),
@@ -41,32 +39,11 @@ pub(crate) enum Passed {
 
 pub(crate) type Context = smallvec::SmallVec<[Passed; 4]>;
 
-/// Identifies an analysis unit: the program start, a function in a calling context, or one call of
-/// a library model.
-#[derive(Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(crate) enum Key {
-    /// The start of the program.
-    #[default]
-    Start,
-    /// The function `func`, for the calls whose arguments have the properties in `context`.
-    Function { func: FuncId, context: Context },
-    /// A library model, for one call by the user in the unit `owner`.
-    Model { func: FuncId, call: EdgeId, owner: Unit },
-}
-
-impl Key {
-    pub(crate) fn func(&self) -> Option<FuncId> {
-        match *self {
-            Self::Start => None,
-            Self::Function { func, .. } | Self::Model { func, .. } => Some(func),
-        }
-    }
-}
-
 impl HeapDomain {
-    /// The unit for an entry state. The calls of a function get one for each combination of
-    /// objects that they pass, so `grow(&line, &line_size)` and `grow(&name, &name_size)` stay apart.
-    pub(crate) fn unit_of(&mut self, func: FuncId, entry: &State) -> Unit {
+    /// The context of a call of `func` in the state `entry`, and how many units the function may have.
+    /// Each combination of passed objects is a context, so `grow(&line, &line_size)` and
+    /// `grow(&name, &name_size)` stay apart.
+    pub(crate) fn context_of(&mut self, func: FuncId, entry: &State) -> (Context, usize) {
         if let Some(masks) = Arc::clone(&self.heap.tables).masks.get(&func) {
             let mut bits = 0_u64;
             for &var in masks {
@@ -75,12 +52,7 @@ impl HeapDomain {
                     .is_some_and(|it| !entry.flags_of(&mut self.heap, it).contains(Flags::ZERO));
                 bits = bits.rotate_left(1) | u64::from(is_set);
             }
-            let key = Key::Function { func, context: smallvec::smallvec![Passed::Masks(bits)] };
-            if self.by_key.contains_key(&key)
-                || self.contexts.get(&func).is_none_or(|&it| it < MAX_MASK_CONTEXTS)
-            {
-                return self.unit_with(key);
-            }
+            return (smallvec::smallvec![Passed::Masks(bits)], MAX_MASK_CONTEXTS);
         }
         let (heap, size) = (&self.heap, self.heap.tables.sizes[func.index()]);
         let passed = |&(param, value): &(VarId, Value)| {
@@ -119,26 +91,6 @@ impl HeapDomain {
         };
         let has_temporary = context.iter().any(is_temporary);
         let most = if has_temporary { MAX_VARIADIC_EDGES } else { MAX_CLONED_EDGES };
-        let key = Key::Function { func, context };
-        let known = self.contexts.get(&func).copied().unwrap_or(0);
-        if !self.by_key.contains_key(&key) && (known + 1) * size > most {
-            return self.unit_with(Key::Function { func, context: Context::new() });
-        }
-        self.unit_with(key)
-    }
-
-    /// The unit with a key, which is added if it is new.
-    pub(crate) fn unit_with(&mut self, key: Key) -> Unit {
-        if let Some(&known) = self.by_key.get(&key) {
-            return known;
-        }
-        let unit = Unit::new(self.units.len());
-        if let Key::Function { func, .. } = key {
-            *self.contexts.entry(func).or_default() += 1;
-        }
-        self.by_key.insert(key.clone(), unit);
-        self.units.push(UnitData { key, ..UnitData::default() });
-        self.heap.add_unit();
-        unit
+        (context, most / size.max(1))
     }
 }

@@ -8,7 +8,7 @@
 //! ```
 //! use std::sync::Arc;
 //!
-//! use algo_absint::{Analyser, UNITS};
+//! use algo_absint::{Analyser, PRECISE};
 //! use cfa::{Category, Options, Property, Source};
 //!
 //! let text = "void *malloc(unsigned long); int more(void);
@@ -24,9 +24,9 @@
 //! let source = Source { name: "list.c".into(), text: text.into() };
 //! let program = Arc::new(cfa_c::load(&[source], &options)?);
 //!
-//! let domain = cpa_heap::HeapDomain::of(&program.checked).expect("accesses are checked");
+//! let domain = cpa_heap::HeapDomain::of(&program.checked);
 //! let mut analyser = Analyser::with_domain(domain);
-//! analyser.refine(&cpa_core::Cx::unlimited(), UNITS).expect("there is no limit");
+//! analyser.refine(&cpa_core::Cx::unlimited(), PRECISE).expect("there is no limit");
 //! let feasible = analyser.feasible(&program);
 //! assert!(!program.targets(&property).iter().any(|&node| feasible.reaches(&program, node)));
 //! # Ok::<(), cfa_c::LoadError>(())
@@ -50,10 +50,13 @@
 //! | `join` | anti-unification |
 //! | `keys`, `units` | the calls that share a unit; the entry and exit states of functions |
 //! | `forks`, `saved` | the merge of copies of the fixpoint; its use for an edited program |
+//! | `unanalysed`, `anonymous` | code that is not analysed; pointers about which nothing is known |
+//! | `export` | states as text, and as conditions |
 //! | `membership` | for the self-check: the meaning of states |
 
 mod cells;
 mod domain;
+mod export;
 mod fields;
 mod forks;
 mod join;
@@ -63,8 +66,9 @@ mod saved;
 mod scalars;
 mod state;
 mod transfer;
+mod unanalysed;
 mod units;
 
+pub use cpa_heap_values::layers::Layers;
 pub use domain::HeapDomain;
-pub use saved::{FixpointStore, SavedFixpoint};
 pub use state::State;

@@ -70,7 +70,7 @@ impl Concretisation for HeapDomain {
         membership.variables()?;
         membership.cells()?;
         membership.terminators()?;
-        membership.fields()
+        if self.heap.has_fields() { membership.fields() } else { Ok(()) }
     }
 
     fn size(&self, state: &State) -> usize {
@@ -105,7 +105,7 @@ impl State {
                 || has_cell(heap.field(field).place.class)
                 || has_pending_object(heap.field(field).place.class)
         };
-        (0..heap.fields.len() as u32).map(FieldId).all(has_flags)
+        (!heap.has_fields() || (0..heap.fields.len() as u32).map(FieldId).all(has_flags))
             && self.frames.iter().zip(&other.frames).all(includes)
     }
 
@@ -267,6 +267,7 @@ impl Membership<'_> {
 
     fn may_belong(&self, instance: Instance, class: Class) -> bool {
         match self.execution.creator(instance) {
+            _ if class.is_anonymous() => true,
             Creator::Declaration(object) => class == Class::declared(object),
             Creator::Allocation(edge) => {
                 self.heap.class(class).allocation.is_some_and(|own| own.index() == edge)

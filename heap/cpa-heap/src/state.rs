@@ -291,7 +291,9 @@ impl State {
         let mut flags = Flags::empty();
         if heap.class(class).kind == Kind::Stream {
             let status = heap.status(class);
-            flags = self.flags_of(heap, status) & Flags::RELEASED;
+            if heap.has_fields() || heap.tables.effects.closes_streams {
+                flags = self.flags_of(heap, status) & Flags::RELEASED;
+            }
         }
         let (size, length) = (heap.size(class).low, heap.length_of_fixed_string(class));
         self.add_object(Object {
@@ -307,14 +309,20 @@ impl State {
     /// The flags of `field` in this state. Records the read, so that the current unit becomes stale
     /// if the field's entry flags grow.
     pub(crate) fn flags_of(&self, heap: &mut Heap, field: FieldId) -> Flags {
+        if !heap.has_fields() {
+            return Flags::all();
+        }
         heap.note_use(field);
         let unit = &mut heap.flags[heap.schedule.current.index()];
         unit.read.set(field, Flags::all());
-        self.changes.get(field, &unit.entry)
+        self.changes.get(field, &unit.entry) | crate::unanalysed::background_flags(heap, field)
     }
 
     /// A pointer with the given `flags` and no known target.
     pub(crate) fn stray_pointer(&mut self, heap: &Heap, flags: Flags, ty: IntTy) -> Value {
+        if !heap.has_fields() && flags.contains(Flags::FOREIGN) {
+            return self.anonymous_pointer(heap, ty);
+        }
         let object = self.add_object(Object::without_targets(flags, Some(heap.users_edge)));
         Value::pointer(object, Form::ZERO, ty)
     }

@@ -6,8 +6,8 @@ use cfa::{
     AllocKind, Choice, Construct, ExprId, ExprKind, Filling, HavocOrigin, ObjectOp, Op, Scope,
     VarId,
 };
-use cfa_analysis::Damage;
 use cfa_analysis::stack_slots::slot_of;
+use cfa_analysis::{Damage, Interference};
 use cpa_core::domain::{Alarms, Env};
 use cpa_heap_unknowns::{Heap, Kind, Site};
 use cpa_heap_values::flags::Flags;
@@ -120,7 +120,11 @@ impl Transfer<'_, '_> {
                     (state.evaluate(heap, addr)?, Form::constant((ty.bits / 8).into()));
                 let (object, offset) =
                     state.check_access(heap, pointer, bytes, false, self.env.alarms)?;
-                let value = state.load(heap, object, offset, ty, is_pointer)?;
+                let may_stray = state.may_stray(heap, object, &offset, &bytes);
+                let mut value = state.load(heap, object, offset, ty, is_pointer)?;
+                if may_stray && value.object.is_none() && !is_pointer {
+                    value = state.any_number(ty);
+                }
                 state.assign(heap, var, value)?;
             }
             Op::Zero { addr, size, .. } => {
@@ -232,7 +236,8 @@ impl Transfer<'_, '_> {
         if let Some(&pointer) = heap.tables.callees.get(&heap.edge) {
             let pointer = state.evaluate(heap, pointer)?;
             let has_targets = pointer.object.is_some_and(|it| !state.object(it).targets.is_empty());
-            let may_be_code = has_targets && heap.tables.may_execute_data;
+            let may_be_code = has_targets && heap.tables.may_execute_data
+                || pointer.object.is_some_and(|it| state.is_anonymous(heap, it));
             let flags = state.pointer_flags(&pointer);
             // The addresses of a ROM among the devices count as having no object.
             let may_be_rom =
@@ -242,9 +247,8 @@ impl Transfer<'_, '_> {
                 return Err(Infeasible);
             }
         }
-        if construct.may_interfere() {
-            heap.has_given_up = true;
-            return Err(Infeasible);
+        if Interference::is_start(construct) {
+            heap.note_unanalysed_start();
         }
         let closes_streams = construct.may_close_streams() || !construct.is_call();
         state.pass_call(heap, Damage::of(construct), closes_streams);

@@ -2,10 +2,9 @@
 //! Functions as units of the fixpoint: their entry states, their exit states, and calls.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
-use cfa::{CheckedModule, EdgeId, FuncId, NodeId, Scope, Span, VarId};
-use cpa_core::domain::{Readers, Unit, Units};
+use cfa::{FuncId, Scope, VarId};
+use cpa_core::domain::{Call, Calls, Domain, Unit};
 use cpa_heap_unknowns::{Heap, Kind};
 use cpa_heap_values::flags::{Changes, FlagVector, Flags};
 use cpa_heap_values::targets::Class;
@@ -13,49 +12,35 @@ use linear_forms::form::{Form, Symbol};
 use linear_forms::generalisation::Purpose;
 use linear_forms::numbers::Infeasible;
 use numeric::Interval;
-use rustc_hash::FxHashMap;
+use serde::{Deserialize, Serialize};
 
 use crate::HeapDomain;
-use crate::keys::Key;
+use crate::keys::Context;
 use crate::state::{Cell, Frame, Object, ObjectIndex, Sharing, State, Value};
 
-/// How often one call may enlarge the entry state of a unit before the state is widened. Exit
-/// states have the same delay.
+/// How often the exit states of a recursive function may grow before they lose thresholds.
 const WIDENING_DELAY: u32 = 2;
 /// The maximum number of clean cells in the entry state or an exit state of a unit.
 const MAX_PASSED_CELLS: usize = 16;
 /// The maximum number of cells that are passed to a function, and back, in a coarse pass.
 const FEW_PASSED_CELLS: usize = 2;
 
-/// What has happened to a unit since the fixpoint was last split into forks.
-#[derive(Clone, Copy, Default)]
-pub(crate) struct Updates {
-    pub(crate) is_analysed: bool,
-    pub(crate) has_entry_grown: bool,
-    /// Whether the unit's exit states or the set of fields that it uses have changed.
-    pub(crate) have_exits_changed: bool,
+/// What a function does for all calls of its unit.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub struct Summary {
+    /// The exit states, keyed by how the function ends. Their frames hold the arguments and the result.
+    pub(crate) exits: BTreeMap<u64, State>,
+    /// The fields that the function and its callees use.
+    pub(crate) uses: FlagVector,
+    /// How often the exit states have been widened. That is no part of the meaning.
+    #[serde(skip)]
+    growths: u32,
 }
 
-/// What the fixpoint computation has found about one unit. Forks of the domain share the states.
-#[derive(Clone, Default)]
-pub(crate) struct UnitData {
-    pub(crate) key: Key,
-    /// Whether this pass has reached a call of the unit. Until then, any states of the unit come
-    /// from a saved fixpoint.
-    pub(crate) is_called: bool,
-    /// The entry state of the unit, with one frame for the parameters and no flag changes.
-    pub(crate) entry: Option<Arc<State>>,
-    /// How often each call has enlarged the entry state.
-    pub(crate) growths: FxHashMap<EdgeId, u32>,
-    /// The exit states, keyed by how the function ends. Their frames hold the arguments and the
-    /// result.
-    pub(crate) exits: Arc<BTreeMap<u64, State>>,
-    pub(crate) exit_growths: u32,
-    /// The fields that the unit has used, as last reported to its callers. `None` before the unit's
-    /// first analysis.
-    pub(crate) uses: Option<FlagVector>,
-    pub(crate) callers: Readers,
-    pub(crate) updates: Updates,
+impl PartialEq for Summary {
+    fn eq(&self, other: &Self) -> bool {
+        self.exits == other.exits && self.uses == other.uses
+    }
 }
 
 impl State {
@@ -121,6 +106,9 @@ impl State {
             {
                 self.acquire(heap, object);
             }
+        }
+        if !heap.has_fields() {
+            return Vec::new();
         }
         self.evict_library_cells(heap);
         let mut is_used = vec![None; self.cells.len()];
@@ -453,94 +441,146 @@ impl Import<'_> {
     }
 }
 
-impl HeapDomain {
-    /// The flags that `unit` may have set when it returns. The current unit is analysed again if
-    /// these flags grow.
-    pub(crate) fn flags_set_by(&mut self, unit: Unit) -> FlagVector {
-        let data = &mut self.units[unit.index()];
-        self.heap.schedule.read(&mut data.callers);
-        data.exits.values().fold(FlagVector::default(), |all, exit| all.union(&exit.changes.set))
+impl Summary {
+    /// Makes the exit states include those of an `earlier` summary, by widening.
+    fn widen(&mut self, heap: &mut Heap, earlier: &Self) {
+        self.growths = earlier.growths;
+        let purpose = Purpose::Widen(earlier.growths.saturating_sub(WIDENING_DELAY));
+        for (&key, old) in &earlier.exits {
+            let mut grown = old.clone();
+            if let Some(new) = self.exits.get_mut(&key)
+                && !old.includes(heap, new, false)
+            {
+                grown = State::join(heap, [&mut grown, new], purpose);
+            }
+            self.growths += u32::from(grown.numbers != old.numbers && grown.changes == old.changes);
+            self.exits.insert(key, grown);
+        }
     }
 }
 
-impl Units<State> for HeapDomain {
-    fn is_allocator(&self, func: FuncId) -> bool {
-        self.heap.tables.allocators.contains(&func)
+impl Calls for HeapDomain {
+    type Context = Context;
+    type Summary = Summary;
+
+    fn finer_context(&mut self, func: FuncId, caller: &State) -> Option<(Context, usize)> {
+        Some(self.context_of(func, caller))
     }
 
-    fn apply_model(&mut self, func: FuncId, entry: &State) -> Option<Vec<State>> {
-        self.exits_of_model(func, entry)
+    fn reduce(&mut self, call: Call, caller: &mut State, summary: Option<&Summary>) -> State {
+        let heap = &mut self.heap;
+        heap.edge = call.edge;
+        if heap.has_fields() {
+            caller.remember_saved_globals(heap, call.func);
+        }
+        let cells = caller.export(heap, summary.map(|summary| &summary.uses));
+        heap.note_call(call.unit, &caller.changes);
+        caller.exported(heap, cells)
     }
 
-    fn apply_loop(&mut self, head: NodeId, entry: &State) -> Option<Vec<State>> {
-        let &scan = self.heap.tables.scans.get(&head)?;
-        self.exits_of_scan(scan, entry)
+    fn join_entry(
+        &mut self,
+        entry: Option<&State>,
+        mut new: State,
+        widenings: Option<u32>,
+    ) -> Option<State> {
+        let heap = &mut self.heap;
+        let Some(entry) = entry else { return Some(new.collected(heap, Purpose::Interface(None))) };
+        if entry.is_vacuous() && new.frame().is_empty() || entry.includes(heap, &mut new, true) {
+            return None;
+        }
+        let joined =
+            State::join(heap, [&mut entry.clone(), &mut new], Purpose::Interface(widenings));
+        (joined != *entry).then_some(joined)
     }
 
-    fn call(&mut self, edge: EdgeId, func: FuncId, state: &mut State, is_exclusive: bool) -> Unit {
-        let current = self.heap.schedule.current;
-        let owner = match self.units[current.index()].key {
-            Key::Model { owner, .. } => owner,
-            Key::Start | Key::Function { .. } => current,
-        };
-        let unit = if is_exclusive {
-            self.unit_with(Key::Model { func, call: edge, owner })
-        } else {
-            self.unit_of(func, state)
-        };
-        let (heap, data) = (&mut self.heap, &mut self.units[unit.index()]);
-        heap.edge = edge;
-        state.remember_saved_globals(heap, func);
-        let cells = state.export(heap, data.uses.as_ref());
-        heap.note_call(unit, &state.changes);
-        let mut has_grown = !std::mem::replace(&mut data.is_called, true);
-        // That is soon so for the dispatcher of signal handlers, which is called after most steps.
-        if !has_grown
-            && state.frame().is_empty()
-            && data.entry.as_deref().is_some_and(State::is_vacuous)
+    fn any_entry(&mut self, func: FuncId) -> State {
+        let mut entry = self.top();
+        entry.frames.truncate(1);
+        for &param in &self.cfg.func(func).params {
+            let value = entry.foreign_value(&self.heap, param);
+            entry.set_local(param, value);
+        }
+        entry
+    }
+
+    fn begin_unit(&mut self, unit: Unit, entry: Option<&State>) -> State {
+        let heap = &mut self.heap;
+        heap.flags[unit.index()].calls.clear();
+        heap.flags[unit.index()].read = FlagVector::default();
+        heap.flags[unit.index()].first_new_relation = heap.next_relation();
+        let Some(mut state) = entry.cloned() else { return self.initial() };
+        state.unit = unit;
+        let is_parameter =
+            |entry: &(VarId, Value)| heap.module().vars[entry.0.index()].scope != Scope::Global;
+        state.frames.push(state.frames[0].iter().copied().filter(is_parameter).collect());
+        if !heap.has_fields() {
+            // Only a summary needs the arguments, and it would say little about them.
+            state.frames[0].clear();
+        }
+        state
+    }
+
+    fn leave_body(&mut self, func: FuncId, exit: &mut State) {
+        exit.forget_locals(&mut self.heap, func);
+    }
+
+    fn summarise(
+        &mut self,
+        unit: Unit,
+        func: FuncId,
+        exits: Vec<State>,
+        earlier: Option<&Summary>,
+    ) -> Option<Summary> {
+        let mut joined = BTreeMap::<u64, State>::new();
+        for mut exit in exits {
+            exit.prepare_exit(&mut self.heap, func);
+            let key = self.outcome(&exit, self.cfg.func(func).ret.is_none());
+            if let Some(mut known) = joined.remove(&key) {
+                exit = State::join(&mut self.heap, [&mut known, &mut exit], Purpose::Merge);
+            }
+            joined.insert(key, exit);
+        }
+        let heap = &mut self.heap;
+        let exits =
+            joined.into_iter().map(|(key, exit)| (key, exit.collected(heap, Purpose::Merge)));
+        let mut summary = Summary { exits: exits.collect(), ..Summary::default() };
+        if let Some(earlier) = earlier
+            && heap.tables.calls.is_recursive(func)
         {
-            return unit;
+            // These states depend on themselves, so they must only grow.
+            summary.widen(heap, earlier);
         }
-        let mut new = state.exported(heap, cells);
-        match &mut data.entry {
-            None => {
-                data.entry = Some(Arc::new(new.collected(heap, Purpose::Interface(None))));
-            }
-            Some(entry) if entry.includes(heap, &mut new, true) => {}
-            Some(entry) => {
-                let growths = data.growths.entry(edge).or_default();
-                let purpose = Purpose::Interface(growths.checked_sub(WIDENING_DELAY));
-                let joined = State::join(heap, [&mut State::clone(entry), &mut new], purpose);
-                *growths += 1;
-                has_grown |= joined != **entry;
-                *entry = Arc::new(joined);
-            }
-        }
-        if has_grown {
-            data.updates.has_entry_grown = true;
-            heap.schedule.stale.grow_and_insert(unit.index());
-        }
-        unit
+        summary.uses = heap.flags[unit.index()].used.clone();
+        (Some(&summary) != earlier).then_some(summary)
     }
 
-    fn returns(&mut self, unit: Unit, mut entry: State) -> Vec<State> {
-        let (heap, data) = (&mut self.heap, &mut self.units[unit.index()]);
-        heap.schedule.read(&mut data.callers);
+    fn expand(
+        &mut self,
+        call: Call,
+        mut caller: State,
+        entry: &State,
+        summary: &Summary,
+    ) -> Vec<State> {
+        let heap = &mut self.heap;
         let own = heap.schedule.current.index();
-        heap.flags[own].used = heap.flags[own].used.union(&heap.flags[unit.index()].used);
-        let (mut states, hidden) = (Vec::new(), entry.out_of_reach(heap));
-        let general = data.entry.as_ref().expect("it has been called");
-        for &(param, value) in general.frame() {
+        heap.flags[own].used = heap.flags[own].used.union(&heap.flags[call.unit.index()].used);
+        let (mut states, hidden) = (Vec::new(), caller.out_of_reach(heap));
+        for &(param, value) in entry.frame() {
             // The callee has got the permission, and may return it.
-            if value.object.is_some_and(|object| general.object(object).is_unowned)
-                && let Some(argument) = entry.local(param).and_then(|argument| argument.object)
+            if value.object.is_some_and(|object| entry.object(object).is_unowned)
+                && let Some(argument) = caller.local(param).and_then(|argument| argument.object)
             {
-                entry.object_mut(argument).is_unowned = false;
+                caller.object_mut(argument).is_unowned = false;
             }
         }
-        let callers = std::iter::repeat_n(entry, data.exits.len());
-        for (exit, mut caller) in data.exits.values().zip(callers) {
-            caller.suffer(heap, &exit.changes, &hidden);
+        let callers = std::iter::repeat_n(caller, summary.exits.len());
+        for (exit, mut caller) in summary.exits.values().zip(callers) {
+            if heap.has_fields() {
+                caller.suffer(heap, &exit.changes, &hidden);
+            } else {
+                caller.forget(heap, heap.tables.effects.of(call.func));
+            }
             let symbols = vec![None; exit.numbers.ranges.len()];
             let objects = vec![None; exit.objects.len()];
             if (Import { heap, caller: &mut caller, exit, symbols, objects }).run().is_ok() {
@@ -550,102 +590,20 @@ impl Units<State> for HeapDomain {
         states
     }
 
-    fn invariants(&self, checked: &CheckedModule) -> Vec<(Span, String)> {
-        self.heap.invariants(checked)
+    fn skip(&mut self, func: FuncId, caller: &mut State) {
+        caller.skip_call(&mut self.heap, func);
     }
 
-    fn refinements(&self) -> usize {
-        self.heap.relations.len()
+    fn apply_model(&mut self, func: FuncId, caller: &State) -> Option<Vec<State>> {
+        self.exits_of_model(func, caller)
     }
 
-    fn reopen(&mut self, unit: Unit) {
-        self.heap.schedule.stale.insert(unit.index());
+    fn is_allocator(&self, func: FuncId) -> bool {
+        self.heap.tables.allocators.contains(&func)
     }
 
-    fn is_stale(&self, unit: Unit) -> bool {
-        self.heap.schedule.stale.contains(unit.index())
-    }
-
-    fn end_round(&mut self) {
-        // Its first call makes a unit stale again.
-        for (index, data) in self.units.iter().enumerate() {
-            if !data.is_called {
-                self.heap.schedule.stale.remove(index);
-            }
-        }
-        self.heap.end_round();
-        if self.heap.schedule.stale.is_clear() && !self.heap.has_given_up {
-            self.save();
-        }
-    }
-
-    fn stale(&self) -> Vec<Unit> {
-        let is_called = |unit: &Unit| self.units[unit.index()].is_called;
-        let stale = self.heap.schedule.stale.ones().map(Unit::new).filter(is_called);
-        if self.heap.has_given_up { Vec::new() } else { stale.collect() }
-    }
-
-    fn begin(&mut self, unit: Unit) -> (Option<FuncId>, State) {
-        let heap = &mut self.heap;
-        heap.flags[unit.index()].calls.clear();
-        heap.flags[unit.index()].read = FlagVector::default();
-        heap.flags[unit.index()].first_new_relation = heap.next_relation();
-        self.active.push((heap.schedule.begin(unit), heap.edge));
-        let data = &mut self.units[unit.index()];
-        data.updates.is_analysed = true;
-        let Some(mut state) = data.entry.as_deref().cloned() else {
-            return (None, State::empty(2));
-        };
-        state.unit = unit;
-        let is_parameter =
-            |entry: &(VarId, Value)| heap.module().vars[entry.0.index()].scope != Scope::Global;
-        state.frames.push(state.frames[0].iter().copied().filter(is_parameter).collect());
-        (data.key.func(), state)
-    }
-
-    fn end(&mut self, unit: Unit, exits: Vec<State>) {
-        let tables = Arc::clone(&self.heap.tables);
-        let mut joined = BTreeMap::<u64, State>::new();
-        let func = self.units[unit.index()].key.func();
-        for mut exit in exits {
-            let Some(func) = func else { break };
-            exit.prepare_exit(&mut self.heap, func);
-            let key = self.outcome(&exit, self.cfg.func(func).ret.is_none());
-            let new = match joined.remove(&key) {
-                Some(mut known) => {
-                    State::join(&mut self.heap, [&mut known, &mut exit], Purpose::Merge)
-                }
-                None => exit,
-            };
-            joined.insert(key, new);
-        }
-        let (heap, data) = (&mut self.heap, &mut self.units[unit.index()]);
-        let mut exits = BTreeMap::from_iter(
-            joined.into_iter().map(|(key, exit)| (key, exit.collected(heap, Purpose::Merge))),
-        );
-        let is_recursive = func.is_some_and(|func| tables.calls.is_recursive(func));
-        if is_recursive {
-            // These states depend on themselves, so they must only grow.
-            let purpose = Purpose::Widen(data.exit_growths.saturating_sub(WIDENING_DELAY));
-            for (&key, old) in data.exits.iter() {
-                let grown = match exits.get_mut(&key) {
-                    Some(new) => match old.includes(heap, new, false) {
-                        true => old.clone(),
-                        false => State::join(heap, [&mut old.clone(), new], purpose),
-                    },
-                    None => old.clone(),
-                };
-                data.exit_growths +=
-                    u32::from(grown.numbers != old.numbers && grown.changes == old.changes);
-                exits.insert(key, grown);
-            }
-        }
-        let uses = Some(heap.flags[unit.index()].used.clone());
-        if exits != *data.exits || uses != data.uses {
-            (data.exits, data.uses) = (Arc::new(exits), uses);
-            data.updates.have_exits_changed = true;
-            heap.schedule.wake(&mut data.callers);
-        }
-        (heap.schedule.current, heap.edge) = self.active.pop().expect("the unit was begun");
+    fn entered_from_outside(&self) -> Vec<FuncId> {
+        let functions = self.heap.tables.interference.concurrent();
+        functions.filter(|&func| !self.cfg.is_model(func)).collect()
     }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The meaning of abstract states, in terms of the executions of a module.
 
-use cpa_core::domain::{Domain, Product};
+use cpa_core::domain::Domain;
 
 use crate::Execution;
 
@@ -26,15 +26,4 @@ pub trait Concretisation: Domain {
 
     /// The number of facts in a state, as a measure of what [`admits`](Self::admits) costs.
     fn size(&self, state: &Self::State) -> usize;
-}
-
-impl<A: Concretisation, B: Concretisation> Concretisation for Product<A, B> {
-    fn admits(&self, (a, b): &Self::State, execution: &Execution<'_>) -> Result<(), Mismatch> {
-        self.0.admits(a, execution)?;
-        self.1.admits(b, execution)
-    }
-
-    fn size(&self, (a, b): &Self::State) -> usize {
-        self.0.size(a) + self.1.size(b)
-    }
 }

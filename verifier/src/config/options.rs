@@ -123,10 +123,10 @@ options! {
     /// original, the analysis restarts there.
     "cfa.slice" in Slicing,
     slice: bool = "false";
-    /// The first precision of relational abstract interpretation, from 0 to 8.
+    /// The first precision of abstract interpretation; 0 is that of the modular pass.
     "absint.precision" in AbstractInterpretation,
     absint_precision: u32 = "0";
-    /// A round of a heap pass with n * n times so many steps is divided into n groups of functions, which run
+    /// A round of a pass with n * n times so many steps is divided into n groups of functions, which run
     /// on all cores.
     "absint.groupSteps" in HeapPasses,
     absint_group_steps: u32 = "7000";

@@ -10,7 +10,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use algo_absint::{Analyser, Precision, Visit, WHOLE};
+use algo_absint::{Analyser, INLINING, Precision, Visit};
 use cfa::{NodeId, Op, Program, VarId};
 use cpa_core::{Cx, Stop};
 use cpa_interval::{SetDomain, SetPrecision, SetState, Transfer};
@@ -65,7 +65,7 @@ impl Refinement {
         let max_steps = if round < BASIC_ROUNDS { MAX_STEPS } else { u64::MAX };
         (
             SetPrecision { parts, widenings: delay, important },
-            Precision { inlined: u64::MAX, delay, max_steps, ..WHOLE },
+            Precision { delay, max_steps, ..INLINING },
         )
     }
 

@@ -130,6 +130,13 @@ impl State {
         if one == other || a.is_private() || b.is_private() {
             return one == other;
         }
+        if !heap.has_fields()
+            && [(one, other), (other, one)].into_iter().any(|(unknown, named)| {
+                self.is_anonymous(heap, unknown) && self.is_only_named(heap, named)
+            })
+        {
+            return false;
+        }
         let are_unowned = || {
             (a.is_unowned && b.is_unowned)
                 && !(a.flags | b.flags).intersects(Flags::WILD)
@@ -253,7 +260,10 @@ impl State {
         if cell.is_dirty {
             return self.commit(heap, at);
         }
-        if cell.offset.as_constant().is_none() || !self.is_certain(heap, cell.object) {
+        if !heap.has_fields()
+            || cell.offset.as_constant().is_none()
+            || !self.is_certain(heap, cell.object)
+        {
             return;
         }
         let [place] = self.places_of(heap, &cell)[..] else { return };
@@ -305,6 +315,9 @@ impl State {
     pub(crate) fn values_at(&self, heap: &mut Heap, place: Place) -> (Values, Option<FieldId>) {
         if heap.class(place.class).is_fixed {
             return (heap.fixed_values(place), None);
+        }
+        if !heap.has_fields() {
+            return (Values::only(Flags::NUMBER | Flags::ZERO), None);
         }
         let field = heap.field_at(place);
         let mut flags = self.flags_of(heap, field);
@@ -393,7 +406,12 @@ impl State {
                     && self.numbers.interval(&value.form).abs().high >= i32::MAX.into()
             }
         };
-        if cell.is_dirty || !is_vague || !holder.flags.is_empty() || holder.pending.is_some() {
+        if !heap.has_fields()
+            || cell.is_dirty
+            || !is_vague
+            || !holder.flags.is_empty()
+            || holder.pending.is_some()
+        {
             return;
         }
         if self.may_be_covered(heap, &cell) {
@@ -441,8 +459,22 @@ impl State {
         ty: IntTy,
         is_pointer: bool,
     ) -> Result<Cell, Infeasible> {
-        let places = self.places(heap, object, &offset, bytes);
         let wild = self.object(object).flags & Flags::WILD;
+        if !heap.has_fields()
+            && (!wild.is_empty() || self.has_class(heap, object, |class| !class.is_fixed))
+        {
+            let is_pointer = is_pointer && ty.bits == heap.word.bits;
+            let value =
+                if is_pointer { self.anonymous_pointer(heap, ty) } else { self.any_number(ty) };
+            return Ok(Cell {
+                object,
+                offset,
+                value,
+                is_dirty: false,
+                provenance: Provenance::default(),
+            });
+        }
+        let places = self.places(heap, object, &offset, bytes);
         let extent = Form::constant(bytes.into());
         self.commit_cells(heap, |state, heap, cell| {
             !wild.is_empty() || state.overlaps(heap, cell, object, (&offset, &extent), &places)
@@ -566,6 +598,8 @@ impl State {
             self.commit(heap, last);
             self.cells.remove(last);
         } else if offset.as_constant().is_none() || !wild.is_empty() || is_fixed {
+            self.commit(heap, last);
+        } else if !heap.has_fields() {
             self.commit(heap, last);
         } else if self.is_strong(heap, object, &places) {
             self.update_flags(heap, places[0], &value);

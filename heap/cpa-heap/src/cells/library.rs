@@ -3,25 +3,22 @@
 //!
 //! A summary applies only in a state in which no check of the model can fail, as when `strlen` gets a
 //! terminated string. In any other state the model itself is analysed, and raises the alarms.
-//! Handlers may run between its accesses, so they get each state that it passes through, and must leave its
-//! strings alone.
+//! The same holds if other code may run between its accesses.
 
 use std::sync::Arc;
 
 use cfa::{FuncId, IntTy};
-use cpa_core::domain::Units;
-use cpa_heap_tables::{Interrupt, Scan};
+use cpa_heap_tables::{Effect, Scan};
 use cpa_heap_unknowns::Heap;
 use cpa_heap_values::flags::Flags;
 use cpa_heap_values::hull::Values;
-use cpa_heap_values::targets::Target;
 use linear_forms::form::Form;
-use linear_forms::numbers::Range;
 use numeric::Interval;
 
 use crate::HeapDomain;
 use crate::cells::Block;
-use crate::state::{Cell, Frame, Provenance, State, Value};
+use crate::state::{Cell, Provenance, State, Value};
+use crate::unanalysed::background;
 
 /// A state in which a model returns, with its result.
 type Exit = (State, Value);
@@ -29,69 +26,25 @@ type Exit = (State, Value);
 impl HeapDomain {
     /// The states at the exit of a library model, if it has a summary that applies to an entry state.
     pub(crate) fn exits_of_model(&mut self, func: FuncId, entry: &State) -> Option<Vec<State>> {
-        if self.cfg.func(func).meets_devices {
+        if self.cfg.func(func).meets_devices
+            || self.heap.tables.calls_user.contains(func.index())
+            || self.heap.background != Effect::default()
+        {
             return None;
         }
-        let tables = Arc::clone(&self.heap.tables);
-        if !tables.calls_user.contains(func.index()) {
-            return entry.after_model(&mut self.heap, func);
-        }
-        let &interrupt = tables.interrupts.get(&func)?;
-        let during = match cfa::plain_name(&self.cfg.func(func).name) {
-            "strlen" | "strcmp" | "strncmp" | "strspn" | "strcspn" | "strchr" | "strrchr" => None,
-            "strcpy" => Some(entry.clone().during_strcpy(&mut self.heap, func)?),
-            _ => return None,
-        };
-        let arguments = Vec::from_iter(entry.frame().iter().map(|entry| entry.1));
-        for state in during.into_iter().chain([entry.clone()]) {
-            self.is_undisturbed(interrupt, state, &arguments).then_some(())?;
-        }
-        let exits = entry.after_model(&mut self.heap, func)?;
-        Some(exits.into_iter().flat_map(|exit| self.interrupted(interrupt, exit)).collect())
+        entry.after_model(&mut self.heap, func)
     }
 
     /// The states after `scan`, a loop that looks for the end of a string. `None` if the summary of
     /// such loops does not apply to `entry`.
     pub(crate) fn exits_of_scan(&mut self, scan: Scan, entry: &State) -> Option<Vec<State>> {
+        if scan.interrupt.is_some() || background(&self.heap, &[], scan.load) != Effect::default() {
+            return None;
+        }
         let mut state = entry.clone();
         self.heap.edge = scan.load;
         let start = state.evaluate(&mut self.heap, scan.address).ok()?;
-        let exit = state.after_scan(&mut self.heap, scan, start)?;
-        let Some(interrupt) = scan.interrupt else { return Some(vec![exit]) };
-        self.is_undisturbed(interrupt, exit.clone(), &[start])
-            .then(|| self.interrupted(interrupt, exit))
-    }
-
-    /// Lets handlers run in `state`. Returns whether every handler that returns or jumps leaves the
-    /// memory behind `pointers` unchanged.
-    fn is_undisturbed(
-        &mut self,
-        interrupt: Interrupt,
-        mut state: State,
-        pointers: &[Value],
-    ) -> bool {
-        state.frames.push(Frame::new());
-        let unit = self.call(interrupt.edge, interrupt.dispatcher, &mut state, false);
-        let (written, heap) = (self.flags_set_by(unit), &mut self.heap);
-        let objects = pointers.iter().filter_map(|pointer| pointer.object);
-        let targets =
-            objects.flat_map(|object| heap.sets.get(state.object(object).targets).to_vec());
-        let targets = Vec::from_iter(targets);
-        let is_spared = |target: Target| {
-            let mut fields = heap.fields_of(target.class);
-            fields.extend(heap.known_status(target.class));
-            fields.into_iter().all(|field| written.get(field).is_empty())
-        };
-        targets.into_iter().all(is_spared) && heap.statuses_among(&written) == 0
-    }
-
-    /// The states after any number of handlers have run in `state`.
-    fn interrupted(&mut self, interrupt: Interrupt, mut state: State) -> Vec<State> {
-        state.frames.push(Frame::new());
-        let unit = self.call(interrupt.edge, interrupt.dispatcher, &mut state, false);
-        let mut states = self.returns(unit, state);
-        states.iter_mut().for_each(|state| drop(state.frames.pop()));
-        states
+        Some(vec![state.after_scan(&mut self.heap, scan, start)?])
     }
 }
 
@@ -192,17 +145,6 @@ impl State {
         self.set_terminator(heap, target.object, target.offset.plus(1, &text.length)?);
         self.object_mut(target.object).is_first_zero = is_appended || target.offset == Form::ZERO;
         Some(vec![(self, to)])
-    }
-
-    /// The state in the middle of `strcpy`: this entry state with arbitrary characters in the
-    /// destination.
-    fn during_strcpy(mut self, heap: &mut Heap, func: FuncId) -> Option<Self> {
-        let params = &heap.module().funcs[func.index()].params;
-        let (to, from) = (self.local(*params.first()?)?, self.local(*params.get(1)?)?);
-        let length = self.read_string(heap, from)?.length.shifted(1);
-        let target = self.writable(heap, to, length)?;
-        self.fill(heap, target, Values::numbers(Range::new(Interval::new(-128, 127))));
-        Some(self)
     }
 
     fn strcmp(self, heap: &mut Heap, arguments: &[Value]) -> Option<Vec<Exit>> {

@@ -35,6 +35,13 @@ impl State {
     /// fields that it may lie in, and makes it clean.
     pub(crate) fn commit(&mut self, heap: &mut Heap, at: usize) {
         let cell = self.cells[at];
+        if !heap.has_fields() {
+            // The effect of such an initialiser would not be among the fixed contents.
+            heap.has_given_up |= heap.tables.startup.contains(heap.edge.index())
+                && self.has_class(heap, cell.object, |class| class.is_fixed);
+            self.cells[at].is_dirty = false;
+            return;
+        }
         self.settle_if_single(heap, cell.object);
         if self.may_have_tag(heap, cell.object) {
             // Its tag is known now, but may not be after a join.

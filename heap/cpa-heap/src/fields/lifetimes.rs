@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use cfa::{FuncId, ObjectId, Op, VarId};
 use cfa_analysis::Damage;
+use cpa_heap_tables::Effect;
 use cpa_heap_unknowns::{Heap, Kind, Site};
 use cpa_heap_values::flags::{Changes, FieldId, Flags};
 use cpa_heap_values::hull::Values;
@@ -46,6 +47,11 @@ impl State {
             pending: Some(Pending { flags, has_spilled: false }),
             ..Object::without_targets(Flags::empty(), Some(heap.users_edge))
         });
+        if !heap.has_fields() {
+            // Nothing would record that its address escapes.
+            let data = self.object_mut(object);
+            (data.sharing, data.is_unowned, data.pending) = (Sharing::Young, false, None);
+        }
         Value::pointer(object, Form::ZERO, heap.word)
     }
 
@@ -187,7 +193,8 @@ impl State {
             if (!object.is_private() || heap.class(class).kind == Kind::Block)
                 && !is_older
                 && !is_other
-                && heap.sets.has_class(object.targets, class)
+                && (heap.sets.has_class(object.targets, class)
+                    || heap.sets.is_anonymous(object.targets))
             {
                 object.taint(Flags::DANGLING, Some(heap.users_edge));
             }
@@ -202,6 +209,9 @@ impl State {
         index: ObjectIndex,
         is_released: fn(Kind) -> bool,
     ) {
+        if !heap.has_fields() {
+            return self.release_aliases(heap, index, is_released);
+        }
         self.abandon_parts(heap, index);
         let object = *self.object(index);
         let mut classes = Vec::from_iter(heap.sets.get(object.targets).iter().map(|it| it.class));
@@ -277,7 +287,7 @@ impl State {
             };
             let class = heap.class_of_site(Site::of(edge, kind));
             let status = heap.status(class);
-            if !self.changes.set.get(status).contains(Flags::ALLOCATED) {
+            if heap.has_fields() && !self.changes.set.get(status).contains(Flags::ALLOCATED) {
                 continue;
             }
             for index in self.indices() {
@@ -300,6 +310,9 @@ impl State {
     /// Applies a write through a pointer that is a number or foreign, as `wild` says: all objects
     /// that such a pointer may reach get arbitrary contents.
     pub(crate) fn clobber_exposed(&mut self, heap: &mut Heap, wild: Flags) {
+        if !heap.has_fields() {
+            return self.forget(heap, Effect { objects: Damage::Pointer, ..Effect::default() });
+        }
         let classes = heap.reachable_by(wild);
         let flags = if wild.contains(Flags::FOREIGN) { Flags::WILD } else { Flags::NUMBER };
         if wild.contains(Flags::FOREIGN) {
@@ -350,6 +363,10 @@ impl State {
     /// `damage` may change, and treats allocated objects as possibly freed. `closes_streams` says
     /// whether the call may close streams.
     pub(crate) fn pass_call(&mut self, heap: &mut Heap, damage: Damage, closes_streams: bool) {
+        if !heap.has_fields() {
+            return self
+                .forget(heap, Effect { variables: damage, objects: damage, releases: true });
+        }
         self.indices().for_each(|index| self.publish(heap, index));
         heap.expose_all();
         let mut classes = heap.changed_by(damage);

@@ -176,7 +176,7 @@ impl State {
         (cursor, places): (Location, &[Place]),
         (old, new): (Option<Value>, Value),
     ) -> Option<Claim> {
-        let is_bump = heap.tables.bump_allocators.bumps.contains(&heap.edge);
+        let is_bump = heap.has_fields() && heap.tables.bump_allocators.bumps.contains(&heap.edge);
         if !is_bump && heap.divisions.of.is_empty() {
             return None;
         }

@@ -13,6 +13,7 @@ use linear_forms::form::Form;
 use linear_forms::numbers::{HUGE, Infeasible};
 use numeric::Interval;
 
+use super::anonymous::OfUnknownObject;
 use crate::state::{ObjectIndex, State, Value, worst};
 
 /// The faults of a pointer without an object; the program's guards tell them apart by its value.
@@ -174,6 +175,8 @@ impl State {
         let (object, Value { form: offset, .. }) = self.as_pointer(heap, pointer);
         self.note_access(heap, object);
         let flags = self.object(object).flags;
+        let alarms: &mut dyn Alarms =
+            if self.is_anonymous(heap, object) { &mut OfUnknownObject(alarms) } else { alarms };
         let bounds_fault = if write { Fault::OutOfBoundsWrite } else { Fault::OutOfBoundsRead };
         self.raise_without_object(object, flags, &NO_OBJECT, alarms);
         self.access_whole(heap, object, (&offset, &bytes));
@@ -198,7 +201,9 @@ impl State {
             }
         }
         if self.object(object).targets.is_empty() {
-            return Err(Infeasible);
+            // Even without a check, no execution gets past the access through a null pointer.
+            let may_go_on = !heap.tables.checks_bounds && flags.contains(Flags::UNDEFINED);
+            return if may_go_on { Ok((object, offset)) } else { Err(Infeasible) };
         }
         self.object_mut(object).flags = Flags::empty();
         let is_constant = write && self.has_class(heap, object, |class| class.is_read_only);
@@ -219,8 +224,13 @@ impl State {
             alarms.raise_from(bounds_fault, cause, known, store);
             self.numbers.note_failure(&offset);
         }
-        if !is_inside || is_constant {
-            self.remove_unfit_targets(heap, object, &offset, &bytes, write)?;
+        if !is_inside && !heap.tables.checks_bounds {
+            // The execution goes on either way, so nothing follows about the offset.
+            return Ok((object, offset));
+        }
+        let is_forbidden = is_constant && heap.ir.options.faults.contains(&Fault::WriteToConstant);
+        if !is_inside || is_forbidden {
+            self.remove_unfit_targets(heap, object, &offset, &bytes, is_forbidden)?;
         }
         if offset.as_constant().is_none() || bytes.as_constant().is_none() || !is_inside {
             // Even where it is known, this gives a widening its landmarks.
@@ -233,6 +243,21 @@ impl State {
             }
         }
         Ok((object, offset))
+    }
+
+    /// Whether an execution may go on after an access of `bytes` bytes at `offset` that lies outside of
+    /// `object`, because that fault is not checked.
+    pub(crate) fn may_stray(
+        &self,
+        heap: &mut Heap,
+        object: ObjectIndex,
+        offset: &Form,
+        bytes: &Form,
+    ) -> bool {
+        let data = self.object(object);
+        !heap.tables.checks_bounds
+            && !data.flags.intersects(Flags::WILD)
+            && (data.targets.is_empty() || !self.is_inside(heap, object, offset, bytes))
     }
 
     /// The cause to report for an access that may be out of bounds, which says whether a bound
@@ -315,6 +340,8 @@ impl State {
         }
         let flags = self.pointer_flags(&pointer) - Flags::ZERO;
         let (object, pointer) = self.as_pointer(heap, pointer);
+        let alarms: &mut dyn Alarms =
+            if self.is_anonymous(heap, object) { &mut OfUnknownObject(alarms) } else { alarms };
         self.abandon_parts(heap, object);
         self.raise_without_object(
             object,
@@ -335,7 +362,10 @@ impl State {
                 self.position(heap, object, &pointer.form, &Form::ZERO),
             );
         }
-        if !flags.intersects(Flags::WILD) {
+        let is_checked = [Fault::InvalidFree, Fault::DoubleFree]
+            .iter()
+            .all(|fault| heap.ir.options.faults.contains(fault));
+        if is_checked && !flags.intersects(Flags::WILD) {
             let on_heap = Vec::from_iter(
                 heap.sets
                     .get(self.object(object).targets)
@@ -612,11 +642,8 @@ impl State {
     /// Whether both anchors point into the same object; `None` if unknown.
     fn is_same_object(&self, heap: &mut Heap, both: [ObjectIndex; 2]) -> Option<bool> {
         let [one, other] = both.map(|index| self.object(index));
-        let is_shared = |target: &Target| {
-            heap.sets.get(other.targets).iter().any(|it| it.class == target.class)
-        };
         let may_be_same = (one.flags | other.flags).intersects(Flags::WILD)
-            || heap.sets.get(one.targets).iter().any(is_shared);
+            || heap.sets.intersect(one.targets, other.targets);
         if may_be_same { self.have_same_object(heap, both).then_some(true) } else { Some(false) }
     }
 
@@ -658,7 +685,11 @@ impl State {
             Query::Size if is_known => data.before.plus(1, &data.room),
             Query::DynamicSize if is_known && is_dynamic => data.before.plus(1, &data.room),
             Query::DynamicSize if is_known && is_declared => Some(Form::ZERO),
-            Query::IsUnknown | Query::IsDevice { .. } if is_known => Some(Form::ZERO),
+            Query::IsUnknown | Query::IsDevice { .. }
+                if is_known && !self.is_anonymous(heap, object) =>
+            {
+                Some(Form::ZERO)
+            }
             Query::IsUnknown | Query::IsDevice { .. } => Some(self.numbers.any_in(Interval::BOOL)),
             Query::Accessible { bytes, write } => {
                 let bytes = self.exact_value(heap, bytes)?;

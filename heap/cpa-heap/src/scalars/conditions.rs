@@ -287,6 +287,7 @@ impl State {
         if object.declared.is_some()
             || object.flags.contains(Flags::DANGLING)
             || self.is_divided(heap, index)
+            || self.is_anonymous(heap, index)
         {
             return Ok(());
         }
@@ -317,6 +318,7 @@ impl State {
         let (object, _) = self.as_pointer(heap, pointer);
         let Object { flags, targets, .. } = *self.object(object);
         let may_be_callee = heap.sets.has_class(targets, class)
+            || heap.sets.is_anonymous(targets)
             || flags.contains(Flags::FOREIGN)
             || flags.contains(Flags::NUMBER) && heap.is_exposed(class);
         if !may_be_callee {
@@ -346,8 +348,10 @@ impl State {
             };
             let holder = *self.object(cell.object);
             let targets = std::sync::Arc::clone(heap.sets.get(holder.targets));
-            let is_plain =
-                holder.flags.is_empty() && !holder.is_conditional && !holder.is_private();
+            let is_plain = heap.has_fields()
+                && holder.flags.is_empty()
+                && !holder.is_conditional
+                && !holder.is_private();
             if cell.is_dirty || !is_plain || !(2..=MAX_SELECTED).contains(&targets.len()) {
                 continue;
             }
@@ -489,7 +493,9 @@ impl State {
         let classes = std::sync::Arc::clone(heap.sets.get(b.targets));
         let is_common =
             |target: Target| classes.iter().any(|it| it.class == target.class).then_some(target);
-        let targets = heap.sets.restricted(a.targets, is_common);
+        let is_anonymous = heap.sets.is_anonymous(a.targets) || heap.sets.is_anonymous(b.targets);
+        let targets =
+            if is_anonymous { a.targets } else { heap.sets.restricted(a.targets, is_common) };
         self.object_mut(other).is_unowned = false;
         let object = self.object_mut(kept);
         object.is_unowned |= b.is_unowned;

@@ -5,13 +5,12 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use cfa::VarId;
+use cpa_heap_values::flags::Flags;
 use itertools::Itertools;
+use linear_forms::form::Form;
 use numeric::Interval;
 
-use crate::context::Context;
-use crate::form::Form;
-use crate::state::State;
-use crate::value::{Base, Flags, Value};
+use crate::state::{State, Value};
 
 /// The maximum number of values, offsets and rooms whose pairwise differences `State::differences`
 /// bounds.
@@ -38,34 +37,27 @@ pub(crate) type Term = (i128, Quantity);
 impl State {
     /// The value of a numeric `var`, or the offset and the room of a pointer, each with its linear
     /// form and range. A quantity whose form may wrap around is omitted.
-    fn quantities(
-        &self,
-        context: &Context,
-        var: VarId,
-        value: &Value,
-    ) -> Vec<(Quantity, Form, Interval)> {
-        let exact = |quantity, form: Form| {
-            let range = self.constraints.bounds(&form);
-            range.fits(value.form_type()).then_some((quantity, form, range))
+    fn quantities(&self, var: VarId, value: &Value) -> Vec<(Quantity, Form, Interval)> {
+        let bounded = |quantity, form: Form| (quantity, form, self.numbers.bounds(&form));
+        let Some(object) = value.object.map(|object| self.object(object)) else {
+            let number = bounded(Quantity::Value(var), value.form);
+            return if number.2.fits(value.ty) { vec![number] } else { Vec::new() };
         };
-        if value.base == Base::None {
-            return Vec::from_iter(exact(Quantity::Value(var), value.form));
-        }
-        let has_object = !self.flags(value).intersects(Flags::NO_OBJECT);
-        let Some(offset) = exact(Quantity::Offset(var), value.form).filter(|_| has_object) else {
+        if object.flags.intersects(Flags::NO_OBJECT) {
             return Vec::new();
-        };
-        let room = self.referent(context, value).size.minus(&value.form);
-        let room = room.and_then(|room| exact(Quantity::Room(var), room));
-        [offset].into_iter().chain(room).collect()
+        }
+        let offset =
+            object.before.plus(1, &value.form).map(|it| bounded(Quantity::Offset(var), it));
+        let room = object.room.minus(&value.form).map(|it| bounded(Quantity::Room(var), it));
+        offset.into_iter().chain(room).collect()
     }
 
     /// Upper bounds of one term minus another, over the variables of the innermost function. Those
     /// that follow from the ranges of the two are left out.
-    pub(crate) fn differences(&self, context: &Context) -> BTreeMap<[Term; 2], i128> {
+    pub(crate) fn differences(&self) -> BTreeMap<[Term; 2], i128> {
         let mut related = Vec::new();
         for &(var, value) in self.frame().iter().sorted_by_key(|(var, _)| Reverse(*var)) {
-            related.extend(self.quantities(context, var, &self.resolved(context, value)));
+            related.extend(self.quantities(var, &self.resolved(value)));
         }
         related.truncate(MAX_RELATED);
         let mut differences = BTreeMap::new();
@@ -79,7 +71,7 @@ impl State {
             let Some(difference) = a.times(left.0).and_then(|a| a.plus(-right.0, b)) else {
                 continue;
             };
-            let Interval { low, high } = self.constraints.bounds(&difference);
+            let Interval { low, high } = self.numbers.bounds(&difference);
             let implied =
                 *of_left * Interval::constant(left.0) - *of_right * Interval::constant(right.0);
             if high.abs() <= MAX_DIFFERENCE && high < implied.high {

@@ -2,12 +2,12 @@
 //! Export of abstract states as conditions on program variables.
 
 use cfa::{BinOp, CmpOp, ExprId, Exprs, FuncId, IntTy, Scope};
+use cpa_heap_unknowns::Heap;
 use itertools::Itertools;
 use numeric::Interval;
 
-use crate::context::Context;
-use crate::state::State;
-use crate::value::{Base, Value};
+use super::ratio;
+use crate::state::{State, Value};
 
 /// The maximum number of variables whose pairwise relations are exported as invariants.
 const MAX_RELATED: usize = 8;
@@ -18,16 +18,15 @@ const WIDE: IntTy = IntTy { bits: 64, signed: true };
 
 impl State {
     /// The bounds of the source variables of a function, and the relations between pairs of them.
-    pub(crate) fn facts(&self, context: &Context, func: FuncId, exprs: &mut Exprs) -> Vec<ExprId> {
-        let (module, mut facts, mut related) = (context.module(), Vec::new(), Vec::new());
-        for &(var, Value { base, form: ref value, .. }) in
-            self.scopes[0].iter().chain(self.frame().iter())
-        {
-            let (data, range) = (&module.vars[var.index()], self.constraints.bounds(value));
+    pub(crate) fn conditions(&self, heap: &Heap, func: FuncId, exprs: &mut Exprs) -> Vec<ExprId> {
+        let view = self.view(heap);
+        let (module, mut facts, mut related) = (heap.module(), Vec::new(), Vec::new());
+        for &(var, Value { object, form: ref value, .. }) in view.frame() {
+            let (data, range) = (&module.vars[var.index()], view.numbers.bounds(value));
             let is_visible = !data.temporary
                 && !data.truth
                 && [Scope::Global, Scope::Local(func)].contains(&data.scope);
-            if is_visible && data.float.is_none() && base == Base::None && range.fits(data.ty) {
+            if is_visible && data.float.is_none() && object.is_none() && range.fits(data.ty) {
                 let var = exprs.var(var, data.ty);
                 facts.extend(within(exprs, var, range, Interval::of_type(data.ty)));
                 if data.ty.bits <= 32 && range.low < range.high && related.len() < MAX_RELATED {
@@ -37,10 +36,7 @@ impl State {
         }
         for pair in related.iter().permutations(2) {
             let (&(x, a, of_x), &(y, b, of_y)) = (pair[0], pair[1]);
-            let ratio = b
-                .terms()
-                .last()
-                .map_or(0, |&(symbol, factor)| a.coefficient(symbol) / i128::from(factor));
+            let ratio = ratio(a, b);
             let factor = if ratio == 0 { 1 } else { ratio };
             // Each pair with a unit factor is taken in one order only.
             if factor.abs() >= 1 << 16 || (x >= y && factor.abs() == 1) {
@@ -53,7 +49,7 @@ impl State {
             facts.extend(within(
                 exprs,
                 sum,
-                self.constraints.bounds(&form),
+                view.numbers.bounds(&form),
                 of_x - of_y * Interval::constant(factor),
             ));
         }

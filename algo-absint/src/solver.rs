@@ -1,0 +1,207 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The interprocedural solver: each unit is analysed for all its calls, and again only when
+//! something has grown that it has read.
+//!
+//! A stale callee is analysed when its call is reached, but at most once in each round. So the
+//! results of a round are at hand where they are needed, and growth from several sources is taken in
+//! at once.
+
+use std::sync::Arc;
+
+use cfa::{EdgeId, FuncId, NodeId};
+use cpa_core::domain::{Level, Unit};
+use cpa_core::{PartitionKey, Stop};
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::erased::{AnyDomain, State};
+use crate::fixpoint::Seeds;
+use crate::focus::Focus;
+use crate::inlining::Costs;
+use crate::iterator::Pass;
+use crate::rounds::Forks;
+use crate::units::{Analysed, Units};
+use crate::{Extent, Precision};
+
+/// The maximum number of nested analyses of units within which a callee is still analysed at its
+/// call.
+const MAX_NESTING: usize = 40;
+
+/// A pass gives up after so many rounds.
+const MAX_ROUNDS: u32 = 2000;
+
+/// An analysis of a unit that is under way.
+#[derive(Clone)]
+pub(crate) struct Active {
+    unit: Unit,
+    pub(crate) func: FuncId,
+    refinements: usize,
+    /// The steps spent on other units whose analyses were nested in this analysis.
+    nested_steps: u64,
+}
+
+/// Identifies a loop by its unit, inlined calls and entry partition. The loop's invariants are
+/// saved under this key for the next analysis of the unit.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub(crate) struct LoopSite {
+    pub(crate) unit: Unit,
+    calls: Vec<EdgeId>,
+    head: NodeId,
+    /// The partition key of the state at the entry of the loop.
+    key: PartitionKey,
+    /// The [refinements](cpa_core::domain::Unknowns::refinements) when the analysis of the unit began.
+    refinements: usize,
+}
+
+/// The progress of a pass that analyses units in rounds until none is stale.
+#[derive(Clone)]
+pub(crate) struct Solver {
+    pub(crate) units: Units,
+    /// The units whose analysis has begun in this round, and those that belong to other forks.
+    pub(crate) visited: FxHashSet<Unit>,
+    pub(crate) active: Vec<Active>,
+    /// The invariants last found for each loop. A unit is analysed for ever larger states, so the
+    /// next fixpoint computation can start from these invariants.
+    pub(crate) seeds: FxHashMap<LoopSite, Seeds>,
+    pub(crate) costs: Costs,
+    /// The precision of the units outside the focus.
+    pub(crate) precision: Precision,
+    pub(crate) focus: Option<Focus>,
+    /// In a modular pass, how often each unit has been analysed.
+    pub(crate) analyses: FxHashMap<Unit, u32>,
+}
+
+impl Solver {
+    /// Starts a pass of `domain`, in which no unit has been analysed.
+    pub(crate) fn new(domain: &mut dyn AnyDomain, precision: Precision) -> Self {
+        domain.begin_pass(precision.extent == Extent::Modular);
+        domain.set_detail(precision.detail);
+        let (visited, active, seeds, costs, focus, analyses) = Default::default();
+        Self {
+            units: Units::new(domain),
+            visited,
+            active,
+            seeds,
+            costs,
+            precision,
+            focus,
+            analyses,
+        }
+    }
+}
+
+impl Pass<'_> {
+    /// The key under which the invariants of the loop at `head` are saved for the state `entry`.
+    /// `None` unless a unit is being analysed.
+    pub(crate) fn loop_site(&self, head: NodeId, entry: &State) -> Option<LoopSite> {
+        let &Active { unit, refinements, .. } = self.solver.active.last()?;
+        let key = self.domain.key(entry, Level::Flags);
+        Some(LoopSite { unit, calls: self.calls.clone(), head, key, refinements })
+    }
+
+    /// Analyses units until none is stale.
+    pub(crate) fn solve(&mut self, mut forks: Option<&mut Forks>) -> Result<(), Stop> {
+        for _ in 0..MAX_ROUNDS {
+            if self.solver.units.stale(self.domain).is_empty() || !self.domain.is_valid() {
+                return Ok(());
+            }
+            // No analysis asks for the seeds from before a refinement.
+            let refinements = self.solver.units.unknowns(self.domain).refinements();
+            self.solver.seeds.retain(|site, _| site.refinements == refinements);
+            self.solver.visited.clear();
+            match &mut forks {
+                Some(forks) => forks.round(self)?,
+                None => self.round()?,
+            }
+            self.solver.units.end_round(self.domain);
+        }
+        Err(Stop::GaveUp("the invariants do not converge".into()))
+    }
+
+    /// Analyses each unit that is stale now, unless it has been visited by then.
+    pub(crate) fn round(&mut self) -> Result<(), Stop> {
+        for unit in self.solver.units.stale(self.domain) {
+            if !self.solver.visited.contains(&unit) {
+                self.analyse_unit(unit)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Analyses `unit` once, with a log, a call stack and a precision of its own, and records the
+    /// log. Another unit may be under way.
+    pub(crate) fn analyse_unit(&mut self, unit: Unit) -> Result<(), Stop> {
+        let site = self.solver.units[unit].site().map(|site| site.edge);
+        let outer_calls = std::mem::replace(&mut self.calls, Vec::from_iter(site));
+        let outer_log = std::mem::take(&mut self.log);
+        let outer_precision = self.replace_precision(self.solver.precision_of(unit));
+        let outer_unit = self.solver.units.schedule(self.domain).current;
+
+        let func = self.solver.units[unit].func().unwrap_or(self.cfg.main());
+        let refinements = self.solver.units.unknowns(self.domain).refinements();
+        self.solver.visited.insert(unit);
+        self.solver.active.push(Active { unit, func, refinements, nested_steps: 0 });
+        let first_step = self.steps();
+        let result = self.analyse_body(unit);
+        let steps = self.steps() - first_step;
+        let nested_steps = self.solver.active.pop().expect("it was pushed").nested_steps;
+        if let Some(caller) = self.solver.active.last_mut() {
+            caller.nested_steps += steps;
+        }
+
+        self.solver.units.schedule(self.domain).current = outer_unit;
+        self.replace_precision(outer_precision);
+        self.calls = outer_calls;
+        let log = std::mem::replace(&mut self.log, outer_log);
+        self.solver.units[unit].last =
+            Some(Arc::new(Analysed { log, steps: steps - nested_steps }));
+        result
+    }
+
+    fn replace_precision(&mut self, precision: Precision) -> Precision {
+        self.domain.set_detail(precision.detail);
+        std::mem::replace(&mut self.precision, precision)
+    }
+
+    /// Analyses the body of `unit` from its entry state, and updates its summary.
+    fn analyse_body(&mut self, unit: Unit) -> Result<(), Stop> {
+        let body = self.functions.body_or_start(self.solver.units[unit].func());
+        let state = self.solver.units.begin(self.domain, unit);
+        let exits = self.run(body, state)?;
+        if self.precision.extent != Extent::Modular {
+            self.enter_spawned();
+            self.solver.units.end(self.domain, unit, exits);
+        }
+        Ok(())
+    }
+
+    /// Extends the entry states of the threads and handlers that the current unit has started.
+    fn enter_spawned(&mut self) {
+        for (edge, func, mut state) in self.domain.take_spawned() {
+            let site = self.cfg.is_model(func).then_some(edge);
+            let call = self.solver.units.select(self.domain, (edge, func), site, &state);
+            self.solver.units.enter(self.domain, call, &mut state);
+        }
+    }
+
+    /// The states in which a call returns, by the summary of its unit. The parameters are those of
+    /// [`Units::select`].
+    pub(crate) fn call_unit(
+        &mut self,
+        callee: (EdgeId, FuncId),
+        site: Option<EdgeId>,
+        mut caller: State,
+    ) -> Result<Vec<State>, Stop> {
+        self.enter_spawned();
+        loop {
+            // After an analysis of the callee, more may be known about what it needs of the state.
+            let Solver { units, visited, active, .. } = &mut *self.solver;
+            let call = units.select(self.domain, callee, site, &caller);
+            units.enter(self.domain, call, &mut caller);
+            let is_stale = units.schedule(self.domain).stale.contains(call.unit.index());
+            if !is_stale || visited.contains(&call.unit) || active.len() >= MAX_NESTING {
+                return Ok(units.leave(self.domain, call, caller));
+            }
+            self.analyse_unit(call.unit)?;
+        }
+    }
+}
