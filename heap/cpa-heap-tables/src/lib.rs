@@ -17,6 +17,7 @@
 
 mod arenas;
 mod effects;
+mod roles;
 mod scans;
 
 use std::collections::BTreeSet;
@@ -36,6 +37,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 pub use crate::arenas::BumpAllocators;
 pub use crate::effects::{Effect, Effects};
+pub use crate::roles::Role;
 pub use crate::scans::Scan;
 
 /// The most global variables whose values at the entry of a function are remembered.
@@ -69,6 +71,12 @@ pub struct Tables {
     pub is_stored: FixedBitSet,
     /// Whether the user's code assigns to each variable after the start of the program.
     pub is_users: Vec<bool>,
+    /// How the program uses each variable.
+    pub roles: Vec<Role>,
+    /// The assignments that multiply by the step of a loop, each with the variable for that step.
+    pub strides: FxHashMap<EdgeId, VarId>,
+    /// Whether each expression is free of operators on pointers.
+    pub is_arithmetic: Vec<bool>,
     /// For each expression, its smaller original from before the rewriting for all placements of
     /// objects ([`Module::unplaced`]), or the expression itself if it was not rewritten.
     pub unplaced: Vec<ExprId>,
@@ -242,6 +250,8 @@ impl Tables {
         }
         let unplaced =
             Vec::from_iter(module.exprs.ids().map(|id| *module.unplaced.get(&id).unwrap_or(&id)));
+        let (mut roles, strides) = (roles::roles(module, &edges), roles::strides(module, &edges));
+        strides.values().for_each(|stride| roles[stride.index()] = Role::Selector);
         let is_pointer = module.pointer_variables();
         list_heads.retain(|var| is_pointer[var.index()]);
         let checks_bounds = [Fault::OutOfBoundsRead, Fault::OutOfBoundsWrite]
@@ -250,6 +260,9 @@ impl Tables {
         let bump_allocators = BumpAllocators::new(module, &edges, &is_pointer);
         Self {
             is_users,
+            roles,
+            strides,
+            is_arithmetic: arithmetic_expressions(module),
             is_pointer,
             is_stored,
             tree_sizes: tree_sizes(module, &unplaced),
@@ -321,6 +334,17 @@ fn masks(
         }
     }
     found
+}
+
+/// For each expression of `module`, whether it is free of operators on pointers.
+fn arithmetic_expressions(module: &Module) -> Vec<bool> {
+    let exprs = &module.exprs;
+    let mut is_arithmetic: Vec<bool> = Vec::with_capacity(exprs.len());
+    for id in exprs.ids() {
+        let is_own = !matches!(exprs.get(id).kind, ExprKind::Pointer(_));
+        is_arithmetic.push(is_own && exprs.operands(id).all(|of| is_arithmetic[of.index()]));
+    }
+    is_arithmetic
 }
 
 fn tree_sizes(module: &Module, unplaced: &[ExprId]) -> Vec<u32> {

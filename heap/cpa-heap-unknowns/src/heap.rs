@@ -7,7 +7,7 @@
 use std::sync::Arc;
 
 use cfa::{CheckedModule, EdgeId, IntTy, Module, ObjectId, Scope, Span, VarId};
-use cpa_core::domain::{Origin, Readers, Schedule, Unit};
+use cpa_core::domain::{Detail, Origin, Readers, Schedule, Unit};
 use cpa_heap_tables::Tables;
 use cpa_heap_values::flags::{FieldId, FlagVector, Flags};
 use cpa_heap_values::hull::{Hull, Values};
@@ -106,6 +106,11 @@ pub struct Field {
 }
 
 impl Field {
+    /// The fields found so far that share bytes with this field, including the field itself.
+    pub fn overlapping(&self) -> impl Iterator<Item = FieldId> {
+        self.overlapping.iter().copied()
+    }
+
     /// A copy of the field for saving, without the record of which units have read it.
     pub(crate) fn without_readers(&self) -> Self {
         let (growths, readers, overlap_readers, ownership_readers, read_at) = Default::default();
@@ -121,10 +126,15 @@ pub struct Heap {
     pub ir: Arc<CheckedModule>,
     /// The static properties of the module.
     pub tables: Arc<Tables>,
-    /// Whether states are kept small, so that the pass ends sooner.
-    pub is_coarse: bool,
+    
     /// The layers that are switched on.
     pub layers: Layers,
+    /// How much the analysis of the current unit distinguishes.
+    pub detail: Detail,
+    /// The places that seem to hold the state of a state machine. They only partition states.
+    pub selectors: Vec<Place>,
+    /// The places whose value the program tests for zero. They only partition states.
+    pub conditions: Vec<Place>,
     /// The type of pointers and sizes.
     pub word: IntTy,
     /// The sets of targets that invariants and states refer to.
@@ -173,8 +183,11 @@ impl Heap {
             word: ir.module.machine.size_type(),
             ir,
             tables,
-            is_coarse: false,
+            
             layers: Layers::all(),
+            detail: Detail::Full,
+            selectors: Vec::new(),
+            conditions: Vec::new(),
             sets: TargetSets::default(),
             classes,
             sites: FxHashMap::default(),
@@ -199,7 +212,10 @@ impl Heap {
         }
     }
 
-    /// The code that is analysed.
+    /// Whether states are kept small, so that the pass ends sooner.
+pub fn is_coarse(&self) -> bool { self.detail == Detail::Coarse }
+
+/// The code that is analysed.
     #[inline]
     pub fn module(&self) -> &Module {
         &self.ir.module

@@ -4,8 +4,10 @@
 mod blocks;
 mod cache;
 mod library;
+mod segments;
 mod sentinels;
 mod strings;
 
 pub(crate) use blocks::Block;
 pub(crate) use cache::{Location, Places};
+pub(crate) use segments::{Segment, joined_segments};

@@ -26,8 +26,6 @@ const MAX_GARBAGE: usize = 250;
 /// The number of widenings at a loop head from which each result is normalised by a further join,
 /// so that the inclusion test recognises the fixpoint. Few loops need this many.
 const LATE_WIDENING: u32 = 6;
-/// The number of widenings after which a loop invariant drops all cells and keeps only variables.
-const LAST_CELLS: u32 = 24;
 
 /// The abstract domain that describes the heap of one module by invariants of fields. A state is
 /// meaningful only with the domain that made it, and within one pass.
@@ -206,7 +204,8 @@ impl Domain for HeapDomain {
     }
 
     fn widen(&mut self, mut old: State, mut new: State, earlier: u32) -> State {
-        if earlier >= LAST_CELLS {
+        // In the end, a loop invariant drops all cells and keeps only variables.
+        if earlier >= 2 * crate::join::effort(&self.heap).last_relations {
             old.evict_cells(&mut self.heap, |_, _, _| true);
         }
         if earlier == 0 {
@@ -262,6 +261,7 @@ impl Domain for HeapDomain {
         let is_void = state.frames.len() > 2 && heap.module().funcs[func.index()].ret.is_none();
         PartitionKey::of((
             self.outcome(state, is_void),
+            state.modes(heap, level),
             features,
             has_read_zero,
             has_stored_null,
@@ -313,7 +313,7 @@ impl Passes for HeapDomain {
     }
 
     fn set_detail(&mut self, detail: Detail) {
-        self.heap.is_coarse = detail == Detail::Coarse;
+        self.heap.detail = detail;
     }
 
     fn is_valid(&self) -> bool {

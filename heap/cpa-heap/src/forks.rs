@@ -19,6 +19,9 @@ impl State {
     fn rename(&mut self, renaming: &mut Renaming, receiver: &mut Heap, fork: &Heap) {
         self.unit = renaming.unit(self.unit);
         self.changes = renaming.changes(&self.changes);
+        for segment in &mut self.segments {
+            segment.elements.class = renaming.class(segment.elements.class);
+        }
         for object in &mut self.objects {
             object.targets = renaming.set(object.targets, &mut receiver.sets, &fork.sets);
         }

@@ -6,17 +6,19 @@
 //! result has no garbage, and its numbering depends only on its structure. So a state includes
 //! another one if their join is equal to it.
 
+use cpa_core::domain::Detail;
 use cpa_heap_unknowns::Heap;
 use cpa_heap_values::flags::Flags;
 use cpa_heap_values::targets::Class;
 use itertools::Itertools;
 use linear_forms::form::Form;
-use linear_forms::generalisation::{Generalisation, Guesses, Purpose, Witness};
+use linear_forms::generalisation::{Effort, Generalisation, Guesses, Purpose, Witness};
 use linear_forms::numbers::{FAR, HUGE};
 use numeric::Interval;
 use steps::Cost;
 
-use crate::state::{Cell, Frame, Object, ObjectIndex, Pending, Sharing, State, Value};
+use crate::cells::{Segment, joined_segments};
+use crate::state::{Cell, Frame, Object, ObjectIndex, Operation, Pending, Sharing, State, Value};
 
 /// The most distances between pointers for which a join looks for bounds.
 const MAX_DISTANCES: usize = 6;
@@ -29,6 +31,13 @@ const SPARE_CELLS: usize = 6;
 const CHANGES_PER_ITEM: usize = 3;
 /// The number of rounds of commits that the base cost of a join covers.
 const PREPAID_ROUNDS: usize = 2;
+/// The number of widenings after which a loop invariant gets no further cells.
+const LAST_NEW_CELL: u32 = 3;
+/// The distances in bytes by which a pointer is guessed to leave its object at most. Code that copies
+/// in blocks overshoots a little, and a pointer within the greatest distance cannot wrap around.
+const OVERSHOOTS: [i128; 3] = [0, 64, 1 << 53];
+/// The number of bytes after a pointer that are guessed to lie within its string or object.
+const LOOKAHEAD: i128 = 2;
 
 /// What an object of a joined state corresponds to in one operand of the join.
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -73,13 +82,19 @@ impl State {
     /// the operands.
     pub(crate) fn join(heap: &mut Heap, mut sides: [&mut Self; 2], purpose: Purpose) -> Self {
         steps::charge(Cost::HEAP_JOIN, 1 + sides[0].objects.len() + sides[0].cells.len());
+        if heap.detail >= Detail::Modes && !purpose.is_interface() {
+            let [first, second] = &mut sides;
+            second.adopt_cells(heap, first);
+            if matches!(purpose, Purpose::Merge | Purpose::Widen(..LAST_NEW_CELL)) {
+                first.adopt_cells(heap, second);
+            }
+        }
         for side in &mut sides {
             side.commit_consistent_cells(heap);
             side.normalise();
         }
         let [a, b] = [&*sides[0], &*sides[1]];
-        let forms = Generalisation::new([&a.numbers, &b.numbers], purpose);
-        let forms = if heap.is_coarse { forms.coarse() } else { forms };
+        let forms = Generalisation::new([&a.numbers, &b.numbers], purpose, effort(heap));
         let mut join = Join {
             heap,
             sides: [a, b],
@@ -91,22 +106,31 @@ impl State {
         };
         let frames: Vec<Frame> = (0..a.frames.len()).map(|depth| join.frame(depth)).collect();
         join.cells();
+        let segments = joined_segments([a, b], purpose, &mut join.forms);
+        let operations = join.operations();
         let guesses = Guesses {
             inequalities: join.bounds_of_cursors(&frames),
             differences: join.distances(),
+            thresholds: join.thresholds(&frames, &segments),
         };
         let Join { forms, pairs, objects, mut matches, .. } = join;
         let mut result = Self {
             unit: a.unit,
             frames,
             objects,
+            segments,
+            operations,
             numbers: forms.finish(&guesses),
             ..Self::empty(0)
         };
         if matches!(purpose, Purpose::Widen(_) | Purpose::Inclusion(false)) {
             acquire_alike(heap, &mut sides, &pairs);
         }
+        let earlier = [0, 1].map(|side| sides[side].segments.clone());
         reconcile(heap, &mut sides, &pairs, &matches);
+        for (side, earlier) in sides.iter().zip(earlier) {
+            result.weaken_segments_like(&earlier, &side.segments);
+        }
         for (object, pair) in result.objects.iter_mut().zip(&pairs) {
             let own = (0..2).filter_map(|side| Some(sides[side].object(pair[side].index()?)));
             let own = own.filter(|object| !object.targets.is_empty());
@@ -183,6 +207,15 @@ impl State {
             None => value.form = self.reduced(value.form, value.ty),
         }
         value
+    }
+}
+
+/// The effort of the joins in the unit that is being analysed.
+pub(crate) fn effort(heap: &Heap) -> Effort {
+    match heap.detail {
+        Detail::Coarse => Effort::LOW,
+        Detail::Full => Effort::MEDIUM,
+        Detail::Modes | Detail::Conditions => Effort::HIGH,
     }
 }
 
@@ -317,6 +350,27 @@ fn reconcile(heap: &mut Heap, sides: &mut [&mut State; 2], pairs: &[[Side; 2]], 
 }
 
 impl Join<'_> {
+    /// The products that both operands of the join remember for corresponding factors.
+    fn operations(&self) -> Vec<Operation> {
+        let common = |ours: &Operation| {
+            let (left, their_left) = self.forms.translated(0, &ours.operands[0])?;
+            let (right, their_right) = self.forms.translated(0, &ours.operands[1])?;
+            let (result, their_result) = self.forms.translated(0, &ours.result)?;
+            let product = |a: Form, b: Form, result| Operation {
+                operands: [a.min(b), a.max(b)],
+                result,
+                ..*ours
+            };
+            self.sides[1]
+                .operations
+                .contains(&product(their_left, their_right, their_result))
+                .then(|| product(left, right, result))
+        };
+        let is_kept =
+            |it: &&Operation| it.op == Some(cfa::BinOp::Mul) && !self.purpose.is_interface();
+        self.sides[0].operations.iter().filter(is_kept).filter_map(common).collect()
+    }
+
     fn frame(&mut self, depth: usize) -> Frame {
         let [a, b] = self.sides.map(|side| &side.frames[depth]);
         let mut frame = Frame::with_capacity(a.len());
@@ -528,6 +582,47 @@ impl Join<'_> {
         guesses
     }
 
+    /// Orders between the values of the result, of the form `lesser - greater`, that a join with high
+    /// effort tries to keep: pointers lie within their objects and strings, and indices below sizes.
+    fn thresholds(&self, frames: &[Frame], segments: &[Segment]) -> Vec<Form> {
+        let mut thresholds = Vec::new();
+        if self.heap.detail < Detail::Modes || matches!(self.purpose, Purpose::Inclusion(_)) {
+            return thresholds;
+        }
+        let cells = self.matches.iter().map(|found| found.cell.value);
+        let values = frames.iter().flatten().map(|entry| entry.1).chain(cells);
+        let values = values.filter(|value| value.ty.bits > 8 || self.purpose != Purpose::Merge);
+        let ends = segments.iter().filter_map(|segment| Some((None, segment.length()?)));
+        let values =
+            Vec::from_iter(values.map(|value| (value.object, value.form)).chain(ends).unique());
+        let is_merge = self.purpose == Purpose::Merge;
+        for &(object, form) in &values {
+            if form.as_constant().is_some() || is_merge && !self.forms.differs(&form) {
+                continue;
+            }
+            if let Some(object) = object.map(|index| &self.objects[index.index()]) {
+                for end in object.terminator.into_iter().chain([object.room]) {
+                    thresholds.extend(
+                        (0..=LOOKAHEAD).rev().filter_map(|ahead| form.shifted(ahead).minus(&end)),
+                    );
+                }
+                for overshoot in OVERSHOOTS {
+                    thresholds.extend(form.shifted(-overshoot).minus(&object.room));
+                    thresholds.extend(form.shifted(overshoot).negated().minus(&object.before));
+                }
+            } else {
+                thresholds.push(form.negated());
+            }
+            for (_, other) in values.iter().filter(|other| other.0 == object && other.1 != form) {
+                let Some(difference) = form.minus(other) else { continue };
+                for order in [difference, difference.negated()] {
+                    thresholds.extend([order.shifted(1), order]);
+                }
+            }
+        }
+        thresholds.into_iter().unique().collect()
+    }
+
     /// Differences between pointers in cells that point into the same object, as forms for which
     /// the join seeks bounds. Empty for inclusion tests and later widenings.
     fn distances(&self) -> Vec<Form> {
@@ -574,10 +669,13 @@ impl Join<'_> {
                 );
             }
         }
-        let mut done = 0;
-        while done < self.pairs.len() {
-            self.match_cells(ObjectIndex(done as u32));
-            done += 1;
+        // A variable offset may depend on the value of any cell at a constant offset.
+        let (mut constant, mut variable) = (0, 0);
+        while variable < self.pairs.len() {
+            let is_constant = constant < self.pairs.len();
+            let done = if is_constant { &mut constant } else { &mut variable };
+            self.match_cells(ObjectIndex(*done as u32), is_constant);
+            *done += 1;
         }
     }
 
@@ -623,7 +721,8 @@ impl Join<'_> {
             && a.cells.iter().any(|cell| cell.object == one && is_different(cell) == Some(true))
     }
 
-    fn match_cells(&mut self, object: ObjectIndex) {
+    /// Matches the cells of `object` at constant offsets, or else all that have no match yet.
+    fn match_cells(&mut self, object: ObjectIndex, is_constant: bool) {
         let pair = self.pairs[object.index()];
         let [ours, theirs] = [0, 1].map(|side| match pair[side] {
             Side::Object(index, shift) if self.exists(side, index) => Some((index, shift)),
@@ -632,7 +731,14 @@ impl Join<'_> {
         let (side, Some((index, shift))) = (usize::from(ours.is_none()), ours.or(theirs)) else {
             return;
         };
-        if self.objects[object.index()].flags.intersects(Flags::WILD) {
+        let has_variable_cell = |side: usize| {
+            self.sides[side].cells.iter().any(|cell| {
+                Some(cell.object) == pair[side].index() && cell.offset.as_constant().is_none()
+            })
+        };
+        if self.objects[object.index()].flags.intersects(Flags::WILD)
+            || !is_constant && !has_variable_cell(0) && !has_variable_cell(1)
+        {
             return;
         }
         // Otherwise the cells of a list that grows would be followed further in each iteration.
@@ -647,6 +753,14 @@ impl Join<'_> {
         let state = self.sides[side];
         for (at, cell) in state.cells.iter().enumerate().filter(|(_, cell)| cell.object == index) {
             let Some(mut offset) = cell.offset.minus(&shift) else { continue };
+            let is_matched = || {
+                self.matches
+                    .iter()
+                    .any(|it| it.cell.object == object && it.positions[side] == Some(at))
+            };
+            if is_constant && offset.as_constant().is_none() || !is_constant && is_matched() {
+                continue;
+            }
             let (mut positions, mut values) = ([None; 2], [None; 2]);
             (positions[side], values[side]) = (Some(at), Some(cell.value));
             let mut other_offset = Some(offset);

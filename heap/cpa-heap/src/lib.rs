@@ -62,6 +62,7 @@ mod forks;
 mod join;
 mod keys;
 mod membership;
+mod modes;
 mod saved;
 mod scalars;
 mod state;

@@ -5,4 +5,6 @@ mod anonymous;
 mod checks;
 mod conditions;
 mod eval;
+mod floats;
+mod products;
 mod wrapping;

@@ -12,6 +12,7 @@ use linear_forms::numbers::{FAR, HUGE, Infeasible, Numbers, Range};
 use numeric::Interval;
 use serde::{Deserialize, Serialize};
 
+use crate::cells::Segment;
 use crate::fields::Claim;
 
 /// An index into the objects of one state.
@@ -205,6 +206,9 @@ pub struct State {
     pub(crate) objects: Vec<Object>,
     /// The cached memory cells, the latest one last.
     pub(crate) cells: Vec<Cell>,
+    /// The prefixes of arrays that have been written. Entry and exit states have none.
+    #[serde(skip)]
+    pub(crate) segments: Vec<Segment>,
     pub(crate) numbers: Numbers,
     #[serde(skip)]
     pub(crate) operations: Vec<Operation>,
@@ -220,6 +224,7 @@ impl State {
             frames: vec![Frame::new(); frames],
             objects: Vec::new(),
             cells: Vec::new(),
+            segments: Vec::new(),
             numbers: Numbers::default(),
             operations: Vec::new(),
             changes: Changes::default(),

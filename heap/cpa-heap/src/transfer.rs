@@ -8,7 +8,7 @@ use cfa::{
 };
 use cfa_analysis::stack_slots::slot_of;
 use cfa_analysis::{Damage, Interference};
-use cpa_core::domain::{Alarms, Env};
+use cpa_core::domain::{Alarms, Detail, Env};
 use cpa_heap_unknowns::{Heap, Kind, Site};
 use cpa_heap_values::flags::Flags;
 use cpa_heap_values::hull::Values;
@@ -17,11 +17,13 @@ use linear_forms::numbers::{Infeasible, Range};
 use numeric::Interval;
 use steps::Cost;
 
-use crate::cells::Block;
+use crate::cells::{Block, Location};
 use crate::state::{State, Value};
 
 /// The number of cases at which conditions within an expression stop splitting the state.
 const MAX_CASES: usize = 4;
+/// The maximum number of nodes of an expression whose inner condition splits the state.
+const MAX_SPLIT_EXPRESSION: u32 = 40;
 
 /// The heap, environment and output with which the transfer function of the current edge is
 /// applied.
@@ -88,10 +90,45 @@ fn has_cases(heap: &Heap, mut id: ExprId) -> bool {
     }
 }
 
+/// The condition of the first `?:` within the expression `id`, unless the expression is large.
+fn inner_condition(heap: &Heap, id: ExprId) -> Option<ExprId> {
+    let (exprs, id) = (&heap.module().exprs, heap.tables.unplaced[id.index()]);
+    match exprs.get(id).kind {
+        _ if heap.tables.tree_sizes[id.index()] > MAX_SPLIT_EXPRESSION => None,
+        ExprKind::Ite(cond, ..) => Some(cond),
+        _ => exprs.operands(id).find_map(|operand| inner_condition(heap, operand)),
+    }
+}
+
 impl Transfer<'_, '_> {
-    pub(crate) fn transfer(&mut self, op: &Op, mut state: State) -> Result<(), Infeasible> {
+    /// Appends the successors of `state` under `op`. A detailed pass first splits the state by a condition
+    /// within the operands, such as `i < n` in `ring[i < n ? i : i - n]`.
+    pub(crate) fn transfer(&mut self, op: &Op, state: State) -> Result<(), Infeasible> {
+        if self.heap.detail >= Detail::Modes
+            && let Some(cond) =
+                op.operands().into_iter().find_map(|id| inner_condition(self.heap, id))
+        {
+            for (truth, mut case) in [(true, state.clone()), (false, state)] {
+                if case.assume(self.heap, cond, truth).is_ok() {
+                    _ = self.apply(op, case);
+                }
+            }
+            return Ok(());
+        }
+        self.apply(op, state)
+    }
+
+    fn apply(&mut self, op: &Op, mut state: State) -> Result<(), Infeasible> {
         steps::charge(Cost::HEAP_STATE, state.objects.len() + state.cells.len());
         let heap = &mut *self.heap;
+        if heap.detail >= Detail::Modes
+            && let Some(&stride) = heap.tables.strides.get(&heap.edge)
+            && let Some(cases) = state.by_values(stride)
+        {
+            // The product is linear in each case.
+            cases.into_iter().for_each(|case| _ = self.apply(op, case));
+            return Ok(());
+        }
         match *op {
             Op::Skip => {}
             Op::Assume { cond, truth } => state.assume(heap, cond, truth)?,
@@ -123,8 +160,7 @@ impl Transfer<'_, '_> {
                 let may_stray = state.may_stray(heap, object, &offset, &bytes);
                 let mut value = state.load(heap, object, offset, ty, is_pointer)?;
                 if may_stray && value.object.is_none() && !is_pointer {
-                    value = state.any_number(ty);
-                }
+                    value = state.any_number(ty); } state.note_selector(heap, Location { object, offset, bytes: value.bytes() }, var, value);
                 state.assign(heap, var, value)?;
             }
             Op::Zero { addr, size, .. } => {

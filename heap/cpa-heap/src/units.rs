@@ -74,7 +74,7 @@ impl State {
         cells.sort_by_key(|cell| self.is_remembered(cell));
         self.cells = cells;
         self.cells.retain(|cell| cell.is_dirty || cell.offset.as_constant().is_some());
-        let most = if heap.is_coarse { FEW_PASSED_CELLS } else { MAX_PASSED_CELLS };
+        let most = if heap.is_coarse() { FEW_PASSED_CELLS } else { MAX_PASSED_CELLS };
         let clean = self.cells.iter().filter(|cell| !cell.is_dirty).count();
         let mut surplus = clean.saturating_sub(most);
         self.cells.retain(|cell| {
@@ -111,6 +111,7 @@ impl State {
             return Vec::new();
         }
         self.evict_library_cells(heap);
+        self.promote_segments(heap);
         let mut is_used = vec![None; self.cells.len()];
         let mut hidden = self.out_of_reach(heap);
         while let Some(at) = (0..self.cells.len())
@@ -182,6 +183,8 @@ impl State {
             is_done[at] = true;
             self.write_back(heap, at);
         }
+        self.promote_segments(heap);
+        self.segments.clear();
         self.evict_library_cells(heap);
         self.keep_latest_cells(heap);
     }
@@ -194,6 +197,7 @@ impl State {
             return;
         }
         self.suffer_foreign_accesses(heap, changes, hidden);
+        self.weaken_segments_by(heap, &changes.set);
         let mut at = 0;
         while let Some(cell) = self.cells.get(at) {
             if !hidden.contains(&cell.object)

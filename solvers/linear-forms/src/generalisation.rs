@@ -14,18 +14,6 @@ use smallvec::SmallVec;
 use crate::form::{Form, MAX_COEFFICIENT, Symbol};
 use crate::numbers::{FAR, HUGE, MAX_RELATIONS, Numbers, Range};
 
-/// The number of widenings after which landmarks (thresholds from comparisons) are ignored. After
-/// `LAST_RELATIONS` widenings, inequalities are given up.
-const LAST_LANDMARKS: u32 = 4;
-const LAST_RELATIONS: u32 = 12;
-/// The maximum number of symbols that are compared pairwise at a loop head. `MAX_COMPARED` applies
-/// at the entry or exit of a function.
-const MAX_CHANGED: usize = 8;
-const MAX_COMPARED: usize = 16;
-/// The maximum number of symbols that a [coarse](Generalisation::coarse) join compares pairwise to
-/// guess inequalities.
-const COARSE_COMPARED: usize = 5;
-const COARSE_RELATIONS: usize = 8;
 /// The maximum number of ways in which an inequality of one joined state is rewritten over the
 /// symbols of the result.
 const MAX_IMAGES: usize = 4;
@@ -34,6 +22,40 @@ const MAX_SLACK: i128 = 1 << 12;
 /// The greatest change per loop iteration for which a join extrapolates an inequality with the
 /// iteration counter.
 const MAX_STEP: i128 = 64;
+/// The greatest summand for which a sum is related to the counter of its loop.
+const MAX_GROWTH: i128 = 1 << 16;
+
+/// How much work a join spends on inequalities, and how soon a widening gives them up.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Effort {
+    /// The maximum number of symbols that are compared pairwise at a loop head.
+    compared_in_loops: usize,
+    /// The maximum number of symbols that are compared pairwise at the entry or exit of a function.
+    compared_in_calls: usize,
+    /// The maximum number of inequalities of the result.
+    relations: usize,
+    /// The number of widenings after which landmarks, the thresholds from comparisons, are ignored.
+    last_landmarks: u32,
+    /// The number of widenings after which inequalities are given up.
+    pub last_relations: u32,
+}
+
+impl Effort {
+    /// For a first pass over a large program.
+    pub const LOW: Self =
+        Self { compared_in_loops: 5, compared_in_calls: 5, relations: 8, ..Self::MEDIUM };
+    /// Enough for most loops.
+    pub const MEDIUM: Self = Self {
+        compared_in_loops: 8,
+        compared_in_calls: 16,
+        relations: 32,
+        last_landmarks: 4,
+        last_relations: 12,
+    };
+    /// For loops whose variables begin to change one after the other, as in a state machine.
+    pub const HIGH: Self =
+        Self { relations: 40, last_landmarks: 12, last_relations: 30, ..Self::MEDIUM };
+}
 
 /// What a join is for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -85,6 +107,9 @@ pub struct Guesses {
     pub inequalities: Vec<Form>,
     /// Forms whose bounds are kept if the bounds are small.
     pub differences: Vec<Form>,
+    /// Forms for which `form <= 0` is added if that holds in both states and the result does not imply it.
+    /// Unlike `inequalities`, they replace no tighter bound, so each widening must try them anew.
+    pub thresholds: Vec<Form>,
 }
 
 struct Generalised {
@@ -102,10 +127,7 @@ struct Generalised {
 pub struct Generalisation<'a> {
     sides: [&'a Numbers; 2],
     purpose: Purpose,
-    /// The most symbols of which all pairs are compared.
-    max_compared: usize,
-    /// The most inequalities of the result.
-    max_relations: usize,
+    effort: Effort,
     symbols: Vec<Generalised>,
     known: FxHashMap<[Form; 2], Symbol>,
 }
@@ -115,21 +137,14 @@ const COUNTER: [Form; 2] = [Form::ZERO, Form::constant(1)];
 
 impl<'a> Generalisation<'a> {
     /// Starts a join of two states with these constraints.
-    pub fn new(sides: [&'a Numbers; 2], purpose: Purpose) -> Self {
+    pub fn new(sides: [&'a Numbers; 2], purpose: Purpose, effort: Effort) -> Self {
         Self {
             sides,
             purpose,
-            max_compared: if purpose.is_interface() { MAX_COMPARED } else { MAX_CHANGED },
-            max_relations: MAX_RELATIONS,
+            effort,
             symbols: Vec::with_capacity(32),
             known: FxHashMap::with_capacity_and_hasher(32, FxBuildHasher),
         }
-    }
-
-    /// Makes this join keep fewer inequalities, which is faster.
-    #[must_use]
-    pub fn coarse(self) -> Self {
-        Self { max_compared: COARSE_COMPARED, max_relations: COARSE_RELATIONS, ..self }
     }
 
     /// Joins two `forms` for an offset in bytes. At least one of the two must be present.
@@ -267,9 +282,17 @@ impl<'a> Generalisation<'a> {
             let b = self.range(1, &symbol.instances[1], Some(&theirs));
             let limits = symbol.limits.meet(Interval::new(-HUGE, HUGE));
             let mut range = match self.purpose.widenings() {
+                // The states of a state machine arrive one by one.
+                Some(earlier)
+                    if self.effort == Effort::HIGH
+                        && earlier < self.effort.last_landmarks
+                        && symbol.instances[1].as_constant().is_some() =>
+                {
+                    a.join(&b)
+                }
                 // A symbol that has had no meaning so far has not grown.
                 Some(earlier) if symbol.witnessed != Some(0) => {
-                    a.widen(&b, limits, earlier < LAST_LANDMARKS)
+                    a.widen(&b, limits, earlier < self.effort.last_landmarks)
                 }
                 _ => a.join(&b),
             };
@@ -296,10 +319,53 @@ impl<'a> Generalisation<'a> {
                 changed.push(at);
             }
         }
-        if self.purpose.widenings().is_none_or(|earlier| earlier < LAST_RELATIONS) {
+        if self.purpose.widenings().is_none_or(|earlier| earlier < self.effort.last_relations) {
+            self.bound_symbols(&mut numbers, &guesses.thresholds);
             self.relate(&mut numbers, &changed, guesses);
         }
         numbers
+    }
+
+    /// Whether `form <= 0` holds in both joined states, but does not evidently follow from `numbers`.
+    fn is_gain(&self, numbers: &Numbers, form: &Form) -> bool {
+        let range = numbers.interval(form);
+        let is_known = |known: &Form| known.has_same_terms(form) && known.constant >= form.constant;
+        let steps = if self.purpose == Purpose::Merge { 1 } else { 2 };
+        let holds = |side: usize| {
+            self.instance(side, form).is_some_and(|it| self.sides[side].upper(&it, steps, 0) <= 0)
+        };
+        range.low <= 0
+            && range.high > 0
+            && !numbers.relations.iter().any(is_known)
+            && holds(0)
+            && holds(1)
+    }
+
+    /// Tightens the ranges in `numbers` by those `thresholds` that have one symbol and hold in both states.
+    fn bound_symbols(&self, numbers: &mut Numbers, thresholds: &[Form]) {
+        for threshold in thresholds.iter().map(Form::normalised) {
+            if let Some((symbol, sign)) = threshold.as_term()
+                && self.is_gain(numbers, &threshold)
+            {
+                let range = &mut numbers.ranges[symbol.index()];
+                if sign > 0 {
+                    range.interval.high = -threshold.constant;
+                } else {
+                    range.interval.low = threshold.constant;
+                }
+                let implied = Range::new(range.interval);
+                range.mask &= implied.mask;
+                range.excludes_zero |= implied.excludes_zero;
+            }
+        }
+    }
+
+    /// Whether a form of the result may have other values in one joined state than in the other.
+    pub fn differs(&self, form: &Form) -> bool {
+        let range = |side: usize, symbol: Symbol| {
+            self.sides[side].interval(&self.symbols[symbol.index()].instances[side])
+        };
+        self.has_moved(form) || form.terms().iter().any(|term| range(0, term.0) != range(1, term.0))
     }
 
     /// The values of a form on one side, whose symbols may have `tightened` bounds.
@@ -327,7 +393,10 @@ impl<'a> Generalisation<'a> {
     fn relate(&self, numbers: &mut Numbers, changed: &[usize], guesses: &Guesses) {
         let only_keeps = match self.purpose {
             Purpose::Inclusion(_) => true,
-            _ => self.purpose.widenings().is_some_and(|earlier| earlier >= LAST_LANDMARKS),
+            _ => self
+                .purpose
+                .widenings()
+                .is_some_and(|earlier| earlier >= self.effort.last_landmarks),
         };
         let mut candidates = Vec::with_capacity(MAX_RELATIONS);
         for side in 0..if only_keeps { 1 } else { 2 } {
@@ -353,10 +422,19 @@ impl<'a> Generalisation<'a> {
             let is_real =
                 |at: &&usize| self.purpose.is_interface() || self.symbols[**at].witnessed.is_none();
             let real = changed.iter().filter(is_real).copied();
-            let compared = Vec::from_iter(real.take(self.max_compared));
+            let most = if self.purpose.is_interface() {
+                self.effort.compared_in_calls
+            } else {
+                self.effort.compared_in_loops
+            };
+            let compared = Vec::from_iter(real.take(most));
             for (position, &one) in compared.iter().enumerate() {
                 for &other in &compared[..position] {
                     self.compare(numbers, [one, other], &tried);
+                    if self.effort == Effort::HIGH && self.purpose == Purpose::Widen(0) {
+                        self.compare_growth(numbers, one, other);
+                        self.compare_growth(numbers, other, one);
+                    }
                 }
             }
         }
@@ -379,7 +457,17 @@ impl<'a> Generalisation<'a> {
                 numbers.relations.insert(0, guess);
             }
         }
-        numbers.relations.truncate(self.max_relations);
+        if self.effort != Effort::LOW && !matches!(self.purpose, Purpose::Inclusion(_)) {
+            numbers.remove_redundant_relations();
+        }
+        numbers.relations.truncate(self.effort.relations);
+        for threshold in
+            guesses.thresholds.iter().filter(|it| it.terms().len() > 1).map(Form::normalised)
+        {
+            if numbers.relations.len() < MAX_RELATIONS && self.is_gain(numbers, &threshold) {
+                self.insert(numbers, threshold);
+            }
+        }
         numbers.relations.sort_unstable();
     }
 
@@ -394,6 +482,24 @@ impl<'a> Generalisation<'a> {
                     self.try_relation(numbers, form, None, true);
                 }
             }
+        }
+    }
+
+    /// Guesses that the new symbol with the index `sum` keeps growing in proportion to the one with the
+    /// index `counter`, as it has in the first iteration of a loop such as `while (p < end) sum += *p++;`.
+    fn compare_growth(&self, numbers: &mut Numbers, sum: usize, counter: usize) {
+        let ranges = |at: usize| {
+            [0, 1].map(|side| self.sides[side].interval(&self.symbols[at].instances[side]))
+        };
+        let (sums, counters) = (ranges(sum), ranges(counter));
+        let (growth, step) = (sums[1].high - sums[0].high, counters[1].low - counters[0].low);
+        if step == 1
+            && (2..=MAX_GROWTH).contains(&growth)
+            && let Some(form) = Form::symbol(Symbol(sum as u32))
+                .plus(-growth, &Form::symbol(Symbol(counter as u32)))
+        {
+            // It holds for the corners of the ranges on both sides.
+            self.insert(numbers, form.shifted(growth * counters[0].low - sums[0].high));
         }
     }
 
@@ -476,7 +582,9 @@ impl<'a> Generalisation<'a> {
             }
         }
         form = form.shifted(-excess);
-        if (excess != 0 || origin.is_none()) && form.constant.abs() > MAX_SLACK {
+        // Such an inequality only cuts a corner off the box that the ranges form.
+        let is_marginal = (plain - excess).saturating_mul(8) < form.constant.abs();
+        if (excess != 0 || origin.is_none()) && (form.constant.abs() > MAX_SLACK || is_marginal) {
             return;
         }
         self.insert(numbers, form);
@@ -521,7 +629,8 @@ mod tests {
         let limits = Interval::of_type(cfa::IntTy::INT);
         let mut numbers = Numbers::default();
         let counter = numbers.any_in(Interval::new(0, limits.high));
-        let mut join = Generalisation::new([&numbers, &numbers], Purpose::Inclusion(false));
+        let mut join =
+            Generalisation::new([&numbers, &numbers], Purpose::Inclusion(false), Effort::MEDIUM);
         join.form([Some(counter), Some(counter.shifted(1))], limits, Witness::Least);
         assert_eq!(join.finish(&Guesses::default()), numbers);
     }

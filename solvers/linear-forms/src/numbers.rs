@@ -13,7 +13,7 @@ use steps::Cost;
 use crate::form::{Form, Symbol};
 
 /// The most inequalities of a state.
-pub const MAX_RELATIONS: usize = 32;
+pub const MAX_RELATIONS: usize = 64;
 /// The most consequences that are added with an inequality.
 const MAX_CHAINS: usize = 2;
 /// The upper bound of all symbols. This value also stands for the size of the object of a null
@@ -274,6 +274,20 @@ impl Numbers {
         found
     }
 
+    /// Removes the inequalities other than differences and sums of two symbols that follow from simpler
+    /// ones. What the ranges alone imply stays, since a widening may enlarge the ranges.
+    pub(crate) fn remove_redundant_relations(&mut self) {
+        let weight =
+            |form: &Form| form.terms().iter().map(|term| term.1.unsigned_abs()).sum::<u32>();
+        let mut complex = Vec::from_iter(self.relations.extract_if(.., |form| weight(form) > 2));
+        complex.sort_by_key(weight);
+        for form in complex {
+            if self.plain_upper(&form) <= 0 || self.upper(&form, 1, 0) > 0 {
+                self.relations.push(form);
+            }
+        }
+    }
+
     /// Whether `symbol` occurs in any inequality.
     pub fn is_related(&self, symbol: Symbol) -> bool {
         self.relations.iter().flat_map(Form::terms).any(|term| term.0 == symbol)
@@ -506,6 +520,19 @@ impl Numbers {
         Ok(())
     }
 
+    /// Restricts the state to `form & mask == value`, as far as the bounds and the possible bits of one
+    /// non-negative symbol can express that.
+    pub fn assume_bits(&mut self, form: &Form, mask: u64, value: u64) -> Result<(), Infeasible> {
+        let Some(symbol) = form.as_symbol() else { return Ok(()) };
+        let range = &mut self.ranges[symbol.index()];
+        if !range.interval.leq(Interval::new(0, u64::MAX.into())) {
+            return Ok(());
+        }
+        range.mask &= mask_of(range.interval) & (!mask | value);
+        let bounds = Interval::new(value.into(), range.mask.into());
+        self.assume_within(form, bounds)
+    }
+
     /// Assumes that `form` lies in `range`, for a fact that always holds, as opposed to a branch
     /// condition. Does nothing if `form` is `None`. A contradiction is ignored, which only loses
     /// precision.
@@ -534,15 +561,22 @@ fn quotient(dividend: i128, divisor: i32) -> i128 {
     if divisor == 1 { dividend } else { div_floor(dividend, divisor.into()) }
 }
 
-/// The absolute coefficients of the first symbol that has the same sign in both lists.
+/// The absolute coefficients of a symbol that has the same sign in both lists. Of several such symbols,
+/// the one with the least ratio is chosen, whose elimination changes the sign of no other.
 #[inline]
 fn shared_term(ours: &[(Symbol, i32)], theirs: &[(Symbol, i32)]) -> Option<(i32, i32)> {
+    let mut best: Option<(i32, i32)> = None;
     for a in ours {
         for b in theirs {
             if a.0 == b.0 && (a.1 > 0) == (b.1 > 0) {
-                return Some((a.1.abs(), b.1.abs()));
+                let new = (a.1.abs(), b.1.abs());
+                if best.is_none_or(|old| {
+                    i64::from(new.0) * i64::from(old.1) < i64::from(old.0) * i64::from(new.1)
+                }) {
+                    best = Some(new);
+                }
             }
         }
     }
-    None
+    best
 }

@@ -8,6 +8,7 @@
 use std::cell::LazyCell;
 
 use cfa::{IntTy, Scope};
+use cpa_core::domain::Detail;
 use cpa_heap_unknowns::Heap;
 use cpa_heap_values::flags::{FieldId, Flags};
 use cpa_heap_values::hull::Values;
@@ -17,10 +18,13 @@ use linear_forms::numbers::{HUGE, Infeasible};
 use numeric::Interval;
 use smallvec::SmallVec;
 
+use super::segments::array_at;
 use crate::state::{Cell, Object, ObjectIndex, Provenance, Sharing, State, Value, worst};
 
 /// The maximum number of memory cells that a state caches.
 const MAX_CELLS: usize = 48;
+/// The maximum number of memory cells of a state in the passes that tell modes apart.
+const MAX_DETAILED_CELLS: usize = 128;
 /// The maximum length of an inner array, such as `marks` in `table[i].marks[j]`, that a place
 /// describes as a run of elements.
 const MAX_RUN: i64 = 1 << 16;
@@ -378,7 +382,8 @@ impl State {
             return Ok(Value { ty, ..self.resolved(value) });
         }
         let cell = self.fetch(heap, location, ty, is_pointer)?;
-        if !self.object(object).flags.intersects(Flags::WILD) && cell.value.as_constant().is_none()
+        if !self.object(object).flags.intersects(Flags::WILD)
+            && (cell.value.as_constant().is_none() || heap.detail >= Detail::Modes)
         {
             self.add_cell(heap, cell);
         }
@@ -504,6 +509,10 @@ impl State {
                 provenance.cause = field.and_then(|field| heap.cause(field, worst(values.flags)));
             }
         }
+        self.restrict_to_segment(heap, location, &mut values);
+        if let Some(value) = self.part_of_cell(location, ty) {
+            return Ok(Cell { object, offset, value, is_dirty: false, provenance });
+        }
         let value = self.instance(heap, values, ty, is_pointer)?;
         if let Some(loaded) = value.object.filter(|&loaded| self.object(loaded).declared.is_none())
         {
@@ -512,8 +521,73 @@ impl State {
         Ok(Cell { object, offset, value, is_dirty: false, provenance })
     }
 
+    /// The value of type `ty` at `location`, if that is a part of a larger cell that holds a number, as a
+    /// bit-field may be.
+    fn part_of_cell(&mut self, location: Location, ty: IntTy) -> Option<Value> {
+        let (whole, distance) = self.cells.iter().rev().find_map(|cell| {
+            let slack = i128::from(cell.value.bytes() - location.bytes);
+            if cell.object != location.object || slack <= 0 || cell.value.object.is_some() {
+                return None;
+            }
+            let distance = location.offset.minus(&cell.offset)?.as_constant()?;
+            (0..=slack).contains(&distance).then_some((cell.value, distance))
+        })?;
+        let unsigned = IntTy { signed: false, ..whole.ty };
+        let shifted =
+            self.arithmetic(cfa::BinOp::Shr, unsigned, whole.form, Form::constant(8 * distance));
+        Some(Value::number(self.reduced(shifted, ty), ty))
+    }
+
+    /// Loads the cells that `other` has at fixed places of single objects and this state lacks, so that
+    /// a join of both keeps them. A counter in a structure that `memset` has cleared needs this.
+    pub(crate) fn adopt_cells(&mut self, heap: &mut Heap, other: &Self) {
+        for cell in &other.cells {
+            let Some(place) = other.only_place(heap, cell.location()) else { continue };
+            if self.cells.len() >= MAX_DETAILED_CELLS || heap.class(place.class).is_fixed {
+                continue;
+            }
+            let Some(location) = self.location_of(heap, place, other.object(cell.object)) else {
+                continue;
+            };
+            let Location { object, offset, bytes } = location;
+            if self.cell_at(location).is_some()
+                || !self.is_inside(heap, object, &offset, &Form::constant(bytes.into()))
+            {
+                continue;
+            }
+            let flags = match self.object(object).pending {
+                Some(pending) if pending.has_spilled => continue,
+                Some(pending) => pending.flags,
+                None => self.values_at(heap, place).0.flags,
+            };
+            // A cell would turn an indeterminate value into any number, and a load may expose an address.
+            let is_plain = !flags.is_empty() && !flags.intersects(Flags::UNDEFINED | Flags::WILD);
+            if is_plain
+                && array_at(heap, place).is_none()
+                && let Ok(own) =
+                    self.fetch(heap, location, cell.value.ty, cell.value.object.is_some())
+            {
+                self.cells.push(own);
+            }
+        }
+    }
+
+    /// The location of `place` in the live object of this state that corresponds to `theirs`, an object
+    /// of another state.
+    fn location_of(&mut self, heap: &mut Heap, place: Place, theirs: &Object) -> Option<Location> {
+        let object = match theirs.declared {
+            Some(class) => self.declared(heap, class),
+            None => self.indices().find(|&index| self.object(index).targets == theirs.targets)?,
+        };
+        let own = self.object(object);
+        let offset = Form::constant(i128::from(place.first) - own.before.as_constant()?);
+        (own.flags.is_empty() && !own.is_conditional && heap.is_single(place.class))
+            .then_some(Location { object, offset, bytes: place.bytes })
+    }
+
     pub(crate) fn add_cell(&mut self, heap: &mut Heap, cell: Cell) {
-        if self.cells.len() >= MAX_CELLS {
+        let capacity = if heap.detail >= Detail::Modes { MAX_DETAILED_CELLS } else { MAX_CELLS };
+        if self.cells.len() >= capacity {
             let is_dispensable = |cell: &Cell| {
                 (!cell.is_dirty || self.object(cell.object).pending.is_none())
                     && !self.is_remembered(cell)
@@ -597,7 +671,11 @@ impl State {
             // As a flag it is forgotten after the next store, whereas a join would make it any number.
             self.commit(heap, last);
             self.cells.remove(last);
-        } else if offset.as_constant().is_none() || !wild.is_empty() || is_fixed {
+        } else if offset.as_constant().is_none()
+            || !wild.is_empty()
+            || is_fixed
+            || self.may_extend_segment(heap, location)
+        {
             self.commit(heap, last);
         } else if !heap.has_fields() {
             self.commit(heap, last);

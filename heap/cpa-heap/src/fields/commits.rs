@@ -95,6 +95,7 @@ impl State {
             let tags = self.commit_to_variants(heap, &cell, place);
             self.write(heap, &cell, place, &values, Write { tags, ..how });
         }
+        self.extend_segment(heap, cell.location(), values.flags);
         for place in places {
             self.commit_tag(heap, &cell, place);
         }
@@ -148,6 +149,7 @@ impl State {
     pub(crate) fn update(&mut self, heap: &mut Heap, field: FieldId, values: &Values, how: Write) {
         heap.note_use(field);
         heap.note_write(field);
+        self.weaken_segments(heap, field, values.flags);
         heap.note_variant(field, values, how.tags);
         heap.note_cause(field, values.flags, how.cause);
         heap.extend(field, &values.hull, how.source, how.store.unwrap_or(heap.edge));

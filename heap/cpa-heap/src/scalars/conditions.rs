@@ -49,6 +49,11 @@ impl State {
                     None => self.assume_either(heap, [left, right], truth),
                 }
             }
+            ExprKind::FloatCmp(..)
+                if heap.tables.is_arithmetic[cond.index()] && !heap.is_coarse() =>
+            {
+                self.assume_float_comparison(heap, cond, truth)
+            }
             ExprKind::Cmp(op, left, right) => {
                 let [left, right] = self.compared(heap, op, [left, right])?;
                 let (op, left, right) = op.holding(left, right, truth);
@@ -433,6 +438,7 @@ impl State {
                     return Err(Infeasible);
                 }
                 self.numbers.assume_within(difference, Interval::constant(0))?;
+                self.assume_masked_bits()?;
                 if let (&[(a, x), (b, y)], 0) = (difference.terms(), difference.constant)
                     && x == -y
                 {
@@ -447,6 +453,18 @@ impl State {
             self.select_holders(heap, is_tested, Self::may_be_among)?;
         }
         self.locate_terminators(heap, difference)
+    }
+
+    /// Restricts the operand of each remembered `x & mask` whose result has become known.
+    fn assume_masked_bits(&mut self) -> Result<(), Infeasible> {
+        for operation in self.operations.iter().filter(|it| it.op == Some(cfa::BinOp::BitAnd)) {
+            if let Some(mask) = operation.operands[1].as_constant()
+                && let Some(value @ 0..) = self.numbers.interval(&operation.result).as_constant()
+            {
+                self.numbers.assume_bits(&operation.operands[0], mask as u64, value as u64)?;
+            }
+        }
+        Ok(())
     }
 
     /// Given two equal symbols, replaces `other` by `kept` in the values of characters, so that a

@@ -206,6 +206,7 @@ impl State {
                 let range = ranges.into_iter().flatten().reduce(|one, other| one.join(&other));
                 self.numbers.any(range.ok_or(Infeasible)?)
             }
+            _ if heap.tables.is_arithmetic[id.index()] => self.floating_point(heap, id)?,
             _ => return self.opaque(heap, id),
         };
         Ok(Value::number(self.simplified(form, ty), ty))
@@ -352,7 +353,8 @@ impl State {
         Value::number(self.arithmetic(op, ty, a, b), ty)
     }
 
-    fn arithmetic(&mut self, op: BinOp, ty: IntTy, a: Form, b: Form) -> Form {
+    /// A form that equals `a op b` modulo `2^bits` of `ty`.
+    pub(crate) fn arithmetic(&mut self, op: BinOp, ty: IntTy, a: Form, b: Form) -> Form {
         let (a, b) = (self.numbers.folded(&a), self.numbers.folded(&b));
         let signed = IntTy { signed: true, ..ty };
         let [x, y] = [a, b].map(|form| form.as_constant().map(|value| signed.wrap(value)));
@@ -505,7 +507,11 @@ impl State {
         if keeps(&right, y, x) {
             return b;
         }
+        let is_product = matches!(op, BinOp::Mul | BinOp::MulOverflows) && x.low >= 0 && y.low >= 0;
+        let dividend = is_product.then(|| self.dividend_above([&a, &b], limits)).flatten();
         let interval = match x.binary(op, ty, y) {
+            _ if dividend.is_some() && op == BinOp::MulOverflows => return Form::ZERO,
+            _ if dividend.is_some() => (x * y).meet(limits).non_empty().unwrap_or(limits),
             Ok(interval) => interval,
             // Where such a division is defined, it does not enlarge its dividend.
             Err(_)
@@ -520,6 +526,7 @@ impl State {
         let mask = match op {
             BinOp::BitAnd => left.mask & right.mask,
             BinOp::BitOr | BinOp::BitXor => left.mask | right.mask,
+            BinOp::Shr if ty.bits <= 64 && x.low >= 0 && divisor.is_some() => left.mask >> y.low,
             _ => u64::MAX,
         };
         let mut range = Range::new(interval);
@@ -536,7 +543,16 @@ impl State {
             }
         };
         match op {
-            BinOp::Rem if x.low >= 0 && y.low > 0 => at_most(&b, 1),
+            BinOp::Rem if x.low >= 0 && y.low > 0 => {
+                at_most(&a, 0);
+                at_most(&b, 1);
+            }
+            // The relation below shows only over the integers that halving shrinks a number.
+            BinOp::Div | BinOp::Shr if x.low > 0 && divisor == Some(2) && a.terms().len() > 1 => {
+                at_most(&a, 1)
+            }
+            BinOp::Mul if let Some(dividend) = dividend => at_most(&dividend, 0),
+            BinOp::Mul if (x * y).fits(ty) => self.relate_product([&a, &b], &result),
             BinOp::Div if x.low >= 0 && y.low > 0 && divisor.is_none() => at_most(&a, 0),
             BinOp::BitAnd if x.as_constant().is_none() && y.as_constant().is_none() => {
                 for (operand, _) in [(&a, x), (&b, y)].into_iter().filter(|it| it.1.low >= 0) {
