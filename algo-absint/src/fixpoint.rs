@@ -8,6 +8,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use cpa_core::domain::Detail;
 use cpa_core::domain::Level;
 use cpa_core::{PartitionKey, Stop};
 use indexmap::IndexMap;
@@ -91,8 +92,11 @@ impl Pass<'_> {
             partitions: IndexMap::default(),
         };
         fixpoint.ascend()?;
-        // What an iteration has added to the unknowns cannot be taken back.
-        if fixpoint.pass.domain.unknowns().is_none() {
+        // What an iteration has added to the unknowns cannot be taken back, so narrowing gains
+        // little unless the states themselves are detailed.
+        if fixpoint.pass.domain.unknowns().is_none()
+            || fixpoint.pass.precision.detail >= Detail::Modes
+        {
             fixpoint.descend()?;
         }
         if fixpoint.pass.watched.induction {

@@ -124,10 +124,9 @@ pub const OPEN_FUNCTIONS: Precision = Precision {
 const MODES: Precision = Precision {
     name: "modes",
     extent: Extent::OpenAfresh,
-    inlined: 2_000,
+    inlined: 10_000,
     partitions: 8,
     detail: Detail::Modes,
-    delay: 1,
     ..PRECISE
 };
 
@@ -136,13 +135,14 @@ const PATHS: Precision = Precision {
     name: "paths",
     inlined: 100_000,
     inlining_depth: 16,
-    paths: 4,
+    paths: 2,
     partitions: 16,
-    peeled: 2,
+    detail: Detail::Conditions,
+    peeled: 1,
     unrolled: 300,
     unrolling_steps: 200_000,
     nesting: Nesting::Nested,
-    delay: 2,
+    delay: 1,
     reused_loop: u64::MAX,
     ..MODES
 };

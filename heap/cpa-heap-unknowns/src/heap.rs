@@ -126,7 +126,7 @@ pub struct Heap {
     pub ir: Arc<CheckedModule>,
     /// The static properties of the module.
     pub tables: Arc<Tables>,
-    
+
     /// The layers that are switched on.
     pub layers: Layers,
     /// How much the analysis of the current unit distinguishes.
@@ -183,7 +183,7 @@ impl Heap {
             word: ir.module.machine.size_type(),
             ir,
             tables,
-            
+
             layers: Layers::all(),
             detail: Detail::Full,
             selectors: Vec::new(),
@@ -213,9 +213,11 @@ impl Heap {
     }
 
     /// Whether states are kept small, so that the pass ends sooner.
-pub fn is_coarse(&self) -> bool { self.detail == Detail::Coarse }
+    pub fn is_coarse(&self) -> bool {
+        self.detail == Detail::Coarse
+    }
 
-/// The code that is analysed.
+    /// The code that is analysed.
     #[inline]
     pub fn module(&self) -> &Module {
         &self.ir.module
@@ -301,7 +303,7 @@ pub fn is_coarse(&self) -> bool { self.detail == Detail::Coarse }
             overlap_readers: Readers::default(),
             is_written: false,
             relations: Vec::new(),
-            is_borrowing: false,
+            is_borrowing: !self.layers.contains(Layers::OWNERSHIP),
             variants: Vec::new(),
             ownership_readers: Readers::default(),
             read_at: None,

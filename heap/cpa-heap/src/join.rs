@@ -82,7 +82,7 @@ impl State {
     /// the operands.
     pub(crate) fn join(heap: &mut Heap, mut sides: [&mut Self; 2], purpose: Purpose) -> Self {
         steps::charge(Cost::HEAP_JOIN, 1 + sides[0].objects.len() + sides[0].cells.len());
-        if heap.detail >= Detail::Modes && !purpose.is_interface() {
+        if heap.detail >= Detail::Modes && heap.has_fields() && !purpose.is_interface() {
             let [first, second] = &mut sides;
             second.adopt_cells(heap, first);
             if matches!(purpose, Purpose::Merge | Purpose::Widen(..LAST_NEW_CELL)) {

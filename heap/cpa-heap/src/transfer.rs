@@ -160,7 +160,14 @@ impl Transfer<'_, '_> {
                 let may_stray = state.may_stray(heap, object, &offset, &bytes);
                 let mut value = state.load(heap, object, offset, ty, is_pointer)?;
                 if may_stray && value.object.is_none() && !is_pointer {
-                    value = state.any_number(ty); } state.note_selector(heap, Location { object, offset, bytes: value.bytes() }, var, value);
+                    value = state.any_number(ty);
+                }
+                state.note_selector(
+                    heap,
+                    Location { object, offset, bytes: value.bytes() },
+                    var,
+                    value,
+                );
                 state.assign(heap, var, value)?;
             }
             Op::Zero { addr, size, .. } => {

@@ -85,6 +85,7 @@ impl State {
                 _ => state.is_changed_by(heap, effect.objects, cell.object),
             }
         });
+        self.segments.retain(|segment| !heap.is_changed_by(effect.objects, segment.elements.class));
         for index in self.indices() {
             if self.is_changed_by(heap, effect.objects, index) {
                 self.object_mut(index).terminator = None;

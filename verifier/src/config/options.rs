@@ -130,6 +130,9 @@ options! {
     /// on all cores.
     "absint.groupSteps" in HeapPasses,
     absint_group_steps: u32 = "7000";
+    /// The layers of the memory domain that are switched off. Proofs stay valid, but there are fewer.
+    "absint.withoutLayers" in HeapPasses,
+    absint_without_layers: Vec<Layers> = "";
     /// The domain of the technique ABSINT.
     "absint.domain" in AbstractInterpretation,
     absint_domain: Domain = "memory";

@@ -6,7 +6,8 @@ use std::sync::Arc;
 use algo_absint::{AbstractInterpreter, Analyser};
 use cpa_core::Engine;
 use cpa_core::domain::Domain;
-use cpa_heap::HeapDomain;
+use cpa_heap::{HeapDomain, Layers};
+use itertools::Itertools;
 
 use crate::config::Technique;
 use crate::task::ModuleTask;
@@ -27,9 +28,17 @@ pub(crate) fn is_selected(config: &Config) -> bool {
 pub(crate) fn interpreter(task: ModuleTask) -> AbstractInterpreter {
     let incremental = task.incremental.as_deref();
     let expectations = incremental.and_then(|incremental| incremental.expectations.as_ref());
-    let analyser = Analyser::with_domain(HeapDomain::of(&task.checked))
+    let layers = !Layers::from_iter(task.config.absint_without_layers.iter().copied());
+    let analyser = Analyser::with_domain(HeapDomain::of(&task.checked).with_layers(layers))
         .with_store(incremental.map(|incremental| Arc::clone(&incremental.store)))
         .with_forks(task.config.absint_group_steps.into(), task.workers.clone())
         .ignoring(expectations.map(|it| it.ignored.clone()).unwrap_or_default());
     task.interpreter(analyser.compared_with_runs())
 }
+
+crate::config::value!(
+    Layers,
+    Layers::all().iter_names().map(|(name, _)| name.to_lowercase()).join(", "),
+    |text: &str| Layers::from_name(&text.to_uppercase()),
+    |layers: &Layers| layers.iter_names().map(|(name, _)| name.to_lowercase()).join(",")
+);

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use cfa::IntTy;
 use cpa_heap_unknowns::Heap;
 use cpa_heap_values::flags::Flags;
+use cpa_heap_values::layers::Layers;
 use cpa_heap_values::targets::{Offsets, Place, Target};
 use linear_forms::form::Form;
 use linear_forms::numbers::{HUGE, Infeasible};
@@ -22,6 +23,9 @@ impl State {
     /// The distance from the anchor of the object at `index` to a zero byte in it, if one is known.
     /// If the state has none, tries to derive one from the fields and remembers it.
     pub(crate) fn terminator(&mut self, heap: &mut Heap, index: ObjectIndex) -> Option<Form> {
+        if !heap.layers.contains(Layers::STRINGS) {
+            return None;
+        }
         let object = *self.object(index);
         let has_fields = object.pending.is_none() && !object.flags.contains(Flags::SUPERSEDED);
         if object.terminator.is_some() || object.targets.is_empty() || !has_fields {

@@ -8,6 +8,7 @@
 use cpa_heap_unknowns::{Heap, RelationId};
 use cpa_heap_values::flags::{FieldId, Flags};
 use cpa_heap_values::hull::Values;
+use cpa_heap_values::layers::Layers;
 use cpa_heap_values::targets::Place;
 use cpa_heap_values::templates::{Bound, Bounds, Compared, MAX_EXCESS, Quantity, Template};
 use linear_forms::form::Form;
@@ -389,7 +390,10 @@ impl State {
 
     /// Proposes the relations that seem to hold between a cell that is being committed and other cells.
     pub(crate) fn guess_relations(&mut self, heap: &mut Heap, cell: &Cell, places: &Places) {
-        if places.len() > MAX_GUESSED_PLACES || !places.iter().all(|place| place.is_scalar()) {
+        if !heap.layers.contains(Layers::RELATIONS)
+            || places.len() > MAX_GUESSED_PLACES
+            || !places.iter().all(|place| place.is_scalar())
+        {
             return;
         }
         for at in 0..self.cells.len() {

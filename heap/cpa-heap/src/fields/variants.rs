@@ -14,6 +14,7 @@ use cfa::IntTy;
 use cpa_heap_unknowns::{Heap, UNTRACKED};
 use cpa_heap_values::flags::{FieldId, Flags};
 use cpa_heap_values::hull::Values;
+use cpa_heap_values::layers::Layers;
 use cpa_heap_values::tags::Tag;
 use cpa_heap_values::targets::{Class, Place};
 use numeric::Interval;
@@ -147,7 +148,10 @@ impl State {
     /// number next to it is known.
     pub(crate) fn guess_tag(&self, heap: &mut Heap, cell: &Cell, places: &Places, values: &Values) {
         let is_pointer = !values.hull.targets.is_empty();
-        if values.flags == Flags::ZERO || !is_pointer && values.hull.numbers.is_none() {
+        if !heap.layers.contains(Layers::TAGS)
+            || values.flags == Flags::ZERO
+            || !is_pointer && values.hull.numbers.is_none()
+        {
             return;
         }
         for &place in places {

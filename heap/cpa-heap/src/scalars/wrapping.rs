@@ -14,6 +14,7 @@
 
 use cfa::CmpOp;
 use cpa_heap_unknowns::Heap;
+use cpa_heap_values::flags::Flags;
 use linear_forms::form::Form;
 use numeric::Interval;
 
@@ -21,6 +22,9 @@ use crate::state::{ObjectIndex, State, Value};
 
 /// The greatest alignment that an offset keeps when it wraps around is 2 to this power.
 const MAX_ALIGNMENT_BITS: u32 = 12;
+/// The distances from a null pointer of 64 bits at which a subscript points to no object. A larger
+/// index may be an address, as in `(char *)0 + address`.
+const AROUND_NULL: Interval = Interval::new(-1 << 20, 1 << 20);
 
 /// The byte distances of pointer additions that count as short, and so are assumed not to add up to
 /// a wrap-around. With 64-bit pointers, most subscripts of type `int` are short.
@@ -33,6 +37,16 @@ impl State {
     /// Adds `bytes` to a pointer or number, modulo the size of the address space. If the offset may
     /// wrap around, only its alignment stays known.
     pub(crate) fn wrapping_add(&mut self, heap: &Heap, pointer: Value, bytes: Form) -> Value {
+        let is_subscript_of_null = pointer.as_constant() == Some(0)
+            && bytes.as_constant().is_none()
+            && heap.word.bits == 64
+            && heap.module().device_memory.is_empty()
+            && self.lies_in(&bytes, AROUND_NULL);
+        let pointer = if is_subscript_of_null {
+            self.stray_pointer(heap, Flags::ZERO, pointer.ty)
+        } else {
+            pointer
+        };
         let sum = self.displaced(pointer, bytes);
         let words = Interval::of_type(heap.signed_word());
         let is_exact = self.lies_in(&bytes, short_moves(heap))
