@@ -282,6 +282,7 @@ impl Passes for HeapDomain {
     fn collect_garbage(&mut self, state: &mut State, is_forced: bool) {
         if is_forced {
             state.evict_library_cells(&mut self.heap);
+            state.remove_vacuous_cells();
             // Otherwise what a widening adds to such a cell would count as written.
             state.commit_cells(&mut self.heap, |state, heap, cell| {
                 cell.value.as_constant().is_some()

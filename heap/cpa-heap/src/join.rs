@@ -6,6 +6,7 @@
 //! result has no garbage, and its numbering depends only on its structure. So a state includes
 //! another one if their join is equal to it.
 
+use cfa::BinOp;
 use cpa_core::domain::Detail;
 use cpa_heap_unknowns::Heap;
 use cpa_heap_values::flags::Flags;
@@ -350,25 +351,32 @@ fn reconcile(heap: &mut Heap, sides: &mut [&mut State; 2], pairs: &[[Side; 2]], 
 }
 
 impl Join<'_> {
-    /// The products that both operands of the join remember for corresponding factors.
-    fn operations(&self) -> Vec<Operation> {
-        let common = |ours: &Operation| {
-            let (left, their_left) = self.forms.translated(0, &ours.operands[0])?;
-            let (right, their_right) = self.forms.translated(0, &ours.operands[1])?;
-            let (result, their_result) = self.forms.translated(0, &ours.result)?;
-            let product = |a: Form, b: Form, result| Operation {
-                operands: [a.min(b), a.max(b)],
-                result,
-                ..*ours
-            };
-            self.sides[1]
-                .operations
-                .contains(&product(their_left, their_right, their_result))
-                .then(|| product(left, right, result))
+    /// The products and quotients that both operands of the join remember for corresponding operands.
+    fn operations(&mut self) -> Vec<Operation> {
+        let [ours, _] = self.sides;
+        let is_wanted = !self.purpose.is_interface() && !self.heap.is_coarse();
+        let is_kept = |it: &&Operation| {
+            is_wanted
+                && matches!(it.op, Some(BinOp::Mul | BinOp::Div))
+                && it.operands[1].as_constant().is_none()
         };
-        let is_kept =
-            |it: &&Operation| it.op == Some(cfa::BinOp::Mul) && !self.purpose.is_interface();
-        self.sides[0].operations.iter().filter(is_kept).filter_map(common).collect()
+        ours.operations.iter().filter(is_kept).filter_map(|it| self.operation(it)).collect()
+    }
+
+    /// The counterpart of `ours`, an operation of the first operand of the join, if the second operand
+    /// remembers it too.
+    fn operation(&mut self, ours: &Operation) -> Option<Operation> {
+        let (left, their_left) = self.forms.translated(0, &ours.operands[0])?;
+        let (right, their_right) = self.forms.translated(0, &ours.operands[1])?;
+        let ordered = |a: Form, b: Form| {
+            if ours.op == Some(BinOp::Mul) { [a.min(b), a.max(b)] } else { [a, b] }
+        };
+        let wanted = (ours.op, ours.ty, ordered(their_left, their_right));
+        let theirs =
+            self.sides[1].operations.iter().find(|it| (it.op, it.ty, it.operands) == wanted)?;
+        let results = [Some(ours.result), Some(theirs.result)];
+        let result = self.forms.form(results, Interval::of_type(ours.ty), Witness::Least);
+        Some(Operation { operands: ordered(left, right), result, ..*ours })
     }
 
     fn frame(&mut self, depth: usize) -> Frame {

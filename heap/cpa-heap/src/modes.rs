@@ -61,7 +61,7 @@ impl State {
             }
         }
         if heap.detail >= Detail::Conditions {
-            modes.extend(self.conditions(heap));
+            modes.extend(self.known_truths(heap));
         }
         modes.sort_unstable();
         modes.dedup();
@@ -94,7 +94,7 @@ impl State {
     }
 
     /// The variables and places that the program tests for zero and whose truth is known, each with 0 or 1.
-    fn conditions(&self, heap: &Heap) -> impl Iterator<Item = (Selector, i128)> {
+    fn known_truths(&self, heap: &Heap) -> impl Iterator<Item = (Selector, i128)> {
         let is_tested = |var: VarId| {
             heap.tables.roles[var.index()] == Role::Condition
                 && !heap.module().vars[var.index()].temporary

@@ -22,6 +22,8 @@ const MAX_SLACK: i128 = 1 << 12;
 /// The greatest change per loop iteration for which a join extrapolates an inequality with the
 /// iteration counter.
 const MAX_STEP: i128 = 64;
+/// The number of widenings after which inequalities are only kept, or taken from thresholds.
+const LAST_NEW_RELATIONS: u32 = 4;
 /// The greatest summand for which a sum is related to the counter of its loop.
 const MAX_GROWTH: i128 = 1 << 16;
 
@@ -311,7 +313,10 @@ impl<'a> Generalisation<'a> {
             numbers.ranges.push(range);
             let [first, second] = &symbol.instances;
             let is_renamed = first.as_symbol().is_some() && second.as_symbol().is_some();
+            let is_any_byte = limits.high - limits.low < 1 << 9
+                && range.interval.high - range.interval.low >= 254;
             if symbol.scale != 0
+                && !is_any_byte
                 && (!is_renamed
                     || (a.interval, a.tests) != (b.interval, b.tests)
                     || self.purpose.is_interface())
@@ -393,10 +398,7 @@ impl<'a> Generalisation<'a> {
     fn relate(&self, numbers: &mut Numbers, changed: &[usize], guesses: &Guesses) {
         let only_keeps = match self.purpose {
             Purpose::Inclusion(_) => true,
-            _ => self
-                .purpose
-                .widenings()
-                .is_some_and(|earlier| earlier >= self.effort.last_landmarks),
+            _ => self.purpose.widenings().is_some_and(|earlier| earlier >= LAST_NEW_RELATIONS),
         };
         let mut candidates = Vec::with_capacity(MAX_RELATIONS);
         for side in 0..if only_keeps { 1 } else { 2 } {
@@ -418,7 +420,10 @@ impl<'a> Generalisation<'a> {
                 }
             }
         }
-        if !only_keeps && self.purpose != Purpose::Merge {
+        // With high effort, the thresholds supply the candidates of later widenings.
+        let has_thresholds =
+            self.effort == Effort::HIGH && matches!(self.purpose, Purpose::Widen(1..));
+        if !only_keeps && self.purpose != Purpose::Merge && !has_thresholds {
             let is_real =
                 |at: &&usize| self.purpose.is_interface() || self.symbols[**at].witnessed.is_none();
             let real = changed.iter().filter(is_real).copied();
@@ -494,7 +499,7 @@ impl<'a> Generalisation<'a> {
         let (sums, counters) = (ranges(sum), ranges(counter));
         let (growth, step) = (sums[1].high - sums[0].high, counters[1].low - counters[0].low);
         if step == 1
-            && (2..=MAX_GROWTH).contains(&growth)
+            && (1..=MAX_GROWTH).contains(&growth)
             && let Some(form) = Form::symbol(Symbol(sum as u32))
                 .plus(-growth, &Form::symbol(Symbol(counter as u32)))
         {

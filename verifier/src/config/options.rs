@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use bytesize::ByteSize;
+use cpa_heap::Layers;
 use steps::Steps;
 
 use super::scope::Scope::{self, *};

@@ -14,7 +14,7 @@ use cpa_heap_values::flags::{FieldId, Flags};
 use cpa_heap_values::hull::Values;
 use cpa_heap_values::targets::{Offsets, Place};
 use linear_forms::form::{Form, Symbol};
-use linear_forms::numbers::{HUGE, Infeasible};
+use linear_forms::numbers::{HUGE, Infeasible, Range};
 use numeric::Interval;
 use smallvec::SmallVec;
 
@@ -254,6 +254,27 @@ impl State {
                             || is_free && Interval::of_type(value.ty).leq(range)
                     }
                 }
+        });
+    }
+
+    /// Removes the clean cells of bytes that may have any value and occur nowhere else, such as those
+    /// of a header that has been read.
+    pub(crate) fn remove_vacuous_cells(&mut self) {
+        let mut uses = vec![0; self.numbers.ranges.len()];
+        for value in self.values_mut() {
+            value.form.terms().iter().for_each(|term| uses[term.0.index()] += 1);
+        }
+        let numbers = &self.numbers;
+        self.cells.retain(|cell| {
+            let is_free = |symbol: Symbol| {
+                uses[symbol.index()] == 1
+                    && !numbers.is_related(symbol)
+                    && numbers.ranges[symbol.index()]
+                        == Range::new(Interval::of_type(cell.value.ty))
+            };
+            cell.is_dirty
+                || cell.value.bytes() > 1
+                || !cell.value.form.as_symbol().is_some_and(is_free)
         });
     }
 
@@ -543,7 +564,10 @@ impl State {
     pub(crate) fn adopt_cells(&mut self, heap: &mut Heap, other: &Self) {
         for cell in &other.cells {
             let Some(place) = other.only_place(heap, cell.location()) else { continue };
-            if self.cells.len() >= MAX_DETAILED_CELLS || heap.class(place.class).is_fixed {
+            if !cell.is_dirty && cell.value.bytes() == 1 && cell.value.as_constant().is_none()
+                || self.cells.len() >= MAX_DETAILED_CELLS
+                || heap.class(place.class).is_fixed
+            {
                 continue;
             }
             let Some(location) = self.location_of(heap, place, other.object(cell.object)) else {

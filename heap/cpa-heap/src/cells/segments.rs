@@ -17,6 +17,7 @@ use cpa_heap_values::layers::Layers;
 use cpa_heap_values::targets::Place;
 use linear_forms::form::Form;
 use linear_forms::generalisation::{Generalisation, Purpose};
+use linear_forms::numbers::Range;
 
 use super::Location;
 use crate::state::{ObjectIndex, State};
@@ -141,7 +142,11 @@ impl State {
         let Some(place) = self.only_place(heap, location) else { return };
         let Some(field) = array_at(heap, place) else { return };
         let elements = heap.field(field).place.without_end();
+        // Input bytes take all values anyway.
+        let is_any_byte = |range: Range| range.interval.high - range.interval.low >= 254;
+        let is_data = place.bytes == 1 && heap.field(field).hull.numbers.is_some_and(is_any_byte);
         if elements.first == place.first
+            && !is_data
             && self.segments.len() < MAX_SEGMENTS
             && self.segments.iter().all(|segment| segment.elements != elements)
             && self.is_certain(heap, location.object)
