@@ -65,6 +65,33 @@ struct Fixpoint<'f, 'p> {
 }
 
 impl Pass<'_> {
+    /// Moves those `states` at the head of the loop `blocks` to `exits` that fail the loop's condition, and
+    /// returns the others. The invariant then need not cover a state that has set `is_done`.
+    fn without_leaving_states(
+        &mut self,
+        body: &Body,
+        blocks: &Range<Position>,
+        states: Vec<State>,
+        exits: &mut Frontier,
+    ) -> Result<Vec<State>, Stop> {
+        if states.len() == 1
+            || body.blocks[blocks.start].successors.iter().all(|it| blocks.contains(it))
+        {
+            return Ok(states);
+        }
+        let mut staying = Vec::new();
+        for state in states {
+            let mut next = Frontier::new();
+            self.execute(body, blocks.start, vec![state.clone()], &mut next)?;
+            if next.keys().any(|position| blocks.contains(position)) {
+                staying.push(state);
+            } else {
+                add_all(exits, next);
+            }
+        }
+        Ok(staying)
+    }
+
     /// Computes the invariants of the loop `blocks` from the states `entries` at its head, and adds
     /// the states that leave the loop to `frontier`.
     pub(crate) fn fixpoint(
@@ -299,7 +326,10 @@ impl Fixpoint<'_, '_> {
             cuts.extend(exits.extract_if(self.blocks.clone(), |_, _| true));
         }
         let mut arrivals = Vec::new();
-        for (head, states) in cuts {
+        for (head, mut states) in cuts {
+            if head == self.blocks.start && pass.precision.detail >= Detail::Modes {
+                states = pass.without_leaving_states(body, &self.blocks, states, &mut exits)?;
+            }
             let joined = pass.join_by_key(states, Level::Modes);
             arrivals.extend(joined.into_iter().map(|state| Arrival {
                 head,

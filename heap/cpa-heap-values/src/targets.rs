@@ -15,6 +15,8 @@ pub const END: i64 = 1 << 62;
 const MAX_OFFSETS: usize = 16;
 /// Constant offsets that are closer than this are taken for the steps of a cursor, not for members.
 const MIN_DISTANCE: i128 = 4;
+/// A lower bound that falls below this offset is widened to 0, and a greater one to a power of two.
+const MIN_LOWER_BOUND: i128 = 256;
 
 /// A declared object, or all objects of an allocation site.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -400,8 +402,7 @@ impl TargetSets {
         union
     }
 
-    /// Widens the target set `old` to include `new`. Offset bounds that have grown jump to 0 or to
-    /// infinity.
+    /// Widens the target set `old` to include `new`. Offset bounds that have grown jump to a threshold or to infinity.
     pub fn widen(&mut self, old: TargetSet, new: TargetSet) -> TargetSet {
         let union = self.union(old, new);
         if union == old {
@@ -420,7 +421,12 @@ impl TargetSets {
                 range.high = Interval::TOP.high;
             }
             if range.low < before.low {
-                range.low = if range.low >= 0 { 0 } else { Interval::TOP.low };
+                // A cursor into the last member of a structure should stay clear of the first members.
+                range.low = match range.low {
+                    ..0 => Interval::TOP.low,
+                    ..MIN_LOWER_BOUND => 0,
+                    low => 1 << low.ilog2(),
+                };
             }
             target.offsets = Offsets::new(range, stride, phase).unwrap_or(target.offsets);
         }

@@ -10,4 +10,4 @@ mod strings;
 
 pub(crate) use blocks::Block;
 pub(crate) use cache::{Location, Places};
-pub(crate) use segments::{Segment, joined_segments};
+pub(crate) use segments::{Segment, array_at, joined_segments};

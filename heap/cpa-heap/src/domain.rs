@@ -244,8 +244,9 @@ impl Domain for HeapDomain {
                 && value.object.is_none()
                 && state.numbers.folded(&value.form) == Form::ZERO
         };
-        let has_read_zero = state.frames.len() > 2
-            && heap.module().is_model(heap.module().func_of(heap.edge.index()))
+        let is_in_model = state.frames.len() > 2
+            && heap.module().is_model(heap.module().func_of(heap.edge.index()));
+        let has_read_zero = (is_in_model || heap.detail >= Detail::Modes && level == Level::Flags)
             && state.cells.last().is_some_and(|cell| !cell.is_dirty && is_zero_character(cell));
         // A signal may arrive between the store of a result and its test.
         let stored = state.cells.last().filter(|cell| cell.is_dirty && level == Level::Flags);

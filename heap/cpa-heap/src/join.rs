@@ -477,6 +477,7 @@ impl Join<'_> {
         // A loop invariant keeps its anchors, which could otherwise move on in each iteration.
         let is_invariant = matches!(self.purpose, Purpose::Widen(1..) | Purpose::Inclusion(false));
         let deltas = match deltas[1].minus(&deltas[0]) {
+            _ if let Some(shift) = self.shift_to_common_anchor(pair) => [Form::ZERO, shift],
             Some(difference)
                 if is_invariant && deltas[0].as_constant().is_some() && objects[0].is_some() =>
             {
@@ -497,6 +498,19 @@ impl Join<'_> {
             }
         }
         self.add_pair(pair, !is_moved)
+    }
+
+    /// If several arguments of a call point into the object of `pair`: the distance from its anchor in the
+    /// second operand to the same offset as in the first. An anchor that followed one argument would make
+    /// the offsets of the others variable.
+    fn shift_to_common_anchor(&self, pair: [Side; 2]) -> Option<Form> {
+        let index = pair[0].index().filter(|_| self.purpose.is_interface())?;
+        let (ours, theirs) = (self.sides[0].object(index), self.sides[1].object(pair[1].index()?));
+        let arguments = self.sides[0].frame().iter().filter(|entry| entry.1.object == Some(index));
+        let is_same_class = self.heap.sets.only_class(ours.targets)?
+            == self.heap.sets.only_class(theirs.targets)?;
+        let shift = ours.before.as_constant()? - theirs.before.as_constant()?;
+        (is_same_class && arguments.count() > 2).then_some(Form::constant(shift))
     }
 
     fn add_pair(&mut self, pair: [Side; 2], may_be_declared: bool) -> ObjectIndex {
@@ -611,7 +625,9 @@ impl Join<'_> {
             if let Some(object) = object.map(|index| &self.objects[index.index()]) {
                 for end in object.terminator.into_iter().chain([object.room]) {
                     thresholds.extend(
-                        (0..=LOOKAHEAD).rev().filter_map(|ahead| form.shifted(ahead).minus(&end)),
+                        (0..=if is_merge { LOOKAHEAD } else { 1 })
+                            .rev()
+                            .filter_map(|ahead| form.shifted(ahead).minus(&end)),
                     );
                 }
                 for overshoot in OVERSHOOTS {
@@ -622,6 +638,10 @@ impl Join<'_> {
                 thresholds.push(form.negated());
             }
             for (_, other) in values.iter().filter(|other| other.0 == object && other.1 != form) {
+                // The constants that matter for a number are among its landmarks.
+                if object.is_none() && other.as_constant().is_some() {
+                    continue;
+                }
                 let Some(difference) = form.minus(other) else { continue };
                 for order in [difference, difference.negated()] {
                     thresholds.extend([order.shifted(1), order]);

@@ -16,7 +16,7 @@ use cpa_heap_values::flags::Flags;
 use cpa_heap_values::targets::{Class, Place};
 use numeric::Interval;
 
-use crate::cells::Location;
+use crate::cells::{Location, array_at};
 use crate::state::{State, Value};
 
 /// The maximum number of places in memory that count as selectors.
@@ -82,7 +82,11 @@ impl State {
             return;
         }
         let place = self.only_place(heap, location);
-        let Some(place) = place.filter(|place| !heap.class(place.class).is_fixed) else { return };
+        let Some(place) = place
+            .filter(|place| !heap.class(place.class).is_fixed && array_at(heap, *place).is_none())
+        else {
+            return;
+        };
         let known = match (heap.tables.roles[var.index()], self.only_value(value)) {
             (Role::Subject | Role::Selector, Some(_)) => &mut heap.selectors,
             (Role::Condition, Some(0)) => &mut heap.conditions,

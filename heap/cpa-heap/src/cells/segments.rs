@@ -64,7 +64,7 @@ impl Segment {
 }
 
 /// The field for an array of which the scalar `place` is an element, if one has been found.
-pub(super) fn array_at(heap: &Heap, place: Place) -> Option<FieldId> {
+pub(crate) fn array_at(heap: &Heap, place: Place) -> Option<FieldId> {
     heap.field(heap.known_field(place)?).overlapping().find(|&field| {
         let array = heap.field(field).place;
         !array.is_scalar() && array.run == 1 && array.is_aligned_with(place)

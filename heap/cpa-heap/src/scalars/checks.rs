@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use cfa::objects::{Check, Query};
 use cfa::{ExprId, Fault, IntTy, MARGIN, Operands};
-use cpa_core::domain::{Alarms, Cause, Known, Loss};
+use cpa_core::domain::{Alarms, Cause, Detail, Known, Loss};
 use cpa_heap_unknowns::{Heap, Kind};
 use cpa_heap_values::flags::Flags;
 use cpa_heap_values::targets::Target;
@@ -88,6 +88,13 @@ impl State {
             return false;
         }
         if self.ends_within(object, &end) {
+            return true;
+        }
+        if heap.detail >= Detail::Modes
+            && end
+                .minus(&self.object(object).room)
+                .is_some_and(|excess| self.numbers.upper(&excess, 3, 0) <= 0)
+        {
             return true;
         }
         let ends = self.targets_at(heap, object, &end);

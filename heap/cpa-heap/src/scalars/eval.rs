@@ -511,7 +511,10 @@ impl State {
         let dividend = is_product.then(|| self.dividend_above([&a, &b], limits)).flatten();
         let interval = match x.binary(op, ty, y) {
             _ if dividend.is_some() && op == BinOp::MulOverflows => return Form::ZERO,
-            _ if dividend.is_some() => (x * y).meet(limits).non_empty().unwrap_or(limits),
+            _ if let Some(dividend) = dividend => {
+                let most = Interval::at_most(self.numbers.bounds(&dividend).high);
+                (x * y).meet(most).non_empty().unwrap_or(limits)
+            }
             Ok(interval) => interval,
             // Where such a division is defined, it does not enlarge its dividend.
             Err(_)
