@@ -72,6 +72,8 @@ impl Goal {
     }
 }
 
+type Report = Box<dyn Fn(&dyn AnyDomain, &Facts)>;
+
 /// What is wanted of an [`AbstractInterpreter`] besides proofs.
 #[derive(Clone, Debug, Default)]
 pub struct Wanted {
@@ -92,6 +94,10 @@ pub struct AbstractInterpreter {
     /// The index of the next precision.
     next: usize,
     wanted: Wanted,
+    /// Publishes what only the domain knows, after each pass.
+    report: Option<Report>,
+    /// Whether the domain allows for all that threads do.
+    covers_threads: bool,
 }
 
 impl AbstractInterpreter {
@@ -103,8 +109,22 @@ impl AbstractInterpreter {
             facts: Facts::default(),
             goal: None,
             next: first,
+            report: None,
+            covers_threads: false,
             wanted,
         }
+    }
+
+    /// Says that the domain, of type `D`, allows for all that threads do, so that their start is no
+    /// obstacle to a proof. What `report` returns is published after each pass.
+    #[must_use]
+    pub fn covering_threads<D: Interpretable, T: Send + Sync + 'static>(
+        self,
+        report: fn(&D) -> T,
+    ) -> Self {
+        let report: Report =
+            Box::new(move |domain, facts| facts.publish(Arc::new(report(domain.get()))));
+        Self { report: Some(report), covers_threads: true, ..self }
     }
 
     /// Makes the engine a prover for `targets` in `program`, which must be the analysed program or
@@ -112,6 +132,8 @@ impl AbstractInterpreter {
     #[must_use]
     pub fn proving(self, program: &Arc<Program>, targets: BTreeSet<NodeId>) -> Self {
         let edges = program.edges.iter().filter(|edge| matches!(edge.op, Op::Unsupported { .. }));
+        let spawn = Op::Unsupported { construct: cfa::Construct::Spawn };
+        let edges = edges.filter(|edge| !self.covers_threads || edge.op != spawn);
         let unsupported = edges.map(|edge| edge.src).collect();
         let facts = Facts::new(targets.iter().copied());
         let goal = Goal { program: Arc::clone(program), targets, unsupported };
@@ -184,6 +206,9 @@ impl AbstractInterpreter {
             rankings,
             states,
         });
+        if let Some(report) = &self.report {
+            report(analyser.domain(), &self.facts);
+        }
         self.facts.publish(Arc::clone(&result));
         self.learn(&result);
         cx.report(&Progress::Interpreted { passes });

@@ -496,7 +496,12 @@ impl Session {
         let of_objects = verifier::object_invariants(&ledger.facts).into_iter();
         summary.invariants.extend(of_objects.map(|(span, text)| (checked.location(span), text)));
         summary.rankings = rankings(ledger);
-        let shared = verifier::shared_objects(&ledger.facts).into_iter();
+        let mut races = ledger
+            .checks
+            .iter()
+            .filter(|it| it.kind == cpa_core::CheckKind::Fault(cfa::Fault::DataRace));
+        let is_race_free = races.all(|check| ledger.outcomes[&check.id].is_proof());
+        let shared = verifier::shared_objects(&ledger.facts, is_race_free).into_iter();
         summary.shared_objects = shared.map(|object| (object.name, object.protections)).collect();
         results.add_runs(&self.samples, &mut summary)?;
         results.execute(&mut summary)?;

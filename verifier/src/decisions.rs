@@ -17,6 +17,7 @@ use cpa_core::{Check, CheckId, CheckKind, Outcome, Reason, Verdict};
 
 use crate::Observer;
 use crate::paths::Paths;
+use crate::threads;
 
 pub(crate) struct Decisions<'a> {
     pub(crate) checked: &'a CheckedModule,
@@ -44,15 +45,20 @@ pub(crate) struct Decisions<'a> {
     pub(crate) blocked: BTreeMap<CheckId, Outcome>,
     /// The first unsupported construct that an execution has reached.
     pub(crate) obstacle: Option<Reason>,
+    /// Whether all proofs allow for the threads of the library, so that their start is no obstacle.
+    pub(crate) covers_threads: bool,
 }
 
 impl<'a> Decisions<'a> {
     pub(crate) fn new(
         checked: &'a CheckedModule,
         checks: &'a [Check],
+        covers_threads: bool,
         observer: &'a dyn Observer,
     ) -> Self {
+        let is_covered = |check: &Check| covers_threads && threads::is_spawn(check);
         let mut obstacles = obstacles(checked);
+        obstacles.retain(|check| !is_covered(check));
         obstacles.extend(after_cut_loops(checked, checks));
         let skipped = |check: &Check| (check.id, Outcome::unknown(Reason::Skipped));
         let has_loop_contracts = Mark::IterationStart.points(checked).next().is_some();
@@ -60,7 +66,8 @@ impl<'a> Decisions<'a> {
         if obstacles.iter().any(is_start) && !has_loop_contracts {
             interference = Some(Interference::new(checked)).filter(|known| !known.may_jump());
         }
-        Self {
+        let mut decisions = Self {
+            covers_threads,
             interference,
             independent: BTreeSet::new(),
             checked,
@@ -74,7 +81,11 @@ impl<'a> Decisions<'a> {
             withheld: Vec::new(),
             blocked: BTreeMap::new(),
             obstacle: None,
-        }
+        };
+        let spawns = Vec::from_iter(checks.iter().filter(|check| is_covered(check)));
+        decisions.settled.extend(spawns.iter().map(|check| check.id));
+        decisions.report(&spawns, &Outcome::proof());
+        decisions
     }
 
     pub(crate) fn is_settled(&self, check: &Check) -> bool {
@@ -284,6 +295,7 @@ pub(crate) fn under_assumptions(checked: &CheckedModule, outcome: Outcome) -> Ou
     let mut assumptions = checked.assumptions.clone();
     if *outcome.verdict() == Verdict::True {
         assumptions.extend(checked.allocation_assumptions());
+        assumptions.extend(checked.module.has_threads().then(|| threads::ORDER.into()));
     }
     outcome.assuming(assumptions)
 }

@@ -56,6 +56,11 @@ pub fn build(task: &Task) -> Result<Box<dyn Engine>, Error> {
             config.absint_domain.interpret.and_then(|interpret| interpret(task)).ok_or(unfit)?
         }
         Technique::BmcSat => Box::new(algo_bmc_sat::SatBmc::new(program, targets)),
+        Technique::Schedules => Box::new(algo_schedules::ScheduleSearch::new(
+            program,
+            targets,
+            config.execution_seed.into(),
+        )),
         Technique::Summaries => Box::new(Summaries::new(program, targets)),
         Technique::Execution => {
             let options = algo_exec::FuzzerOptions {

@@ -40,8 +40,10 @@ choice! {
         Unwind = "unwind",
         /// The run stops at the first violation.
         FirstViolation = "first-violation",
-        /// Is checked for run-time errors, or has many edges and each of its checks is to be decided.
+        /// Is checked for run-time errors, has threads, or has many edges and each of its checks is to be decided.
         ManyChecks = "many-checks",
+        /// May start a thread, or a task of a kernel.
+        Threads = "threads",
     }
 }
 
@@ -53,8 +55,8 @@ pub(crate) const MANY_OPERATIONS: usize = 2000;
 const MANY_EDGES: usize = 2000;
 
 /// The features that [`run_features`] may find.
-pub(crate) const RUN_FEATURES: [Feature; 3] =
-    [Feature::Unwind, Feature::FirstViolation, Feature::ManyChecks];
+pub(crate) const RUN_FEATURES: [Feature; 4] =
+    [Feature::Unwind, Feature::FirstViolation, Feature::ManyChecks, Feature::Threads];
 
 /// The features of a run, which are known without a scan of the program.
 pub(crate) fn run_features(checked: &CheckedModule, until: Until) -> BTreeSet<Feature> {
@@ -64,6 +66,9 @@ pub(crate) fn run_features(checked: &CheckedModule, until: Until) -> BTreeSet<Fe
     }
     if until == Until::FirstViolation {
         found.insert(Feature::FirstViolation);
+    }
+    if cpa_heap::analyses_threads(checked) {
+        found.extend([Feature::Threads, Feature::ManyChecks]);
     }
     let is_large = until == Until::AllDecided && checked.flow.size() > MANY_EDGES;
     if checked.checks_run_time_errors() || is_large {

@@ -32,7 +32,9 @@ impl Run<'_> {
         let module = &mut Arc::make_mut(&mut program.checked).module;
         let never = Op::Assume { cond: module.exprs.truth_const(false), truth: true };
         for edge in &mut module.graph.edges {
-            if let Op::Unsupported { .. } = edge.op {
+            if let Op::Unsupported { construct } = &edge.op
+                && !(self.decisions.covers_threads && *construct == cfa::Construct::Spawn)
+            {
                 edge.op = never.clone();
             }
         }

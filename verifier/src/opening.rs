@@ -337,6 +337,9 @@ impl Run<'_> {
 
     /// Whether these steps are too few to set up a search by all stages.
     pub(crate) fn is_too_large(&self, steps: Steps) -> bool {
+        if self.has_threads() {
+            return false;
+        }
         let is_bounded = self.decisions.checked.options.unwinding.default.is_some();
         let has_many = !is_bounded && self.pending().len() > MANY_CHECKS;
         let set_up = if has_many { SET_UP_FOR_MANY } else { SET_UP_FOR_FEW };
@@ -378,7 +381,7 @@ impl Run<'_> {
     fn search_rest(&mut self, cx: &Cx) -> Result<(), Error> {
         let (program, open) = (self.program(), self.searchable());
         self.verifier.observer.begins(Activity::Slicing);
-        let residual = match self.reachable() {
+        let residual = match self.reachable().filter(|_| !self.has_threads()) {
             Some(reachable) => {
                 let feasible = reachable.in_program(program);
                 Arc::new(program.without_proved_guards(|edge| feasible.contains(edge)))

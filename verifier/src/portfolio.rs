@@ -27,6 +27,7 @@ use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use algo_absint::Wanted;
+use algo_schedules::MemoryModel;
 use cfa::Program;
 use cpa_core::{Assurance, Cx, Facts, Invariants, Outcome, Reason, Stop, Verdict};
 use steps::Steps;
@@ -37,6 +38,7 @@ use self::policy::Account;
 use self::possible::Collected;
 pub(crate) use self::problem::Problem;
 use self::worker::Worker;
+use crate::config::Technique;
 use crate::decisions::under_assumptions;
 use crate::resources::{memory_used, stack_size, trim_heap};
 use crate::schedule::Stage;
@@ -120,6 +122,11 @@ impl Runner {
         self.own_problem.is_some()
     }
 
+    /// Whether the stage never runs ahead, since what it has found when it is cut off is reported.
+    fn keeps_its_turns(&self) -> bool {
+        self.is_resident() || self.stage.config.algorithm == Technique::Schedules
+    }
+
     fn is_busy(&self) -> bool {
         self.coroutine.as_ref().is_some_and(Coroutine::is_busy)
     }
@@ -128,7 +135,7 @@ impl Runner {
     /// spare cores itself.
     fn may_run_ahead(&self) -> bool {
         self.stage.takes_turns()
-            && !self.is_resident()
+            && !self.keeps_its_turns()
             && self.coroutine.as_ref().is_some_and(|coroutine| !coroutine.has_grant())
     }
 }
@@ -440,6 +447,7 @@ impl<'a, 'd> Portfolio<'a, 'd> {
     /// Records the open checks whose targets are all unreachable.
     fn record_proofs(&mut self, proof: Outcome, coverage: Coverage) {
         let Problem { checks, facts, .. } = &self.problem;
+        let proof = proof.assuming(facts.results::<MemoryModel>().flat_map(|it| it.0.clone()));
         let proved = Vec::from_iter(checks.iter().filter(|check| {
             (coverage == Coverage::Program
                 || check.locations(self.problem.original()).next().is_some())
@@ -567,6 +575,9 @@ impl<'a, 'd> Portfolio<'a, 'd> {
     /// such as recursion, does not explain why the others fail.
     fn is_obstacle(&self, reason: &Reason) -> bool {
         let Reason::Unsupported { construct, .. } = reason else { return false };
+        if self.run.has_threads() && *construct == cfa::Construct::Spawn {
+            return false;
+        }
         let op = cfa::Op::Unsupported { construct: construct.clone() };
         self.problem.program().edges.iter().any(|edge| edge.op == op)
     }
@@ -584,7 +595,7 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         for &index in stages {
             // A stage that never runs ahead stops at the same point in each run, and may have partial
             // results. How far any other has come depends on the cores.
-            let is_reproducible = self.runners.len() == 1 || self.runners[index].is_resident();
+            let is_reproducible = self.runners.len() == 1 || self.runners[index].keeps_its_turns();
             let awaits_results = is_reproducible && self.ending.is_none();
             let grace = if awaits_results { Duration::MAX } else { grace };
             while let Some(coroutine) = &mut self.runners[index].coroutine
@@ -630,9 +641,23 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         self.log("Stopping analysis".into());
     }
 
+    /// Why the exploration of schedules has no verdict, if it is among the stages. The other searches
+    /// only stop at the first thread.
+    fn reason_of_schedules(&self, cx: &Cx) -> Option<Reason> {
+        let runner =
+            self.runners.iter().find(|it| it.stage.config.algorithm == Technique::Schedules)?;
+        match (runner.report.outcome.as_ref().map(Outcome::verdict), cx.check()) {
+            (Some(Verdict::Unknown(reason)), _) => Some(reason.clone()),
+            (_, limit) => limit.err().map(Reason::Stopped),
+        }
+    }
+
     /// The UNKNOWN outcome of a search without a verdict. Its reason is, in order of preference, an
     /// unsupported construct, a reached limit, or the reason of the last stage.
     fn unknown(&self, cx: &Cx) -> Outcome {
+        if let Some(reason) = self.reason_of_schedules(cx) {
+            return Outcome::unknown(reason);
+        }
         let program = self.problem.program();
         let outcomes = self.runners.iter().filter_map(|runner| runner.report.outcome.as_ref());
         let mut reasons = outcomes.clone().filter_map(|outcome| match outcome.verdict() {

@@ -69,23 +69,6 @@ pub fn rankings(facts: &Facts) -> Vec<(cfa::Span, String)> {
 }
 
 impl Verification {
-    /// The result of a run that has an outcome, and nothing else to tell.
-    pub(crate) fn empty(outcome: Outcome, facts: Facts) -> Self {
-        Self {
-            checks: BTreeMap::new(),
-            dead: BTreeMap::new(),
-            reachable: None,
-            alarms: BTreeMap::new(),
-            possible: BTreeMap::new(),
-            campaign: CampaignResults::default(),
-            outlook: Outlook::default(),
-            outcome,
-            searches: Vec::new(),
-            facts,
-            cpu_time: Duration::ZERO,
-        }
-    }
-
     /// The search that explains [`Verification::outcome`] best, with that outcome.
     pub fn into_decisive(mut self) -> SearchReport {
         let first = self.checks.iter().find(|(_, outcome)| **outcome == self.outcome);

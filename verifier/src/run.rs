@@ -17,7 +17,7 @@ use crate::features::{Feature, features, run_features};
 use crate::resources::Meter;
 use crate::schedule::Schedule;
 use crate::search::Run;
-use crate::threads;
+
 use crate::{
     Activity, Config, Error, IncrementalRun, Observer, SearchReport, Testing, Verification,
 };
@@ -114,12 +114,7 @@ impl Verifier {
         checks: &[Check],
         known: &Facts,
     ) -> Result<Verification, Error> {
-        // A preset names one analysis, which is then the only one.
-        if threads::applies(loaded) && Schedule::of(&self.config)?.opening.is_some() {
-            self.verify_threads(cx, meter, loaded, checks, known)
-        } else {
-            Run::new(self, meter, loaded, checks, known)?.verify(cx)
-        }
+        Run::new(self, meter, loaded, checks, known)?.verify(cx)
     }
 
     /// Executes the program `to` on the inputs of a counterexample of `from`, which has about the same source
@@ -170,7 +165,8 @@ impl Verifier {
 
     /// The slice to analyse, if slicing is enabled and removes something.
     pub(crate) fn slice(&self, program: &Program, targets: &BTreeSet<NodeId>) -> Option<Slice> {
-        if !self.config.slice {
+        // A slice does not keep what threads do to each other.
+        if !self.config.slice || cpa_heap::analyses_threads(&program.checked) {
             return None;
         }
         steps::charge(Cost::SLICED_EDGE, program.edges.len());
@@ -179,7 +175,7 @@ impl Verifier {
 }
 
 impl Run<'_> {
-    /// Follows the schedule of the configuration, whose stages know nothing of threads.
+    /// Follows the schedule of the configuration.
     fn verify(mut self, cx: &Cx) -> Result<Verification, Error> {
         let decided = self.follow_schedule(cx);
         self.stop_resident();
@@ -189,7 +185,7 @@ impl Run<'_> {
 
     /// Finishes the run: ends the campaign, determines the blocked and dead checks, tests a TRUE
     /// verdict by concrete runs, and assembles the result.
-    pub(crate) fn conclude(mut self, cx: &Cx) -> Result<Verification, Error> {
+    fn conclude(mut self, cx: &Cx) -> Result<Verification, Error> {
         let campaign = self.end_campaign()?;
         self.block_at_the_end(cx)?;
         self.name_limit(cx);
@@ -237,7 +233,7 @@ impl Run<'_> {
 
     /// Runs the whole schedule: the samples, the opening if it applies, the searches, the last
     /// fuzzing turn, and the export of invariants. The resident stage is left suspended.
-    pub(crate) fn follow_schedule(&mut self, cx: &Cx) -> Result<(), Error> {
+    fn follow_schedule(&mut self, cx: &Cx) -> Result<(), Error> {
         let features = run_features(self.decisions.checked, self.verifier.until);
         self.run_samples(cx);
         match self.schedule.opening.clone().filter(|opening| opening.applies(&features)) {
@@ -278,6 +274,7 @@ impl Run<'_> {
     fn add_invariants(&mut self, cx: &Cx) -> Result<(), Error> {
         let is_proof = |outcome: &Outcome| *outcome.verdict() == Verdict::True;
         if self.verifier.invariants
+            && !self.has_threads()
             && is_proof(&self.outcome())
             && self.decisions.checked.flow.loop_heads().next().is_some()
             && let Some(last) = self.searches.iter().rposition(|search| is_proof(&search.outcome))

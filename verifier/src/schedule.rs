@@ -77,6 +77,14 @@ fn amount<'de, D: Deserializer<'de>>(input: D) -> Result<Option<Steps>, D::Error
 }
 
 impl Stage {
+    /// A requirement of the stage that a program with `features` does not meet.
+    fn unmet(&self, features: &BTreeSet<Feature>) -> Option<String> {
+        if features.contains(&Feature::Threads) && !self.suits_threads() {
+            return Some("!threads".into());
+        }
+        self.when.unmet(features).cloned()
+    }
+
     fn resolve(&mut self) -> Result<(), Error> {
         self.config = Config::single_analysis(&self.preset)?;
         let keys = self.options.iter().map(|option| self.config.assign(option));
@@ -330,7 +338,7 @@ impl Schedule {
 
     /// The stages for a program with these features.
     pub(crate) fn applicable(&self, features: &BTreeSet<Feature>) -> Vec<Stage> {
-        self.stages.iter().filter(|stage| stage.when.unmet(features).is_none()).cloned().collect()
+        self.stages.iter().filter(|stage| stage.unmet(features).is_none()).cloned().collect()
     }
 
     /// The features, then a line for each stage: how it runs, or why it does not.
@@ -338,7 +346,7 @@ impl Schedule {
         let names = features.iter().map(Feature::show).collect::<Vec<_>>().join(", ");
         let mut lines =
             vec![format!("Features: {}", if names.is_empty() { "none" } else { &names })];
-        lines.extend(self.stages.iter().map(|stage| match stage.when.unmet(features) {
+        lines.extend(self.stages.iter().map(|stage| match stage.unmet(features) {
             Some(unmet) => format!("Stage {} does not run: it requires {unmet}", stage.name),
             None => format!("Stage {stage}"),
         }));

@@ -29,7 +29,9 @@ use crate::portfolio::{Ending, Fallback, Portfolio, Problem, Runner};
 use crate::resources::{Meter, trim_heap};
 use crate::run::targets;
 use crate::schedule::{Opening, Schedule, Stage};
-use crate::{Activity, DeadCode, Error, Outlook, PossibleViolation, SearchReport, Until, Verifier};
+use crate::{
+    Activity, DeadCode, Error, Outlook, PossibleViolation, SearchReport, Until, Verifier, threads,
+};
 
 /// The steps of the first epoch. Each later epoch is `EPOCH_FACTOR` times as long as the previous
 /// one.
@@ -109,12 +111,19 @@ impl<'a> Run<'a> {
         checks: &'a [Check],
         known: &Facts,
     ) -> Result<Self, Error> {
+        let schedule = Schedule::of(&verifier.config)?;
+        let covers_threads = threads::are_covered(loaded.checked(), &schedule);
         Ok(Self {
             verifier,
             loaded,
-            schedule: Schedule::of(&verifier.config)?,
+            schedule,
             meter: Arc::clone(meter),
-            decisions: Decisions::new(loaded.checked(), checks, &*verifier.observer),
+            decisions: Decisions::new(
+                loaded.checked(),
+                checks,
+                covers_threads,
+                &*verifier.observer,
+            ),
             searches: Vec::new(),
             facts: known.with_targets([]),
             wanted: Wanted { all_passes: true, invariants: verifier.invariants, lines: None },
@@ -212,6 +221,8 @@ impl<'a> Run<'a> {
     fn is_one_group(&self) -> bool {
         let pending = self.pending();
         match self.verifier.until {
+            // Each search would try the same schedules again.
+            _ if self.has_threads() => true,
             Until::AllDecided => pending.len() <= 1,
             Until::FirstViolation => pending.into_iter().map(is_leak).all_equal(),
         }
@@ -228,8 +239,9 @@ impl<'a> Run<'a> {
             // An unsupported construct may still hide an error.
             return self.search(cx, program, &mut Vec::new()).map(drop);
         }
-        let decides_all = self.verifier.until == Until::AllDecided;
-        let mut open = Group::split(checks, is_leak);
+        let may_split = !self.has_threads();
+        let decides_all = self.verifier.until == Until::AllDecided && may_split;
+        let mut open = Group::split(checks, |check| may_split && is_leak(check));
         while let Some(Group { mut checks, spent }) = open.pop_front() {
             // A pass may have ended during the search of another group.
             checks.retain(|check| !self.decisions.is_settled(check));
@@ -263,7 +275,10 @@ impl<'a> Run<'a> {
                 continue;
             };
             let is_possible = |check: &Check| self.possible.contains_key(&check.id);
-            if cx.check().is_ok() && !checks.iter().map(|check| is_limitation(check)).all_equal() {
+            if may_split
+                && cx.check().is_ok()
+                && !checks.iter().map(|check| is_limitation(check)).all_equal()
+            {
                 open.extend(Group::split(&checks, is_limitation));
             } else if let Reason::Unsupported { .. } = reason {
                 // It affects every part of the group.
@@ -342,7 +357,10 @@ impl<'a> Run<'a> {
             checks,
             self.verifier.until,
         );
-        let features = self.verifier.features(analysed);
+        let mut features = self.verifier.features(analysed);
+        if !self.has_threads() {
+            features.remove(&Feature::Threads);
+        }
         let stages = self.schedule.applicable(&features);
         if self.decisions.open().count() <= 2 * checks.len() {
             self.passes.is_large = features.contains(&Feature::Large);

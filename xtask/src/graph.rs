@@ -157,7 +157,6 @@ const ALLOWED: &[(&str, &[&str])] = &[
         ],
     ),
     ("algo-schedules", &["cfa", "cpa-core", "cfa-replay", "steps"]),
-    ("cpa-threads", &["numeric", "cfa", "cfa-analysis", "cpa-core", "steps"]),
     ("algo-exec", &["sat-circuit", "cfa", "cpa-core", "cfa-interp", "cfa-replay", "steps"]),
     ("algo-concolic", &["sat-circuit", "cfa", "cfa-vm", "concrete-libc", "test-case", "steps"]),
     (
@@ -218,7 +217,6 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "algo-campaign",
             "cfa-vm",
             "algo-schedules",
-            "cpa-threads",
             "algo-recurrences",
             "algo-bmc-sat",
             "loopabs",

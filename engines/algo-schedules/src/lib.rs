@@ -25,6 +25,7 @@
 //!
 //! A violation is reported only after a replay with concrete inputs.
 
+mod engine;
 mod exhaustive;
 mod sampling;
 
@@ -35,6 +36,7 @@ pub use cfa_replay::threads::Obstacle;
 use cfa_replay::threads::{Pause, Question, Runner, World};
 use cpa_core::interleaving::ThreadId;
 use cpa_core::{Counterexample, Cx, Statistics, Stop};
+pub use engine::{MemoryModel, ScheduleSearch};
 use steps::Cost;
 
 use self::exhaustive::Search;
@@ -177,11 +179,6 @@ impl<'p> Explorer<'p> {
         Self { executor, search, sampler: Sampler::new(seed), is_exhausted: false }
     }
 
-    /// Stops looking for a target.
-    pub fn drop_target(&mut self, target: NodeId) {
-        self.executor.open.remove(&target);
-    }
-
     /// Searches until there is a result. It may be called again after a violation and after an error.
     ///
     /// # Errors
@@ -242,16 +239,6 @@ impl<'p> Explorer<'p> {
         let racing = "accesses that race behave as in some interleaving";
         let all = [(runner.has_weak_orders(), weak), (runner.has_races(), racing)];
         all.into_iter().filter(|(applies, _)| *applies).map(|(_, text)| text.into()).collect()
-    }
-
-    /// The locations that any execution has been at.
-    pub fn visited(&self) -> BTreeSet<NodeId> {
-        self.executor.runner.visited()
-    }
-
-    /// Whether any execution has created a thread.
-    pub fn has_seen_threads(&self) -> bool {
-        self.executor.threads > 1
     }
 
     /// The statistics of all runs so far.

@@ -19,6 +19,7 @@ mod arenas;
 mod effects;
 mod roles;
 mod scans;
+mod threads;
 
 use std::collections::BTreeSet;
 
@@ -39,6 +40,7 @@ pub use crate::arenas::BumpAllocators;
 pub use crate::effects::{Effect, Effects};
 pub use crate::roles::Role;
 pub use crate::scans::Scan;
+pub use crate::threads::{ThreadTables, analyses_threads};
 
 /// The most global variables whose values at the entry of a function are remembered.
 const MAX_RESTORED: usize = 2;
@@ -140,6 +142,8 @@ pub struct Tables {
     pub sizes: Vec<usize>,
     /// What code that is not analysed may change.
     pub interference: Interference,
+    /// What concerns threads, if the domain [analyses](analyses_threads) them.
+    pub threads: Option<ThreadTables>,
     /// What each function may change.
     pub effects: Effects,
 }
@@ -270,6 +274,7 @@ impl Tables {
             startup,
             initial,
             redundant,
+            threads: ThreadTables::new(checked, &calls),
             masks: masks(module, &edges, &calls),
             effects: Effects::new(module, &edges, &calls),
             restored: restored_globals(module, &edges, &calls),

@@ -15,6 +15,7 @@ use rustc_hash::FxHashMap;
 use crate::classes::Site;
 use crate::entries::UnitFlags;
 use crate::heap::{Field, Heap};
+use crate::threads::Interference;
 
 /// The error that two forks of a heap cannot be merged, because they have made incompatible
 /// guesses, such as different tags for one class.
@@ -186,6 +187,10 @@ impl Heap {
         }
         let exposed = other.exposure.classes.iter().map(|&class| renaming.class(class));
         self.absorb_exposure(exposed, other.exposure.is_total, other.exposure.is_transitive);
+        for (&dispatcher, (theirs, _)) in &other.handlers {
+            let [uses, writes] = [&theirs.uses, &theirs.writes].map(|it| renaming.flags(it));
+            self.extend_handlers(dispatcher, &Interference { uses, writes });
+        }
         self.has_given_up |= other.has_given_up;
         if other.has_unanalysed_start {
             self.note_unanalysed_start();
@@ -258,6 +263,9 @@ impl Heap {
             adopt(&mut own.field_readers, &theirs.field_readers);
             adopt(&mut own.extent_readers, &theirs.extent_readers);
             adopt(&mut own.holder_readers, &theirs.holder_readers);
+        }
+        for (&dispatcher, (_, theirs)) in &other.handlers {
+            adopt(&mut self.handlers.entry(dispatcher).or_default().1, theirs);
         }
         adopt(&mut self.census_readers, &other.census_readers);
         adopt(&mut self.exposure.readers, &other.exposure.readers);

@@ -65,6 +65,7 @@ impl Unknowns for Heap {
     /// Ends a round of the fixpoint by adding the delayed initial flags of new fields to the
     /// program's entry. If no unit is stale afterwards, no such flags are outstanding.
     fn end_round(&mut self) {
+        self.end_round_of_threads();
         loop {
             let latest = std::mem::take(&mut self.new_fields.of_this_round);
             let due = std::mem::replace(&mut self.new_fields.of_last_round, latest);

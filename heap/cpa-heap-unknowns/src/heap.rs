@@ -25,7 +25,9 @@ use crate::classes::{ClassData, Kind, Site, declared_classes};
 use crate::divisions::Divisions;
 use crate::entries::{NewFields, UnitFlags};
 use crate::exposure::Exposure;
+use crate::handlers::Handlers;
 use crate::relations::RelationId;
+use crate::threads::Threads;
 
 /// The distance in bytes between consecutive global variables in the pseudo-object
 /// [`Class::GLOBALS`].
@@ -156,6 +158,9 @@ pub struct Heap {
     pub(crate) exposure: Exposure,
     /// The pools and arenas.
     pub divisions: Divisions,
+    /// What threads know of each other.
+    pub threads: Threads,
+    pub(crate) handlers: Handlers,
     /// The units that are stale, and the one that is being analysed.
     pub schedule: Schedule,
     /// The flag information of each unit, indexed by unit.
@@ -200,6 +205,8 @@ impl Heap {
             census_readers: Readers::default(),
             exposure: Exposure::default(),
             divisions: Divisions::default(),
+            threads: Threads::default(),
+            handlers: Handlers::default(),
             schedule: Schedule::default(),
             flags: Vec::new(),
             edge: EdgeId::new(0),

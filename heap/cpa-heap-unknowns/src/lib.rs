@@ -34,6 +34,7 @@
 //! | `relations`, `variants`, `description` | invariants between two fields; tagged unions; their text |
 //! | `owners` | the fields that hold the only pointers to their objects |
 //! | `saturation` | the heap without fields |
+//! | `threads`, `handlers` | what threads and handlers do to each other |
 //! | `divisions` | pools and arenas |
 //! | `absorption`, `saved` | the join of two copies; the unknowns as plain data, for an edited program |
 
@@ -43,11 +44,13 @@ mod description;
 mod divisions;
 mod entries;
 mod exposure;
+mod handlers;
 mod heap;
 mod owners;
 mod relations;
 mod saturation;
 mod saved;
+pub mod threads;
 mod variants;
 
 pub use absorption::{Conflict, Renaming};

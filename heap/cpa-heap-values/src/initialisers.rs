@@ -29,6 +29,13 @@ pub struct InitialContents {
     is_continued: bool,
 }
 
+impl InitialContents {
+    /// Whether no later initialiser writes to the object.
+    pub fn is_complete(&self) -> bool {
+        !self.is_continued
+    }
+}
+
 /// Gives access to the contents of all static objects at the start of the program.
 pub struct Initialisers<'a> {
     /// The module that declares the objects.
@@ -41,7 +48,7 @@ impl Initialisers<'_> {
     /// Whether an object is constant, and its contents are known.
     pub fn is_fixed(&self, object: ObjectId) -> bool {
         let declared = &self.module.objects[object.index()];
-        let is_complete = self.contents.get(&object).is_some_and(|contents| !contents.is_continued);
+        let is_complete = self.contents.get(&object).is_some_and(InitialContents::is_complete);
         declared.constant && (declared.table.is_some() || is_complete)
     }
 

@@ -156,6 +156,11 @@ pub struct Place {
 }
 
 impl Place {
+    /// All bytes of the objects of `class`.
+    pub fn whole(class: Class) -> Self {
+        Self::scalar(class, 0, END)
+    }
+
     /// One element of `bytes` bytes.
     #[inline]
     pub fn scalar(class: Class, offset: i64, bytes: i64) -> Self {

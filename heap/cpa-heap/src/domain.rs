@@ -11,6 +11,7 @@ use cpa_core::PartitionKey;
 use cpa_core::domain::{Cfg, Detail, Domain, Env, Level, Passes, Unknowns};
 use cpa_heap_tables::Tables;
 use cpa_heap_unknowns::Heap;
+use cpa_heap_unknowns::threads::SharedObject;
 use cpa_heap_values::flags::Flags;
 use cpa_heap_values::layers::Layers;
 use linear_forms::form::Form;
@@ -35,13 +36,32 @@ pub struct HeapDomain {
     pub(crate) heap: Heap,
     /// The layers that are switched on, except in a modular pass.
     layers: Layers,
+    /// Whether the passes over the whole program analyse its threads.
+    with_threads: bool,
 }
 
 impl HeapDomain {
     /// Creates the domain for the module `checked`, with all layers.
     pub fn of(checked: &Arc<CheckedModule>) -> Self {
         let heap = Heap::new(Arc::clone(checked), Arc::new(Tables::new(checked)));
-        Self { cfg: Cfg::Module(Arc::clone(checked)), heap, layers: Layers::all() }
+        Self {
+            cfg: Cfg::Module(Arc::clone(checked)),
+            heap,
+            layers: Layers::all(),
+            with_threads: false,
+        }
+    }
+
+    /// Lets the passes over the whole program analyse its threads, which otherwise may do anything.
+    /// That needs a solver with calling contexts, and without forks or saved fixpoints.
+    #[must_use]
+    pub fn with_threads(self) -> Self {
+        Self { with_threads: self.heap.tables.threads.is_some(), ..self }
+    }
+
+    /// The objects that the latest pass has found to be accessed by several threads.
+    pub fn shared_objects(&self) -> Vec<SharedObject> {
+        self.heap.shared_objects()
     }
 
     /// Restricts the following passes to some `layers`.
@@ -114,6 +134,7 @@ impl HeapDomain {
         let value = self.cfg.func(func).ret.and_then(|ret| state.local(ret));
         state.frames.pop();
         state.claim = None;
+        state.leave_in_thread(&mut self.heap, func, value)?;
         if let Some(result) = result {
             let value = value.unwrap_or_else(|| state.uninitialised(&self.heap, result));
             state.assign(&mut self.heap, result, value)?;
@@ -137,7 +158,9 @@ impl Domain for HeapDomain {
     }
 
     fn initial(&mut self) -> State {
-        State::empty(2)
+        let mut state = State::empty(2);
+        state.initialise_kernel(&mut self.heap);
+        state
     }
 
     fn post(&mut self, env: &mut Env<'_>, mut state: State, step: Step, next: &mut Vec<State>) {
@@ -148,6 +171,7 @@ impl Domain for HeapDomain {
             // One block may initialise a large table of addresses.
             self.collect_garbage(&mut state, true);
         }
+        let first = next.len();
         match (step, &ir.module.graph.edges[edge.index()].op) {
             (Step::Edge(_), _) if self.heap.tables.redundant.contains(edge.index()) => {
                 next.push(state)
@@ -156,13 +180,17 @@ impl Domain for HeapDomain {
                 _ = Transfer { heap: &mut self.heap, env, next }.transfer(op, state)
             }
             (Step::Enter(_), Op::Call { callee, args, .. }) => {
-                next.extend(self.enter(state, *callee, args))
+                if let Ok(state) = self.enter(state, *callee, args) {
+                    state.enter_in_thread(&mut self.heap, *callee, env.calls, next);
+                }
             }
             (Step::Leave(_), &Op::Call { callee, result, .. }) => {
                 next.extend(self.leave(state, callee, result))
             }
             _ => unreachable!("only calls are entered and left"),
         }
+        self.heap.threads.is_wild_step = false;
+        next[first..].iter_mut().for_each(|state| state.let_threads_run(&mut self.heap));
     }
 
     fn branch(
@@ -189,6 +217,7 @@ impl Domain for HeapDomain {
                 continue;
             }
             if state.assume(heap, cond, truth).is_ok() {
+                state.let_threads_run(heap);
                 next[usize::from(truth)].push(state);
             }
         }
@@ -267,6 +296,7 @@ impl Domain for HeapDomain {
             has_read_zero,
             has_stored_null,
             has_freed_member,
+            state.thread.key(heap),
         ))
     }
 
@@ -312,6 +342,7 @@ impl Passes for HeapDomain {
         } else {
             self.layers
         });
+        self.heap.threads.are_analysed = self.with_threads && self.heap.has_fields();
     }
 
     fn set_detail(&mut self, detail: Detail) {
@@ -323,6 +354,14 @@ impl Passes for HeapDomain {
     }
 
     fn decides(&self, fault: Fault) -> bool {
+        if self.heap.tables.threads.is_some() {
+            let knows_all_threads =
+                self.heap.threads.are_analysed && !self.heap.has_unanalysed_start;
+            return match fault {
+                Fault::DataRace | Fault::Deadlock => knows_all_threads,
+                _ => cfa::threads::is_checked(fault),
+            };
+        }
         !fault.is_leak() && fault != Fault::UninitializedRead
     }
 

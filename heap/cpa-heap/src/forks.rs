@@ -41,7 +41,7 @@ impl Forkable for HeapDomain {
     }
 
     fn is_compatible(&self, fork: &Self) -> bool {
-        self.heap.has_divisions_of(&fork.heap)
+        self.heap.has_divisions_of(&fork.heap) && !self.heap.threads.are_analysed
     }
 
     fn rename_context(&mut self, other: &Self, units: &[Unit], context: &mut Context) {

@@ -19,6 +19,7 @@ use numeric::Interval;
 use steps::Cost;
 
 use crate::cells::{Segment, joined_segments};
+use crate::concurrency::Ghost;
 use crate::state::{Cell, Frame, Object, ObjectIndex, Operation, Pending, Sharing, State, Value};
 
 /// The most distances between pointers for which a join looks for bounds.
@@ -106,6 +107,7 @@ impl State {
             matches: Vec::with_capacity(a.cells.len()),
         };
         let frames: Vec<Frame> = (0..a.frames.len()).map(|depth| join.frame(depth)).collect();
+        let ghosts = join.ghosts();
         join.cells();
         let segments = joined_segments([a, b], purpose, &mut join.forms);
         let operations = join.operations();
@@ -152,6 +154,7 @@ impl State {
             result.cells.push(cell);
         }
         if heap.has_fields() {
+            result.thread = sides[0].thread.join(heap, &sides[1].thread, ghosts);
             result.changes = sides[0].changes.join(&sides[1].changes);
         }
         result
@@ -187,6 +190,9 @@ impl State {
 
     /// Makes all numbers exact, and replaces what has only one value by a constant.
     fn normalise(&mut self) {
+        for at in 0..self.thread.ghosts.len() {
+            self.thread.ghosts[at].1 = self.normalised(self.thread.ghosts[at].1);
+        }
         for depth in 0..self.frames.len() {
             for at in 0..self.frames[depth].len() {
                 self.frames[depth][at].1 = self.normalised(self.frames[depth][at].1);
@@ -395,6 +401,17 @@ impl Join<'_> {
             }
         }
         frame
+    }
+
+    /// The ghosts that both operands have.
+    fn ghosts(&mut self) -> Vec<(Ghost, Value)> {
+        let ([a, b], mut ghosts) = (self.sides, Vec::new());
+        for &(ghost, ours) in &a.thread.ghosts {
+            if let Some(theirs) = b.ghost(ghost) {
+                ghosts.push((ghost, self.value([Some(ours), Some(theirs)], Side::Absent)));
+            }
+        }
+        ghosts
     }
 
     /// A value of the joined state that generalises the two `values`. `otherwise` stands in for a

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use cfa::{FuncId, Scope, VarId};
+use cpa_heap_unknowns::threads::ActorId;
 use cpa_heap_values::flags::Flags;
 use cpa_heap_values::targets::{Class, Place};
 use serde::{Deserialize, Serialize};
@@ -35,6 +36,8 @@ pub enum Passed {
     /// For a dispatcher, a bit for each of its [masks](cpa_heap_tables::Tables::masks) that is certainly set. So
     /// a handler does not see the state from before it is enabled.
     Masks(u64),
+    /// The calling thread, with its locks and the threads that it has started.
+    Actor(ActorId),
 }
 
 pub(crate) type Context = smallvec::SmallVec<[Passed; 4]>;

@@ -47,6 +47,7 @@
 //! | `ownership` | the fields that hold the only pointers to their objects |
 //! | `unpacking`, `cursors` | how states guess, assume and check the invariants between two fields |
 //! | `checks`, `transfer`, `library` | alarms; edges; summaries of string functions |
+//! | `concurrency` | threads, tasks and handlers |
 //! | `join` | anti-unification |
 //! | `keys`, `units` | the calls that share a unit; the entry and exit states of functions |
 //! | `forks`, `saved` | the merge of copies of the fixpoint; its use for an edited program |
@@ -55,6 +56,7 @@
 //! | `membership` | for the self-check: the meaning of states |
 
 mod cells;
+mod concurrency;
 mod domain;
 mod export;
 mod fields;
@@ -70,6 +72,8 @@ mod transfer;
 mod unanalysed;
 mod units;
 
+pub use cpa_heap_tables::analyses_threads;
+pub use cpa_heap_unknowns::threads::SharedObject;
 pub use cpa_heap_values::layers::Layers;
 pub use domain::HeapDomain;
 pub use state::State;

@@ -95,6 +95,7 @@ impl Persistent for HeapDomain {
     ) -> Option<Context> {
         let restoration = Restoration::new(&saved.heap, edit, units);
         let restored = |&passed| match passed {
+            Passed::Actor(_) => None,
             Passed::Masks(_) => Some(passed),
             Passed::Null(param) => edit.variable(param).map(Passed::Null),
             Passed::Object(class, offset) => {

@@ -13,6 +13,7 @@ use numeric::Interval;
 use serde::{Deserialize, Serialize};
 
 use crate::cells::Segment;
+use crate::concurrency::ThreadState;
 use crate::fields::Claim;
 
 /// An index into the objects of one state.
@@ -215,6 +216,8 @@ pub struct State {
     pub(crate) changes: Changes,
     #[serde(skip)]
     pub(crate) claim: Option<Claim>,
+    #[serde(skip)]
+    pub(crate) thread: ThreadState,
 }
 
 impl State {
@@ -229,6 +232,7 @@ impl State {
             operations: Vec::new(),
             changes: Changes::default(),
             claim: None,
+            thread: ThreadState::default(),
         }
     }
 
@@ -263,7 +267,8 @@ impl State {
     /// The values of all variables and cells.
     pub(crate) fn values_mut(&mut self) -> impl Iterator<Item = &mut Value> {
         let variables = self.frames.iter_mut().flatten().map(|entry| &mut entry.1);
-        variables.chain(self.cells.iter_mut().map(|cell| &mut cell.value))
+        let ghosts = self.thread.ghosts.iter_mut().map(|entry| &mut entry.1);
+        variables.chain(ghosts).chain(self.cells.iter_mut().map(|cell| &mut cell.value))
     }
 
     pub(crate) fn object(&self, index: ObjectIndex) -> &Object {
@@ -318,6 +323,7 @@ impl State {
             return Flags::all();
         }
         heap.note_use(field);
+        heap.threads.note_use(self.thread.actor, field);
         let unit = &mut heap.flags[heap.schedule.current.index()];
         unit.read.set(field, Flags::all());
         self.changes.get(field, &unit.entry) | crate::unanalysed::background_flags(heap, field)

@@ -169,6 +169,12 @@ impl Transfer<'_, '_> {
                     value,
                 );
                 state.assign(heap, var, value)?;
+                state.loaded_in_thread(
+                    heap,
+                    Location { object, offset, bytes: value.bytes() },
+                    value,
+                    self.next,
+                )?;
             }
             Op::Zero { addr, size, .. } => {
                 let length = state.exact_value(heap, size)?;
@@ -186,6 +192,7 @@ impl Transfer<'_, '_> {
                     state.release(heap, object, |kind| kind == Kind::Heap);
                 }
             }
+            Op::Unsupported { construct: Construct::Spawn } if heap.threads.are_analysed => {}
             Op::Unsupported { ref construct } => self.pass_construct(&mut state, construct)?,
             Op::Object(ref op) => return self.object_operation(op, state),
             Op::Call { .. } => unreachable!("calls are entered and left"),
@@ -207,7 +214,12 @@ impl Transfer<'_, '_> {
                 let write = !heap.tables.startup.contains(heap.edge.index());
                 let alarms: &mut dyn Alarms = self.env.alarms;
                 let (object, offset) = state.check_access(heap, pointer, bytes, write, alarms)?;
-                state.store(heap, object, offset, value)?;
+                state.store_in_thread(
+                    heap,
+                    Location { object, offset, bytes: value.bytes() },
+                    value,
+                    self.next,
+                )?;
             }
             _ => unreachable!("only these have a value"),
         }

@@ -5,7 +5,8 @@
 //! Once an execution may have started such a thread, each step first forgets what the thread can
 //! change. What is proved from the rest holds in every interleaving.
 
-use cfa::{EdgeId, FuncId, VarId};
+use cfa::threads::Primitive;
+use cfa::{EdgeId, FuncId, Op, VarId};
 use cfa_analysis::Damage;
 use cpa_heap_tables::Effect;
 use cpa_heap_unknowns::{Heap, Kind};
@@ -25,6 +26,10 @@ pub(crate) fn background(heap: &Heap, calls: &[EdgeId], edge: EdgeId) -> Effect 
     let mut damage = known.at_entry(module.func_of(calls.first().unwrap_or(&edge).index()));
     if calls.iter().chain([&edge]).any(follows_start) {
         damage = damage.max(Damage::Call);
+    }
+    let enters_thread = |call: &EdgeId| matches!(heap.ir.edge(*call).op, Op::Call { callee, .. } if module.primitive(callee) == Some(Primitive::ThreadBody));
+    if calls.iter().any(enters_thread) {
+        damage = Damage::All;
     }
     let releases = damage > Damage::Call || damage == Damage::Call && known.may_free();
     Effect { variables: damage, objects: damage, releases }

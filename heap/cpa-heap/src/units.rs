@@ -3,8 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use cfa::{FuncId, Scope, VarId};
+use cfa::{FuncId, FunctionRole, Scope, VarId};
 use cpa_core::domain::{Call, Calls, Domain, Unit};
+use cpa_heap_unknowns::threads::ActorId;
 use cpa_heap_unknowns::{Heap, Kind};
 use cpa_heap_values::flags::{Changes, FlagVector, Flags};
 use cpa_heap_values::targets::Class;
@@ -15,7 +16,7 @@ use numeric::Interval;
 use serde::{Deserialize, Serialize};
 
 use crate::HeapDomain;
-use crate::keys::Context;
+use crate::keys::{Context, Passed};
 use crate::state::{Cell, Frame, Object, ObjectIndex, Sharing, State, Value};
 
 /// How often the exit states of a recursive function may grow before they lose thresholds.
@@ -46,11 +47,20 @@ impl PartialEq for Summary {
 impl State {
     /// Whether the state says nothing about any variable or object.
     fn is_vacuous(&self) -> bool {
-        self.frames.iter().all(Vec::is_empty) && self.objects.is_empty() && self.cells.is_empty()
+        self.frames.iter().all(Vec::is_empty)
+            && self.objects.is_empty()
+            && self.cells.is_empty()
+            && self.thread.ghosts.is_empty()
     }
 
     /// Whether `cell` may overlap a field that has one of `flags` in the vector `fields`.
-    fn is_among(&self, heap: &mut Heap, cell: &Cell, fields: &FlagVector, flags: Flags) -> bool {
+    pub(crate) fn is_among(
+        &self,
+        heap: &mut Heap,
+        cell: &Cell,
+        fields: &FlagVector,
+        flags: Flags,
+    ) -> bool {
         self.places_of(heap, cell).into_iter().any(|place| {
             !heap.class(place.class).is_fixed
                 && heap
@@ -71,11 +81,15 @@ impl State {
     /// that is passed across a call. Dirty cells stay.
     fn keep_latest_cells(&mut self, heap: &Heap) {
         let mut cells = std::mem::take(&mut self.cells);
-        cells.sort_by_key(|cell| self.is_remembered(cell));
+        cells.sort_by_key(|cell| self.is_remembered(cell) || self.identifies_thread(heap, cell));
         self.cells = cells;
         self.cells.retain(|cell| cell.is_dirty || cell.offset.as_constant().is_some());
         let most = if heap.is_coarse() { FEW_PASSED_CELLS } else { MAX_PASSED_CELLS };
-        let clean = self.cells.iter().filter(|cell| !cell.is_dirty).count();
+        let clean = self
+            .cells
+            .iter()
+            .filter(|cell| !cell.is_dirty && !self.identifies_thread(heap, cell))
+            .count();
         let mut surplus = clean.saturating_sub(most);
         self.cells.retain(|cell| {
             let is_removed = surplus > 0 && !cell.is_dirty;
@@ -162,6 +176,7 @@ impl State {
             objects: self.objects.clone(),
             cells,
             numbers: self.numbers.clone(),
+            thread: self.thread.exported(),
             ..Self::empty(0)
         };
         entry.keep_latest_cells(heap);
@@ -191,7 +206,7 @@ impl State {
 
     /// Applies the `changes` of a callee to the flags of this state, and to all objects and cells
     /// except for the objects `hidden` from the callee.
-    fn suffer(&mut self, heap: &mut Heap, changes: &Changes, hidden: &[ObjectIndex]) {
+    pub(crate) fn suffer(&mut self, heap: &mut Heap, changes: &Changes, hidden: &[ObjectIndex]) {
         self.changes = self.changes.then(changes);
         if changes.set.is_empty() {
             return;
@@ -394,9 +409,21 @@ impl Import<'_> {
         }
     }
 
+    /// Takes over the actor of the exit state of `func`, and the ghosts that the function may change.
+    fn adopt_thread(&mut self, func: FuncId) {
+        self.caller.thread.actor = self.exit.thread.actor;
+        self.caller.thread.ghosts.retain(|entry| !entry.0.is_changed_by(self.heap, func));
+        for &(ghost, value) in &self.exit.thread.ghosts {
+            if ghost.is_changed_by(self.heap, func) {
+                let value = self.value(value);
+                self.caller.thread.ghosts.push((ghost, value));
+            }
+        }
+    }
+
     /// Adds the facts of the exit state to the caller's state. The last frame of the caller's state
     /// holds the arguments before, and the result afterwards.
-    fn run(mut self) -> Result<(), Infeasible> {
+    fn run(mut self, func: FuncId) -> Result<(), Infeasible> {
         let exit = self.exit;
         for &(var, own) in &exit.frames[0] {
             if let Some(argument) = self.caller.local(var) {
@@ -412,6 +439,7 @@ impl Import<'_> {
         let result: Frame =
             exit.frames[1].iter().map(|&(var, value)| (var, self.value(value))).collect();
         *self.caller.frame_mut() = result;
+        self.adopt_thread(func);
         for cell in &exit.cells {
             let (object, shift) = self.object(cell.object);
             let Some(offset) = self.form(&cell.offset).plus(1, &shift) else { continue };
@@ -467,17 +495,31 @@ impl Calls for HeapDomain {
     type Context = Context;
     type Summary = Summary;
 
+    fn context(&mut self, _: FuncId, caller: &State) -> Context {
+        let actor = Some(caller.thread.actor).filter(|&actor| actor != ActorId::START);
+        actor.map(Passed::Actor).into_iter().collect()
+    }
+
     fn finer_context(&mut self, func: FuncId, caller: &State) -> Option<(Context, usize)> {
-        Some(self.context_of(func, caller))
+        let (mut context, most) = self.context_of(func, caller);
+        context.extend(self.context(func, caller));
+        Some((context, most))
     }
 
     fn reduce(&mut self, call: Call, caller: &mut State, summary: Option<&Summary>) -> State {
         let heap = &mut self.heap;
         heap.edge = call.edge;
+        if self.cfg.func(call.func).role == FunctionRole::Dispatcher && heap.has_fields() {
+            caller.prepare_call_in_thread(heap, call.func);
+            let entry = caller.admit_handlers(heap, summary);
+            heap.note_call(call.unit, &caller.changes);
+            return entry;
+        }
         if heap.has_fields() {
             caller.remember_saved_globals(heap, call.func);
         }
         let cells = caller.export(heap, summary.map(|summary| &summary.uses));
+        caller.prepare_call_in_thread(heap, call.func);
         heap.note_call(call.unit, &caller.changes);
         caller.exported(heap, cells)
     }
@@ -540,6 +582,7 @@ impl Calls for HeapDomain {
         for mut exit in exits {
             exit.prepare_exit(&mut self.heap, func);
             let key = self.outcome(&exit, self.cfg.func(func).ret.is_none());
+            let key = key ^ (exit.thread.lock_count(&self.heap) as u64).reverse_bits();
             if let Some(mut known) = joined.remove(&key) {
                 exit = State::join(&mut self.heap, [&mut known, &mut exit], Purpose::Merge);
             }
@@ -556,6 +599,9 @@ impl Calls for HeapDomain {
             summary.widen(heap, earlier);
         }
         summary.uses = heap.flags[unit.index()].used.clone();
+        if self.cfg.func(func).role == FunctionRole::Dispatcher {
+            heap.extend_handlers(func, &summary.interference());
+        }
         (Some(&summary) != earlier).then_some(summary)
     }
 
@@ -587,7 +633,8 @@ impl Calls for HeapDomain {
             }
             let symbols = vec![None; exit.numbers.ranges.len()];
             let objects = vec![None; exit.objects.len()];
-            if (Import { heap, caller: &mut caller, exit, symbols, objects }).run().is_ok() {
+            if (Import { heap, caller: &mut caller, exit, symbols, objects }).run(call.func).is_ok()
+            {
                 states.push(caller);
             }
         }
@@ -603,7 +650,11 @@ impl Calls for HeapDomain {
     }
 
     fn is_allocator(&self, func: FuncId) -> bool {
-        self.heap.tables.allocators.contains(&func)
+        // Threads and locks are named by the states and the calls of the user's code.
+        let synchronises = self.heap.threads.are_analysed
+            && self.cfg.is_model(func)
+            && self.heap.thread_tables().synchronises.contains(func.index());
+        synchronises || self.heap.tables.allocators.contains(&func)
     }
 
     fn entered_from_outside(&self) -> Vec<FuncId> {

@@ -158,6 +158,8 @@ choice! {
         AbstractInterpretation = "ABSINT",
         /// Symbolic execution with loop summaries.
         Summaries = "SUMMARIES",
+        /// The exploration of the schedules of threads.
+        Schedules = "SCHEDULES",
         /// k-induction.
         KInduction = "KINDUCTION",
     }

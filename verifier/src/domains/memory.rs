@@ -26,6 +26,12 @@ pub(crate) fn is_selected(config: &Config) -> bool {
 
 /// Builds the abstract interpreter for `task`.
 pub(crate) fn interpreter(task: ModuleTask) -> AbstractInterpreter {
+    if cpa_heap::analyses_threads(&task.checked) {
+        let analyser = Analyser::with_domain(HeapDomain::of(&task.checked).with_threads());
+        return task
+            .interpreter(analyser.compared_with_runs())
+            .covering_threads(HeapDomain::shared_objects);
+    }
     let incremental = task.incremental.as_deref();
     let expectations = incremental.and_then(|incremental| incremental.expectations.as_ref());
     let layers = !Layers::from_iter(task.config.absint_without_layers.iter().copied());

@@ -115,7 +115,10 @@ impl Portfolio<'_, '_> {
     fn proved_targets(&self, reachable: &Reachable) -> BTreeSet<NodeId> {
         let decisions = &self.run.decisions;
         let mut unsupported = decisions.checked.unsupported.iter();
-        let is_supported = !unsupported.any(|&(_, point, _)| reachable.reaches(point));
+        let is_supported = !unsupported.any(|(construct, point, _)| {
+            reachable.reaches(*point)
+                && !(decisions.covers_threads && *construct == cfa::Construct::Spawn)
+        });
         let mut proved = self.problem.facts.open();
         for &point in self.problem.checks.iter().flat_map(|check| &check.targets) {
             let is_excluded = is_supported && !reachable.reaches(point);

@@ -241,6 +241,10 @@ impl Worker {
     /// Fails if the inputs of a violation contradict a proof.
     fn test_proofs(&self, cx: &Cx, outcome: &Outcome) -> Result<(), Error> {
         let Verdict::False(run) = outcome.verdict() else { return Ok(()) };
+        if self.stage.config.algorithm == Technique::Schedules {
+            // Its inputs mean nothing without its schedule.
+            return Ok(());
+        }
         self.problem.test_proofs(cx, self.program(), run)
     }
 

@@ -1,6 +1,6 @@
 // expect: TRUE
 // run: --checks data-race
-// output: Found by: thread-modular
+// output: Found by: abstract interpretation
 #include <pthread.h>
 #include <stdlib.h>
 

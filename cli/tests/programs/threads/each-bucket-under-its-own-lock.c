@@ -1,5 +1,5 @@
 // expect: TRUE
-// output: Found by: thread-modular
+// output: Found by: abstract interpretation
 // Every access to a bucket holds the lock of that bucket; ThreadSanitizer and ASan are silent.
 #include <pthread.h>
 #include <stdlib.h>

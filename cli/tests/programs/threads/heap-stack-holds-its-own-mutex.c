@@ -1,5 +1,5 @@
 // expect: TRUE
-// output: Found by: thread-modular
+// output: Found by: abstract interpretation
 // 0 <= size <= capacity holds whenever the mutex is free; ThreadSanitizer and ASan are silent.
 #include <pthread.h>
 #include <stdlib.h>

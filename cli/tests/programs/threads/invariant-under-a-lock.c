@@ -1,5 +1,5 @@
 // expect: TRUE
-// output: Found by: thread-modular
+// output: Found by: abstract interpretation
 // Only the value at the release of the lock is seen by others.
 #include <assert.h>
 #include <pthread.h>

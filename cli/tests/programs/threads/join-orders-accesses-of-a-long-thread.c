@@ -1,5 +1,5 @@
 // expect: TRUE
-// output: Found by: thread-modular
+// output: Found by: abstract interpretation
 // output: the start or join of a thread
 // The thread has too many states to try, so the proof must know which thread is joined.
 #include <pthread.h>

@@ -1,5 +1,5 @@
 // expect: TRUE
-// output: Found by: thread-modular
+// output: Found by: abstract interpretation
 // Each thread has its own depth, trail and heap block; ThreadSanitizer and ASan are silent.
 #include <assert.h>
 #include <pthread.h>

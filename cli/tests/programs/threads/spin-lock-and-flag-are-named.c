@@ -1,5 +1,5 @@
 // expect: TRUE
-// output: Found by: thread-modular
+// output: Found by: abstract interpretation
 // output: a spin lock in `lock`
 // output: a flag in `is_built` that is set once
 #include <pthread.h>

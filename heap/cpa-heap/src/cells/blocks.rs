@@ -11,6 +11,7 @@ use num_integer::gcd;
 use numeric::Interval;
 
 use crate::cells::Places;
+use crate::concurrency::Written;
 use crate::fields::Write;
 use crate::state::{ObjectIndex, Pending, State};
 
@@ -122,6 +123,8 @@ impl State {
     /// Prepares a write of `block` by removing its cells. `effect` says what the write does to zero
     /// bytes, as flags of a status field.
     fn clear(&mut self, heap: &mut Heap, block: &Block, extents: &Places, effect: Flags) {
+        let written = if effect.is_empty() { Written::Zeros } else { Written::Anything };
+        self.announce_write(heap, Some(*block), extents, written);
         let Block { object, offset, length } = *block;
         let numbers = &self.numbers;
         self.cells.retain(|cell| {
@@ -263,7 +266,9 @@ impl State {
                 cell.value.object.is_some() && state.may_alias(heap, cell.object, from.object)
             });
         }
-        let terminator = self.copied_terminator(heap, &from);
+        let is_indivisible =
+            !self.is_contended(heap, to.object) && !self.is_contended(heap, from.object);
+        let terminator = self.copied_terminator(heap, &from).filter(|_| is_indivisible);
         let (starts, extents) = self.extents(heap, &to, length);
         let mut writes = Vec::new();
         for (start, extent) in starts.iter().zip(&extents) {

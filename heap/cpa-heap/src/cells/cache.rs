@@ -19,6 +19,8 @@ use numeric::Interval;
 use smallvec::SmallVec;
 
 use super::segments::array_at;
+use crate::cells::Block;
+use crate::concurrency::Written;
 use crate::state::{Cell, Object, ObjectIndex, Provenance, Sharing, State, Value, worst};
 
 /// The maximum number of memory cells that a state caches.
@@ -244,6 +246,7 @@ impl State {
             };
             let value = cell.value;
             is_librarys
+                && !state.identifies_thread(heap, cell)
                 && match value.object {
                     Some(object) => state.object(object).declared.is_some(),
                     None => {
@@ -390,6 +393,7 @@ impl State {
     ) -> Result<Value, Infeasible> {
         let (offset, bytes) = (self.numbers.folded(&offset), i64::from(ty.bits.div_ceil(8)));
         let location = Location { object, offset, bytes };
+        self.announce_use(heap, location);
         if self.object(object).pending.is_none() && self.may_have_relations(heap, object) {
             self.places(heap, object, &offset, bytes).into_iter().for_each(|it| heap.note_name(it));
             self.unpack(heap, location)?;
@@ -615,6 +619,7 @@ impl State {
             let is_dispensable = |cell: &Cell| {
                 (!cell.is_dirty || self.object(cell.object).pending.is_none())
                     && !self.is_remembered(cell)
+                    && !self.identifies_thread(heap, cell)
             };
             if let Some(oldest) = self.cells.iter().position(is_dispensable) {
                 self.write_back(heap, oldest);
@@ -635,9 +640,16 @@ impl State {
     ) -> Result<(), Infeasible> {
         let (offset, bytes) = (self.numbers.folded(&offset), value.bytes());
         let location = Location { object, offset, bytes };
+        self.announce_use(heap, location);
         self.unpack(heap, location)?;
         let places = self.places(heap, object, &offset, bytes);
         let extent = Form::constant(bytes.into());
+        self.announce_write(
+            heap,
+            Some(Block { object, offset, length: extent }),
+            &places,
+            Written::Scalar(value),
+        );
         let old = self.find_cell(object, &offset, bytes);
         let claim = self.move_cursor(
             heap,

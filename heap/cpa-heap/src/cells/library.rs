@@ -26,10 +26,7 @@ type Exit = (State, Value);
 impl HeapDomain {
     /// The states at the exit of a library model, if it has a summary that applies to an entry state.
     pub(crate) fn exits_of_model(&mut self, func: FuncId, entry: &State) -> Option<Vec<State>> {
-        if self.cfg.func(func).meets_devices
-            || self.heap.tables.calls_user.contains(func.index())
-            || self.heap.background != Effect::default()
-        {
+        if self.cfg.func(func).meets_devices || self.heap.background != Effect::default() {
             return None;
         }
         entry.after_model(&mut self.heap, func)
@@ -38,19 +35,23 @@ impl HeapDomain {
     /// The states after `scan`, a loop that looks for the end of a string. `None` if the summary of
     /// such loops does not apply to `entry`.
     pub(crate) fn exits_of_scan(&mut self, scan: Scan, entry: &State) -> Option<Vec<State>> {
-        if scan.interrupt.is_some() || background(&self.heap, &[], scan.load) != Effect::default() {
+        if background(&self.heap, &[], scan.load) != Effect::default() {
             return None;
         }
         let mut state = entry.clone();
         self.heap.edge = scan.load;
         let start = state.evaluate(&mut self.heap, scan.address).ok()?;
+        let dispatcher = scan.interrupt.map(|it| it.dispatcher);
+        if !state.is_undisturbed(&mut self.heap, dispatcher, &[start], None) {
+            return None;
+        }
         Some(vec![state.after_scan(&mut self.heap, scan, start)?])
     }
 }
 
 impl State {
     /// The states at the exit of a library model, if it has a summary that applies to this entry state,
-    /// and no handler interrupts it.
+    /// and nothing disturbs it.
     fn after_model(&self, heap: &mut Heap, func: FuncId) -> Option<Vec<Self>> {
         let ir = Arc::clone(&heap.ir);
         let function = &ir.module.funcs[func.index()];
@@ -71,7 +72,16 @@ impl State {
             };
         let arguments: Option<Vec<Value>> =
             function.params.iter().map(|&param| self.local(param)).collect();
-        let exits = summary(self.clone(), heap, &arguments?)?;
+        let (arguments, name) = (arguments?, cfa::plain_name(&function.name));
+        let written =
+            arguments.first().copied().filter(|_| name == "strcpy" || !name.starts_with("str"));
+        let dispatcher = heap.tables.interrupts.get(&func).map(|it| it.dispatcher);
+        let calls_other_code =
+            dispatcher.is_none() && heap.tables.calls_user.contains(func.index());
+        if calls_other_code || !self.is_undisturbed(heap, dispatcher, &arguments, written) {
+            return None;
+        }
+        let exits = summary(self.clone(), heap, &arguments)?;
         let with_result = |(mut state, value): Exit| {
             let typed = |ret: cfa::VarId| Value { ty: ir.module.vars[ret.index()].ty, ..value };
             *state.frame_mut() = Vec::from_iter(function.ret.map(|ret| (ret, typed(ret))));

@@ -100,7 +100,7 @@ impl State {
         for place in places {
             if heap.class(place.class).is_vector && !self.precedes_last_word(heap, object, range) {
                 let status = heap.status(place.class);
-                self.changes.add(status, Flags::NO_TERMINATOR);
+                self.add_flags(heap, status, Flags::NO_TERMINATOR);
             }
         }
     }

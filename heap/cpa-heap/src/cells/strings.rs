@@ -116,7 +116,7 @@ impl State {
         for place in places {
             if !self.object(index).is_private() && heap.has_strings(place.class) {
                 let status = heap.status(place.class);
-                self.changes.add(status, Flags::SHORTENED);
+                self.add_flags(heap, status, Flags::SHORTENED);
             }
         }
         for other in self.indices() {
@@ -348,7 +348,7 @@ impl State {
                 continue;
             }
             let status = heap.status(place.class);
-            self.changes.add(status, effect);
+            self.add_flags(heap, status, effect);
             if effect == Flags::EXTENDED {
                 // Each pointer that a zero byte has followed is still followed by one.
                 continue;
@@ -357,7 +357,7 @@ impl State {
                 let is_before = |target: &Target| {
                     target.class == place.class && target.offsets.range.low < place.end().into()
                 };
-                if self.changes.set.get(holder).contains(Flags::UNTERMINATED)
+                if self.has_added(heap, holder, Flags::UNTERMINATED)
                     || !heap.sets.get(heap.field(holder).hull.targets).iter().any(is_before)
                 {
                     continue;

@@ -150,6 +150,7 @@ impl State {
         heap.note_use(field);
         heap.note_write(field);
         self.weaken_segments(heap, field, values.flags);
+        heap.threads.note_flags(self.thread.actor, field, values.flags);
         heap.note_variant(field, values, how.tags);
         heap.note_cause(field, values.flags, how.cause);
         heap.extend(field, &values.hull, how.source, how.store.unwrap_or(heap.edge));

@@ -16,6 +16,7 @@ use cpa_heap_values::targets::{Class, TargetSet};
 use linear_forms::form::Form;
 use numeric::Interval;
 
+use crate::concurrency::Written;
 use crate::fields::Write;
 use crate::state::{Object, ObjectIndex, Pending, Sharing, State, Value};
 
@@ -38,7 +39,8 @@ impl State {
     ) -> Value {
         heap.add_size(class, self.numbers.bounds(&size).meet(Interval::of_type(heap.word)));
         let status = heap.status(class);
-        self.changes.add(status, Flags::ALLOCATED);
+        self.add_flags(heap, status, Flags::ALLOCATED);
+        self.announce_allocation(heap, class);
         let object = self.add_object(Object {
             targets: heap.sets.single(class, 0),
             room: size,
@@ -60,12 +62,12 @@ impl State {
     pub(crate) fn supersede(&mut self, heap: &mut Heap, class: Class, index: ObjectIndex) {
         let status = heap.status(class);
         let has_earlier = self.flags_of(heap, status).contains(Flags::SETTLED);
-        self.changes.add(status, Flags::SETTLED);
+        self.add_flags(heap, status, Flags::SETTLED);
         if !has_earlier {
             return;
         }
         heap.note_renewal(class);
-        self.changes.add(status, Flags::RENEWED);
+        self.add_flags(heap, status, Flags::RENEWED);
         for holder in heap.holders(class) {
             self.taint_holder(heap, holder, Flags::SUPERSEDED, Sharing::Shared);
         }
@@ -91,6 +93,7 @@ impl State {
     /// Notes an access to the contents of an object. If the object may not be the latest of its
     /// class, the class no longer counts as single.
     pub(crate) fn note_access(&mut self, heap: &mut Heap, index: ObjectIndex) {
+        self.announce_access(heap, index);
         let object = self.object_mut(index);
         if object.flags.contains(Flags::SUPERSEDED) {
             object.flags -= Flags::SUPERSEDED;
@@ -119,6 +122,7 @@ impl State {
     /// Makes the contents of a declared object indeterminate.
     pub(crate) fn declare(&mut self, heap: &mut Heap, object: ObjectId) {
         let class = Class::declared(object);
+        self.announce_class_write(heap, class, Written::Nothing);
         for index in self.indices() {
             if self.object(index).declared == Some(class) {
                 self.cells.retain(|cell| cell.object != index);
@@ -130,7 +134,7 @@ impl State {
             self.object_mut(index).terminator = None;
         }
         let status = heap.status(class);
-        self.changes.add(status, Flags::CLOBBERED);
+        self.add_flags(heap, status, Flags::CLOBBERED);
         for holder in heap.holders(class) {
             self.taint_holder(heap, holder, Flags::UNTERMINATED, Sharing::Shared);
         }
@@ -148,7 +152,7 @@ impl State {
         flag: Flags,
         sharing: Sharing,
     ) {
-        if flag != Flags::DANGLING && self.changes.set.get(field).contains(flag) {
+        if flag != Flags::DANGLING && self.has_added(heap, field, flag) {
             return;
         }
         let mut flags = self.flags_of(heap, field);
@@ -161,25 +165,26 @@ impl State {
             if flag == Flags::DANGLING {
                 heap.note_variant(field, &Values::only(flag), Some(Interval::TOP));
             }
-            self.changes.add(field, flag);
+            self.add_flags(heap, field, flag);
         }
     }
 
     /// Marks as dangling everything that may refer to an object of `class` whose lifetime ends. If
     /// the object is unowned, `others` lists objects of the state that are known to differ from it.
-    fn mark_dangling(
+    pub(crate) fn mark_dangling(
         &mut self,
         heap: &mut Heap,
         class: Class,
         sharing: Sharing,
         others: Option<&[ObjectIndex]>,
     ) {
+        self.announce_release(heap, class);
         let others = others.filter(|_| heap.is_ownable(class));
         if sharing == Sharing::Shared {
             let status = heap.status(class);
             heap.note_use(status);
             heap.note_cause(status, Flags::RELEASED, None);
-            self.changes.add(status, Flags::RELEASED);
+            self.add_flags(heap, status, Flags::RELEASED);
         }
         for holder in heap.holders(class) {
             if others.is_none() || !heap.is_owning(holder) {
@@ -213,6 +218,7 @@ impl State {
             return self.release_aliases(heap, index, is_released);
         }
         self.abandon_parts(heap, index);
+        self.announce_access(heap, index);
         let object = *self.object(index);
         let mut classes = Vec::from_iter(heap.sets.get(object.targets).iter().map(|it| it.class));
         classes.dedup();
@@ -249,7 +255,7 @@ impl State {
         }
         if object.flags.contains(Flags::FOREIGN) {
             let status = heap.status(Class::GLOBALS);
-            self.changes.add(status, FOREIGN_RELEASE);
+            self.add_flags(heap, status, FOREIGN_RELEASE);
             for other in self.indices() {
                 if self.has_class(heap, other, |class| is_released(class.kind))
                     && self.object(other).is_private()
@@ -300,6 +306,9 @@ impl State {
                 }
             }
             self.mark_dangling(heap, class, Sharing::Young, None);
+            if self.may_miss_allocations(heap, class) {
+                continue;
+            }
             // Those of the callers, if the function is recursive, still exist.
             self.changes
                 .set
@@ -321,7 +330,7 @@ impl State {
         self.clobber(heap, &classes, flags, |_, _| true);
         if wild.contains(Flags::FOREIGN) {
             let status = heap.status(Class::GLOBALS);
-            self.changes.add(status, FOREIGN_WRITE);
+            self.add_flags(heap, status, FOREIGN_WRITE);
             self.indices().for_each(|index| self.clobber_pending(index));
         }
     }
@@ -363,6 +372,7 @@ impl State {
     /// `damage` may change, and treats allocated objects as possibly freed. `closes_streams` says
     /// whether the call may close streams.
     pub(crate) fn pass_call(&mut self, heap: &mut Heap, damage: Damage, closes_streams: bool) {
+        self.announce_unknown_code(heap);
         if !heap.has_fields() {
             return self
                 .forget(heap, Effect { variables: damage, objects: damage, releases: true });
@@ -408,6 +418,7 @@ impl State {
         }
         for &class in classes.iter().filter(|class| is_hit[class.index()]) {
             heap.abandon_around(class);
+            self.announce_class_write(heap, class, Written::Anything);
             self.reset_cursors(heap, None, class);
             for field in heap.fields_of(class) {
                 if is_selected(heap, field) {
@@ -415,7 +426,7 @@ impl State {
                 }
             }
             let status = heap.status(class);
-            self.changes.add(status, Flags::CLOBBERED);
+            self.add_flags(heap, status, Flags::CLOBBERED);
             for holder in heap.holders(class) {
                 self.taint_holder(heap, holder, Flags::UNTERMINATED, Sharing::Shared);
             }

@@ -53,6 +53,7 @@ impl State {
     pub(crate) fn make_dirty(&mut self, heap: &mut Heap, at: usize) {
         let cell = self.cells[at];
         if let Some(owned) = cell.value.object.filter(|_| self.is_owner(heap, &cell)) {
+            self.announce_use(heap, cell.location());
             self.object_mut(owned).is_unowned = true;
         }
         self.cells[at].is_dirty = true;
@@ -141,6 +142,7 @@ impl State {
             let is_isolated = |heap: &mut Heap, class| {
                 heap.is_ownable(class)
                     && !heap.is_exposed(class)
+                    && !heap.is_contended(class)
                     && heap.holders(class).into_iter().all(|holder| heap.is_owning(holder))
             };
             !object.targets.is_empty()

@@ -282,7 +282,7 @@ impl State {
             heap.note_arena(whole, arena);
             heap.add_whole(class, whole);
             heap.note_use(arena.status);
-            self.changes.add(arena.status, Flags::ALLOCATED);
+            self.add_flags(heap, arena.status, Flags::ALLOCATED);
         }
         Some(self.allocate(heap, class, size, contents))
     }

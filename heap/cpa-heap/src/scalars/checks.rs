@@ -399,7 +399,9 @@ impl State {
         alarms: &mut dyn Alarms,
         next: &mut Vec<Self>,
     ) -> Result<(), Infeasible> {
+        let is_about_threads = self.check_in_thread(heap, check, alarms)?;
         match check {
+            _ if is_about_threads => {}
             Check::Guard { fault, cond, operands, is_fatal, .. } => {
                 self.guard(heap, fault, (cond, operands), is_fatal, alarms)?;
             }
