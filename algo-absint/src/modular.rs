@@ -26,7 +26,7 @@ const STEPS_PER_EDGE: u64 = 600;
 const MAX_STEPS: u64 = 4_000_000;
 
 /// A function whose entry state still grows after so many analyses is analysed for any arguments.
-const MAX_ANALYSES: u32 = 3;
+const MAX_ANALYSES: u32 = 2;
 
 /// The count of analyses that marks a unit whose entry state includes all calls.
 const GENERAL: u32 = u32::MAX;

@@ -11,7 +11,7 @@ use crate::Finding;
 use crate::sources::Source;
 
 /// The folders of the memory domains, whose interfaces are not narrowed yet.
-const EXEMPT: &[&str] = &["cpa-memory/", "heap/", "solvers/linear-forms/"];
+const EXEMPT: &[&str] = &["heap/", "solvers/linear-forms/"];
 
 pub(crate) fn check(files: &[Source]) -> Vec<Finding> {
     let users = users_by_name(files);

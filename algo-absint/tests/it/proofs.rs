@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Idioms that are proved for any length, and their faulty twins that are not.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use algo_absint::{Analyser, PRECISIONS, Precision};
-use cfa::{Category, Fault, MachineModel, Property};
-use cpa_core::{Budget, Cx, Unlimited, Workers};
+use algo_absint::{Analyser, PRECISIONS};
+use cfa::{Category, MachineModel, Property};
+use cpa_core::Cx;
 
 /// Asserts that a program is proved with `safe` in place of `@`, and is not proved with `faulty`,
 /// under ILP32 and LP64. `body` runs in `main`, with an array `a` and a terminated string `s` of
@@ -20,9 +19,8 @@ fn check(functions: &str, body: &str, safe: &str, faulty: &str) {
         let is_proved = |hole| {
             let program = crate::load(&text.replace('@', hole), &Category::DEFAULT, machine);
             let program = Arc::new(program);
-            let mut analyser =
-                Analyser::with_domain(cpa_memory::MemoryDomain::of(&program.checked));
-            for &precision in &PRECISIONS[..7] {
+            let mut analyser = Analyser::with_domain(cpa_heap::HeapDomain::of(&program.checked));
+            for &precision in &PRECISIONS {
                 analyser.refine(&Cx::unlimited(), precision).unwrap();
             }
             let feasible = analyser.feasible(&program);
@@ -213,32 +211,4 @@ fn length_of_a_string() {
 fn quotient_of_a_guarded_float() {
     let functions = "float nondet_float(void);";
     check(functions, "float x = nondet_float(); if (x > @) n = 1000 / x;", "0.001f", "0");
-}
-
-/// The modular pass leaves the same lines open with three workers as with none. Each function of
-/// the second wave passes an object of its own to a function of the third.
-#[test]
-fn modular_pass_is_the_same_on_any_number_of_threads() {
-    let pair = |at: usize| {
-        format!(
-            "void fill{at}(char *text) {{ for (int i = 0; i < {at} + 2 * ({at} & 1); i++) text[i] = 1; }}
-             void make{at}(void) {{ char *text = malloc({at} + 1); if (text) fill{at}(text); }}\n"
-        )
-    };
-    let calls: String = (0..12).map(|at| format!("make{at}();")).collect();
-    let text = format!("{} int main(void) {{ {calls} }}", String::from_iter((0..12).map(pair)));
-    let program = Arc::new(crate::load(&text, &Category::DEFAULT, MachineModel::LP64));
-    let open_lines = |workers| {
-        let domain = cpa_memory::MemoryDomain::of(&program.checked);
-        let mut analyser = Analyser::with_domain(domain).in_forks(workers);
-        analyser.refine(&Cx::unlimited(), Precision { inlined: 0, ..PRECISIONS[0] }).unwrap();
-        let (alarms, guards) = (analyser.alarms(), program.checked.guards.iter());
-        let open = guards.filter(|it| it.target.is_some_and(|target| alarms.contains_key(&target)));
-        let open = open.filter(|guard| guard.fault == Fault::OutOfBoundsWrite);
-        BTreeSet::from_iter(open.map(|guard| program.location(guard.span).line))
-    };
-    let budget = Arc::new(|| Box::new(Unlimited) as Box<dyn Budget>);
-    let in_parallel = open_lines(Some(Workers { count: 3, stack_size: 8 << 20, budget }));
-    assert_eq!(in_parallel, [5, 9, 13, 17, 21, 25].into());
-    assert_eq!(in_parallel, open_lines(None));
 }

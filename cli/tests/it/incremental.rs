@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-/// The C program of the tests of `--cache`. Only the heap domain proves the access in `last`, and
+/// The C program of the tests of `--cache`. Only a field invariant proves the access in `last`, and
 /// nothing decides the division in `unknown`.
 const PROGRAM: &str = "#include \"sizes.h\"
 void *calloc(unsigned long, unsigned long);

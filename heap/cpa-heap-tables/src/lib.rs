@@ -225,15 +225,24 @@ impl Tables {
                     }
                 }
                 Op::Unsupported { construct: Construct::InvalidCallee } => {
-                    let pointer = earlier.take(2).find_map(|op| tested_for_null(module, op));
+                    // Without the guard, the last test that belongs to the same call names the pointer.
+                    let same_call = std::iter::successors(predecessor(at), |&at| predecessor(at))
+                        .map(|at| &module.graph.edges[at])
+                        .take_while(|edge| edge.span == module.graph.edges[at].span);
+                    let compared =
+                        same_call.filter_map(|edge| tested_for_function(module, &edge.op));
+                    let guarded = earlier.take(2).filter_map(|op| tested_for_null(module, op));
+                    let pointer = guarded.chain(compared).next();
                     callees.extend(pointer.map(|pointer| (EdgeId::new(at), pointer)));
                     // The tests that have failed lead here. Their other sides are the selections.
                     let path = std::iter::successors(predecessor(at), |&at| predecessor(at));
                     let tests =
                         path.filter(|&at| matches!(module.graph.edges[at].op, Op::Assume { .. }));
-                    for test in tests
-                        .take_while(|&test| pointer.is_some_and(|it| is_case(module, test, it)))
-                    {
+                    let is_case = |&test: &usize| {
+                        pointer.is_some()
+                            && tested_for_function(module, &module.graph.edges[test].op) == pointer
+                    };
+                    for test in tests.take_while(is_case) {
                         let sides = leaving.of(module.graph.edges[test].src.index());
                         let other = sides.iter().filter(|&&side| side as usize != test);
                         selections.extend(other.map(|&side| EdgeId::new(side as usize)));
@@ -424,12 +433,12 @@ fn tested_variable(module: &Module, op: &Op) -> Option<(VarId, bool)> {
     Some((var, is_nonzero))
 }
 
-/// Whether an edge tests a pointer for being the address of a function.
-fn is_case(module: &Module, edge: usize, pointer: ExprId) -> bool {
-    let Op::Assume { cond, .. } = module.graph.edges[edge].op else { return false };
-    let ExprKind::Cmp(_, left, right) = module.exprs.get(cond).kind else { return false };
-    let is_function = |(object, _): (ObjectId, i64)| module.objects[object.index()].size == 0;
-    left == pointer && module.exprs.as_address(right).is_some_and(is_function)
+/// The pointer that `op` compares with the address of a function, if it is such a test.
+fn tested_for_function(module: &Module, op: &Op) -> Option<ExprId> {
+    let &Op::Assume { cond, .. } = op else { return None };
+    let ExprKind::Cmp(_, pointer, address) = module.exprs.get(cond).kind else { return None };
+    let (object, _) = module.exprs.as_address(address)?;
+    (module.objects[object.index()].size == 0).then_some(pointer)
 }
 
 /// The function pointer that `op` tests for null, as the guard before the last case of an indirect

@@ -96,6 +96,28 @@ impl Heap {
         self.extend_entry(callee, flags);
     }
 
+    /// Adds `flags` to one `field` at the start of the program, and at the entries that they reach.
+    /// Unlike [`Self::extend_entry`], this takes no time for the other fields.
+    pub(crate) fn add_initial_flags(&mut self, field: FieldId, flags: Flags) {
+        let mut waiting = vec![(Unit::START, flags)];
+        while let Some((unit, flags)) = waiting.pop() {
+            let own = &mut self.flags[unit.index()];
+            let new = flags - own.entry.get(field);
+            if new.is_empty() {
+                continue;
+            }
+            own.entry.add(field, new);
+            if own.read.get(field).intersects(new) {
+                self.schedule.stale.insert(unit.index());
+            }
+            if !self.schedule.stale.contains(unit.index()) {
+                for (&callee, changes) in &own.calls {
+                    waiting.push((callee, new - changes.cleared.get(field)));
+                }
+            }
+        }
+    }
+
     /// Adds `flags` to the entry of `unit`, and propagates the consequences to the entries of its
     /// callees.
     pub fn extend_entry(&mut self, unit: Unit, flags: FlagVector) {

@@ -7,7 +7,7 @@
 use std::sync::Arc;
 
 use cfa::{CheckedModule, EdgeId, IntTy, Module, ObjectId, Scope, Span, VarId};
-use cpa_core::domain::{Detail, Origin, Readers, Schedule, Unit};
+use cpa_core::domain::{Detail, Origin, Readers, Schedule};
 use cpa_heap_tables::Tables;
 use cpa_heap_values::flags::{FieldId, FlagVector, Flags};
 use cpa_heap_values::hull::{Hull, Values};
@@ -337,9 +337,7 @@ impl Heap {
         let field = self.pseudo_field(class);
         self.classes[class.index()].status = Some(field);
         if self.is_text(class) && !self.starts_terminated(class) {
-            let mut flags = FlagVector::default();
-            flags.set(field, Flags::NO_TERMINATOR);
-            self.extend_entry(Unit::START, flags);
+            self.add_initial_flags(field, Flags::NO_TERMINATOR);
         }
         field
     }
@@ -495,9 +493,7 @@ impl Heap {
         if values.flags == Flags::UNDEFINED {
             return self.new_fields.add(field);
         }
-        let mut flags = FlagVector::default();
-        flags.set(field, values.flags);
-        self.extend_entry(Unit::START, flags);
+        self.add_initial_flags(field, values.flags);
     }
 
     pub(crate) fn initial_values(&mut self, object: ObjectId, place: Place) -> Values {

@@ -217,6 +217,7 @@ impl Domain for HeapDomain {
                 continue;
             }
             if state.assume(heap, cond, truth).is_ok() {
+                state.drop_compared_function();
                 state.let_threads_run(heap);
                 next[usize::from(truth)].push(state);
             }

@@ -316,6 +316,20 @@ impl State {
         })
     }
 
+    /// Removes the latest object if it is a function to which nothing points. A call through a pointer
+    /// compares it with many functions, each of which would otherwise stay until the next join.
+    pub(crate) fn drop_compared_function(&mut self) {
+        let Some(last) = self.indices().last() else { return };
+        if self.object(last).declared.is_some()
+            && self.object(last).room == Form::ZERO
+            && self.claim.is_none()
+            && self.cells.iter().all(|cell| cell.object != last)
+            && self.values_mut().all(|value| value.object != Some(last))
+        {
+            self.objects.pop();
+        }
+    }
+
     /// The flags of `field` in this state. Records the read, so that the current unit becomes stale
     /// if the field's entry flags grow.
     pub(crate) fn flags_of(&self, heap: &mut Heap, field: FieldId) -> Flags {

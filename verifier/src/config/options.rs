@@ -129,10 +129,10 @@ options! {
     absint_precision: u32 = "0";
     /// A round of a pass with n * n times so many steps is divided into n groups of functions, which run
     /// on all cores.
-    "absint.groupSteps" in HeapPasses,
+    "absint.groupSteps" in MemoryPasses,
     absint_group_steps: u32 = "7000";
     /// The layers of the memory domain that are switched off. Proofs stay valid, but there are fewer.
-    "absint.withoutLayers" in HeapPasses,
+    "absint.withoutLayers" in MemoryPasses,
     absint_without_layers: Vec<Layers> = "";
     /// The domain of the technique ABSINT.
     "absint.domain" in AbstractInterpretation,

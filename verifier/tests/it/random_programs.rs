@@ -164,8 +164,8 @@ fn describe(seed: usize, program: &Program, edge: EdgeId) -> String {
 fn abstract_interpretation_contains_executions() {
     let mut infeasible = 0;
     for Sample { seed, program, covered } in samples() {
-        let mut analyser = Analyser::with_domain(cpa_memory::MemoryDomain::of(&program.checked));
-        for precision in &PRECISIONS[..8] {
+        let mut analyser = Analyser::with_domain(cpa_heap::HeapDomain::of(&program.checked));
+        for precision in &PRECISIONS {
             // Every other program has its calls summarised, however small the functions are.
             let inlined = if seed % 4 < 2 { 0 } else { precision.inlined };
             let precision = Precision { unrolling_steps: 300, inlined, ..*precision };

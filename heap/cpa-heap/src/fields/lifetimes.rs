@@ -198,8 +198,7 @@ impl State {
             if (!object.is_private() || heap.class(class).kind == Kind::Block)
                 && !is_older
                 && !is_other
-                && (heap.sets.has_class(object.targets, class)
-                    || heap.sets.is_anonymous(object.targets))
+                && heap.sets.has_class(object.targets, class)
             {
                 object.taint(Flags::DANGLING, Some(heap.users_edge));
             }
@@ -306,6 +305,7 @@ impl State {
                 }
             }
             self.mark_dangling(heap, class, Sharing::Young, None);
+            self.end_anonymous_scopes(heap);
             if self.may_miss_allocations(heap, class) {
                 continue;
             }

@@ -14,10 +14,14 @@ use cfa_analysis::Damage;
 use cpa_core::domain::{Alarms, Cause, Known};
 use cpa_heap_unknowns::{Heap, Kind};
 use cpa_heap_values::flags::Flags;
+use cpa_heap_values::targets::Class;
 use linear_forms::form::Form;
 use numeric::Interval;
 
 use crate::state::{Object, ObjectIndex, State, Value};
+
+/// The anonymous class of the objects that may be out of scope.
+const ON_STACK: Class = Class::ANONYMOUS[1];
 
 /// Passes on the alarms about an anonymous object. Their true cause is that the object is not known.
 pub(crate) struct OfUnknownObject<'a>(pub(crate) &'a mut dyn Alarms);
@@ -47,6 +51,25 @@ impl State {
 
     pub(crate) fn is_anonymous(&self, heap: &Heap, object: ObjectIndex) -> bool {
         heap.sets.is_anonymous(self.object(object).targets)
+    }
+
+    /// Notes that an anonymous `object` is in scope, since an access to it has succeeded. The class of
+    /// the other writable objects then covers it, so a later `free` raises no alarm about its scope.
+    pub(crate) fn confirm_scope(&mut self, heap: &mut Heap, object: ObjectIndex) {
+        if self.is_anonymous(heap, object) && !heap.background.releases {
+            let targets = &mut self.object_mut(object).targets;
+            *targets = heap.sets.restricted(*targets, |it| (it.class != ON_STACK).then_some(it));
+        }
+    }
+
+    /// Lets each anonymous object be one whose scope has just ended.
+    pub(crate) fn end_anonymous_scopes(&mut self, heap: &mut Heap) {
+        for object in &mut self.objects {
+            if heap.sets.is_anonymous(object.targets) {
+                object.targets = heap.sets.union(object.targets, heap.anywhere);
+                object.flags |= Flags::DANGLING;
+            }
+        }
     }
 
     /// Whether `object` is writable, but only by its name, so that it is no anonymous object.

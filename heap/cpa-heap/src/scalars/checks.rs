@@ -213,6 +213,7 @@ impl State {
             return if may_go_on { Ok((object, offset)) } else { Err(Infeasible) };
         }
         self.object_mut(object).flags = Flags::empty();
+        self.confirm_scope(heap, object);
         let is_constant = write && self.has_class(heap, object, |class| class.is_read_only);
         if is_constant {
             alarms.raise(Fault::WriteToConstant, Cause::SeveralObjects, Known::Nothing);

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use algo_absint::{Precision, UNITS};
+use algo_absint::{PRECISE, Precision};
 
 use crate::{open_lines, open_lines_with_forks, three_workers};
 
@@ -31,7 +31,7 @@ fn stays_open(declarations: &str, writer: &str, reader: &str) {
             let open = open_lines_with_forks(&text, None);
             assert_eq!(open, BTreeSet::from([line]), "{text}");
             assert_eq!(open_lines_with_forks(&text, Some(three_workers())), open);
-            assert_eq!(open_lines(&text, Precision { inlined: 0, ..UNITS }), open);
+            assert_eq!(open_lines(&text, Precision { inlined: 0, ..PRECISE }), open);
         }
     }
 }

@@ -2,6 +2,7 @@
 //! Tests of the heap domain alone. `cargo xtask fuzz-invariants` compares it with concrete runs.
 
 mod forks;
+mod modular;
 mod proofs;
 mod saved;
 
@@ -9,7 +10,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
-use algo_absint::{Analyser, COARSE_UNITS, Cause, Precision, UNITS};
+use algo_absint::{Analyser, COARSE, Cause, MODULAR, OPEN_FUNCTIONS, PRECISE, Precision};
 use cfa::{Category, MachineModel, Options, Program, Property, Source};
 use cpa_core::{Budget, Check, Cx, Unlimited, Workers};
 use cpa_heap::HeapDomain;
@@ -23,7 +24,7 @@ const PRELUDE: &str = "typedef unsigned long size_t, uintptr_t; int nondet_int(v
 
 /// The precisions with which the tests run. The first inlines small functions, the second only
 /// allocators, and the third is the coarse one.
-const PRECISIONS: [Precision; 3] = [UNITS, Precision { inlined: 0, ..UNITS }, COARSE_UNITS];
+const PRECISIONS: [Precision; 3] = [PRECISE, Precision { inlined: 0, ..PRECISE }, COARSE];
 
 /// Runs one pass over a text with the default checks.
 fn analyse(text: &str, precision: Precision) -> (Arc<Program>, Analyser<HeapDomain>) {
@@ -38,7 +39,7 @@ fn load(text: &str) -> (Arc<Program>, Analyser<HeapDomain>) {
     let source = Source { name: "t.c".into(), text: format!("{PRELUDE}{text}") };
     let program = cfa_c::load(&[source], &Options { machine, faults, ..Options::default() });
     let program = Arc::new(program.unwrap());
-    let analyser = Analyser::with_domain(HeapDomain::of(&program.checked).unwrap());
+    let analyser = Analyser::with_domain(HeapDomain::of(&program.checked));
     (program, analyser)
 }
 
@@ -52,8 +53,8 @@ fn open_lines(text: &str, precision: Precision) -> BTreeSet<u32> {
 /// each fork as possible.
 fn open_lines_with_forks(text: &str, workers: Option<Workers>) -> BTreeSet<u32> {
     let (program, analyser) = load(text);
-    let mut analyser = analyser.with_unit_forks(1, workers);
-    analyser.refine(&Cx::unlimited(), Precision { inlined: 0, ..UNITS }).unwrap();
+    let mut analyser = analyser.with_forks(1, workers);
+    analyser.refine(&Cx::unlimited(), Precision { inlined: 0, ..PRECISE }).unwrap();
     lines_left_by(&program, &analyser)
 }
 
@@ -79,9 +80,10 @@ fn faults_stay_open() {
         let text = std::fs::read_to_string(&path).unwrap();
         let line = text.lines().position(|line| line.ends_with("// FAULT")).unwrap() as u32 + 1;
         assert!(open_lines_with_forks(&text, None).contains(&line), "{}", path.display());
-        for precision in PRECISIONS {
-            let (program, mut analyser) = analyse(&text, precision);
-            analyser.refine_open_units(&Cx::unlimited(), None).unwrap();
+        for precision in PRECISIONS.into_iter().chain([MODULAR]) {
+            let (program, analyser) = analyse(&text, precision);
+            let mut analyser = analyser.with_forks(u64::MAX, None);
+            analyser.refine(&Cx::unlimited(), OPEN_FUNCTIONS).unwrap();
             assert!(lines_left_by(&program, &analyser).contains(&line), "{}", path.display());
         }
     }
@@ -101,9 +103,10 @@ fn open_units_get_more_paths_on_any_number_of_threads() {
     let calls: String = (0..8).map(|at| format!("f{at}();")).collect();
     let text = format!("{} int main(void) {{ {calls} }}", String::from_iter((0..8).map(function)));
     for workers in [None, Some(three_workers())] {
-        let (program, mut analyser) = analyse(&text, Precision { inlined: 0, ..UNITS });
+        let (program, analyser) = analyse(&text, Precision { inlined: 0, ..PRECISE });
         assert_eq!(lines_left_by(&program, &analyser).len(), 8);
-        analyser.refine_open_units(&Cx::unlimited(), workers).unwrap();
+        let mut analyser = analyser.with_forks(u64::MAX, workers);
+        analyser.refine(&Cx::unlimited(), OPEN_FUNCTIONS).unwrap();
         assert_eq!(lines_left_by(&program, &analyser), [2, 4, 6, 8].into());
     }
 }
@@ -121,7 +124,7 @@ fn alarms_have_evidence_and_origins() {
           if (nondet_int()) set(nondet_int());
           return nondet_int() ? table[positions[1]] : text[1];
         }";
-    let (program, analyser) = analyse(text, UNITS);
+    let (program, analyser) = analyse(text, PRECISE);
     let (alarms, line) = (analyser.alarms(), |span| program.location(span).line);
     let found = program.checked.guards.iter().filter_map(|guard| {
         let alarm = alarms.get(&guard.target?)?;

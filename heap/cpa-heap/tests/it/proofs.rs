@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Idioms that are proved, and their faulty twins that are not.
 
-use algo_absint::UNITS;
+use algo_absint::PRECISE;
 
 use crate::saved::before_and_after;
 use crate::{open_lines, open_lines_with_forks};
@@ -9,7 +9,7 @@ use crate::{open_lines, open_lines_with_forks};
 /// Asserts that `text` is fully proved with `safe` in place of `@`, and not with `faulty`: neither
 /// in a plain pass, nor in forks, nor from the saved fixpoint of the safe program.
 fn check(text: &str, safe: &str, faulty: &str) {
-    let open = |hole| Vec::from_iter(open_lines(&text.replace('@', hole), UNITS));
+    let open = |hole| Vec::from_iter(open_lines(&text.replace('@', hole), PRECISE));
     assert_eq!(open(safe), Vec::<u32>::new(), "these lines are open");
     assert!(!open(faulty).is_empty(), "the faulty twin is proved");
     let in_forks = open_lines_with_forks(&text.replace('@', faulty), None);
@@ -307,7 +307,7 @@ fn function_of_the_program_has_no_summary_of_the_library() {
     let text = "char table[4];
         size_t strlen(const char *text) { size_t n = 0; while (text[n]) n++; return n + 4; }
         int main(void) { return table[strlen(\"\")]; }";
-    assert!(!open_lines(text, UNITS).is_empty());
+    assert!(!open_lines(text, PRECISE).is_empty());
 }
 
 #[test]
@@ -545,7 +545,7 @@ fn allocation_wrapper_beside_a_handler_that_jumps() {
           while (nondet_int()) memset(@, 1, 8);
           return *box->value;
         }";
-    let is_last_access_open = |hole| open_lines(&text.replace('@', hole), UNITS).contains(&17);
+    let is_last_access_open = |hole| open_lines(&text.replace('@', hole), PRECISE).contains(&17);
     assert!(!is_last_access_open("allocate(8)"));
     assert!(is_last_access_open("box"));
 }

@@ -4,10 +4,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use algo_absint::{Analyser, Precision, UNITS};
+use algo_absint::{Analyser, FixpointStore, PRECISE, Precision};
 use cfa_analysis::outline::{Correspondence, Outline};
 use cpa_core::Cx;
-use cpa_heap::{FixpointStore, HeapDomain};
+use cpa_heap::HeapDomain;
 
 use crate::{lines_left_by, load};
 
@@ -21,10 +21,10 @@ pub(crate) struct Effect {
 /// of `old`.
 pub(crate) fn before_and_after(old: &str, new: &str) -> [Effect; 2] {
     let [(old, _), (new, _)] = [old, new].map(load);
-    let pass = |program: &cfa::Program, store: &Arc<FixpointStore>| {
-        let domain = HeapDomain::of(&program.checked).unwrap().with_store(Some(store.clone()));
-        let mut analyser = Analyser::with_domain(domain);
-        analyser.refine(&Cx::unlimited(), Precision { inlined: 0, ..UNITS }).unwrap();
+    let pass = |program: &cfa::Program, store: &Arc<FixpointStore<HeapDomain>>| {
+        let domain = HeapDomain::of(&program.checked);
+        let mut analyser = Analyser::with_domain(domain).with_store(Some(store.clone()));
+        analyser.refine(&Cx::unlimited(), Precision { inlined: 0, ..PRECISE }).unwrap();
         Effect { open: lines_left_by(program, &analyser), steps: analyser.steps() }
     };
     let store = Arc::new(FixpointStore::empty(&old.checked));
