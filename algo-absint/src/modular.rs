@@ -5,13 +5,15 @@
 //! So no unit depends on its callees. Callers come first, and only recursive functions are analysed
 //! more than once.
 
-use std::collections::BTreeSet;
+use std::cmp::Reverse;
 use std::sync::Arc;
 
 use cfa::{EdgeId, FuncId};
 use cpa_core::Stop;
 use cpa_core::domain::{Call, Unit};
-use rustc_hash::FxHashMap;
+use petgraph::graph::DiGraph;
+use petgraph::visit::{DfsPostOrder, Walker};
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::erased::State;
 use crate::findings::Log;
@@ -26,7 +28,7 @@ const STEPS_PER_EDGE: u64 = 600;
 const MAX_STEPS: u64 = 4_000_000;
 
 /// A function whose entry state still grows after so many analyses is analysed for any arguments.
-const MAX_ANALYSES: u32 = 2;
+const MAX_ANALYSES: u32 = 3;
 
 /// The count of analyses that marks a unit whose entry state includes all calls.
 const GENERAL: u32 = u32::MAX;
@@ -41,57 +43,63 @@ impl Pass<'_> {
     /// # Errors
     /// If the budget is exhausted. The logs of the units still hold then.
     pub(crate) fn solve_modularly(&mut self) -> Result<(), Stop> {
-        let levels = self.levels();
+        let components = self.components();
+        let reachable = FxHashSet::from_iter(components.iter().flatten().copied());
         for func in self.domain.entered_from_outside() {
-            if levels.contains_key(&func) {
+            if reachable.contains(&func) {
                 self.pass_any_arguments(func);
             }
         }
-        let (mut result, mut next_level) = (Ok(()), 0);
-        loop {
-            let mut stale = self.solver.units.stale(self.domain);
-            let level_of =
-                |&unit: &Unit| self.solver.units[unit].func().map_or(0, |it| levels[&it]);
-            // A call from a deeper function waits for the next sweep.
-            let first = stale.iter().map(level_of).min_by_key(|&level| (level < next_level, level));
-            let Some(level) = first else { return result };
-            stale.retain(|unit| level_of(unit) == level);
-            next_level = level + 1;
-            for unit in stale {
-                if let Err(stop) = result.clone().and_then(|()| self.analyse_within_budget(unit)) {
+        let mut result = Ok(());
+        self.stabilise(&[Unit::START], &mut result);
+        for mut funcs in components {
+            funcs.retain(|&func| !self.cfg.is_model(func));
+            let units = Vec::from_iter(funcs.into_iter().map(|func| self.only_unit(func)));
+            self.stabilise(&units, &mut result);
+        }
+        // Only an unknown of the domain could have made a caller stale again.
+        let all = Vec::from_iter(self.solver.units.ids());
+        self.stabilise(&all, &mut result);
+        result
+    }
+
+    /// The strongly connected components of the call graph, callers first. The functions of a
+    /// component are in reverse postorder.
+    fn components(&self) -> Vec<Vec<FuncId>> {
+        let mut graph = DiGraph::<(), ()>::new();
+        let nodes = Vec::from_iter(self.cfg.funcs().iter().map(|_| graph.add_node(())));
+        for (index, &caller) in nodes.iter().enumerate() {
+            for callee in self.functions.calls.callees(FuncId::new(index)) {
+                graph.add_edge(caller, nodes[callee.index()], ());
+            }
+        }
+        let postorder = DfsPostOrder::new(&graph, nodes[self.cfg.main().index()]).iter(&graph);
+        let ranks = FxHashMap::from_iter(postorder.zip(0usize..));
+        let mut components = Vec::new();
+        for mut members in petgraph::algo::kosaraju_scc(&graph).into_iter().rev() {
+            members.retain(|node| ranks.contains_key(node));
+            members.sort_by_key(|node| Reverse(ranks[node]));
+            components.push(members.iter().map(|node| FuncId::new(node.index())).collect());
+        }
+        components
+    }
+
+    /// Analyses the stale ones among `units` in turn, until none is left. Once `result` says that the
+    /// budget of the pass is exhausted, they are left incomplete instead.
+    fn stabilise(&mut self, units: &[Unit], result: &mut Result<(), Stop>) {
+        while units.iter().any(|&unit| self.solver.units.is_stale(self.domain, unit)) {
+            for &unit in units {
+                if self.solver.units.is_stale(self.domain, unit)
+                    && let Err(stop) =
+                        result.clone().and_then(|()| self.analyse_within_budget(unit))
+                {
                     self.leave_incomplete(unit);
                     if !matches!(stop, Stop::GaveUp(_)) {
-                        result = Err(stop);
+                        *result = Err(stop);
                     }
                 }
             }
         }
-    }
-
-    /// The depth of each function in the call graph: the length of the longest call chain that
-    /// reaches the function without closing a cycle. The entry function has depth 1.
-    fn levels(&self) -> FxHashMap<FuncId, usize> {
-        let (main, mut order) = (self.cfg.main(), Vec::new());
-        let (mut path, mut seen) = (vec![(main, 0)], BTreeSet::from([main]));
-        while let Some((func, next)) = path.pop() {
-            let Some(&callee) = self.functions.calls.callees(func).get(next) else {
-                order.push(func);
-                continue;
-            };
-            path.push((func, next + 1));
-            path.extend(seen.insert(callee).then_some((callee, 0)));
-        }
-        let mut levels = FxHashMap::from_iter([(main, 1)]);
-        for func in order.into_iter().rev() {
-            seen.remove(&func);
-            let deeper = levels[&func] + 1;
-            for &callee in self.functions.calls.callees(func).iter().filter(|it| seen.contains(it))
-            {
-                let level = levels.entry(callee).or_default();
-                *level = deeper.max(*level);
-            }
-        }
-        levels
     }
 
     fn analyse_within_budget(&mut self, unit: Unit) -> Result<(), Stop> {

@@ -197,7 +197,7 @@ impl Pass<'_> {
             let Solver { units, visited, active, .. } = &mut *self.solver;
             let call = units.select(self.domain, callee, site, &caller);
             units.enter(self.domain, call, &mut caller);
-            let is_stale = units.schedule(self.domain).stale.contains(call.unit.index());
+            let is_stale = units.is_stale(self.domain, call.unit);
             if !is_stale || visited.contains(&call.unit) || active.len() >= MAX_NESTING {
                 return Ok(units.leave(self.domain, call, caller));
             }

@@ -138,6 +138,11 @@ impl Units {
         self.schedule(domain).stale.insert(unit.index());
     }
 
+    /// Whether `unit` has been called, and must be analysed again.
+    pub(crate) fn is_stale(&mut self, domain: &mut dyn AnyDomain, unit: Unit) -> bool {
+        self[unit].is_reached() && self.schedule(domain).stale.contains(unit.index())
+    }
+
     /// The units that must be analysed again, in ascending order.
     pub(crate) fn stale(&mut self, domain: &mut dyn AnyDomain) -> Vec<Unit> {
         let mut stale = Vec::from_iter(self.schedule(domain).stale.ones().map(Unit::new));

@@ -23,8 +23,6 @@ pub struct Effects {
     writes_variables: FixedBitSet,
     writes_objects: FixedBitSet,
     releases: FixedBitSet,
-    /// The functions with a construct that may change everything.
-    is_opaque: FixedBitSet,
     /// The nodes that may follow the start of a thread or callback in the same call of their function.
     after_start: FixedBitSet,
     /// Whether any operation may close a standard stream.
@@ -41,15 +39,15 @@ fn unconditional(op: &Op) -> &Op {
     }
 }
 
-/// Whether `op` may write to an object other than a local one that it names.
-fn writes_object(module: &Module, op: &Op) -> bool {
+/// Whether `op` may write to an object other than a named local one of its function `func`.
+fn writes_object(module: &Module, func: FuncId, op: &Op) -> bool {
     let address = match (op, op.as_object()) {
         (&Op::Store { addr, .. } | &Op::Zero { addr, .. }, _) => addr,
         (_, Some(&ObjectOp::Copy { to, .. } | &ObjectOp::Fill { to, .. })) => to,
         _ => return matches!(op, Op::Unsupported { .. }),
     };
     let named = module.exprs.as_address(address);
-    named.is_none_or(|(object, _)| module.objects[object.index()].scope == Scope::Global)
+    named.is_none_or(|(object, _)| module.objects[object.index()].scope != Scope::Local(func))
 }
 
 fn closes_stream(op: &Op) -> bool {
@@ -79,18 +77,16 @@ impl Effects {
         let after_start = cfa::reachable(starts.map(|&at| module.graph.edges[at].dst), |node| {
             leaving.of(node.index()).iter().map(|&at| module.graph.edges[at as usize].dst)
         });
+        let writes = edges.iter().filter(|&&at| writes_object(module, module.func_of(at), op(at)));
         let is_global = |var: cfa::VarId| module.vars[var.index()].scope == Scope::Global;
         Self {
             writes_variables: functions_with(&|op| {
                 op.written().is_some_and(is_global) || matches!(op, Op::Unsupported { .. })
             }),
-            writes_objects: functions_with(&|op| writes_object(module, op)),
+            writes_objects: callers(module, calls, writes.map(|&at| module.func_of(at))),
             releases: functions_with(&|op| {
                 matches!(op, Op::Free { .. } | Op::Unsupported { .. }) || closes_stream(op)
             }),
-            is_opaque: functions_with(
-                &|op| matches!(op, Op::Unsupported { construct } if !construct.is_call()),
-            ),
             after_start: after_start.into_iter().map(NodeId::index).collect(),
             closes_streams: edges.iter().any(|&at| closes_stream(op(at))),
         }
@@ -98,9 +94,8 @@ impl Effects {
 
     /// What a call of `func` may change.
     pub fn of(&self, func: FuncId) -> Effect {
-        let most = if self.is_opaque.contains(func.index()) { Damage::All } else { Damage::Thread };
         let damage = |writers: &FixedBitSet| {
-            if writers.contains(func.index()) { most } else { Damage::None }
+            if writers.contains(func.index()) { Damage::All } else { Damage::None }
         };
         Effect {
             variables: damage(&self.writes_variables),
