@@ -106,8 +106,12 @@ fn setenv(call: &mut Call<'_>) -> Outcome {
     if call.int(2) == 0 && call.find_variable(&name)?.is_some() {
         return Ok(0);
     }
-    let string =
-        call.create_string("a string from the environment", &[&name[..], b"=", &value].concat())?;
+    let text = [&name[..], b"=", &value].concat();
+    if let Some(&(_, known)) = call.libc.assignments.iter().find(|(earlier, _)| *earlier == text) {
+        return call.replace_variable(&name, Some(known));
+    }
+    let string = call.create_string("a string from the environment", &text)?;
+    call.libc.assignments.push((text, string));
     call.replace_variable(&name, Some(string))
 }
 

@@ -219,6 +219,8 @@ pub(crate) struct Libc {
     pub(crate) errno: Address,
     /// The value of `environ`, unless the program declares that variable.
     pub(crate) environment: Address,
+    /// The strings `NAME=VALUE` that `setenv` has created, with their addresses. glibc reuses them.
+    pub(crate) assignments: Vec<(Vec<u8>, Address)>,
     pub(crate) program_name: Address,
     pub(crate) exit_handlers: Vec<Address>,
     pub(crate) files: FileSystem,

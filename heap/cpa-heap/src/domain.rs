@@ -216,10 +216,12 @@ impl Domain for HeapDomain {
             if is_selection && state.assume_callee(heap, cond).is_err() {
                 continue;
             }
-            if state.assume(heap, cond, truth).is_ok() {
-                state.drop_compared_function();
-                state.let_threads_run(heap);
-                next[usize::from(truth)].push(state);
+            let negative = state.split_by_sign(heap, cond);
+            for mut state in std::iter::once(state).chain(negative) {
+                if state.assume(heap, cond, truth).is_ok() {
+state.let_threads_run(heap);
+                    next[usize::from(truth)].push(state);
+                }
             }
         }
     }

@@ -464,7 +464,13 @@ impl Join<'_> {
             [Some(a), Some(b)] if a.declared.is_some() && a.declared == b.declared => {
                 self.purpose.is_interface() && deltas[0] != deltas[1]
             }
-            [Some(a), Some(b)] => self.purpose.is_interface() || a.targets != b.targets,
+            [Some(a), Some(b)] => {
+                let classes = [a, b].map(|object| self.heap.sets.only_class(object.targets));
+                let is_cursor = classes[0].is_some()
+                    && classes[0] == classes[1]
+                    && deltas.iter().any(|delta| delta.as_constant().is_none());
+                self.purpose.is_interface() || a.targets != b.targets && !is_cursor
+            }
             [Some(only), None] | [None, Some(only)] => {
                 only.declared.is_none() || otherwise != Side::Absent || !values.contains(&None)
             }

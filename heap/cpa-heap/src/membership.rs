@@ -70,6 +70,7 @@ impl Concretisation for HeapDomain {
         membership.variables()?;
         membership.cells()?;
         membership.terminators()?;
+        membership.segments()?;
         if self.heap.has_fields() { membership.fields() } else { Ok(()) }
     }
 
@@ -192,6 +193,44 @@ impl Membership<'_> {
             } else if let Some((instance, anchor)) = self.address(index, &Form::ZERO) {
                 let first = anchor.saturating_add(self.numbers.bounds(&end).low);
                 require(self.may_be_terminated(instance, first), || "a string has no end".into())?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Tests the first elements of each segment against the invariants of their fields.
+    fn segments(&self) -> Result<(), Mismatch> {
+        for segment in &self.state.segments {
+            let (elements, end) = (segment.elements, self.numbers.bounds(&segment.end).low);
+            let is_its_object = |object: &Object| {
+                object.flags.is_empty()
+                    && object.pending.is_none()
+                    && self.heap.sets.only_class(object.targets) == Some(elements.class)
+            };
+            let known =
+                self.state.objects.iter().position(is_its_object).and_then(|at| self.instances[at]);
+            let declared = self.heap.class(elements.class).declared();
+            let Some(instance) = known.or(declared.map(|id| self.execution.declared(id))) else {
+                continue;
+            };
+            for &field in &self.heap.class(elements.class).fields {
+                let place = self.heap.field(field).place;
+                let Some(values) =
+                    self.values_of(field).filter(|_| place.is_aligned_with(elements))
+                else {
+                    continue;
+                };
+                let values = Values { flags: segment.narrowed(values.flags), ..values };
+                for offset in place.elements().take(MAX_ELEMENTS).map(i128::from) {
+                    if offset < end
+                        && elements.starts().includes(Offsets::constant(offset))
+                        && let Some(concrete) = self.execution.load(instance, offset, place.bytes)
+                    {
+                        self.among(&values, concrete, place).map_err(|why| {
+                            format!("the written element at offset {offset} {why}")
+                        })?;
+                    }
+                }
             }
         }
         Ok(())

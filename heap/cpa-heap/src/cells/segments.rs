@@ -51,9 +51,9 @@ impl Segment {
         self.end.shifted((-self.elements.first).into()).divided(self.elements.stride.into())
     }
 
-    /// The flags, among those that writes set, which the elements may have.
-    pub(crate) fn flags(&self) -> Flags {
-        if self.may_be_zero { Flags::VALUE | Flags::ZERO } else { Flags::VALUE }
+    /// The flags of an element of the segment, given the `flags` of its field.
+    pub(crate) fn narrowed(&self, flags: Flags) -> Flags {
+        if self.may_be_zero { flags - ARBITRARY } else { flags - ARBITRARY - Flags::ZERO }
     }
 
     /// Whether `bytes` bytes at `offset` have the size and the alignment of an element.
@@ -183,7 +183,7 @@ impl State {
             if let Some(offset) = self.offset_in(heap, segment, location)
                 && self.numbers.is_at_most(&offset.shifted(1), &segment.end)
             {
-                values.flags = narrowed(values.flags, segment);
+                values.flags = segment.narrowed(values.flags);
             }
         }
     }
@@ -240,16 +240,11 @@ impl State {
                     && !heap.has_relations(field)
                 {
                     let flags = self.flags_of(heap, field);
-                    if narrowed(flags, &segment) != flags {
-                        self.changes.assign(field, narrowed(flags, &segment));
+                    if segment.narrowed(flags) != flags {
+                        self.changes.assign(field, segment.narrowed(flags));
                     }
                 }
             }
         }
     }
-}
-
-/// The flags of an element of `segment`, given the `flags` of its field.
-fn narrowed(flags: Flags, segment: &Segment) -> Flags {
-    flags - (Flags::WRITTEN - segment.flags())
 }

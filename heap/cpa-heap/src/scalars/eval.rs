@@ -18,6 +18,9 @@ const MAX_OPERATIONS: usize = 12;
 /// The size beyond which only the variables of an expression are visited, since such an expression
 /// may have shared parts.
 const LARGE_EXPRESSION: u32 = 3000;
+/// The size beyond which the sides of `?:` are not evaluated again under their conditions. That doubles
+/// the work with each level of nesting.
+const LARGE_CONDITIONAL: u32 = 40;
 /// The largest constant divisor for which a quotient is related to its dividend, and the largest
 /// alignment that is recognised in a mask.
 const MAX_DIVISOR: i128 = 4096;
@@ -194,7 +197,9 @@ impl State {
                     return self.evaluate(heap, if truth { yes } else { no });
                 }
                 let values = [self.evaluate(heap, yes)?, self.evaluate(heap, no)?];
-                if values.iter().any(|value| value.object.is_some()) {
+                if values.iter().any(|value| value.object.is_some())
+                    || heap.tables.tree_sizes[id.index()] > LARGE_CONDITIONAL
+                {
                     return self.either(heap, values, ty);
                 }
                 let ranges = [(true, yes), (false, no)].map(|(truth, side)| {

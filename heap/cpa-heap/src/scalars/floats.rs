@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Floating-point numbers. A state has the range of their bits, and computes in interval arithmetic.
 
-use cfa::ExprId;
+use cfa::{ExprId, ExprKind};
+use cpa_core::domain::Detail;
 use cpa_core::evaluator::{Evaluator, Intervals};
 use cpa_heap_unknowns::Heap;
 use linear_forms::form::Form;
@@ -31,6 +32,23 @@ impl State {
         let bounds = |var, ty| ValueInterval::Int(ranges[&var].wrap(ty));
         let range = Intervals(bounds).evaluate(&heap.module().exprs, id).integers();
         Ok(self.numbers.any_in(range))
+    }
+
+    /// If `cond` compares one local floating-point variable in a detailed pass: restricts this state to
+    /// where its sign bit is clear, and returns the other case. `fabs(x) > 0.1` holds in one range of each.
+    pub(crate) fn split_by_sign(&mut self, heap: &Heap, cond: ExprId) -> Option<Self> {
+        let exprs = &heap.module().exprs;
+        if heap.detail < Detail::Modes || !matches!(exprs.get(cond).kind, ExprKind::FloatCmp(..)) {
+            return None;
+        }
+        let &[var] = &exprs.vars(cond)[..] else { return None };
+        let value = self.local(var).filter(|value| value.object.is_none())?;
+        let excess = value.form.shifted(-(1 << (value.ty.bits - 1)));
+        let (mut positive, mut negative) = (self.clone(), self.clone());
+        positive.numbers.assume(&excess.shifted(1)).ok()?;
+        negative.numbers.assume(&excess.negated()).ok()?;
+        *self = positive;
+        Some(negative)
     }
 
     /// Restricts the state to where the floating-point comparison `cond` has the value `truth`. If the
