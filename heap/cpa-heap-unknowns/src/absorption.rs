@@ -182,6 +182,15 @@ impl Heap {
             }
             self.absorb_field(renaming.fields[index], data, hull, variants);
         }
+        for (own, theirs) in
+            [(&mut self.selectors, &other.selectors), (&mut self.conditions, &other.conditions)]
+        {
+            for place in theirs.iter().map(|&place| renaming.place(place)) {
+                if !own.contains(&place) {
+                    own.push(place);
+                }
+            }
+        }
         for relation in &other.relations {
             self.absorb_relation(relation.fields.map(|field| renaming.field(field)), relation);
         }

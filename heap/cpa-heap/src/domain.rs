@@ -216,10 +216,10 @@ impl Domain for HeapDomain {
             if is_selection && state.assume_callee(heap, cond).is_err() {
                 continue;
             }
-            let negative = state.split_by_sign(heap, cond);
-            for mut state in std::iter::once(state).chain(negative) {
+            let other_case = state.split_within(heap, cond);
+            for mut state in std::iter::once(state).chain(other_case) {
                 if state.assume(heap, cond, truth).is_ok() {
-state.let_threads_run(heap);
+                    state.let_threads_run(heap);
                     next[usize::from(truth)].push(state);
                 }
             }

@@ -69,7 +69,7 @@ impl State {
     }
 
     /// Notes that `value` has been loaded from `location` into `var`. The location becomes a selector if
-    /// the value is a constant and `var` is the subject of a `switch`, and a condition if the value is 0 and
+    /// the value is a constant and `var` is the subject of a `switch`, and a condition if the value may be 0 and
     /// `var` is tested for that.
     pub(crate) fn note_selector(
         &self,
@@ -89,11 +89,18 @@ impl State {
         };
         let known = match (heap.tables.roles[var.index()], self.only_value(value)) {
             (Role::Subject | Role::Selector, Some(_)) => &mut heap.selectors,
-            (Role::Condition, Some(0)) => &mut heap.conditions,
+            (Role::Condition, None)
+                if heap.detail >= Detail::Conditions
+                    && self.pointer_flags(&value).contains(Flags::ZERO) =>
+            {
+                &mut heap.conditions
+            }
             _ => return,
         };
         if known.len() < MAX_SELECTORS && !known.contains(&place) {
             known.push(place);
+            // The joins before this load have not yet told its values apart.
+            heap.schedule.stale.grow_and_insert(heap.schedule.current.index());
         }
     }
 

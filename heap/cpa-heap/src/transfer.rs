@@ -67,6 +67,20 @@ impl State {
         }
     }
 
+    /// In a detailed pass, restricts this state to one outcome of a condition within the expression `id`,
+    /// such as `i < n` in `ring[i < n ? i : i - n]`, and returns the state for the other outcome.
+    pub(crate) fn split_within(&mut self, heap: &mut Heap, id: ExprId) -> Option<Self> {
+        if heap.detail < Detail::Modes {
+            return None;
+        }
+        let Some(cond) = inner_condition(heap, id) else { return self.split_by_sign(heap, id) };
+        let (mut yes, mut no) = (self.clone(), self.clone());
+        yes.assume(heap, cond, true).ok()?;
+        no.assume(heap, cond, false).ok()?;
+        *self = yes;
+        Some(no)
+    }
+
     fn block(&mut self, heap: &mut Heap, start: ExprId, length: Form) -> Result<Block, Infeasible> {
         let pointer = self.evaluate(heap, start)?;
         let (object, pointer) = self.as_pointer(heap, pointer);
@@ -90,30 +104,28 @@ fn has_cases(heap: &Heap, mut id: ExprId) -> bool {
     }
 }
 
-/// The condition of the first `?:` within the expression `id`, unless the expression is large.
+/// The first condition that selects a value within the expression `id`, as in `c ? a : b` or
+/// `n + (r > 0)`, unless the expression is large.
 fn inner_condition(heap: &Heap, id: ExprId) -> Option<ExprId> {
     let (exprs, id) = (&heap.module().exprs, heap.tables.unplaced[id.index()]);
     match exprs.get(id).kind {
         _ if heap.tables.tree_sizes[id.index()] > MAX_SPLIT_EXPRESSION => None,
         ExprKind::Ite(cond, ..) => Some(cond),
+        ExprKind::Binary(_, _, right) if matches!(exprs.get(right).kind, ExprKind::Cmp(..)) => {
+            Some(right)
+        }
         _ => exprs.operands(id).find_map(|operand| inner_condition(heap, operand)),
     }
 }
 
 impl Transfer<'_, '_> {
-    /// Appends the successors of `state` under `op`. A detailed pass first splits the state by a condition
-    /// within the operands, such as `i < n` in `ring[i < n ? i : i - n]`.
-    pub(crate) fn transfer(&mut self, op: &Op, state: State) -> Result<(), Infeasible> {
+    /// Appends the successors of `state` under `op`.
+    pub(crate) fn transfer(&mut self, op: &Op, mut state: State) -> Result<(), Infeasible> {
         if self.heap.detail >= Detail::Modes
-            && let Some(cond) =
-                op.operands().into_iter().find_map(|id| inner_condition(self.heap, id))
+            && let Some(other) =
+                op.operands().into_iter().find_map(|id| state.split_within(self.heap, id))
         {
-            for (truth, mut case) in [(true, state.clone()), (false, state)] {
-                if case.assume(self.heap, cond, truth).is_ok() {
-                    _ = self.apply(op, case);
-                }
-            }
-            return Ok(());
+            _ = self.apply(op, other);
         }
         self.apply(op, state)
     }

@@ -53,7 +53,9 @@ impl Segment {
 
     /// The flags of an element of the segment, given the `flags` of its field.
     pub(crate) fn narrowed(&self, flags: Flags) -> Flags {
-        if self.may_be_zero { flags - ARBITRARY } else { flags - ARBITRARY - Flags::ZERO }
+        let mut narrowed = flags - ARBITRARY;
+        narrowed.set(Flags::ZERO, self.may_be_zero && flags.intersects(Flags::NO_OBJECT));
+        narrowed
     }
 
     /// Whether `bytes` bytes at `offset` have the size and the alignment of an element.
@@ -132,7 +134,22 @@ impl State {
             {
                 self.segments[at].end = next;
                 self.segments[at].may_be_zero |= flags.contains(Flags::ZERO);
+                self.extend_over_zeros(heap, at);
             }
+        }
+    }
+
+    /// Extends the segment with the index `at` over the following elements that are certainly zero. An
+    /// initialiser such as `{1, 2}` clears those before it stores the others.
+    fn extend_over_zeros(&mut self, heap: &mut Heap, at: usize) {
+        let Place { class, stride, bytes, .. } = self.segments[at].elements;
+        while let Some(end) = self.segments[at].end.as_constant()
+            && let Ok(end) = i64::try_from(end)
+            && let Some(field) = heap.known_field(Place::scalar(class, end, bytes))
+            && self.flags_of(heap, field) == Flags::ZERO
+        {
+            self.segments[at].end = Form::constant((end + stride).into());
+            self.segments[at].may_be_zero = true;
         }
     }
 

@@ -2,7 +2,7 @@
 //! Floating-point numbers. A state has the range of their bits, and computes in interval arithmetic.
 
 use cfa::{ExprId, ExprKind};
-use cpa_core::domain::Detail;
+
 use cpa_core::evaluator::{Evaluator, Intervals};
 use cpa_heap_unknowns::Heap;
 use linear_forms::form::Form;
@@ -34,11 +34,11 @@ impl State {
         Ok(self.numbers.any_in(range))
     }
 
-    /// If `cond` compares one local floating-point variable in a detailed pass: restricts this state to
+    /// If `cond` compares one local floating-point variable : restricts this state to
     /// where its sign bit is clear, and returns the other case. `fabs(x) > 0.1` holds in one range of each.
     pub(crate) fn split_by_sign(&mut self, heap: &Heap, cond: ExprId) -> Option<Self> {
         let exprs = &heap.module().exprs;
-        if heap.detail < Detail::Modes || !matches!(exprs.get(cond).kind, ExprKind::FloatCmp(..)) {
+        if !matches!(exprs.get(cond).kind, ExprKind::FloatCmp(..)) {
             return None;
         }
         let &[var] = &exprs.vars(cond)[..] else { return None };

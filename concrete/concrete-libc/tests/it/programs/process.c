@@ -32,6 +32,10 @@ int main(int argc, char **argv) {
 
   setenv("HOME", "kept", 0);
   setenv("NEW", "value", 1);
+  // glibc 2.36 reuses the string of an earlier assignment of the same value.
+  char *first_value = getenv("NEW");
+  setenv("NEW", "value", 1);
+  printf("%d\n", getenv("NEW") == first_value);
   unsetenv("EMPTY");
   printf("%s %s %d\n", getenv("HOME"), getenv("NEW"), getenv("EMPTY") == NULL);
   printf("%s ", setlocale(LC_ALL, ""));
