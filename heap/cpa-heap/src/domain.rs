@@ -219,6 +219,7 @@ impl Domain for HeapDomain {
             let other_case = state.split_within(heap, cond);
             for mut state in std::iter::once(state).chain(other_case) {
                 if state.assume(heap, cond, truth).is_ok() {
+                    state.drop_compared_function();
                     state.let_threads_run(heap);
                     next[usize::from(truth)].push(state);
                 }
