@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use cfa::{NodeId, PointId, Program};
 use cfa_replay::Concretisation;
-use cpa_core::domain::{Cfg, Forkable, Globals, Interpretable, Persistent};
+use cpa_core::domain::{Cfg, Forkable, Interpretable, Persistent};
 use cpa_core::{Cx, Invariants, Stop, Workers};
 
 use rustc_hash::FxHashSet;
@@ -59,8 +59,6 @@ type Resume = fn(&mut Analyser<dyn AnyDomain>, &Cx, &Solver, Precision) -> Resul
 
 /// The abstract interpretation of one module or program in the domain `D`. At first nothing is proved.
 pub struct Analyser<D: ?Sized> {
-    /// The flow-insensitive unknowns, as the last pass over the whole program has left them.
-    globals: Globals,
     pub(crate) functions: Arc<Functions>,
     /// The fixpoint of the last pass, if that has found one for the whole program.
     fixpoint: Option<Solver>,
@@ -94,7 +92,6 @@ impl<D: Interpretable> Analyser<D> {
             fixpoint: None,
             findings: Findings::new(&functions.cfg),
             domain,
-            globals: Globals::default(),
             functions: Arc::new(functions),
             steps: 0,
             self_check: None,
@@ -195,7 +192,6 @@ impl<D: ?Sized> Analyser<D> {
     pub(crate) fn copy_with<E>(&self, domain: E) -> Analyser<E> {
         Analyser {
             domain,
-            globals: Globals::default(),
             functions: Arc::clone(&self.functions),
             fixpoint: None,
             findings: self.findings.clone(),
@@ -335,15 +331,8 @@ impl Analyser<dyn AnyDomain> {
             Extent::OpenResumed | Extent::OpenAfresh => self.open_functions(),
         };
         let operations = self.functions.cfg.checked().flow.size().max(1) as u64;
-        let mut pass = Pass::new(
-            cx,
-            &mut self.domain,
-            &mut self.globals,
-            &self.functions,
-            &self.findings,
-            &mut solver,
-            watched,
-        );
+        let mut pass =
+            Pass::new(cx, &mut self.domain, &self.functions, &self.findings, &mut solver, watched);
         pass.last_step =
             precision.max_steps.min(precision.max_steps_per_operation.saturating_mul(operations));
         // If no open check is known, the wanted proof may lie anywhere.
@@ -354,9 +343,6 @@ impl Analyser<dyn AnyDomain> {
         let result =
             if is_modular { pass.solve_modularly() } else { pass.solve(self.forks.as_mut()) };
         self.steps += pass.steps();
-        if !self.globals.end_round() && result.is_ok() {
-            return self.pass(cx, precision, request);
-        }
         if !self.domain.is_valid() {
             return cx.check().map(|()| Exports::nothing());
         }

@@ -76,7 +76,6 @@ impl Pass<'_> {
         } else {
             self.log.skipped.insert(func);
         }
-        self.at(edge, |_, env| env.globals.forget());
         self.domain.skip(func, &mut caller);
         Ok(vec![caller])
     }

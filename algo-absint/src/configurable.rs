@@ -18,7 +18,7 @@ use std::sync::Arc;
 
 use cfa::{EdgeId, FuncId, NodeId, Op, Program, Step};
 use cfa_analysis::{Blocks, Partitioning};
-use cpa_core::domain::{Call, Env, Globals, Interpretable, Level, Unit};
+use cpa_core::domain::{Call, Env, Interpretable, Level, Unit};
 use cpa_core::{Cpa, Cx, Merge, Stop};
 
 use crate::INLINING;
@@ -49,7 +49,6 @@ pub(crate) struct Analysis {
     /// The first state of each unit that this exploration has reached.
     pub(crate) roots: BTreeMap<Unit, ModuleState>,
     iterations: Vec<Iteration>,
-    globals: Globals,
     /// The initial findings, in which no obligation is proved. The end of a round adds its log to a
     /// copy of them.
     findings: Findings,
@@ -159,7 +158,6 @@ impl ModuleCpa {
             roots: BTreeMap::new(),
             domain,
             iterations: Vec::new(),
-            globals: Globals::default(),
             findings: Findings::new(&cfg),
             log: Log::default(),
         };
@@ -228,7 +226,7 @@ impl Analysis {
             (&self.findings.obligations, user_call(&self.skeleton.functions.cfg, calls));
         let recorder =
             &mut Recorder { log: &mut self.log, obligations, edge, call, inlined_call: None };
-        work(&mut *self.domain, &mut Env::new(calls, &mut self.globals, recorder));
+        work(&mut *self.domain, &mut Env { calls, alarms: recorder });
     }
 
     /// Whether BAM analyses `func` in graphs of its own.
@@ -440,12 +438,7 @@ impl Cpa for ModuleCpa {
         step: Step,
         (): &(),
     ) -> Result<Vec<Self::State>, Stop> {
-        let mut this = self.0.borrow_mut();
-        let successors = this.transfer(&state.0, step);
-        if !this.domain.take_spawned().is_empty() {
-            return Err(Stop::GaveUp("threads and handlers need the technique ABSINT".into()));
-        }
-        Ok(successors)
+        Ok(self.0.borrow_mut().transfer(&state.0, step))
     }
 
     /// A state covers only itself, since `merge` absorbs what the state at a loop head includes.

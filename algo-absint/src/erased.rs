@@ -74,7 +74,6 @@ pub(crate) trait AnyDomain: Any {
     fn skip(&mut self, func: FuncId, caller: &mut State);
     fn apply_model(&mut self, func: FuncId, caller: &State) -> Option<Vec<State>>;
     fn is_allocator(&self, func: FuncId) -> bool;
-    fn take_spawned(&mut self) -> Vec<(EdgeId, FuncId, State)>;
     fn entered_from_outside(&self) -> Vec<FuncId>;
 }
 
@@ -269,11 +268,6 @@ impl<D: Interpretable> AnyDomain for D {
 
     fn is_allocator(&self, func: FuncId) -> bool {
         Calls::is_allocator(self, func)
-    }
-
-    fn take_spawned(&mut self) -> Vec<(EdgeId, FuncId, State)> {
-        let spawned = Calls::take_spawned(self).into_iter();
-        spawned.map(|(edge, func, state)| (edge, func, State::new::<D>(state))).collect()
     }
 
     fn entered_from_outside(&self) -> Vec<FuncId> {

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use cfa::{EdgeId, NodeId, Op, Step};
-use cpa_core::domain::{Cfg, Env, Globals, Level};
+use cpa_core::domain::{Cfg, Env, Level};
 use cpa_core::{Cx, PartitionKey, Stop};
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashSet};
@@ -45,7 +45,6 @@ pub(crate) struct Watched {
 pub(crate) struct Pass<'p> {
     pub(crate) cx: &'p Cx,
     pub(crate) domain: &'p mut dyn AnyDomain,
-    globals: &'p mut Globals,
     pub(crate) cfg: &'p Cfg,
     pub(crate) functions: &'p Functions,
     pub(crate) findings: &'p Findings,
@@ -66,7 +65,6 @@ impl<'p> Pass<'p> {
     pub(crate) fn new(
         cx: &'p Cx,
         domain: &'p mut dyn AnyDomain,
-        globals: &'p mut Globals,
         functions: &'p Functions,
         findings: &'p Findings,
         solver: &'p mut Solver,
@@ -76,7 +74,6 @@ impl<'p> Pass<'p> {
         Self {
             cx,
             domain,
-            globals,
             cfg: &functions.cfg,
             functions,
             findings,
@@ -103,7 +100,7 @@ impl<'p> Pass<'p> {
         let calls_user = |call: &EdgeId| matches!(self.cfg.edge(*call).op, Op::Call { callee, .. } if !self.cfg.is_model(callee));
         let inlined_call = self.calls.iter().copied().rfind(calls_user);
         let recorder = &mut Recorder { log: &mut self.log, obligations, edge, call, inlined_call };
-        work(self.domain, &mut Env::new(&self.calls, self.globals, recorder));
+        work(self.domain, &mut Env { calls: &self.calls, alarms: recorder });
     }
 
     /// Moves states along a step, and appends their successors to `next`.

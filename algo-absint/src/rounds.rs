@@ -8,7 +8,7 @@
 //! What one group finds reaches the others only in the next round. Most of that passes between a caller and
 //! its callees, so a group is a run of neighbours in the tree of first calls.
 
-use cpa_core::domain::{Forkable, Globals, Interpretable, Unit};
+use cpa_core::domain::{Forkable, Interpretable, Unit};
 use cpa_core::{Cx, Stop, Workers};
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -80,8 +80,7 @@ impl Forks {
         let last_step = pass.last_step.saturating_sub(pass.steps());
         let Pass { cx, functions, findings, watched, .. } = *pass;
         let analyse = |cx: &Cx, (domain, solver): (&mut D, &mut Solver)| {
-            let globals = &mut Globals::untracked();
-            let mut own = Pass::new(cx, domain, globals, functions, findings, solver, watched);
+            let mut own = Pass::new(cx, domain, functions, findings, solver, watched);
             own.last_step = last_step;
             own.round()?;
             Ok(own.transfers)

@@ -168,19 +168,9 @@ impl Pass<'_> {
         let state = self.solver.units.begin(self.domain, unit);
         let exits = self.run(body, state)?;
         if self.precision.extent != Extent::Modular {
-            self.enter_spawned();
             self.solver.units.end(self.domain, unit, exits);
         }
         Ok(())
-    }
-
-    /// Extends the entry states of the threads and handlers that the current unit has started.
-    fn enter_spawned(&mut self) {
-        for (edge, func, mut state) in self.domain.take_spawned() {
-            let site = self.cfg.is_model(func).then_some(edge);
-            let call = self.solver.units.select(self.domain, (edge, func), site, &state);
-            self.solver.units.enter(self.domain, call, &mut state);
-        }
     }
 
     /// The states in which a call returns, by the summary of its unit. The parameters are those of
@@ -191,7 +181,6 @@ impl Pass<'_> {
         site: Option<EdgeId>,
         mut caller: State,
     ) -> Result<Vec<State>, Stop> {
-        self.enter_spawned();
         loop {
             // After an analysis of the callee, more may be known about what it needs of the state.
             let Solver { units, visited, active, .. } = &mut *self.solver;

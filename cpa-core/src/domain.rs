@@ -18,7 +18,6 @@ mod adapter;
 mod alarms;
 mod calls;
 mod cfg;
-mod globals;
 mod passes;
 mod schedule;
 mod simple;
@@ -32,7 +31,6 @@ pub use self::adapter::{DomainCpa, DomainReducer, Reached};
 pub use self::alarms::{Alarms, Cause, Known, Loss, Origin};
 pub use self::calls::{Call, Calls, Unit};
 pub use self::cfg::{Cfg, operands};
-pub use self::globals::{Globals, Lattice, Unknown};
 pub use self::passes::{Detail, Interpretable, Passes};
 pub use self::schedule::{AdoptedAnalyses, Readers, Schedule};
 pub use self::simple::{Exits, Simple};
@@ -127,15 +125,6 @@ pub struct Env<'a> {
     /// The edges of the active calls, outermost first; empty if the algorithm does not track them.
     /// Only the calls within the current [`Unit`] are listed.
     pub calls: &'a [EdgeId],
-    /// The flow-insensitive unknowns.
-    pub globals: &'a mut Globals,
     /// Receives the faults that may occur in the step.
     pub alarms: &'a mut dyn Alarms,
-}
-
-impl<'a> Env<'a> {
-    /// The environment of one transfer.
-    pub fn new(calls: &'a [EdgeId], globals: &'a mut Globals, alarms: &'a mut dyn Alarms) -> Self {
-        Self { calls, globals, alarms }
-    }
 }

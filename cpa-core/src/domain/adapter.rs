@@ -8,12 +8,12 @@ use std::rc::Rc;
 use cfa::{BlockId, Step};
 use cfa_analysis::Blocks;
 
-use super::{Cfg, Domain, Env, Globals, Level, Simple};
+use super::{Cfg, Domain, Env, Level, Simple};
 use crate::{Cpa, Cx, Merge, Reducer, Site, Stop};
 
 /// Wraps an abstract domain as a CPA, so that the CPA algorithm can run it on a program. By default
-/// states are never merged, which terminates in a finite lattice. Flow-insensitive unknowns may
-/// have any value.
+/// states are never merged, which terminates in a finite lattice. The domain must have no
+/// flow-insensitive unknowns.
 pub struct DomainCpa<D> {
     domain: Rc<RefCell<D>>,
     widens: bool,
@@ -74,8 +74,8 @@ impl<D: Domain> Cpa for DomainCpa<D> {
         (): &(),
     ) -> Result<Vec<Self::State>, Stop> {
         let (mut domain, mut next) = (self.domain.borrow_mut(), Vec::new());
-        let (globals, alarms) = (&mut Globals::untracked(), &mut ());
-        domain.post(&mut Env::new(&[], globals, alarms), reached.state.clone(), step, &mut next);
+        let env = &mut Env { calls: &[], alarms: &mut () };
+        domain.post(env, reached.state.clone(), step, &mut next);
         let is_head = matches!(domain.cfg(), Cfg::Program(program)
             if self.widens && program.loops.is_head(step.destination(program)));
         Ok(next

@@ -143,12 +143,6 @@ pub trait Calls: Domain {
         false
     }
 
-    /// Removes and returns the threads and handlers that the current unit has started. Each is a
-    /// call that does not return: its edge, its function, and its state as a `caller`.
-    fn take_spawned(&mut self) -> Vec<(EdgeId, FuncId, Self::State)> {
-        Vec::new()
-    }
-
     /// The functions that a modular pass must analyse for all arguments, since they may run
     /// without a call.
     fn entered_from_outside(&self) -> Vec<FuncId> {
