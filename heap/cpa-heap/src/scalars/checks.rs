@@ -93,7 +93,7 @@ impl State {
         if heap.detail >= Detail::Modes
             && end
                 .minus(&self.object(object).room)
-                .is_some_and(|excess| self.numbers.upper(&excess, 3, 0) <= 0)
+                .is_some_and(|excess| self.numbers.upper(&excess.normalised(), 3, 0) <= 0)
         {
             return true;
         }

@@ -569,15 +569,8 @@ impl State {
             }
             _ => {}
         }
-        let quotient = self
-            .operations
-            .iter()
-            .find(|it| (it.op, it.ty, it.operands) == (Some(BinOp::Div), ty, [a, b]));
-        if op == BinOp::Rem
-            && let Some((divisor, quotient)) = divisor.zip(quotient)
-        {
-            let remainder = a.plus(-divisor, &quotient.result);
-            self.numbers.learn(remainder.and_then(|it| it.minus(&result)), Interval::constant(0));
+        if let Some(divisor) = divisor {
+            self.relate_division(Operation { op: Some(op), ty, operands: [a, b], result }, divisor);
         }
         if let Some(divisor) = divisor.filter(|&divisor| op != BinOp::Rem && divisor <= MAX_DIVISOR)
         {

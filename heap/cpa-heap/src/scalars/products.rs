@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Bounds on the product of two unknown factors, from the operations that a state remembers.
+//! Bounds on products, quotients and remainders, from the operations that a state remembers.
 
 use cfa::BinOp;
 use linear_forms::form::Form;
@@ -12,6 +12,22 @@ use crate::state::{Operation, State};
 const MAX_GAP: i128 = 16;
 
 impl State {
+    /// If `new` is a quotient or a remainder by the constant `divisor` and the state remembers the other of
+    /// the two, notes that they add up to the dividend.
+    pub(super) fn relate_division(&mut self, new: Operation, divisor: i128) {
+        let result_of = |op| {
+            self.operations
+                .iter()
+                .chain([&new])
+                .find(|it| (it.op, it.ty, it.operands) == (Some(op), new.ty, new.operands))
+                .map(|it| it.result)
+        };
+        if let (Some(quotient), Some(remainder)) = (result_of(BinOp::Div), result_of(BinOp::Rem)) {
+            let rest = new.operands[0].plus(-divisor, &quotient);
+            self.numbers.learn(rest.and_then(|it| it.minus(&remainder)), Interval::constant(0));
+        }
+    }
+
     /// An upper bound of `a * b` within `limits`, for non-negative factors. A bound `n` is found if
     /// one factor is at most `n` divided by the other, as after the usual test for overflow.
     pub(super) fn dividend_above(&self, [a, b]: [&Form; 2], limits: Interval) -> Option<Form> {
