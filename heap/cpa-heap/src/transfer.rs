@@ -77,6 +77,8 @@ impl State {
         let (mut yes, mut no) = (self.clone(), self.clone());
         yes.assume(heap, cond, true).ok()?;
         no.assume(heap, cond, false).ok()?;
+        yes.numbers.propagate();
+        no.numbers.propagate();
         *self = yes;
         Some(no)
     }

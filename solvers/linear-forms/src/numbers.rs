@@ -249,6 +249,13 @@ impl Numbers {
         all
     }
 
+    /// Narrows the range of each symbol by each single inequality.
+    pub fn propagate(&mut self) {
+        for (index, bounds) in self.tightened().into_iter().enumerate() {
+            self.learn(Some(Form::symbol(Symbol(index as u32))), bounds);
+        }
+    }
+
     /// Eliminates the symbols that fail `is_kept`: returns some consequences, over kept symbols
     /// only, of the inequalities that contain exactly one eliminated symbol.
     pub fn projected(&self, is_kept: impl Fn(Symbol) -> bool) -> Vec<Form> {
