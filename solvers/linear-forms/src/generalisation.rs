@@ -304,6 +304,7 @@ impl<'a> Generalisation<'a> {
             // What a loop does not change keeps its landmarks for an enclosing loop.
             if !matches!(self.purpose, Purpose::Merge | Purpose::Interface(_))
                 && a.interval != range.interval
+                && self.effort != Effort::HIGH
             {
                 range.landmarks = Interval::TOP;
             }

@@ -94,14 +94,28 @@ impl State {
             let longest = self.numbers.bounds(&most).high.min(heap.word.max());
             length = self.numbers.any_in(Interval::new(least, longest).non_empty()?);
             self.numbers.assume_at_most(&length, &most).ok()?;
-            self.set_terminator(heap, object, start.plus(1, &length)?);
-            self.object_mut(object).is_first_zero = start == Form::ZERO;
+            // The later terminator of a string that has been split in two still bounds the second part.
+            if !self.is_split(object) {
+                self.set_terminator(heap, object, start.plus(1, &length)?);
+                self.object_mut(object).is_first_zero = start == Form::ZERO;
+            }
         }
         // The load of any one character commits and exposes what the loads of all would.
         let position = self.numbers.any_in(Interval::new(0, self.numbers.interval(&length).high));
         let location = Location { object, offset: start.plus(1, &position)?, bytes: 1 };
         self.fetch(heap, location, IntTy { bits: 8, signed: false }, false).ok()?;
         Some(Block { object, offset: start, length })
+    }
+
+    /// Whether `object` has a zero byte at a variable offset before its terminator, as after `*colon = 0`.
+    fn is_split(&self, object: ObjectIndex) -> bool {
+        let Some(end) = self.object(object).terminator else { return false };
+        self.cells.iter().any(|cell| {
+            cell.object == object
+                && cell.value.as_constant() == Some(0)
+                && cell.offset.as_constant().is_none()
+                && self.numbers.is_at_most(&cell.offset.shifted(1), &end)
+        })
     }
 
     /// Handles a write at `offset` in the object at `index` that may store zeros within `places`:

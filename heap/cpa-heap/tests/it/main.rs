@@ -13,7 +13,7 @@ use std::sync::Arc;
 use algo_absint::{Analyser, COARSE, Cause, MODULAR, OPEN_FUNCTIONS, PRECISE, Precision};
 use cfa::{Category, MachineModel, Options, Program, Property, Source};
 use cpa_core::{Budget, Check, Cx, Unlimited, Workers};
-use cpa_heap::HeapDomain;
+use cpa_heap::{HeapDomain, Layers};
 
 /// The declarations that precede each test program, all on one line.
 const PRELUDE: &str = "typedef unsigned long size_t, uintptr_t; int nondet_int(void); \
@@ -71,7 +71,7 @@ fn lines_left_by(program: &Program, analyser: &Analyser<HeapDomain>) -> BTreeSet
 }
 
 /// In each program of `tests/it/faults`, the line that ends with `// FAULT`, at which an execution
-/// fails, stays open at every precision.
+/// fails, stays open at every precision, and without each layer.
 #[test]
 fn faults_stay_open() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/faults");
@@ -80,6 +80,21 @@ fn faults_stay_open() {
         let text = std::fs::read_to_string(&path).unwrap();
         let line = text.lines().position(|line| line.ends_with("// FAULT")).unwrap() as u32 + 1;
         assert!(open_lines_with_forks(&text, None).contains(&line), "{}", path.display());
+        let (program, mut analyser) = load(&text);
+        for precision in algo_absint::PRECISIONS {
+            analyser.refine(&Cx::unlimited(), precision).unwrap();
+        }
+        assert!(lines_left_by(&program, &analyser).contains(&line), "{}", path.display());
+        for layer in Layers::all() {
+            let mut analyser =
+                Analyser::with_domain(HeapDomain::of(&program.checked).with_layers(!layer));
+            analyser.refine(&Cx::unlimited(), PRECISE).unwrap();
+            assert!(
+                lines_left_by(&program, &analyser).contains(&line),
+                "{layer:?}: {}",
+                path.display()
+            );
+        }
         for precision in PRECISIONS.into_iter().chain([MODULAR]) {
             let (program, analyser) = analyse(&text, precision);
             let mut analyser = analyser.with_forks(u64::MAX, None);
