@@ -40,10 +40,6 @@ const LAST_NEW_CELL: u32 = 3;
 const OVERSHOOTS: [i128; 3] = [0, 64, 1 << 53];
 /// The number of bytes after a pointer that are guessed to lie within its string or object.
 const LOOKAHEAD: i128 = 2;
-/// A power of two in this range that a cell may hold is guessed to be a capacity, which bounds indices.
-const CAPACITIES: Interval = Interval::new(16, 1 << 16);
-/// The number of widenings after which capacities are no longer guessed.
-const LAST_CAPACITY: u32 = 6;
 
 /// What an object of a joined state corresponds to in one operand of the join.
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -645,15 +641,6 @@ impl Join<'_> {
         let values =
             Vec::from_iter(values.map(|value| (value.object, value.form)).chain(ends).unique());
         let is_merge = self.purpose == Purpose::Merge;
-        let is_early = self.purpose.widenings().is_some_and(|earlier| earlier < LAST_CAPACITY);
-        let greatest = self.sides[1]
-            .cells
-            .iter()
-            .filter(|cell| is_early && cell.value.object.is_none())
-            .map(|cell| self.sides[1].numbers.interval(&cell.value.form).high);
-        let capacities = Vec::from_iter(
-            greatest.filter(|&it| CAPACITIES.contains(it) && it.count_ones() == 1).unique(),
-        );
         for &(object, form) in &values {
             if form.as_constant().is_some() || is_merge && !self.forms.differs(&form) {
                 continue;
@@ -672,7 +659,6 @@ impl Join<'_> {
                 }
             } else {
                 thresholds.push(form.negated());
-                thresholds.extend(capacities.iter().map(|capacity| form.shifted(1 - capacity)));
             }
             for (_, other) in values.iter().filter(|other| other.0 == object && other.1 != form) {
                 // The constants that matter for a number are among its landmarks.

@@ -210,7 +210,8 @@ impl Membership<'_> {
             let known =
                 self.state.objects.iter().position(is_its_object).and_then(|at| self.instances[at]);
             let declared = self.heap.class(elements.class).declared();
-            let Some(instance) = known.or(declared.map(|id| self.execution.declared(id))) else {
+            let instance = known.or(declared.map(|id| self.execution.declared(id)));
+            let Some(instance) = instance.filter(|&it| self.execution.is_live(it)) else {
                 continue;
             };
             for &field in &self.heap.class(elements.class).fields {

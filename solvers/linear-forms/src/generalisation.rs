@@ -56,7 +56,7 @@ impl Effort {
     };
     /// For loops whose variables begin to change one after the other, as in a state machine.
     pub const HIGH: Self =
-        Self { relations: 40, last_landmarks: 12, last_relations: 30, ..Self::MEDIUM };
+        Self { relations: 40, last_landmarks: 20, last_relations: 30, ..Self::MEDIUM };
 }
 
 /// What a join is for.
@@ -284,11 +284,12 @@ impl<'a> Generalisation<'a> {
             let b = self.range(1, &symbol.instances[1], Some(&theirs));
             let limits = symbol.limits.meet(Interval::new(-HUGE, HUGE));
             let mut range = match self.purpose.widenings() {
-                // The states of a state machine arrive one by one.
+                // The states of a state machine arrive one by one. And a value that has been constant
+                // so far has not been compared, and so has no landmarks yet.
                 Some(earlier)
                     if self.effort == Effort::HIGH
                         && earlier < self.effort.last_landmarks
-                        && symbol.instances[1].as_constant().is_some() =>
+                        && symbol.instances.iter().any(|it| it.as_constant().is_some()) =>
                 {
                     a.join(&b)
                 }
