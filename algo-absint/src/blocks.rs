@@ -14,6 +14,8 @@ use itertools::Itertools;
 use petgraph::graph::DiGraph;
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use crate::interrupts::OptionalCall;
+
 /// The maximum number of basic blocks of an innermost loop that counts as small.
 const SMALL_LOOP: usize = 24;
 
@@ -30,6 +32,10 @@ pub(crate) struct Block {
     pub(crate) branch: Option<[EdgeId; 2]>,
     pub(crate) successors: Vec<Position>,
     pub(crate) is_join: bool,
+    /// The call of a dispatcher that the branch of the block only makes optional.
+    pub(crate) optional_call: Option<OptionalCall>,
+    /// Whether the block is a join only because of such a call, and so merges no states.
+    pub(crate) follows_optional_call: bool,
     /// If the block is a loop head, the position just after the last block of the loop.
     pub(crate) loop_end: Option<Position>,
     /// The head of the innermost loop around the block, not counting a loop that the block itself
@@ -105,6 +111,11 @@ impl Functions {
                 if exprs.converted_var(left) == Some(var))
         };
         body.blocks[blocks].iter().flat_map(|block| &block.edges).any(shrinks)
+    }
+
+    /// The number of edges that can be reached and enter `node`.
+    pub(crate) fn entering(&self, node: NodeId) -> u32 {
+        self.entering[node.index()]
     }
 
     /// Whether several edges that can be reached enter a node.
@@ -234,6 +245,8 @@ impl Functions {
                 branch,
                 successors,
                 is_join,
+                optional_call: None,
+                follows_optional_call: false,
                 loop_end: None,
                 parent: None,
                 live: Vec::new(),
@@ -242,6 +255,7 @@ impl Functions {
         let mut body = ordered(Body { func, blocks, exit });
         add_liveness(cfg, &mut body);
         keep_returns_apart(cfg, &mut body);
+        self.find_optional_calls(&mut body);
         body
     }
 }

@@ -206,7 +206,10 @@ impl<'p> Pass<'p> {
     ) -> Result<(), Stop> {
         let mut states = frontier.remove(&position).unwrap_or_default();
         let is_crowded = states.len() > 2 * self.precision.partitions.max(self.precision.paths);
-        if body.blocks[position].is_join && Some(position) != body.exit || is_crowded {
+        let block = &body.blocks[position];
+        if block.is_join && !block.follows_optional_call && Some(position) != body.exit
+            || is_crowded
+        {
             states = self.merge(states);
         }
         self.execute(body, position, states, frontier)
@@ -226,7 +229,7 @@ impl<'p> Pass<'p> {
         Ok(())
     }
 
-    fn watch(&mut self, node: NodeId, states: &[State]) {
+    pub(crate) fn watch(&mut self, node: NodeId, states: &[State]) {
         if self.watched.nodes.contains(&node) || self.watched.heads.contains(&node) {
             let visit = |state| Visit { calls: self.calls.clone(), node, state };
             self.log.states.extend(states.iter().cloned().map(visit));
@@ -287,6 +290,11 @@ impl<'p> Pass<'p> {
             let mut branches = [Vec::new(), Vec::new()];
             self.transfers += states.len() as u64;
             steps::charge(Cost::TRANSFER, states.len());
+            if let Some(call) = &block.optional_call {
+                let states = self.interrupt(body, call, sides, states)?;
+                self.arrive(body, call.end, states, frontier);
+                return Ok(());
+            }
             self.at(sides[0], |domain, env| {
                 states
                     .into_iter()

@@ -48,6 +48,7 @@ mod fixpoint;
 mod focus;
 mod forks;
 mod inlining;
+mod interrupts;
 mod iterator;
 mod lines;
 mod memoization;

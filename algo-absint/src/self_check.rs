@@ -13,6 +13,7 @@ mod induction;
 mod runs;
 mod spot_check;
 
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
@@ -36,6 +37,8 @@ pub struct SelfCheck {
     program: Arc<Program>,
     leaving: Adjacency,
     runs: Vec<RunInputs>,
+    /// The locations of the program that executions with several threads have reached.
+    reached_by_threads: BTreeSet<NodeId>,
     /// The locations at which the states of the concrete runs are compared with the abstract
     /// states.
     pub(crate) points: FxHashSet<NodeId>,
@@ -96,12 +99,20 @@ impl SelfCheck {
             program: Arc::clone(program),
             leaving,
             runs,
+            reached_by_threads: BTreeSet::new(),
             points,
             passes,
             invariants,
             states,
             failure,
         }
+    }
+
+    /// Adds the locations of the program that executions with several threads have `reached`, the
+    /// targets of failed checks included. The other runs end where they would start a thread.
+    #[must_use]
+    pub fn with_schedules(self, reached: BTreeSet<NodeId>) -> Self {
+        Self { reached_by_threads: reached, ..self }
     }
 
     /// Whether the concrete runs of this self-check are runs of the module `checked`.

@@ -23,6 +23,8 @@ const KEPT_RUNS: usize = 64;
 const RUN_LENGTH: u64 = 1 << 12;
 /// The step budget for finding the fuzzer runs of the self-check.
 const FUZZING_STEPS: Steps = Steps::giga(1);
+/// The work for the executions with several threads against which the self-check tests a pass.
+const SCHEDULING_STEPS: Steps = Steps::mega(100);
 /// The numbers of the passes whose states `--state-at` shows: the coarse and the precise one.
 const DESCRIBING_PASSES: RangeInclusive<usize> = 2..=3;
 
@@ -46,7 +48,14 @@ impl Verifier {
             options,
             KEPT_RUNS,
         );
-        Arc::new(SelfCheck::new(&cx, program, runs))
+        let mut check = SelfCheck::new(&cx, program, runs);
+        if cpa_heap::analyses_threads(&program.checked) {
+            check = check.with_schedules(algo_schedules::reached_locations(
+                &cx.share(SCHEDULING_STEPS),
+                program,
+            ));
+        }
+        Arc::new(check)
     }
 
     /// Computes the abstract states at some lines. Calls `report` with the states of each pass that

@@ -54,6 +54,24 @@ struct Comparison<'a, D: Interpretable> {
 }
 
 impl SelfCheck {
+    /// Fails if the pass excludes a location that an execution with several threads has reached.
+    fn test_schedules(&self, claims: &Claims<'_>) -> Result<(), Stop> {
+        if self.reached_by_threads.is_empty() {
+            return Ok(());
+        }
+        let feasible = claims.findings.feasible(&self.program, claims.functions);
+        let Some(&node) =
+            self.reached_by_threads.iter().find(|&&it| !feasible.reaches(&self.program, it))
+        else {
+            return Ok(());
+        };
+        let why = format!(
+            "{}: a schedule fails a proved check, or reaches dead code",
+            self.program.place(node)
+        );
+        Err(Stop::Internal(self.failure.get_or_init(|| why).clone()))
+    }
+
     /// Records `why` at `node` as the failure of the self-check, unless one is recorded already.
     /// Returns the recorded failure as an internal error.
     fn fail(&self, claims: &Claims<'_>, node: NodeId, why: &str) -> Stop {
@@ -88,6 +106,7 @@ impl SelfCheck {
         {
             return self.test_induction(cx, claims);
         }
+        self.test_schedules(claims)?;
         let mut states = FxHashMap::<_, Vec<_>>::default();
         for visit in &claims.log.states {
             states.entry(visit.node).or_default().push(&visit.state);

@@ -249,3 +249,17 @@ impl<'p> Explorer<'p> {
             .with("Most threads in an execution", self.executor.threads)
     }
 }
+
+/// The locations of `program` that the executions reach which can be explored within the budget of
+/// `cx`, with the targets of the selected guards that they fail.
+pub fn reached_locations(cx: &Cx, program: &Program) -> BTreeSet<NodeId> {
+    let selected = program.guards.iter().filter(|it| program.options.faults.contains(&it.fault));
+    let targets = selected.filter_map(|guard| guard.target);
+    let (mut explorer, mut reached) =
+        (Explorer::new(program, targets.collect(), 0), BTreeSet::new());
+    while let Ok(Progress::Violation(run)) = explorer.run(cx) {
+        reached.insert(run.end(program));
+    }
+    reached.extend(explorer.executor.runner.visited());
+    reached
+}

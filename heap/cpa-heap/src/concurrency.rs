@@ -24,15 +24,18 @@ mod locks;
 mod primitives;
 mod spin_locks;
 
-use std::hash::Hash;
+use std::hash::{BuildHasher, Hash};
 
 use cfa::EdgeId;
 use cpa_heap_unknowns::Heap;
 use cpa_heap_unknowns::threads::{Actor, ActorId, ThreadId};
 use cpa_heap_values::targets::TargetSet;
 use linear_forms::form::Form;
+use rustc_hash::FxBuildHasher;
 
 pub(crate) use self::accesses::Written;
+pub(crate) use self::interference::uses_memory;
+pub(crate) use self::primitives::needs_inlining;
 use crate::state::{State, Value};
 
 /// The most families of threads by which the states at one location are kept apart.
@@ -87,9 +90,13 @@ impl ThreadState {
         Self { actor: self.actor, ghosts: self.ghosts.clone(), ..Self::default() }
     }
 
-    /// The number of locks that the thread certainly holds.
-    pub(crate) fn lock_count(&self, heap: &Heap) -> usize {
-        heap.threads.actor(self.actor).locks.len()
+    /// A hash of the locks that the thread certainly holds; 0 if there are none.
+    pub(crate) fn hash_of_locks(&self, heap: &Heap) -> u64 {
+        heap.threads
+            .actor(self.actor)
+            .locks
+            .iter()
+            .fold(0, |all, hold| all ^ FxBuildHasher.hash_one(hold))
     }
 
     /// What a join should not mix: the locks, and which of the latest families are running.

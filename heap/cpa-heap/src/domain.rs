@@ -18,6 +18,7 @@ use linear_forms::form::Form;
 use linear_forms::generalisation::Purpose;
 use linear_forms::numbers::Infeasible;
 
+use crate::concurrency::uses_memory;
 use crate::state::{Cell, Frame, State, Value};
 use crate::transfer::Transfer;
 use crate::unanalysed::background;
@@ -171,7 +172,7 @@ impl Domain for HeapDomain {
             // One block may initialise a large table of addresses.
             self.collect_garbage(&mut state, true);
         }
-        let first = next.len();
+        let (first, before) = (next.len(), state.footprint());
         match (step, &ir.module.graph.edges[edge.index()].op) {
             (Step::Edge(_), _) if self.heap.tables.redundant.contains(edge.index()) => {
                 next.push(state)
@@ -190,7 +191,13 @@ impl Domain for HeapDomain {
             _ => unreachable!("only calls are entered and left"),
         }
         self.heap.threads.is_wild_step = false;
-        next[first..].iter_mut().for_each(|state| state.let_threads_run(&mut self.heap));
+        for state in &mut next[first..] {
+            if state.is_concurrent(&self.heap)
+                && (uses_memory(&self.heap, edge) || state.footprint() != before)
+            {
+                state.let_threads_run(&mut self.heap);
+            }
+        }
     }
 
     fn branch(
@@ -206,6 +213,7 @@ impl Domain for HeapDomain {
         self.move_to(edge, env);
         state.suffer_background(&mut self.heap);
         let heap = &mut self.heap;
+        let before = state.footprint();
         let sides = match state.truth(heap, cond) {
             Err(Infeasible) => return,
             Ok(Some(truth)) => [Some((truth, state)), None],
@@ -220,7 +228,9 @@ impl Domain for HeapDomain {
             for mut state in std::iter::once(state).chain(other_case) {
                 if state.assume(heap, cond, truth).is_ok() {
                     state.drop_compared_function();
-                    state.let_threads_run(heap);
+                    if state.footprint() != before {
+                        state.let_threads_run(heap);
+                    }
                     next[usize::from(truth)].push(state);
                 }
             }

@@ -16,6 +16,7 @@ use numeric::Interval;
 use serde::{Deserialize, Serialize};
 
 use crate::HeapDomain;
+use crate::concurrency::needs_inlining;
 use crate::keys::{Context, Passed};
 use crate::state::{Cell, Frame, Object, ObjectIndex, Sharing, State, Value};
 
@@ -582,7 +583,7 @@ impl Calls for HeapDomain {
         for mut exit in exits {
             exit.prepare_exit(&mut self.heap, func);
             let key = self.outcome(&exit, self.cfg.func(func).ret.is_none());
-            let key = key ^ (exit.thread.lock_count(&self.heap) as u64).reverse_bits();
+            let key = key ^ exit.thread.hash_of_locks(&self.heap);
             if let Some(mut known) = joined.remove(&key) {
                 exit = State::join(&mut self.heap, [&mut known, &mut exit], Purpose::Merge);
             }
@@ -635,6 +636,7 @@ impl Calls for HeapDomain {
             let objects = vec![None; exit.objects.len()];
             if (Import { heap, caller: &mut caller, exit, symbols, objects }).run(call.func).is_ok()
             {
+                caller.let_threads_run(heap);
                 states.push(caller);
             }
         }
@@ -646,15 +648,13 @@ impl Calls for HeapDomain {
     }
 
     fn apply_model(&mut self, func: FuncId, caller: &State) -> Option<Vec<State>> {
-        self.exits_of_model(func, caller)
+        let mut exits = self.exits_of_model(func, caller)?;
+        exits.iter_mut().for_each(|exit| exit.let_threads_run(&mut self.heap));
+        Some(exits)
     }
 
     fn is_allocator(&self, func: FuncId) -> bool {
-        // Threads and locks are named by the states and the calls of the user's code.
-        let synchronises = self.heap.threads.are_analysed
-            && self.cfg.is_model(func)
-            && self.heap.thread_tables().synchronises.contains(func.index());
-        synchronises || self.heap.tables.allocators.contains(&func)
+        needs_inlining(&self.heap, func) || self.heap.tables.allocators.contains(&func)
     }
 
     fn entered_from_outside(&self) -> Vec<FuncId> {

@@ -25,8 +25,12 @@ pub(crate) fn is_selected(config: &Config) -> bool {
 }
 
 /// Builds the abstract interpreter for `task`.
-pub(crate) fn interpreter(task: ModuleTask) -> AbstractInterpreter {
+pub(crate) fn interpreter(mut task: ModuleTask) -> AbstractInterpreter {
     if cpa_heap::analyses_threads(&task.checked) {
+        if task.checked.module.has_kernel {
+            // The modular pass cannot exclude what the model of a kernel does not support.
+            task.config.absint_precision = task.config.absint_precision.max(1);
+        }
         let analyser = Analyser::with_domain(HeapDomain::of(&task.checked).with_threads());
         return task
             .interpreter(analyser.compared_with_runs())

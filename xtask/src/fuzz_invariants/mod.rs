@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Runs `--self-check` on random programs with the shapes of real code: nested loops with several
 //! exits, dead variables, recursion, callbacks, library calls that write, heap structures, unions and `alloca`.
+//! A third of the programs have threads.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -25,9 +26,14 @@ pub(crate) fn run(root: &Path, count: &str, options: &[&str]) -> Result<String, 
     let (scratch, mut passes) = (system::temp_dir()?, 0);
     for seed in first..first + count {
         let file = scratch.path().join(format!("program-{seed}.c"));
-        system::write(&file, &program(seed))?;
+        let has_threads = seed % 3 == 2;
+        system::write(
+            &file,
+            &if has_threads { program_with_threads(seed) } else { program(seed) },
+        )?;
         let mut command = Command::new(&verifier);
         command.args(["--64", "--self-check", "--preset", "absint", "--function", "entry"]);
+        command.args(has_threads.then_some("--no-malloc-may-fail"));
         // Otherwise programs of this size would never be analysed in forks.
         command.args(["--option", "absint.groupSteps=1"]);
         command.args(["--stop-on-fail", "--cores", "1", "--timelimit", time_limit]).arg(&file);
@@ -103,4 +109,10 @@ mod tests {
             panic!("{problem}");
         }
     }
+}
+
+/// Generates a C program for `seed` whose threads share numbers, strings and blocks, with and without
+/// locks.
+fn program_with_threads(seed: u64) -> String {
+    Generator::new(include_str!("threads.txt"), seed).scenario("void entry(void)", 0)
 }

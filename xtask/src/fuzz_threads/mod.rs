@@ -61,7 +61,7 @@ fn disagreements(result: &Value, expected: &BTreeSet<Place>, has_native_race: bo
     let may_race =
         statuses.iter().any(|((category, _), all)| category == "data-race" && is_open(all));
     problems.extend((has_native_race && !may_race).then(|| "ThreadSanitizer finds a race".into()));
-    // A thread-modular pass says so if it excludes what the search has found before it.
+    // A pass says so if it excludes what the search has found before it.
     problems
         .extend(result.to_string().contains("internal error").then(|| "an internal error".into()));
     for (place @ (category, line), _) in

@@ -195,7 +195,7 @@ BaseType_t xTaskCreate(void (*code)(void *), const char *name, __UINT32_TYPE__ d
   struct __rtos_task *task = __rtos_new_task(code, argument, priority, 0);
   __rtos_allocate_task(task, depth);
   int is_created = task->is_created;
-  if (is_created) RTOS_STORE(handle, void *, task);
+  if (is_created && handle) __set_pointer(handle, task);
   __rtos_add_task(task);
   return is_created ? pdPASS : errCOULD_NOT_ALLOCATE_REQUIRED_MEMORY;
 }

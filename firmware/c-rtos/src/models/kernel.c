@@ -22,8 +22,9 @@ void __thread_end_section(void);
 void __take_lock(unsigned *lock, unsigned share, int is_shared);
 void __give_lock(unsigned *lock, unsigned share, int is_shared);
 void __copy_item(void *to, const void *from, unsigned long size);
+void __set_pointer(void **target, void *value);
 
-// Stores a value in an object of the program, unless the pointer to that is null.
+// Stores a number in an object of the program, unless the pointer to that is null.
 #define RTOS_STORE(target, type, value)                       \
   do {                                                        \
     type stored = (value);                                    \
@@ -97,13 +98,17 @@ static unsigned __rtos_first_task_count = 0;
 // Each interface says what a task does. It does not return.
 static void __rtos_call_task(struct __rtos_task *task);
 
+// Clears `size` bytes of the program's `buffer`, and returns 1, if there is such a buffer with enough `room`.
+static int __rtos_clear_buffer(__SIZE_TYPE__ size, void *buffer, __SIZE_TYPE__ room) {
+  if (buffer) __check_write(buffer, room);
+  if (!buffer || size > room) return 0;
+  __fill(buffer, 0, size);
+  return 1;
+}
+
 // A cleared object of the kernel. It lies in the program's `buffer` if there is one with enough `room`.
 static void *__rtos_new(__SIZE_TYPE__ size, void *buffer, __SIZE_TYPE__ room) {
-  if (buffer) __check_write(buffer, room);
-  if (buffer && size <= room) {
-    __fill(buffer, 0, size);
-    return buffer;
-  }
+  if (__rtos_clear_buffer(size, buffer, room)) return buffer;
   void *object = __new_storage(size, 8);
   __clear(object, size);
   return object;
@@ -205,7 +210,7 @@ static void __rtos_add_task(struct __rtos_task *task) {
   }
 }
 
-// Each task has a call of its own, by which the thread-modular analysis tells it from the others.
+// Each task has a call of its own, by which abstract interpretation tells it from the others.
 #define RTOS_SPAWN_1(at) if (at < __rtos_first_task_count) __rtos_spawn(__rtos_first_tasks[at]);
 #define RTOS_SPAWN_2(at) RTOS_SPAWN_1(at) RTOS_SPAWN_1(at + 1)
 #define RTOS_SPAWN_8(at) RTOS_SPAWN_2(at) RTOS_SPAWN_2(at + 2) RTOS_SPAWN_2(at + 4) RTOS_SPAWN_2(at + 6)
@@ -286,11 +291,19 @@ struct __rtos_queue {
 enum __rtos_position { RTOS_BACK, RTOS_FRONT, RTOS_OVERWRITE };
 
 static struct __rtos_queue *__rtos_new_queue(unsigned length, unsigned item_size, void *buffer, __SIZE_TYPE__ room) {
-  struct __rtos_queue *queue = __rtos_new(sizeof *queue, buffer, room);
+  // A queue and its items have allocations of their own, so that no analysis takes the items to be tasks.
+  struct __rtos_queue *queue = buffer;
+  if (!__rtos_clear_buffer(sizeof *queue, buffer, room)) {
+    queue = __new_storage(sizeof *queue, 8);
+    __clear(queue, sizeof *queue);
+  }
   queue->is_in_buffer = buffer && sizeof *queue <= room;
   queue->length = length;
   queue->item_size = item_size;
-  if (item_size) queue->items = __rtos_new((__SIZE_TYPE__)length * item_size, 0, 0);
+  if (!item_size) return queue;
+  char *items = __new_storage((__SIZE_TYPE__)length * item_size, 8);
+  __clear(items, (__SIZE_TYPE__)length * item_size);
+  queue->items = items;
   return queue;
 }
 

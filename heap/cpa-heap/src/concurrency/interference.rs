@@ -1,15 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The one step by which a state allows for all that other threads or handlers may do meanwhile.
 
-use cfa::{FuncId, Scope};
+use cfa::{EdgeId, FuncId, Op, Scope};
 use cpa_heap_unknowns::Heap;
-use cpa_heap_unknowns::threads::Interference;
+use cpa_heap_unknowns::threads::{ActorId, Interference};
 use cpa_heap_values::flags::{Changes, FieldId, FlagVector, Flags};
 
 use super::Ghost;
+use crate::cells::Location;
 use crate::state::{Cell, ObjectIndex, State};
 
+/// Whether the operation on `edge` may change what a state says about memory, other than by
+/// enlarging its [footprint](State::footprint).
+pub(crate) fn uses_memory(heap: &Heap, edge: EdgeId) -> bool {
+    let op = &heap.ir.edge(edge).op;
+    match op {
+        Op::Call { callee, .. } if heap.module().primitive(*callee).is_some() => true,
+        Op::Assign { .. } | Op::Havoc { .. } | Op::Call { .. } => {
+            op.written().is_some_and(|var| heap.ir.var(var).scope == Scope::Global)
+        }
+        _ => true,
+    }
+}
+
 impl State {
+    /// The actor, the number of objects, and the location of the latest cell. The read of a global
+    /// variable that has no cell changes one of them, unless its value is a constant.
+    pub(crate) fn footprint(&self) -> (ActorId, usize, Option<Location>) {
+        (self.thread.actor, self.objects.len(), self.cells.last().map(Cell::location))
+    }
+
     /// A weak update: `field` may have `flags` as well, in this state and for other threads.
     pub(crate) fn add_flags(&mut self, heap: &mut Heap, field: FieldId, flags: Flags) {
         heap.threads.note_flags(self.thread.actor, field, flags);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What the calls of the primitives of threads do to a state. Their bodies are analysed as well, and
-//! so are the models that call them, which are always inlined.
+//! so are the models that call them.
 
 use cfa::objects::Check;
 use cfa::threads::{AccessKind, MemoryOrder, Primitive};
@@ -22,6 +22,18 @@ const THREAD_ARGUMENT: usize = 2;
 /// Whether the body of `func` has a call of `primitive`.
 fn calls_directly(heap: &Heap, func: FuncId, primitive: Primitive) -> bool {
     heap.tables.calls.callees(func).iter().any(|&it| heap.module().primitive(it) == Some(primitive))
+}
+
+/// Whether `func` is a model that must be inlined, since threads and locks are named by the calls
+/// and the states of the user's code. The other functions of a kernel are too large for that.
+pub(crate) fn needs_inlining(heap: &Heap, func: FuncId) -> bool {
+    if !heap.threads.are_analysed || !heap.module().is_model(func) {
+        return false;
+    }
+    let tables = heap.thread_tables();
+    let selected =
+        if heap.module().is_kernel(func) { &tables.manages_threads } else { &tables.synchronises };
+    selected.contains(func.index())
 }
 
 impl State {

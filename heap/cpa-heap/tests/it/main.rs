@@ -5,6 +5,7 @@ mod forks;
 mod modular;
 mod proofs;
 mod saved;
+mod threads;
 
 use std::collections::BTreeSet;
 use std::path::Path;
