@@ -181,8 +181,11 @@ impl Domain for HeapDomain {
                 _ = Transfer { heap: &mut self.heap, env, next }.transfer(op, state)
             }
             (Step::Enter(_), Op::Call { callee, args, .. }) => {
-                if let Ok(state) = self.enter(state, *callee, args) {
-                    state.enter_in_thread(&mut self.heap, *callee, env.calls, next);
+                let other_case = state.split_by_argument(&mut self.heap, args);
+                for state in std::iter::once(state).chain(other_case) {
+                    if let Ok(state) = self.enter(state, *callee, args) {
+                        state.enter_in_thread(&mut self.heap, *callee, env.calls, next);
+                    }
                 }
             }
             (Step::Leave(_), &Op::Call { callee, result, .. }) => {

@@ -74,6 +74,11 @@ impl State {
             return None;
         }
         let Some(cond) = inner_condition(heap, id) else { return self.split_by_sign(heap, id) };
+        self.split_by(heap, cond)
+    }
+
+    /// Restricts this state to `cond` and returns the state for its negation, if both are feasible.
+    pub(crate) fn split_by(&mut self, heap: &mut Heap, cond: ExprId) -> Option<Self> {
         let (mut yes, mut no) = (self.clone(), self.clone());
         yes.assume(heap, cond, true).ok()?;
         no.assume(heap, cond, false).ok()?;

@@ -114,7 +114,7 @@ impl Heap {
 
     fn share_class(&mut self, class: Class) -> bool {
         // A state cannot tell the instance of another thread from its own.
-        self.has_given_up |= self.is_thread_local(class);
+        self.has_given_up |= self.is_always_confined(class);
         let data = self.threads.class(class);
         let is_new = !std::mem::replace(&mut data.has_escaped, true);
         if is_new {

@@ -166,6 +166,8 @@ impl State {
         if self.actor(heap).may_block_others() {
             heap.note_hazard(Hazard::Blocking);
         }
+        // The result, which is stored later, may lead to any of them.
+        self.indices().for_each(|index| self.publish(heap, index));
         self.commit_shared(heap);
         // An atomic section does not outlast its thread.
         self.change_actor(heap, |actor| actor.locks.clear());

@@ -12,7 +12,7 @@
 //! release. An atomic section of SV-COMP acquires and releases too.
 
 use cfa::threads::MemoryOrder;
-use cfa::{CmpOp, Op};
+use cfa::{CmpOp, ExprId, Op};
 use cpa_heap_unknowns::Heap;
 use cpa_heap_unknowns::threads::Lock;
 use cpa_heap_values::targets::Place;
@@ -65,6 +65,21 @@ impl State {
             }
             constant => constant.is_some(),
         }
+    }
+
+    /// In an atomic section, restricts this state to the case that the only one of `arguments` is
+    /// true, and returns the other case. So a function can wait for a lock, as in `assume(word == 0)`.
+    pub(crate) fn split_by_argument(
+        &mut self,
+        heap: &mut Heap,
+        arguments: &[ExprId],
+    ) -> Option<Self> {
+        let &[condition] = arguments else { return None };
+        if !heap.threads.are_analysed || !heap.module().exprs.is_truth(condition) {
+            return None;
+        }
+        self.actor(heap).hold(Lock::Sections)?;
+        self.split_by(heap, condition)
     }
 
     /// The value at `location`, if a store of `value` there may take the spin lock at `word`.

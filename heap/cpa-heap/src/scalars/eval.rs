@@ -543,6 +543,10 @@ impl State {
             range = Range::new(within.non_empty().unwrap_or(interval));
         }
         range.mask &= mask;
+        if let (BinOp::Rem, Some(divisor)) = (op, divisor) {
+            // The index of a ring buffer grows up to here.
+            range.landmarks.high = divisor - 1;
+        }
         range.excludes_zero |= op == BinOp::BitOr && (left.excludes_zero || right.excludes_zero);
         let result = self.numbers.any(range);
         let mut at_most = |bound: &Form, slack| {

@@ -6,8 +6,8 @@ mod families;
 mod objects;
 mod orders;
 
-use algo_absint::{Analyser, COARSE, MODULAR, PRECISE};
-use cfa::{Category, Options, Program, Property, Source};
+use algo_absint::{Analyser, PRECISIONS};
+use cfa::{Category, MachineModel, Options, Program, Property, Source};
 use cpa_core::{Check, CheckKind, Cx};
 use cpa_heap::{HeapDomain, Layers};
 
@@ -30,18 +30,23 @@ const DECLARATIONS: &str = "
 fn open_checks(text: &str, layers: Layers) -> Vec<String> {
     let property = Property::of(&Category::DEFAULT);
     let faults = property.faults.clone();
-    let options = Options { faults, allocation: cfa::Allocation::MayFail, ..Options::default() };
+    let options = Options {
+        machine: MachineModel::LP64,
+        faults,
+        allocation: cfa::Allocation::MayFail,
+        ..Options::default()
+    };
     let source = Source { name: "a.c".into(), text: DECLARATIONS.to_owned() + text };
     let program: Program = cfa_c::load(&[source], &options).unwrap();
     let mut open = Check::all(&program.checked, &property);
     open.retain(|check| check.kind != CheckKind::Unsupported(cfa::Construct::Spawn));
-    for precision in [MODULAR, COARSE, PRECISE] {
-        let domain = HeapDomain::of(&program.checked).with_layers(layers).with_threads();
-        let mut analyser = Analyser::with_domain(domain);
+    let domain = HeapDomain::of(&program.checked).with_layers(layers).with_threads();
+    let mut analyser = Analyser::with_domain(domain);
+    for precision in PRECISIONS {
         analyser.refine(&Cx::unlimited(), precision).unwrap();
-        let reachable = analyser.reachable();
-        open.retain(|check| check.targets.iter().any(|&it| reachable.reaches(it)));
     }
+    let reachable = analyser.reachable();
+    open.retain(|check| check.targets.iter().any(|&it| reachable.reaches(it)));
     let name = |check: &Check| match &check.kind {
         CheckKind::Fault(fault) => fault.name().to_owned(),
         other => format!("{other:?}"),
