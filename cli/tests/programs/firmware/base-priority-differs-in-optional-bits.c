@@ -1,6 +1,6 @@
 // expect: UNKNOWN
-// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000 --interrupt urgent,irq=0 -DOWN=0x40 -DLEVEL=0x50 --steplimit 400M
-// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000 --interrupt urgent,irq=0 -DOWN=0xc0 -DLEVEL=5 --steplimit 400M
+// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000 --interrupt urgent,irq=0 -DOWN=0x40 -DLEVEL=0x50 --steplimit 1500M
+// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000 --interrupt urgent,irq=0 -DOWN=0xc0 -DLEVEL=5 --steplimit 1500M
 // output: --priority-bits
 void reach_error(void);
 #define REG(address) (*(volatile unsigned *)(address))

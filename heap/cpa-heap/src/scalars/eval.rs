@@ -501,6 +501,14 @@ impl State {
         if let Some(quotient) = divisor.and_then(|divisor| a.divided(divisor)) {
             return if op == BinOp::Rem { Form::ZERO } else { quotient };
         }
+        // The assumption is known to hold. It gives the index of a ring buffer its landmark.
+        if let (BinOp::Rem, Some(divisor)) = (op, divisor)
+            && x.low >= 0
+            && x.high < divisor
+            && self.numbers.assume(&a.shifted(1 - divisor)).is_ok()
+        {
+            return a;
+        }
         let keeps = |own: &Range, range: Interval, mask: Interval| {
             op == BinOp::BitAnd
                 && range.low >= 0
@@ -543,10 +551,6 @@ impl State {
             range = Range::new(within.non_empty().unwrap_or(interval));
         }
         range.mask &= mask;
-        if let (BinOp::Rem, Some(divisor)) = (op, divisor) {
-            // The index of a ring buffer grows up to here.
-            range.landmarks.high = divisor - 1;
-        }
         range.excludes_zero |= op == BinOp::BitOr && (left.excludes_zero || right.excludes_zero);
         let result = self.numbers.any(range);
         let mut at_most = |bound: &Form, slack| {
