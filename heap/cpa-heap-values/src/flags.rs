@@ -4,7 +4,11 @@
 //! A state records how the flags have changed since the entry of its function. That is a transfer
 //! function of a bit-vector problem, so a call composes it exactly with that of its caller.
 
-use std::sync::Arc;
+mod vector;
+
+use serde::{Deserialize, Serialize};
+
+pub use self::vector::FlagVector;
 
 bitflags::bitflags! {
     /// What a field or a pointer may hold.
@@ -36,8 +40,6 @@ bitflags::bitflags! {
         const WRITTEN = Self::NO_OBJECT.bits() | Self::VALUE.bits();
     }
 }
-
-use serde::{Deserialize, Serialize};
 
 /// The flags of the pseudo-field that describes a class as a whole.
 impl Flags {
@@ -73,127 +75,6 @@ impl FieldId {
     #[inline]
     pub fn index(self) -> usize {
         self.0 as usize
-    }
-
-    /// The index of the field's word in a [`FlagVector`], and the position of the field's byte in
-    /// that word.
-    #[inline]
-    fn position(self) -> (usize, u32) {
-        (self.index() / 8, self.0 % 8 * 8)
-    }
-}
-
-/// A map from fields to their flags, packed as one byte per field. The vector has no trailing zero
-/// words, and is copied on write.
-#[derive(Clone, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
-pub struct FlagVector(Arc<Vec<u64>>);
-
-impl FlagVector {
-    #[inline]
-    fn word(&self, index: usize) -> u64 {
-        self.0.get(index).copied().unwrap_or(0)
-    }
-
-    #[inline]
-    fn from_words(length: usize, word: impl Fn(usize) -> u64) -> Self {
-        let mut words = Vec::from_iter((0..length).map(word));
-        trim(&mut words);
-        Self(words.into())
-    }
-
-    /// Whether no field has a flag.
-    #[inline]
-    pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-
-    /// The flags of one field.
-    #[inline]
-    pub fn get(&self, field: FieldId) -> Flags {
-        let (word, shift) = field.position();
-        Flags::from_bits_retain((self.word(word) >> shift) as u8)
-    }
-
-    /// The fields that have a flag, in ascending order, each with its flags.
-    pub fn iter(&self) -> impl Iterator<Item = (FieldId, Flags)> {
-        let fields = (0..8 * self.0.len() as u32).map(FieldId);
-        fields.map(|field| (field, self.get(field))).filter(|(_, flags)| !flags.is_empty())
-    }
-
-    /// Replaces the flags of a field.
-    pub fn set(&mut self, field: FieldId, flags: Flags) {
-        let ((word, shift), old) = (field.position(), self.get(field));
-        if old != flags {
-            let words = Arc::make_mut(&mut self.0);
-            words.resize(words.len().max(word + 1), 0);
-            words[word] ^= u64::from((old ^ flags).bits()) << shift;
-            trim(words);
-        }
-    }
-
-    /// Adds to the flags of a field.
-    #[inline]
-    pub fn add(&mut self, field: FieldId, flags: Flags) {
-        self.set(field, self.get(field) | flags);
-    }
-
-    /// Whether each flag of each field in `self` is also set in `other`.
-    #[inline]
-    pub fn is_subset(&self, other: &Self) -> bool {
-        Arc::ptr_eq(&self.0, &other.0)
-            || self.0.len() <= other.0.len()
-                && self.0.iter().zip(other.0.iter()).all(|(ours, theirs)| ours & !theirs == 0)
-    }
-
-    /// The flags that either has.
-    pub fn union(&self, other: &Self) -> Self {
-        if other.is_subset(self) {
-            self.clone()
-        } else if self.is_subset(other) {
-            other.clone()
-        } else {
-            let length = self.0.len().max(other.0.len());
-            Self::from_words(length, |index| self.word(index) | other.word(index))
-        }
-    }
-
-    /// The flags that both have.
-    #[inline]
-    pub fn intersection(&self, other: &Self) -> Self {
-        if self.is_subset(other) {
-            return self.clone();
-        }
-        Self::from_words(self.0.len(), |index| self.word(index) & other.word(index))
-    }
-
-    /// The flags of `self` that `other` lacks.
-    #[inline]
-    pub fn difference(&self, other: &Self) -> Self {
-        if other.is_empty() {
-            return self.clone();
-        }
-        Self::from_words(self.0.len(), |index| self.word(index) & !other.word(index))
-    }
-
-    /// Whether this has a flag within `mask` that `other` lacks.
-    #[inline]
-    pub fn exceeds_within(&self, other: &Self, mask: &Self) -> bool {
-        let mut words = self.0.iter().zip(mask.0.iter()).enumerate();
-        words.any(|(index, (ours, mask))| ours & mask & !other.word(index) != 0)
-    }
-}
-
-impl FromIterator<(FieldId, Flags)> for FlagVector {
-    fn from_iter<I: IntoIterator<Item = (FieldId, Flags)>>(all: I) -> Self {
-        let mut vector = Self::default();
-        all.into_iter().for_each(|(field, flags)| vector.add(field, flags));
-        vector
-    }
-}
-
-fn trim(words: &mut Vec<u64>) {
-    while words.last() == Some(&0) {
-        words.pop();
     }
 }
 
