@@ -429,7 +429,7 @@ impl TargetSets {
                 // A cursor into the last member of a structure should stay clear of the first members.
                 range.low = match range.low {
                     ..0 => Interval::TOP.low,
-                    ..MIN_LOWER_BOUND => 0,
+                    0..MIN_LOWER_BOUND => 0,
                     low => 1 << low.ilog2(),
                 };
             }
