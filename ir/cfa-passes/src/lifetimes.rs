@@ -31,7 +31,10 @@ pub(crate) fn escaping_objects(
         return Ok(Vec::new());
     }
     let Survey { mut module, partition, .. } = survey(module, annotations, options)?;
-    if !cfa_flatten::shadow::needs_instrumentation(&module, &partition, options) {
+    // The analysis of threads takes each declared local to belong to one thread, whatever is checked.
+    if !module.has_threads()
+        && !cfa_flatten::shadow::needs_instrumentation(&module, &partition, options)
+    {
         return Ok(Vec::new());
     }
     copies::expand_prefixes(&mut module, &partition.regions);
