@@ -14,7 +14,7 @@
 //! let property = cfa::Property::of(&cfa::Category::DEFAULT);
 //! let options = cfa::Options { faults: property.faults.clone(), ..Default::default() };
 //! let loaded = cfa_c::load_module(&[cfa::Source { name: "a.c".into(), text: text.into() }], &options)?;
-//! let mut analyser = Analyser::with_domain(cpa_heap::HeapDomain::of(loaded.checked()));
+//! let mut analyser = Analyser::with_domain(cpa_memory::MemoryDomain::of(loaded.checked()));
 //! analyser.refine(&cpa_core::Cx::unlimited(), PRECISIONS[0]).expect("there is no limit");
 //! let (reachable, checks) = (analyser.reachable(), cpa_core::Check::all(loaded.checked(), &property));
 //! assert!(checks.iter().flat_map(|check| &check.targets).all(|&target| !reachable.reaches(target)));

@@ -67,7 +67,7 @@ pub(crate) fn run_features(checked: &CheckedModule, until: Until) -> BTreeSet<Fe
     if until == Until::FirstViolation {
         found.insert(Feature::FirstViolation);
     }
-    if cpa_heap::analyses_threads(checked) {
+    if cpa_memory::analyses_threads(checked) {
         found.extend([Feature::Threads, Feature::ManyChecks]);
     }
     let is_large = until == Until::AllDecided && checked.flow.size() > MANY_EDGES;

@@ -17,7 +17,7 @@ use cfa::{CheckedModule, FuncId, PointId};
 use cfa_analysis::outline::{Correspondence, Name, Namer, Outline};
 use cfa_passes::Loaded;
 use cpa_core::{Check, CheckId, Facts, Outcome, Reason, Verdict};
-use cpa_heap::HeapDomain;
+use cpa_memory::MemoryDomain;
 use serde::{Deserialize, Serialize};
 use steps::Steps;
 
@@ -55,7 +55,7 @@ impl Limits {
 #[derive(Serialize, Deserialize)]
 pub struct Record {
     outline: Outline,
-    fixpoints: Vec<Arc<SavedFixpoint<HeapDomain>>>,
+    fixpoints: Vec<Arc<SavedFixpoint<MemoryDomain>>>,
     limits: Limits,
     /// The number of passes that the recorded run completed.
     passes: usize,
@@ -131,7 +131,7 @@ pub struct IncrementalRun {
     /// The name under which a record identifies each check, in the order of the checks.
     names: Vec<Name>,
     definitions: cfa::Definitions,
-    pub(crate) store: Arc<FixpointStore<HeapDomain>>,
+    pub(crate) store: Arc<FixpointStore<MemoryDomain>>,
     /// What the earlier record says about the checks; `None` unless the run resumes.
     pub(crate) expectations: Option<Expectations>,
     note: Option<String>,

@@ -49,7 +49,7 @@ impl Verifier {
             KEPT_RUNS,
         );
         let mut check = SelfCheck::new(&cx, program, runs);
-        if cpa_heap::analyses_threads(&program.checked) {
+        if cpa_memory::analyses_threads(&program.checked) {
             check = check.with_schedules(algo_schedules::reached_locations(
                 &cx.share(SCHEDULING_STEPS),
                 program,

@@ -14,7 +14,7 @@ use algo_absint::{Extent, PRECISIONS, PassResult, Reachable};
 use cfa::{Fault, LinkKind, PointId};
 use cpa_core::domain::Domain;
 use cpa_core::{Check, CheckId, CheckKind, Cx, Outcome, Reason, Stop, Verdict};
-use cpa_heap::HeapDomain;
+use cpa_memory::MemoryDomain;
 use itertools::Itertools;
 use rustc_hash::FxHashSet;
 use steps::Steps;
@@ -225,7 +225,7 @@ impl Run<'_> {
         // The first pass sees no whole program, so what it proves says nothing about the others.
         self.outlook.are_passes_gaining = result.passes < self.outlook.passes.1
             && (result.passes == 1 || proved.len() * 100 >= GAIN * (open.len() + proved.len()));
-        if result.domain == HeapDomain::NAME {
+        if result.domain == MemoryDomain::NAME {
             // A later pass may remove the doubt about an access.
             let all = [&self.passes.proved[..], &proved].concat();
             self.note_independent(&result, &all);
@@ -282,7 +282,7 @@ impl Run<'_> {
     fn note_independent(&mut self, result: &PassResult, proved: &[&Check]) {
         let checked = self.decisions.checked;
         let is_modular = |result: &Arc<PassResult>| {
-            result.domain == HeapDomain::NAME
+            result.domain == MemoryDomain::NAME
                 && PRECISIONS[result.passes - 1].extent == Extent::Modular
         };
         let modular = self.facts.results().find(is_modular);

@@ -166,7 +166,7 @@ impl Verifier {
     /// The slice to analyse, if slicing is enabled and removes something.
     pub(crate) fn slice(&self, program: &Program, targets: &BTreeSet<NodeId>) -> Option<Slice> {
         // A slice does not keep what threads do to each other.
-        if !self.config.slice || cpa_heap::analyses_threads(&program.checked) {
+        if !self.config.slice || cpa_memory::analyses_threads(&program.checked) {
             return None;
         }
         steps::charge(Cost::SLICED_EDGE, program.edges.len());

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use cfa::{CheckedModule, Construct};
 use cpa_core::{Check, CheckKind, Facts};
-use cpa_heap::SharedObject;
+use cpa_memory::SharedObject;
 
 use crate::config::Technique;
 use crate::domains::memory;
@@ -38,7 +38,7 @@ pub fn shared_objects(facts: &Facts, is_race_free: bool) -> Vec<SharedObject> {
 
 /// Whether `checked` starts threads, and a stage of `schedule` covers them.
 pub(crate) fn are_covered(checked: &CheckedModule, schedule: &Schedule) -> bool {
-    cpa_heap::analyses_threads(checked) && schedule.stages.iter().any(Stage::covers_threads)
+    cpa_memory::analyses_threads(checked) && schedule.stages.iter().any(Stage::covers_threads)
 }
 
 /// Whether `check` is the mark at the start of a thread.

@@ -10,17 +10,11 @@ use std::collections::{BTreeSet, HashMap};
 use crate::Finding;
 use crate::sources::Source;
 
-/// The folders of the memory domains, whose interfaces are not narrowed yet.
-const EXEMPT: &[&str] = &["heap/", "solvers/linear-forms/"];
-
 pub(crate) fn check(files: &[Source]) -> Vec<Finding> {
     let users = users_by_name(files);
     let mut findings = Vec::new();
     for file in files {
         let Some(library) = library_of(file) else { continue };
-        if EXEMPT.iter().any(|folder| file.path.starts_with(folder)) {
-            continue;
-        }
         for (index, line) in file.text.lines().enumerate() {
             if let Some(name) = exported_name(line)
                 && users[name].iter().all(|&user| user == Some(library))

@@ -19,7 +19,8 @@ fn check(functions: &str, body: &str, safe: &str, faulty: &str) {
         let is_proved = |hole| {
             let program = crate::load(&text.replace('@', hole), &Category::DEFAULT, machine);
             let program = Arc::new(program);
-            let mut analyser = Analyser::with_domain(cpa_heap::HeapDomain::of(&program.checked));
+            let mut analyser =
+                Analyser::with_domain(cpa_memory::MemoryDomain::of(&program.checked));
             for &precision in &PRECISIONS {
                 analyser.refine(&Cx::unlimited(), precision).unwrap();
             }

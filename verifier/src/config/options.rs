@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use bytesize::ByteSize;
-use cpa_heap::Layers;
+use cpa_memory::Layers;
 use steps::Steps;
 
 use super::scope::Scope::{self, *};

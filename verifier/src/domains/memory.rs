@@ -6,7 +6,7 @@ use std::sync::Arc;
 use algo_absint::{AbstractInterpreter, Analyser};
 use cpa_core::Engine;
 use cpa_core::domain::Domain;
-use cpa_heap::{HeapDomain, Layers};
+use cpa_memory::{Layers, MemoryDomain};
 use itertools::Itertools;
 
 use crate::config::Technique;
@@ -20,26 +20,26 @@ pub(super) fn interpret(task: &Task) -> Option<Box<dyn Engine>> {
 /// Whether `config` selects the analysis with the memory domain.
 pub(crate) fn is_selected(config: &Config) -> bool {
     config.algorithm == Technique::AbstractInterpretation
-        && config.absint_domain.name == HeapDomain::NAME
+        && config.absint_domain.name == MemoryDomain::NAME
         && !config.loop_abstraction
 }
 
 /// Builds the abstract interpreter for `task`.
 pub(crate) fn interpreter(mut task: ModuleTask) -> AbstractInterpreter {
-    if cpa_heap::analyses_threads(&task.checked) {
+    if cpa_memory::analyses_threads(&task.checked) {
         if task.checked.module.has_kernel {
             // The modular pass cannot exclude what the model of a kernel does not support.
             task.config.absint_precision = task.config.absint_precision.max(1);
         }
-        let analyser = Analyser::with_domain(HeapDomain::of(&task.checked).with_threads());
+        let analyser = Analyser::with_domain(MemoryDomain::of(&task.checked).with_threads());
         return task
             .interpreter(analyser.compared_with_runs())
-            .covering_threads(HeapDomain::shared_objects);
+            .covering_threads(MemoryDomain::shared_objects);
     }
     let incremental = task.incremental.as_deref();
     let expectations = incremental.and_then(|incremental| incremental.expectations.as_ref());
     let layers = !Layers::from_iter(task.config.absint_without_layers.iter().copied());
-    let analyser = Analyser::with_domain(HeapDomain::of(&task.checked).with_layers(layers))
+    let analyser = Analyser::with_domain(MemoryDomain::of(&task.checked).with_layers(layers))
         .with_store(incremental.map(|incremental| Arc::clone(&incremental.store)))
         .with_forks(task.config.absint_group_steps.into(), task.workers.clone())
         .ignoring(expectations.map(|it| it.ignored.clone()).unwrap_or_default());

@@ -13,7 +13,7 @@ use cpa_core::{
     Assurance, CallstackCpa, Composite, Cx, Engine, Exploration, Facts, LocationCpa, Outcome,
     Reason, Reducers, Remerge, Statistics, Stop, Verdict,
 };
-use cpa_heap::HeapDomain;
+use cpa_memory::MemoryDomain;
 
 use crate::config::Technique;
 use crate::domains::waitlist;
@@ -34,7 +34,7 @@ impl ModuleAnalysis {
     pub(super) fn new(task: &Task) -> Self {
         let (program, config) = (task.program.clone(), task.config.clone());
         let partitioning = (config.algorithm == Technique::Bam).then(|| config.partitioning());
-        let cpa = ModuleCpa::new(&program, HeapDomain::of(&program.checked), partitioning);
+        let cpa = ModuleCpa::new(&program, MemoryDomain::of(&program.checked), partitioning);
         let facts = Facts::new(task.targets.iter().copied());
         Self { program, config, facts, cpa, round: None, result: None }
     }

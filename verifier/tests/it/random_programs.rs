@@ -164,7 +164,7 @@ fn describe(seed: usize, program: &Program, edge: EdgeId) -> String {
 fn abstract_interpretation_contains_executions() {
     let mut infeasible = 0;
     for Sample { seed, program, covered } in samples() {
-        let mut analyser = Analyser::with_domain(cpa_heap::HeapDomain::of(&program.checked));
+        let mut analyser = Analyser::with_domain(cpa_memory::MemoryDomain::of(&program.checked));
         for precision in &PRECISIONS {
             // Every other program has its calls summarised, however small the functions are.
             let inlined = if seed % 4 < 2 { 0 } else { precision.inlined };

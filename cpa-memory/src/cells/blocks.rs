@@ -1,0 +1,396 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Copies and fills of ranges of bytes, field by field.
+
+use cfa::IntTy;
+use mem_numbers::form::Form;
+use mem_unknowns::Heap;
+use mem_values::flags::{FieldId, Flags};
+use mem_values::hull::Values;
+use mem_values::targets::{Class, END, Offsets, Place, Target};
+use num_integer::gcd;
+use numeric::Interval;
+
+use crate::cells::Places;
+use crate::concurrency::Written;
+use crate::fields::Write;
+use crate::state::{ObjectIndex, Pending, State};
+
+/// A range of bytes in an object, with symbolic offset and length, that an operation such as a copy
+/// or fill accesses. The access is taken to be valid.
+#[derive(Clone, Copy)]
+pub(crate) struct Block {
+    pub(crate) object: ObjectIndex,
+    /// The distance in bytes from the anchor of the object to the start of the block.
+    pub(crate) offset: Form,
+    pub(crate) length: Form,
+}
+
+/// What is known about the length of a block.
+#[derive(Clone, Copy)]
+struct Length {
+    bounds: Interval,
+    /// The length is a multiple of this number of bytes.
+    unit: i128,
+    /// Whether the block certainly extends to the end of its object.
+    reaches_end: bool,
+}
+
+/// How a block covers the elements of a field.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Coverage {
+    /// The block may cover only a part of an element.
+    Fragments,
+    /// The block covers each element entirely or not at all.
+    Elements,
+    /// The block covers all elements.
+    All,
+}
+
+impl Length {
+    /// The bytes that a block of this length may cover if it starts at the given target and ends at
+    /// or before `end`.
+    fn extent(self, Target { class, offsets }: Target, end: i128) -> Option<Place> {
+        if let Some(bytes) = self.bounds.as_constant().filter(|&bytes| bytes < END.into()) {
+            return Place::at(class, offsets, bytes as i64);
+        }
+        if self.bounds.high < offsets.stride {
+            return Place::at(class, offsets, self.bounds.high as i64);
+        }
+        let starts = Place::at(class, offsets, 1)?;
+        let end = (i128::from(starts.last) + self.bounds.high).min(end).min(END.into()) as i64;
+        Some(Place::scalar(class, starts.first, end - starts.first))
+    }
+
+    fn coverage(self, starts: Offsets, field: Place) -> Coverage {
+        let (first, end) = (i128::from(field.first), i128::from(field.end()));
+        let starts_before = starts.range.high <= first;
+        let ends_after = self.reaches_end || starts.range.low.max(0) + self.bounds.low >= end;
+        // Whether no boundary that is congruent to `phase` modulo `period` lies within an element.
+        let spares = |period: i128, phase: i128| {
+            let period = gcd(period, field.period().into());
+            let distance =
+                if period == 0 { phase - first } else { (phase - first).rem_euclid(period) };
+            let bytes = i128::from(field.bytes);
+            (period == 0 || period >= bytes) && !(1..bytes).contains(&distance)
+        };
+        let (period, phase) = match self.bounds.as_constant() {
+            Some(bytes) => (starts.stride, starts.phase + bytes),
+            None => (gcd(starts.stride, self.unit), starts.phase),
+        };
+        if starts_before && ends_after {
+            Coverage::All
+        } else if (starts_before || spares(starts.stride, starts.phase))
+            && (ends_after || spares(period, phase))
+        {
+            Coverage::Elements
+        } else {
+            Coverage::Fragments
+        }
+    }
+}
+
+impl State {
+    fn length_of(&self, block: &Block, unit: i128) -> Length {
+        let end = block.offset.plus(1, &block.length);
+        Length {
+            bounds: self.numbers.bounds(&block.length).meet(Interval::NATURAL),
+            unit: gcd(block.length.content(), block.length.constant).max(unit),
+            reaches_end: end
+                .is_some_and(|end| self.numbers.is_at_most(&self.object(block.object).room, &end)),
+        }
+    }
+
+    /// The targets at which `block` may start, and the places that it may cover.
+    fn extents(&self, heap: &mut Heap, block: &Block, length: Length) -> (Vec<Target>, Places) {
+        let targets = self.targets_at(heap, block.object, &block.offset);
+        let (mut starts, mut extents) = (Vec::new(), Places::new());
+        let end = block.offset.plus(1, &block.length);
+        let rest = end.map_or(0, |end| self.least_room(block.object, &end).max(0));
+        for target in heap.sets.get(targets).to_vec() {
+            let end = heap.size(target.class).high - rest;
+            let inside = Interval::new(0, end - length.bounds.low);
+            let start = target.offsets.within(inside).map(|offsets| Target { offsets, ..target });
+            if let Some((start, extent)) =
+                start.and_then(|start| Some((start, length.extent(start, end)?)))
+            {
+                starts.push(start);
+                extents.push(extent);
+            }
+        }
+        (starts, extents)
+    }
+
+    /// Prepares a write of `block` by removing its cells. `effect` says what the write does to zero
+    /// bytes, as flags of a status field.
+    fn clear(&mut self, heap: &mut Heap, block: &Block, extents: &Places, effect: Flags) {
+        let written = if effect.is_empty() { Written::Zeros } else { Written::Anything };
+        self.announce_write(heap, Some(*block), extents, written);
+        let Block { object, offset, length } = *block;
+        let numbers = &self.numbers;
+        self.cells.retain(|cell| {
+            let Some(start) = cell.offset.minus(&offset).filter(|_| cell.object == object) else {
+                return true;
+            };
+            !(numbers.entails(&start.negated())
+                && numbers.is_at_most(&start.shifted(cell.value.bytes().into()), &length))
+        });
+        self.evict_cells(heap, |state, heap, cell| {
+            state.overlaps(heap, cell, object, (&offset, &length), extents)
+        });
+        self.overwrite_sentinel(heap, object, (&offset, &length), extents);
+        self.overwrite_cursors(heap, Some(object), extents, |_| false);
+        self.shorten_strings(heap, object, &offset, extents);
+        if !effect.is_empty() {
+            self.overwrite_terminators(heap, object, (&offset, &length), extents, effect);
+        }
+        heap.has_given_up |= heap.tables.startup.contains(heap.edge.index())
+            && extents.iter().any(|extent| heap.class(extent.class).is_fixed);
+    }
+
+    /// Whether a block is all of its object.
+    fn is_whole(&self, block: &Block, length: Length) -> bool {
+        length.reaches_end
+            && self.object(block.object).before.plus(1, &block.offset) == Some(Form::ZERO)
+    }
+
+    /// Prepares a write to the fields of `object`, which may have pending contents. If the write
+    /// covers the whole object (`is_whole`), nothing is left of the pending contents.
+    fn spill(&mut self, heap: &mut Heap, object: ObjectIndex, is_whole: bool) {
+        if let Some(pending) = self.object_mut(object).pending.as_mut().filter(|_| is_whole) {
+            pending.flags = Flags::empty();
+        }
+        self.settle_if_single(heap, object);
+        if let Some(pending) = &mut self.object_mut(object).pending {
+            pending.has_spilled = true;
+        }
+    }
+
+    /// Exposes the objects whose addresses a block may hold, as reading its bytes does.
+    pub(crate) fn expose_contents(&mut self, heap: &mut Heap, block: Block) {
+        self.indices().for_each(|index| self.publish(heap, index));
+        // The block may be empty or invalid, so nothing is learnt from this load.
+        let mut reader = self.clone();
+        let last = reader.numbers.bounds(&block.length).high.clamp(1, END.into()) - 1;
+        let distance = reader.numbers.any_in(Interval::new(0, last));
+        let offset = block.offset.plus(1, &distance);
+        let offset = offset.unwrap_or_else(|| reader.numbers.any_in(Interval::TOP));
+        let byte = IntTy { bits: 8, signed: false };
+        if let Ok(value) = reader.load(heap, block.object, offset, byte, false) {
+            reader.as_number(heap, value);
+        }
+    }
+
+    /// Writes one of the values `byte` to each byte of `block`, as `memset` does.
+    pub(crate) fn fill(&mut self, heap: &mut Heap, block: Block, byte: Values) {
+        let length = self.length_of(&block, 1);
+        if length.bounds.is_empty() || length.bounds.high == 0 {
+            return;
+        }
+        let (is_zero, object) = (byte.flags == Flags::ZERO, *self.object(block.object));
+        let (starts, extents) = self.extents(heap, &block, length);
+        self.clear(heap, &block, &extents, if is_zero { Flags::empty() } else { Flags::CLOBBERED });
+        if is_zero && length.bounds.low > 0 {
+            let last = block.offset.plus(1, &block.length).map(|end| end.shifted(-1));
+            last.into_iter().for_each(|last| self.found_terminator(heap, block.object, last));
+        }
+        let is_whole = self.is_whole(&block, length);
+        if let Some(pending) =
+            self.object_mut(block.object).pending.as_mut().filter(|_| is_zero && is_whole)
+        {
+            *pending = Pending { flags: Flags::ZERO, has_spilled: false };
+            return;
+        }
+        self.spill(heap, block.object, is_whole);
+        let is_certain = starts.len() == 1 && self.is_certain(heap, block.object);
+        let garbage = byte.fragmented(&mut heap.sets);
+        for (start, extent) in starts.into_iter().zip(extents) {
+            let fields = heap.fields_with_extents(start.class);
+            let is_covered = |&field: &FieldId| {
+                length.coverage(start.offsets, heap.field(field).place) == Coverage::All
+            };
+            let covered = Vec::from_iter(fields.iter().copied().filter(is_covered));
+            for field in fields {
+                let place = heap.field(field).place;
+                if !place.overlaps(extent) {
+                    continue;
+                }
+                let coverage = length.coverage(start.offsets, place);
+                let is_exact = place.bytes == 1
+                    || is_zero
+                        && (coverage != Coverage::Fragments
+                            || self.flags_of(heap, field) == Flags::ZERO);
+                let how =
+                    Write { is_strong: is_certain && coverage == Coverage::All, ..Write::WEAK };
+                let values = if is_exact { &byte } else { &garbage };
+                self.update(heap, field, values, how);
+                self.check_write(heap, field, values, self.object(block.object).pending, |other| {
+                    is_zero && covered.contains(&field) && covered.contains(&other)
+                });
+            }
+        }
+        if object.flags.intersects(Flags::WILD) {
+            if byte.flags.contains(Flags::FOREIGN) {
+                heap.expose_all();
+            }
+            self.clobber_exposed(heap, object.flags & Flags::WILD);
+        }
+    }
+
+    /// Copies the block `from` to `to`. The blocks may overlap, and their length is a multiple of
+    /// `unit`. If `to` is the prefix of a new object (`is_prefix`), an element that is only partly
+    /// copied is indeterminate.
+    pub(crate) fn copy(
+        &mut self,
+        heap: &mut Heap,
+        [to, from]: [Block; 2],
+        unit: i128,
+        is_prefix: bool,
+    ) {
+        let length = self.length_of(&to, unit);
+        if length.bounds.is_empty() || length.bounds.high == 0 {
+            return;
+        }
+        let (target, source) = (*self.object(to.object), *self.object(from.object));
+        let (sources, read) = self.extents(heap, &from, length);
+        let wild = source.flags & Flags::WILD;
+        heap.note_wild_read(wild);
+        self.settle(heap, from.object);
+        self.commit_cells(heap, |state, heap, cell| {
+            !wild.is_empty()
+                || state.overlaps(heap, cell, from.object, (&from.offset, &from.length), &read)
+        });
+        self.note_access(heap, from.object);
+        if is_prefix {
+            // The new object takes over what the old one has owned.
+            self.evict_cells(heap, |state, heap, cell| {
+                cell.value.object.is_some() && state.may_alias(heap, cell.object, from.object)
+            });
+        }
+        let is_indivisible =
+            !self.is_contended(heap, to.object) && !self.is_contended(heap, from.object);
+        let terminator = self.copied_terminator(heap, &from).filter(|_| is_indivisible);
+        let (starts, extents) = self.extents(heap, &to, length);
+        let mut writes = Vec::new();
+        for (start, extent) in starts.iter().zip(&extents) {
+            for field in heap.fields_with_extents(start.class) {
+                let place = heap.field(field).place;
+                if !place.overlaps(*extent) {
+                    continue;
+                }
+                let (coverage, mut values) =
+                    (length.coverage(start.offsets, place), Values::only(wild));
+                let is_elementwise = coverage != Coverage::Fragments || is_prefix;
+                for (origin, read) in sources.iter().zip(&read) {
+                    let elements = Some(place).filter(|_| is_elementwise);
+                    let (own, source) =
+                        self.copied_values(heap, elements, start.offsets, *origin, *read);
+                    if heap.has_ownable(own.hull.targets) && own.flags.contains(Flags::VALUE) {
+                        let is_moved =
+                            is_prefix && source.is_some_and(|source| heap.is_owning(source));
+                        if !is_moved {
+                            heap.note_borrowing(field);
+                        }
+                    }
+                    values = values.join(&own, &mut heap.sets);
+                }
+                writes.push((field, values, coverage == Coverage::All));
+            }
+        }
+        let pending = self.objects.iter().filter(|object| object.pending.is_some());
+        let pending = Vec::from_iter(pending.map(|object| object.targets));
+        let is_string =
+            terminator.is_some_and(|end| self.numbers.is_at_most(&from.length, &end.shifted(1)));
+        self.clear(heap, &to, &extents, if is_string { Flags::EXTENDED } else { Flags::CLOBBERED });
+        self.spill(heap, to.object, self.is_whole(&to, length));
+        let is_certain = starts.len() == 1 && self.is_certain(heap, to.object);
+        let mut renewed = Vec::from_iter(
+            pending.iter().flat_map(|&set| heap.sets.get(set).iter().map(|it| it.class)),
+        );
+        renewed.retain(|&class| heap.is_single(class));
+        for (field, mut values, is_covered) in writes {
+            let is_strong = is_certain && is_covered;
+            // A copied pointer may point to an object that has just been superseded.
+            if heap.sets.get(values.hull.targets).iter().any(|it| renewed.contains(&it.class)) {
+                values.flags |= Flags::SUPERSEDED;
+            }
+            // The copy may overwrite the end of a string to which a copied pointer points.
+            for &extent in &extents {
+                if heap.sets.has_class(values.hull.targets, extent.class)
+                    && heap.may_hit_terminator(extent)
+                {
+                    values.flags |= Flags::UNTERMINATED;
+                }
+            }
+            self.update(heap, field, &values, Write { is_strong, ..Write::WEAK });
+            self.check_write(heap, field, &values, self.object(to.object).pending, |_| false);
+        }
+        if target.flags.intersects(Flags::WILD) {
+            for read in read {
+                let bytes = self.bytes_within(heap, read);
+                heap.expose(bytes.hull.fragments);
+            }
+            self.clobber_exposed(heap, (target.flags | source.flags) & Flags::WILD);
+        } else if let Some(end) = terminator.and_then(|end| end.plus(1, &to.offset)) {
+            self.set_terminator(heap, to.object, end);
+        }
+    }
+
+    /// The distance from the start of the block `from` to a zero byte, if one is known to lie
+    /// within the block.
+    fn copied_terminator(&mut self, heap: &mut Heap, from: &Block) -> Option<Form> {
+        let end = self.terminator(heap, from.object)?.minus(&from.offset)?;
+        let is_inside = self.numbers.entails(&end.negated())
+            && self.numbers.is_at_most(&end.shifted(1), &from.length);
+        (is_inside && !self.object(from.object).flags.intersects(Flags::WILD)).then_some(end)
+    }
+
+    /// The values that `elements` of a field receive when a block is copied from `origin` to the
+    /// offsets `starts`, and the field that the values come from. The source block lies within
+    /// `read`. If `elements` is `None`, the field receives fragments of values.
+    fn copied_values(
+        &mut self,
+        heap: &mut Heap,
+        elements: Option<Place>,
+        starts: Offsets,
+        origin: Target,
+        read: Place,
+    ) -> (Values, Option<FieldId>) {
+        let Some(place) = elements else { return (self.bytes_within(heap, read), None) };
+        let offsets = place.starts().plus(origin.offsets).plus(starts.negated());
+        let last =
+            i128::from(read.end()).min(heap.size(origin.class).high) - i128::from(place.bytes);
+        let first = read.first - (place.run - 1) * place.bytes;
+        let offsets = offsets.within(Interval::new(first.into(), last));
+        match offsets
+            .and_then(|offsets| Place::of_runs(origin.class, offsets, place.bytes, place.run))
+        {
+            None => (Values::NONE, None),
+            // Copies within one class would otherwise make each new field the source of another.
+            Some(source) if source.first != place.first && heap.is_crowded(source) => {
+                let all =
+                    Offsets::new(Interval::new(0, last), source.bytes.into(), source.first.into());
+                match all.and_then(|all| Place::at(origin.class, all, place.bytes)) {
+                    Some(array) if source.period() % source.bytes == 0 => {
+                        self.values_at(heap, array)
+                    }
+                    _ => (self.bytes_within(heap, read), None),
+                }
+            }
+            Some(source) if source.is_scalar() || source.stride >= source.bytes => {
+                self.values_at(heap, source)
+            }
+            Some(_) => (self.bytes_within(heap, read), None),
+        }
+    }
+
+    /// The values that a field may hold after it receives some of the bytes of `extent`.
+    fn bytes_within(&mut self, heap: &mut Heap, extent: Place) -> Values {
+        let class: Class = extent.class;
+        let last = i128::from(extent.end()).min(heap.size(class).high) - 1;
+        let offsets = Offsets::new(Interval::new(extent.first.into(), last), 1, 0);
+        match offsets.and_then(|offsets| Place::at(class, offsets, 1)) {
+            Some(bytes) => self.values_at(heap, bytes).0.fragmented(&mut heap.sets),
+            None => Values::NONE,
+        }
+    }
+}

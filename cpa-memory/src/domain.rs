@@ -1,0 +1,403 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The domain value, its lattice operations and its passes.
+
+use std::sync::Arc;
+
+use cfa::{
+    CheckedModule, EdgeId, ExprId, Exprs, Fault, FuncId, NodeId, Op, Program, Span, Step, VarId,
+};
+use cfa_analysis::Damage;
+use cpa_core::PartitionKey;
+use cpa_core::domain::{Cfg, Detail, Domain, Env, Level, Passes, Unknowns};
+use mem_numbers::form::Form;
+use mem_numbers::generalisation::Purpose;
+use mem_numbers::numbers::Infeasible;
+use mem_tables::Tables;
+use mem_unknowns::Heap;
+use mem_unknowns::threads::SharedObject;
+use mem_values::flags::Flags;
+use mem_values::layers::Layers;
+
+use crate::concurrency::uses_memory;
+use crate::state::{Cell, Frame, State, Value};
+use crate::transfer::Transfer;
+use crate::unanalysed::background;
+
+/// The number of symbols or objects beyond which a state is garbage-collected.
+const MAX_GARBAGE: usize = 250;
+/// The number of widenings at a loop head from which each result is normalised by a further join,
+/// so that the inclusion test recognises the fixpoint. Few loops need this many.
+const LATE_WIDENING: u32 = 6;
+
+/// The abstract domain that describes the heap of one module by invariants of fields. A state is
+/// meaningful only with the domain that made it, and within one pass.
+#[derive(Clone)]
+pub struct MemoryDomain {
+    pub(crate) cfg: Cfg,
+    pub(crate) heap: Heap,
+    /// The layers that are switched on, except in a modular pass.
+    layers: Layers,
+    /// Whether the passes over the whole program analyse its threads.
+    with_threads: bool,
+}
+
+impl MemoryDomain {
+    /// Creates the domain for the module `checked`, with all layers.
+    pub fn of(checked: &Arc<CheckedModule>) -> Self {
+        let heap = Heap::new(Arc::clone(checked), Arc::new(Tables::new(checked)));
+        Self {
+            cfg: Cfg::Module(Arc::clone(checked)),
+            heap,
+            layers: Layers::all(),
+            with_threads: false,
+        }
+    }
+
+    /// Lets the passes over the whole program analyse its threads, which otherwise may do anything.
+    /// That needs a solver with calling contexts, and without forks or saved fixpoints.
+    #[must_use]
+    pub fn with_threads(self) -> Self {
+        Self { with_threads: self.heap.tables.threads.is_some(), ..self }
+    }
+
+    /// The objects that the latest pass has found to be accessed by several threads.
+    pub fn shared_objects(&self) -> Vec<SharedObject> {
+        self.heap.shared_objects()
+    }
+
+    /// Restricts the following passes to some `layers`.
+    #[must_use]
+    pub fn with_layers(self, layers: Layers) -> Self {
+        Self { layers, ..self }
+    }
+
+    /// A key for how a function ends in `state`: by a non-local jump or not, and with what kind of
+    /// result. A function without a result (`is_void`) may store its error code in an `int` of its
+    /// caller instead.
+    pub(crate) fn outcome(&self, state: &State, is_void: bool) -> u64 {
+        let heap = &self.heap;
+        let key = heap.statuses_among(&state.changes.set);
+        let is_result = |entry: &&(VarId, Value)| match heap.module().vars[entry.0.index()].scope {
+            cfa::Scope::Local(func) => heap.module().funcs[func.index()].ret == Some(entry.0),
+            cfa::Scope::Global => false,
+        };
+        let result = state.frame().iter().find(is_result).map(|entry| state.resolved(entry.1));
+        let is_code = |cell: &&Cell| {
+            let object = state.object(cell.object);
+            cell.value.bytes() == 4
+                && object.room == Form::constant(4)
+                && heap.sets.get(object.targets).iter().all(|target| heap.is_local(target.class))
+        };
+        let result =
+            if is_void { state.cells.iter().rfind(is_code).map(|cell| cell.value) } else { result };
+        let kind = match result.and_then(|result| result.as_constant()) {
+            _ if key != 0 => 0,
+            Some(0) => 1,
+            Some(..0) => 2,
+            _ => 0,
+        };
+        key << 2 | kind
+    }
+
+    fn move_to(&mut self, edge: EdgeId, env: &Env<'_>) {
+        let module = self.heap.module();
+        let is_users = |edge: &EdgeId| !module.is_model(module.func_of(edge.index()));
+        let users_edge = env.calls.iter().copied().chain([edge]).rfind(is_users);
+        (self.heap.edge, self.heap.users_edge) = (edge, users_edge.unwrap_or(edge));
+        self.heap.background = background(&self.heap, env.calls, edge);
+    }
+
+    fn enter(
+        &mut self,
+        mut state: State,
+        func: FuncId,
+        args: &[ExprId],
+    ) -> Result<State, Infeasible> {
+        let mut frame = Frame::with_capacity(args.len());
+        for (&param, &arg) in self.cfg.func(func).params.iter().zip(args) {
+            frame.push((
+                param,
+                Value { ty: self.cfg.var(param).ty, ..state.evaluate(&mut self.heap, arg)? },
+            ));
+        }
+        frame.sort_unstable_by_key(|entry| entry.0);
+        state.frames.push(frame);
+        state.claim = None;
+        Ok(state)
+    }
+
+    fn leave(
+        &mut self,
+        mut state: State,
+        func: FuncId,
+        result: Option<VarId>,
+    ) -> Result<State, Infeasible> {
+        let value = self.cfg.func(func).ret.and_then(|ret| state.local(ret));
+        state.frames.pop();
+        state.claim = None;
+        state.leave_in_thread(&mut self.heap, func, value)?;
+        if let Some(result) = result {
+            let value = value.unwrap_or_else(|| state.uninitialised(&self.heap, result));
+            state.assign(&mut self.heap, result, value)?;
+        }
+        Ok(state)
+    }
+}
+
+impl Domain for MemoryDomain {
+    const NAME: &str = "memory";
+    type State = State;
+
+    fn cfg(&self) -> &Cfg {
+        &self.cfg
+    }
+
+    fn top(&mut self) -> State {
+        let mut state = self.initial();
+        state.pass_call(&mut self.heap, Damage::All, true);
+        state
+    }
+
+    fn initial(&mut self) -> State {
+        let mut state = State::empty(2);
+        state.initialise_kernel(&mut self.heap);
+        state
+    }
+
+    fn post(&mut self, env: &mut Env<'_>, mut state: State, step: Step, next: &mut Vec<State>) {
+        let (ir, edge) = (Arc::clone(&self.heap.ir), step.edge());
+        self.move_to(edge, env);
+        state.suffer_background(&mut self.heap);
+        if state.objects.len() > 2 * MAX_GARBAGE && edge.index() % MAX_GARBAGE == 0 {
+            // One block may initialise a large table of addresses.
+            self.collect_garbage(&mut state, true);
+        }
+        let (first, before) = (next.len(), state.footprint());
+        match (step, &ir.module.graph.edges[edge.index()].op) {
+            (Step::Edge(_), _) if self.heap.tables.redundant.contains(edge.index()) => {
+                next.push(state)
+            }
+            (Step::Edge(_), op) => {
+                _ = Transfer { heap: &mut self.heap, env, next }.transfer(op, state)
+            }
+            (Step::Enter(_), Op::Call { callee, args, .. }) => {
+                let other_case = state.split_by_argument(&mut self.heap, args);
+                for state in std::iter::once(state).chain(other_case) {
+                    if let Ok(state) = self.enter(state, *callee, args) {
+                        state.enter_in_thread(&mut self.heap, *callee, env.calls, next);
+                    }
+                }
+            }
+            (Step::Leave(_), &Op::Call { callee, result, .. }) => {
+                next.extend(self.leave(state, callee, result))
+            }
+            _ => unreachable!("only calls are entered and left"),
+        }
+        self.heap.threads.is_wild_step = false;
+        for state in &mut next[first..] {
+            if state.is_concurrent(&self.heap)
+                && (uses_memory(&self.heap, edge) || state.footprint() != before)
+            {
+                state.let_threads_run(&mut self.heap);
+            }
+        }
+    }
+
+    fn branch(
+        &mut self,
+        env: &mut Env<'_>,
+        mut state: State,
+        edges @ [edge, _]: [EdgeId; 2],
+        next: &mut [Vec<State>; 2],
+    ) {
+        let Op::Assume { cond, .. } = self.cfg.edge(edge).op else {
+            unreachable!("only assumptions branch")
+        };
+        self.move_to(edge, env);
+        state.suffer_background(&mut self.heap);
+        let heap = &mut self.heap;
+        let before = state.footprint();
+        let sides = match state.truth(heap, cond) {
+            Err(Infeasible) => return,
+            Ok(Some(truth)) => [Some((truth, state)), None],
+            Ok(None) => [Some((false, state.clone())), Some((true, state))],
+        };
+        for (truth, mut state) in sides.into_iter().flatten() {
+            let is_selection = heap.tables.selections.contains(&edges[usize::from(truth)]);
+            if is_selection && state.assume_callee(heap, cond).is_err() {
+                continue;
+            }
+            let other_case = state.split_within(heap, cond);
+            for mut state in std::iter::once(state).chain(other_case) {
+                if state.assume(heap, cond, truth).is_ok() {
+                    state.drop_compared_function();
+                    if state.footprint() != before {
+                        state.let_threads_run(heap);
+                    }
+                    next[usize::from(truth)].push(state);
+                }
+            }
+        }
+    }
+
+    fn leq(&mut self, lesser: &State, greater: &State) -> bool {
+        !greater.evidently_lacks(lesser)
+            && greater.includes(&mut self.heap, &mut lesser.clone(), false)
+    }
+
+    fn join(&mut self, mut one: State, mut other: State) -> State {
+        State::join(&mut self.heap, [&mut one, &mut other], Purpose::Merge)
+    }
+
+    fn widen(&mut self, mut old: State, mut new: State, earlier: u32) -> State {
+        // In the end, a loop invariant drops all cells and keeps only variables.
+        if earlier >= 2 * crate::join::effort(&self.heap).last_relations {
+            old.evict_cells(&mut self.heap, |_, _, _| true);
+        }
+        if earlier == 0 {
+            old.adopt_texts(&mut self.heap, &new);
+        }
+        let mut widened =
+            State::join(&mut self.heap, [&mut old, &mut new], Purpose::Widen(earlier));
+        if earlier < LATE_WIDENING {
+            return widened;
+        }
+        // Inclusion is the equality with a join, so the state must be in the form that this produces.
+        State::join(&mut self.heap, [&mut widened, &mut new], Purpose::Inclusion(false))
+    }
+
+    fn key(&self, state: &State, level: Level) -> PartitionKey {
+        let (heap, mut features) = (&self.heap, smallvec::SmallVec::<[(VarId, bool); 8]>::new());
+        for &(var, value) in state.frame() {
+            let is_relevant = level < Level::Modes && heap.module().vars[var.index()].temporary
+                || level == Level::Flags && heap.tables.is_pointer[var.index()]
+                // The tail of a list is null only while its head is, also at the head of a loop.
+                || heap.tables.list_heads.contains(&var);
+            let value = state.resolved(value);
+            match (value.object, value.as_constant()) {
+                _ if !is_relevant => {}
+                (Some(object), _) if !state.object(object).flags.contains(Flags::ZERO) => {
+                    features.push((var, true))
+                }
+                (None, Some(constant)) => features.push((var, constant != 0)),
+                _ => {}
+            }
+        }
+        // `isspace(*p)` must tell its caller that `*p` is no terminator.
+        let is_zero_character = |cell: &Cell| {
+            let value = cell.value;
+            value.ty.bits == 8
+                && value.object.is_none()
+                && state.numbers.folded(&value.form) == Form::ZERO
+        };
+        let is_in_model = state.frames.len() > 2
+            && heap.module().is_model(heap.module().func_of(heap.edge.index()));
+        let has_read_zero = (is_in_model || heap.detail >= Detail::Modes && level == Level::Flags)
+            && state.cells.last().is_some_and(|cell| !cell.is_dirty && is_zero_character(cell));
+        // A signal may arrive between the store of a result and its test.
+        let stored = state.cells.last().filter(|cell| cell.is_dirty && level == Level::Flags);
+        let has_stored_null = stored.is_some_and(|cell| {
+            cell.value.ty.bits == heap.word.bits && cell.value.as_constant() == Some(0)
+        });
+        // In `if (slot->is_text) free(slot->text); slot->is_text = 0;` the join must wait for the store.
+        let is_freed_member = |cell: &Cell| {
+            cell.is_dirty && state.is_dangling(cell) && state.may_have_tag(heap, cell.object)
+        };
+        let has_freed_member = level == Level::Flags && state.cells.iter().any(is_freed_member);
+        let func = heap.module().func_of(heap.users_edge.index());
+        let is_void = state.frames.len() > 2 && heap.module().funcs[func.index()].ret.is_none();
+        PartitionKey::of((
+            self.outcome(state, is_void),
+            state.modes(heap, level),
+            features,
+            has_read_zero,
+            has_stored_null,
+            has_freed_member,
+            state.thread.key(heap),
+        ))
+    }
+
+    fn forget_dead(&self, state: &mut State, _: FuncId, live: &[VarId]) {
+        state.frame_mut().retain(|entry| live.binary_search(&entry.0).is_ok());
+    }
+}
+
+impl Passes for MemoryDomain {
+    fn may_subsume(&mut self, general: &State, specific: &State) -> bool {
+        general.may_include(&self.heap, specific)
+    }
+
+    fn collect_garbage(&mut self, state: &mut State, is_forced: bool) {
+        if is_forced {
+            state.evict_library_cells(&mut self.heap);
+            state.remove_vacuous_cells();
+            // Otherwise what a widening adds to such a cell would count as written.
+            state.commit_cells(&mut self.heap, |state, heap, cell| {
+                cell.value.as_constant().is_some()
+                    && state.object(cell.object).declared.is_some()
+                    && !state.may_have_relations(heap, cell.object)
+            });
+            // An invariant can only relate a cursor to a terminator that is there before the loop.
+            for object in Vec::from_iter(state.frame().iter().filter_map(|entry| entry.1.object)) {
+                state.terminator(&mut self.heap, object);
+            }
+        }
+        if is_forced || state.numbers.ranges.len().max(state.objects.len()) > MAX_GARBAGE {
+            *state =
+                std::mem::replace(state, State::empty(0)).collected(&mut self.heap, Purpose::Merge);
+        }
+    }
+
+    fn new(program: &Arc<Program>, cfg: &Cfg) -> Option<Self> {
+        matches!(cfg, Cfg::Module(_)).then(|| Self::of(&program.checked))
+    }
+
+    fn begin_pass(&mut self, is_modular: bool) {
+        self.heap = Heap::new(Arc::clone(&self.heap.ir), Arc::clone(&self.heap.tables));
+        self.heap.select_layers(if is_modular {
+            self.layers - Layers::FIELDS
+        } else {
+            self.layers
+        });
+        self.heap.threads.are_analysed = self.with_threads && self.heap.has_fields();
+    }
+
+    fn set_detail(&mut self, detail: Detail) {
+        self.heap.detail = detail;
+    }
+
+    fn is_valid(&self) -> bool {
+        !self.heap.has_given_up
+    }
+
+    fn decides(&self, fault: Fault) -> bool {
+        if self.heap.tables.threads.is_some() {
+            let knows_all_threads =
+                self.heap.threads.are_analysed && !self.heap.has_unanalysed_start;
+            return match fault {
+                Fault::DataRace | Fault::Deadlock => knows_all_threads,
+                _ => cfa::threads::is_checked(fault),
+            };
+        }
+        !fault.is_leak() && fault != Fault::UninitializedRead
+    }
+
+    fn unknowns(&mut self) -> Option<&mut dyn Unknowns> {
+        Some(&mut self.heap)
+    }
+
+    fn apply_loop(&mut self, head: NodeId, entry: &State) -> Option<Vec<State>> {
+        let &scan = self.heap.tables.scans.get(&head)?;
+        self.exits_of_scan(scan, entry)
+    }
+
+    fn conditions(&self, state: &State, func: FuncId, exprs: &mut Exprs) -> Vec<ExprId> {
+        state.conditions(&self.heap, func, exprs)
+    }
+
+    fn describe(&mut self, states: &[&State], place: Span) -> Vec<String> {
+        let views = Vec::from_iter(states.iter().map(|state| state.view(&self.heap)));
+        let joined = views.into_iter().reduce(|one, other| self.join(one, other));
+        joined.map(|state| state.describe(&self.heap, place)).unwrap_or_default()
+    }
+}

@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The way of a value from a dirty cell, or from the contents of a new object, into the invariants of fields.
+
+use itertools::Itertools;
+use mem_numbers::form::Form;
+use mem_unknowns::{Heap, Source};
+use mem_values::flags::{FieldId, Flags};
+use mem_values::hull::Values;
+use mem_values::targets::{Offsets, Place};
+use numeric::Interval;
+
+use crate::state::{Cell, ObjectIndex, Sharing, State, worst};
+
+/// How a field is updated.
+#[derive(Clone, Copy)]
+pub(crate) struct Write {
+    /// Whether the update is strong, so that the field loses its earlier values.
+    pub(crate) is_strong: bool,
+    pub(crate) source: Source,
+    /// The edge that has written the values, if not the current one.
+    pub(crate) store: Option<cfa::EdgeId>,
+    /// The edge to blame for the written flags, if not the current edge.
+    pub(crate) cause: Option<cfa::EdgeId>,
+    /// The values of the field's tag; `None` if the writer has not taken the tag into account.
+    pub(crate) tags: Option<Interval>,
+}
+
+impl Write {
+    pub(crate) const WEAK: Self =
+        Self { is_strong: false, source: Source::Copy, store: None, cause: None, tags: None };
+}
+
+impl State {
+    /// Commits the dirty cell at index `at`: adds its value to the flags and invariants of the
+    /// fields that it may lie in, and makes it clean.
+    pub(crate) fn commit(&mut self, heap: &mut Heap, at: usize) {
+        let cell = self.cells[at];
+        if !heap.has_fields() {
+            // The effect of such an initialiser would not be among the fixed contents.
+            heap.has_given_up |= heap.tables.startup.contains(heap.edge.index())
+                && self.has_class(heap, cell.object, |class| class.is_fixed);
+            self.cells[at].is_dirty = false;
+            return;
+        }
+        self.settle_if_single(heap, cell.object);
+        if self.may_have_tag(heap, cell.object) {
+            // Its tag is known now, but may not be after a join.
+            self.settle(heap, cell.object);
+        }
+        if let Some(object) = cell.value.object {
+            self.publish(heap, object);
+        }
+        let mut values = self.abstracted(heap, &cell.value);
+        self.cells[at].is_dirty = false;
+        if let Some(pending) = &mut self.object_mut(cell.object).pending {
+            pending.has_spilled = true;
+        }
+        let places = self.places_of(heap, &cell);
+        self.hand_over(heap, &cell.value, &places);
+        let is_strong = self.is_strong(heap, cell.object, &places);
+        let is_constant = cell.value.form.as_constant().is_some();
+        let mut is_computed = cell.value.form.as_symbol().is_none() && !is_constant;
+        let mut cause = cell.provenance.cause;
+        if let Some(object) = cell.value.object.map(|object| *self.object(object)) {
+            cause = object.provenance.cause.filter(|_| !worst(values.flags).is_empty()).or(cause);
+            is_computed |= cell.value.form != Form::ZERO && object.declared.is_none();
+            let is_source = |place: &Place| heap.known_field(*place) == object.provenance.field;
+            if let Some(step) = cell.value.form.as_constant().filter(|&step| step != 0)
+                && object.provenance.field.is_some()
+                && places.iter().any(is_source)
+            {
+                // A cursor that has advanced will do so again.
+                let steps = Offsets::new(
+                    Interval::new(0, step).join(Interval::new(step, 0)),
+                    step.abs(),
+                    0,
+                );
+                values.hull.targets = heap.sets.moved(object.targets, steps.expect("it has 0"));
+            }
+        } else {
+            is_computed |=
+                cell.value.form.as_constant().is_none() && cell.provenance.field.is_none();
+        }
+        let is_literal =
+            cell.value.object.is_none_or(|object| self.object(object).declared.is_some());
+        let source = match (is_computed, is_constant && is_literal) {
+            (true, _) => Source::Computed,
+            (false, true) => Source::Constant,
+            (false, false) => Source::Copy,
+        };
+        let how = Write { is_strong, source, store: cell.provenance.cause, cause, tags: None };
+        self.guess_relations(heap, &cell, &places);
+        self.guess_tag(heap, &cell, &places, &values);
+        for &place in &places {
+            let tags = self.commit_to_variants(heap, &cell, place);
+            self.write(heap, &cell, place, &values, Write { tags, ..how });
+        }
+        self.extend_segment(heap, cell.location(), values.flags);
+        for place in places {
+            self.commit_tag(heap, &cell, place);
+        }
+    }
+
+    /// Commits `values`, the abstraction of `cell`, to each field that overlaps `place`, and
+    /// weakens the relations of those fields as needed.
+    fn write(&mut self, heap: &mut Heap, cell: &Cell, place: Place, values: &Values, how: Write) {
+        if heap.class(place.class).is_fixed {
+            // Only an initialiser gets here, whose effect is not among the fixed contents.
+            heap.has_given_up |= heap.tables.startup.contains(heap.edge.index());
+            return;
+        }
+        for field in heap.fields_over(place) {
+            let own = heap.field(field).place;
+            if own.is_aligned_with(place) {
+                self.update(
+                    heap,
+                    field,
+                    values,
+                    Write { is_strong: how.is_strong && own.is_scalar(), ..how },
+                );
+                self.check_commit(heap, field, cell);
+                continue;
+            }
+            let is_covered =
+                place.is_scalar() && place.first <= own.first && own.end() <= place.end();
+            let is_zero = values.flags == Flags::ZERO;
+            let parts = if is_zero && (is_covered || own.bytes == 1) {
+                *values
+            } else if is_zero
+                && (Flags::ZERO | Flags::UNDEFINED).contains(self.flags_of(heap, field))
+            {
+                // It stays indeterminate until its last byte is written.
+                *values
+            } else {
+                values.fragmented(&mut heap.sets)
+            };
+            self.update(
+                heap,
+                field,
+                &parts,
+                Write { is_strong: how.is_strong && is_covered, ..how },
+            );
+            self.check_write(heap, field, &parts, self.object(cell.object).pending, |_| false);
+        }
+    }
+
+    /// Writes `values` to the flags and the invariant of `field`. Unless the values are arbitrary,
+    /// the caller must check the relations of the field.
+    pub(crate) fn update(&mut self, heap: &mut Heap, field: FieldId, values: &Values, how: Write) {
+        heap.note_use(field);
+        heap.note_write(field);
+        self.weaken_segments(heap, field, values.flags);
+        heap.threads.note_flags(self.thread.actor, field, values.flags);
+        heap.note_variant(field, values, how.tags);
+        heap.note_cause(field, values.flags, how.cause);
+        heap.extend(field, &values.hull, how.source, how.store.unwrap_or(heap.edge));
+        if how.is_strong {
+            self.changes.assign(field, values.flags);
+        } else {
+            self.changes.add(field, values.flags);
+        }
+    }
+
+    /// Ends the private status of the new `object`, so that other pointers may refer to it, and
+    /// settles its pending contents. Does nothing if the object is not private.
+    pub(crate) fn publish(&mut self, heap: &mut Heap, object: ObjectIndex) {
+        if self.object(object).is_private() {
+            self.settle(heap, object);
+            self.object_mut(object).sharing = Sharing::Young;
+        }
+    }
+
+    /// Adds the pending initial contents of the new `object` to the flags of its fields, so that it
+    /// is no longer pending.
+    pub(crate) fn settle(&mut self, heap: &mut Heap, object: ObjectIndex) {
+        let Some(pending) = self.object_mut(object).pending.take() else { return };
+        let data = *self.object(object);
+        // A dirty cell hides the pending contents, even if it has been committed before.
+        for at in 0..self.cells.len() {
+            if self.cells[at].object == object && self.cells[at].offset.as_constant().is_some() {
+                self.make_dirty(heap, at);
+            }
+        }
+        let own = self.cells.iter().filter(|cell| cell.object == object && cell.is_dirty);
+        let offset = |cell: &Cell| {
+            Some((data.before.plus(1, &cell.offset)?.as_constant()?, cell.value.bytes()))
+        };
+        let covered = Vec::from_iter(own.filter_map(offset));
+        let classes = heap.sets.get(data.targets).iter().map(|target| target.class).dedup();
+        for class in Vec::from_iter(classes) {
+            self.reset_cursors(heap, Some(object), class);
+            let is_single = heap.is_single(class);
+            if is_single {
+                self.supersede(heap, class, object);
+            }
+            let how = Write {
+                is_strong: is_single && !pending.has_spilled,
+                cause: data.provenance.cause,
+                tags: self.pending_tags(heap, object, class, pending),
+                ..Write::WEAK
+            };
+            for field in heap.fields_with_extents(class) {
+                let place = heap.field(field).place;
+                let covers = |&(start, bytes): &(i128, i64)| {
+                    start <= place.first.into()
+                        && i128::from(place.end()) <= start + i128::from(bytes)
+                };
+                let values = if covered.iter().any(covers) {
+                    Values::NONE
+                } else {
+                    Values::only(pending.flags)
+                };
+                self.update(heap, field, &values, how);
+                // The other fields are checked when they are committed.
+                self.check_write(heap, field, &values, None, |_| true);
+            }
+        }
+    }
+}

@@ -1,0 +1,435 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Allocation, the ends of lifetimes, and what code that is not analysed may change.
+//!
+//! `free` marks each pointer and each field that may refer to the object. A later store to such a field
+//! in the only object of its class removes the mark, so `free(s->text); s->text = new;` loses nothing.
+
+use std::sync::Arc;
+
+use cfa::{FuncId, ObjectId, Op, VarId};
+use cfa_analysis::Damage;
+use mem_numbers::form::Form;
+use mem_tables::Effect;
+use mem_unknowns::{Heap, Kind, Site};
+use mem_values::flags::{Changes, FieldId, Flags};
+use mem_values::hull::Values;
+use mem_values::targets::{Class, TargetSet};
+use numeric::Interval;
+
+use crate::concurrency::Written;
+use crate::fields::Write;
+use crate::state::{Object, ObjectIndex, Pending, Sharing, State, Value};
+
+/// The flag in the status field of [`Class::GLOBALS`] that tells callers that a function has
+/// written through a foreign pointer; `FOREIGN_RELEASE` reports a release. A foreign pointer may
+/// refer even to a private object, since a module does not show which addresses code without a body
+/// has kept.
+const FOREIGN_WRITE: Flags = Flags::VALUE;
+const FOREIGN_RELEASE: Flags = Flags::ZERO;
+
+impl State {
+    /// Adds a new private object of `class` with `size` bytes, and returns a pointer to its start.
+    /// `flags` describe its initial contents, such as zero or indeterminate.
+    pub(crate) fn allocate(
+        &mut self,
+        heap: &mut Heap,
+        class: Class,
+        size: Form,
+        flags: Flags,
+    ) -> Value {
+        heap.add_size(class, self.numbers.bounds(&size).meet(Interval::of_type(heap.word)));
+        let status = heap.status(class);
+        self.add_flags(heap, status, Flags::ALLOCATED);
+        self.announce_allocation(heap, class);
+        let object = self.add_object(Object {
+            targets: heap.sets.single(class, 0),
+            room: size,
+            sharing: Sharing::Private,
+            is_unowned: true,
+            pending: Some(Pending { flags, has_spilled: false }),
+            ..Object::without_targets(Flags::empty(), Some(heap.users_edge))
+        });
+        if !heap.has_fields() {
+            // Nothing would record that its address escapes.
+            let data = self.object_mut(object);
+            (data.sharing, data.is_unowned, data.pending) = (Sharing::Young, false, None);
+        }
+        Value::pointer(object, Form::ZERO, heap.word)
+    }
+
+    /// Makes the previously pending object at `index` the latest object of the single class
+    /// `class`. Marks everything that may refer to older objects of the class as superseded.
+    pub(super) fn supersede(&mut self, heap: &mut Heap, class: Class, index: ObjectIndex) {
+        let status = heap.status(class);
+        let has_earlier = self.flags_of(heap, status).contains(Flags::SETTLED);
+        self.add_flags(heap, status, Flags::SETTLED);
+        if !has_earlier {
+            return;
+        }
+        heap.note_renewal(class);
+        self.add_flags(heap, status, Flags::RENEWED);
+        for holder in heap.holders(class) {
+            self.taint_holder(heap, holder, Flags::SUPERSEDED, Sharing::Shared);
+        }
+        for other in self.indices().filter(|&other| other != index) {
+            let object = self.object_mut(other);
+            if object.pending.is_none() && heap.sets.has_class(object.targets, class) {
+                object.flags |= Flags::SUPERSEDED;
+            }
+        }
+    }
+
+    /// Before a write to the fields of the object at `index`, moves its pending contents into the
+    /// flags of the fields, if its class is single.
+    pub(crate) fn settle_if_single(&mut self, heap: &mut Heap, index: ObjectIndex) {
+        let Object { pending, targets, .. } = *self.object(index);
+        if pending.is_some()
+            && Arc::clone(heap.sets.get(targets)).iter().any(|it| heap.is_single(it.class))
+        {
+            self.settle(heap, index);
+        }
+    }
+
+    /// Notes an access to the contents of an object. If the object may not be the latest of its
+    /// class, the class no longer counts as single.
+    pub(crate) fn note_access(&mut self, heap: &mut Heap, index: ObjectIndex) {
+        self.announce_access(heap, index);
+        let object = self.object_mut(index);
+        if object.flags.contains(Flags::SUPERSEDED) {
+            object.flags -= Flags::SUPERSEDED;
+            for target in Arc::clone(heap.sets.get(object.targets)).iter() {
+                if heap.is_single(target.class) && heap.class(target.class).is_renewed {
+                    heap.note_many(target.class);
+                }
+            }
+        }
+    }
+
+    /// Strongly updates all fields of `class`, which must have only one object, to hold only the
+    /// special values `flags`.
+    fn reset(&mut self, heap: &mut Heap, class: Class, flags: Flags) {
+        for field in heap.fields_of(class) {
+            self.update(
+                heap,
+                field,
+                &Values::only(flags),
+                Write { is_strong: true, tags: Some(Interval::TOP), ..Write::WEAK },
+            );
+            self.check_write(heap, field, &Values::only(flags), None, |_| true);
+        }
+    }
+
+    /// Makes the contents of a declared object indeterminate.
+    pub(crate) fn declare(&mut self, heap: &mut Heap, object: ObjectId) {
+        let class = Class::declared(object);
+        self.announce_class_write(heap, class, Written::Nothing);
+        for index in self.indices() {
+            if self.object(index).declared == Some(class) {
+                self.cells.retain(|cell| cell.object != index);
+            } else if heap.sets.has_class(self.object(index).targets, class) {
+                self.evict_cells(heap, |_, _, cell| cell.object == index);
+            } else {
+                continue;
+            }
+            self.object_mut(index).terminator = None;
+        }
+        let status = heap.status(class);
+        self.add_flags(heap, status, Flags::CLOBBERED);
+        for holder in heap.holders(class) {
+            self.taint_holder(heap, holder, Flags::UNTERMINATED, Sharing::Shared);
+        }
+        self.reset_cursors(heap, None, class);
+        self.reset(heap, class, Flags::UNDEFINED);
+    }
+
+    /// Adds `flag`, such as `DANGLING`, to `field` if the field may currently point to the affected
+    /// object. If `sharing` says that the object is younger than the unit's entry, only writes
+    /// since the entry count.
+    pub(crate) fn taint_holder(
+        &mut self,
+        heap: &mut Heap,
+        field: FieldId,
+        flag: Flags,
+        sharing: Sharing,
+    ) {
+        if flag != Flags::DANGLING && self.has_added(heap, field, flag) {
+            return;
+        }
+        let mut flags = self.flags_of(heap, field);
+        if sharing > Sharing::Shared {
+            // What it has held at the entry is older than the object.
+            flags = self.changes.set.get(field);
+        }
+        if flags.contains(Flags::VALUE) {
+            heap.note_cause(field, flag, None);
+            if flag == Flags::DANGLING {
+                heap.note_variant(field, &Values::only(flag), Some(Interval::TOP));
+            }
+            self.add_flags(heap, field, flag);
+        }
+    }
+
+    /// Marks as dangling everything that may refer to an object of `class` whose lifetime ends. If
+    /// the object is unowned, `others` lists objects of the state that are known to differ from it.
+    pub(crate) fn mark_dangling(
+        &mut self,
+        heap: &mut Heap,
+        class: Class,
+        sharing: Sharing,
+        others: Option<&[ObjectIndex]>,
+    ) {
+        self.announce_release(heap, class);
+        let others = others.filter(|_| heap.is_ownable(class));
+        if sharing == Sharing::Shared {
+            let status = heap.status(class);
+            heap.note_use(status);
+            heap.note_cause(status, Flags::RELEASED, None);
+            self.add_flags(heap, status, Flags::RELEASED);
+        }
+        for holder in heap.holders(class) {
+            if others.is_none() || !heap.is_owning(holder) {
+                self.taint_holder(heap, holder, Flags::DANGLING, sharing);
+            }
+        }
+        for index in self.indices() {
+            let is_older = sharing > Sharing::Shared && self.is_argument(index);
+            let object = self.object_mut(index);
+            let is_other = others.is_some_and(|others| others.contains(&index));
+            if (!object.is_private() || heap.class(class).kind == Kind::Block)
+                && !is_older
+                && !is_other
+                && heap.sets.has_class(object.targets, class)
+            {
+                object.taint(Flags::DANGLING, Some(heap.users_edge));
+            }
+        }
+    }
+
+    /// Ends the lifetime of the object that the anchor at `index` points into, if `is_released`
+    /// accepts its kind.
+    pub(crate) fn release(
+        &mut self,
+        heap: &mut Heap,
+        index: ObjectIndex,
+        is_released: fn(Kind) -> bool,
+    ) {
+        if !heap.has_fields() {
+            return self.release_aliases(heap, index, is_released);
+        }
+        self.abandon_parts(heap, index);
+        self.announce_access(heap, index);
+        let object = *self.object(index);
+        let mut classes = Vec::from_iter(heap.sets.get(object.targets).iter().map(|it| it.class));
+        classes.dedup();
+        let is_certain = !object.flags.intersects(Flags::WILD | Flags::DANGLING)
+            && classes.iter().all(|&class| is_released(heap.class(class).kind));
+        let others = self.acquire(heap, index).then(|| {
+            Vec::from_iter(self.indices().filter(|&other| self.is_apart_from(heap, other, index)))
+        });
+        if is_certain {
+            for at in 0..self.cells.len() {
+                if self.cells[at].object == index {
+                    self.make_dirty(heap, at);
+                }
+            }
+            if self.is_certain(heap, index) {
+                let status = heap.status(classes[0]);
+                heap.note_use(status);
+                self.changes.remove(status, Flags::SETTLED);
+                // No object is left that the flags would have to describe.
+                self.reset(heap, classes[0], Flags::empty());
+                self.release_blocks(heap, classes[0]);
+            }
+            self.cells.retain(|cell| cell.object != index);
+            let data = self.object_mut(index);
+            data.pending =
+                data.pending.map(|_| Pending { flags: Flags::UNDEFINED, has_spilled: true });
+        }
+        if object.flags.intersects(Flags::WILD) {
+            classes.extend(heap.reachable_by(object.flags));
+        }
+        classes.retain(|&class| is_released(heap.class(class).kind));
+        if !classes.is_empty() {
+            self.object_mut(index).taint(Flags::DANGLING, Some(heap.users_edge));
+        }
+        if object.flags.contains(Flags::FOREIGN) {
+            let status = heap.status(Class::GLOBALS);
+            self.add_flags(heap, status, FOREIGN_RELEASE);
+            for other in self.indices() {
+                if self.has_class(heap, other, |class| is_released(class.kind))
+                    && self.object(other).is_private()
+                {
+                    self.object_mut(other).taint(Flags::DANGLING, Some(heap.users_edge));
+                }
+            }
+        }
+        for part in Vec::from_iter(classes.iter().flat_map(|&class| heap.parts_of(class))) {
+            self.mark_dangling(heap, part, Sharing::Shared, None);
+        }
+        if !object.is_private() {
+            // A number may be the address of an older object.
+            let sharing =
+                if object.flags.intersects(Flags::WILD) { Sharing::Shared } else { object.sharing };
+            classes
+                .into_iter()
+                .for_each(|class| self.mark_dangling(heap, class, sharing, others.as_deref()));
+        }
+    }
+
+    /// Forgets the contents of the declared objects of a function.
+    pub(crate) fn forget_locals(&mut self, heap: &mut Heap, func: FuncId) {
+        for &object in &Arc::clone(&heap.tables).locals[func.index()] {
+            self.declare(heap, object);
+        }
+    }
+
+    /// Ends the lifetimes of the stack objects that the current call has allocated into the
+    /// variable `slot`.
+    pub(crate) fn end_slot(&mut self, heap: &mut Heap, slot: VarId) {
+        for &edge in Arc::clone(&heap.tables).slots.allocations(slot) {
+            let Op::Alloc { kind, .. } = heap.module().graph.edges[edge.index()].op else {
+                unreachable!("it allocates")
+            };
+            let class = heap.class_of_site(Site::of(edge, kind));
+            let status = heap.status(class);
+            if heap.has_fields() && !self.changes.set.get(status).contains(Flags::ALLOCATED) {
+                continue;
+            }
+            for index in self.indices() {
+                let object = self.object(index);
+                if object.sharing > Sharing::Shared && heap.sets.has_class(object.targets, class) {
+                    if heap.sets.only_class(object.targets).is_some() {
+                        self.cells.retain(|cell| cell.object != index);
+                    }
+                    self.object_mut(index).taint(Flags::DANGLING, Some(heap.users_edge));
+                }
+            }
+            self.mark_dangling(heap, class, Sharing::Young, None);
+            self.end_anonymous_scopes(heap);
+            if self.may_miss_allocations(heap, class) {
+                continue;
+            }
+            // Those of the callers, if the function is recursive, still exist.
+            self.changes
+                .set
+                .set(status, self.changes.set.get(status) - Flags::ALLOCATED - Flags::SETTLED);
+        }
+    }
+
+    /// Applies a write through a pointer that is a number or foreign, as `wild` says: all objects
+    /// that such a pointer may reach get arbitrary contents.
+    pub(crate) fn clobber_exposed(&mut self, heap: &mut Heap, wild: Flags) {
+        if !heap.has_fields() {
+            return self.forget(heap, Effect { objects: Damage::Pointer, ..Effect::default() });
+        }
+        let classes = heap.reachable_by(wild);
+        let flags = if wild.contains(Flags::FOREIGN) { Flags::WILD } else { Flags::NUMBER };
+        if wild.contains(Flags::FOREIGN) {
+            heap.expose_all();
+        }
+        self.clobber(heap, &classes, flags, |_, _| true);
+        if wild.contains(Flags::FOREIGN) {
+            let status = heap.status(Class::GLOBALS);
+            self.add_flags(heap, status, FOREIGN_WRITE);
+            self.indices().for_each(|index| self.clobber_pending(index));
+        }
+    }
+
+    /// Lets the pending contents of an object be anything, if it has such contents.
+    fn clobber_pending(&mut self, index: ObjectIndex) {
+        if let Some(pending) = &mut self.object_mut(index).pending {
+            pending.flags |= Flags::WILD;
+        }
+    }
+
+    /// Applies what a callee has done through foreign pointers to the objects that are otherwise hidden from it.
+    pub(crate) fn suffer_foreign_accesses(
+        &mut self,
+        heap: &Heap,
+        changes: &Changes,
+        hidden: &[ObjectIndex],
+    ) {
+        let status_of = |class| {
+            heap.known_status(class).map_or(Flags::empty(), |status| changes.set.get(status))
+        };
+        let accesses = status_of(Class::GLOBALS);
+        for &index in hidden {
+            if accesses.contains(FOREIGN_WRITE) {
+                self.cells.retain(|cell| cell.object != index);
+                self.object_mut(index).terminator = None;
+                self.clobber_pending(index);
+            }
+            let mut targets = heap.sets.get(self.object(index).targets).iter();
+            if accesses.contains(FOREIGN_RELEASE)
+                && targets.any(|target| status_of(target.class).contains(Flags::RELEASED))
+            {
+                self.object_mut(index).taint(Flags::DANGLING, Some(heap.users_edge));
+            }
+        }
+    }
+
+    /// Applies a call of unanalysed code: exposes all objects, gives arbitrary contents to what
+    /// `damage` may change, and treats allocated objects as possibly freed. `closes_streams` says
+    /// whether the call may close streams.
+    pub(crate) fn pass_call(&mut self, heap: &mut Heap, damage: Damage, closes_streams: bool) {
+        self.announce_unknown_code(heap);
+        if !heap.has_fields() {
+            return self
+                .forget(heap, Effect { variables: damage, objects: damage, releases: true });
+        }
+        self.indices().for_each(|index| self.publish(heap, index));
+        heap.expose_all();
+        let mut classes = heap.changed_by(damage);
+        classes.push(Class::GLOBALS);
+        self.clobber(heap, &classes, Flags::WILD, |heap, field| {
+            let place = heap.field(field).place;
+            place.class != Class::GLOBALS
+                || heap.tables.interference.changes_variable(damage, Heap::variable_at(place.first))
+        });
+        for class in classes {
+            let data = heap.class(class);
+            let is_spared =
+                data.kind == Kind::Stream && data.declared().is_some() && !closes_streams;
+            if !matches!(data.kind, Kind::Declared | Kind::Stack) && !is_spared {
+                self.mark_dangling(heap, class, Sharing::Shared, None);
+            }
+        }
+    }
+
+    /// Adds the wild `flags` to the fields of `classes` that `is_selected` accepts, so that they
+    /// may hold anything. Drops the cells and terminators of those classes.
+    fn clobber(
+        &mut self,
+        heap: &mut Heap,
+        classes: &[Class],
+        flags: Flags,
+        is_selected: impl Fn(&Heap, FieldId) -> bool,
+    ) {
+        let mut is_hit = vec![false; heap.classes.len()];
+        for &class in classes {
+            is_hit[class.index()] = !heap.class(class).is_fixed;
+        }
+        let hits = |heap: &Heap, set: TargetSet| {
+            heap.sets.get(set).iter().any(|it| is_hit[it.class.index()])
+        };
+        self.evict_cells(heap, |state, heap, cell| hits(heap, state.object(cell.object).targets));
+        for object in self.objects.iter_mut().filter(|object| hits(heap, object.targets)) {
+            object.terminator = None;
+        }
+        for &class in classes.iter().filter(|class| is_hit[class.index()]) {
+            heap.abandon_around(class);
+            self.announce_class_write(heap, class, Written::Anything);
+            self.reset_cursors(heap, None, class);
+            for field in heap.fields_of(class) {
+                if is_selected(heap, field) {
+                    self.update(heap, field, &Values::only(flags), Write::WEAK);
+                }
+            }
+            let status = heap.status(class);
+            self.add_flags(heap, status, Flags::CLOBBERED);
+            for holder in heap.holders(class) {
+                self.taint_holder(heap, holder, Flags::UNTERMINATED, Sharing::Shared);
+            }
+        }
+    }
+}

@@ -1,0 +1,841 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The join of two states by anti-unification (Plotkin, 1970).
+//!
+//! Both are walked in parallel, from the variables through the cells. Each pair of objects becomes an
+//! object, and each pair of forms a form over new symbols, which `generalisation` then bounds. The
+//! result has no garbage, and its numbering depends only on its structure. So a state includes
+//! another one if their join is equal to it.
+
+use cfa::BinOp;
+use cpa_core::domain::Detail;
+use itertools::Itertools;
+use mem_numbers::form::Form;
+use mem_numbers::generalisation::{Effort, Generalisation, Guesses, Purpose, Witness};
+use mem_numbers::numbers::{FAR, HUGE};
+use mem_unknowns::Heap;
+use mem_values::flags::Flags;
+use mem_values::targets::Class;
+use numeric::Interval;
+use steps::Cost;
+
+use crate::cells::{Segment, joined_segments};
+use crate::concurrency::Ghost;
+use crate::state::{Cell, Frame, Object, ObjectIndex, Operation, Pending, Sharing, State, Value};
+
+/// The most distances between pointers for which a join looks for bounds.
+const MAX_DISTANCES: usize = 6;
+
+/// The spare capacity for cells that is reserved in the result of a join.
+const SPARE_CELLS: usize = 6;
+
+/// The most changes that one cell or object can need during a join. A cell may be committed at
+/// once, again after its object is settled, and again after it has lost an object that it owns.
+const CHANGES_PER_ITEM: usize = 3;
+/// The number of rounds of commits that the base cost of a join covers.
+const PREPAID_ROUNDS: usize = 2;
+/// The number of widenings after which a loop invariant gets no further cells.
+const LAST_NEW_CELL: u32 = 3;
+/// The distances in bytes by which a pointer is guessed to leave its object at most. Code that copies
+/// in blocks overshoots a little, and a pointer within the greatest distance cannot wrap around.
+const OVERSHOOTS: [i128; 3] = [0, 64, 1 << 53];
+/// The number of bytes after a pointer that are guessed to lie within its string or object.
+const LOOKAHEAD: i128 = 2;
+
+/// What an object of a joined state corresponds to in one operand of the join.
+#[derive(Clone, Copy, PartialEq, Debug)]
+enum Side {
+    /// An object of the operand, and the distance in bytes from its anchor there to the anchor in
+    /// the joined state.
+    Object(ObjectIndex, Form),
+    /// A number or an uninitialised variable, with its flags as a pointer.
+    Number(Flags),
+    /// No counterpart: the object is reached only through a cell of an object that does not exist
+    /// in this operand.
+    Absent,
+}
+
+impl Side {
+    fn index(self) -> Option<ObjectIndex> {
+        match self {
+            Self::Object(index, _) => Some(index),
+            Self::Number(_) | Self::Absent => None,
+        }
+    }
+}
+
+/// A cell of a joined state, with its index in each operand in which its object exists.
+struct Match {
+    cell: Cell,
+    positions: [Option<usize>; 2],
+}
+
+struct Join<'a> {
+    heap: &'a mut Heap,
+    sides: [&'a State; 2],
+    purpose: Purpose,
+    forms: Generalisation<'a>,
+    pairs: Vec<[Side; 2]>,
+    objects: Vec<Object>,
+    matches: Vec<Match>,
+}
+
+impl State {
+    /// An upper bound of the two `sides`. Dirty cells that the result cannot keep are committed in
+    /// the operands.
+    pub(crate) fn join(heap: &mut Heap, mut sides: [&mut Self; 2], purpose: Purpose) -> Self {
+        steps::charge(Cost::HEAP_JOIN, 1 + sides[0].objects.len() + sides[0].cells.len());
+        if heap.detail >= Detail::Modes && heap.has_fields() && !purpose.is_interface() {
+            let [first, second] = &mut sides;
+            second.adopt_cells(heap, first);
+            if matches!(purpose, Purpose::Merge | Purpose::Widen(..LAST_NEW_CELL)) {
+                first.adopt_cells(heap, second);
+            }
+        }
+        for side in &mut sides {
+            side.commit_consistent_cells(heap);
+            side.normalise();
+        }
+        let [a, b] = [&*sides[0], &*sides[1]];
+        let forms = Generalisation::new([&a.numbers, &b.numbers], purpose, effort(heap));
+        let mut join = Join {
+            heap,
+            sides: [a, b],
+            purpose,
+            forms,
+            pairs: Vec::with_capacity(a.objects.len() + 4),
+            objects: Vec::with_capacity(a.objects.len() + 4),
+            matches: Vec::with_capacity(a.cells.len()),
+        };
+        let frames: Vec<Frame> = (0..a.frames.len()).map(|depth| join.frame(depth)).collect();
+        let ghosts = join.ghosts();
+        join.cells();
+        let segments = joined_segments([a, b], purpose, &mut join.forms);
+        let operations = join.operations();
+        let guesses = Guesses {
+            inequalities: join.bounds_of_cursors(&frames),
+            differences: join.distances(),
+            thresholds: join.thresholds(&frames, &segments),
+        };
+        let Join { forms, pairs, objects, mut matches, .. } = join;
+        let mut result = Self {
+            unit: a.unit,
+            frames,
+            objects,
+            segments,
+            operations,
+            numbers: forms.finish(&guesses),
+            ..Self::empty(0)
+        };
+        if matches!(purpose, Purpose::Widen(_) | Purpose::Inclusion(false)) {
+            acquire_alike(heap, &mut sides, &pairs);
+        }
+        let earlier = [0, 1].map(|side| sides[side].segments.clone());
+        reconcile(heap, &mut sides, &pairs, &matches);
+        for (side, earlier) in sides.iter().zip(earlier) {
+            result.weaken_segments_like(&earlier, &side.segments);
+        }
+        for (object, pair) in result.objects.iter_mut().zip(&pairs) {
+            let own = (0..2).filter_map(|side| Some(sides[side].object(pair[side].index()?)));
+            let own = own.filter(|object| !object.targets.is_empty());
+            // A commit may have superseded it.
+            own.clone().for_each(|it| object.flags |= it.flags & Flags::SUPERSEDED);
+            object.sharing = own.clone().map(|it| it.sharing).min().unwrap_or(Sharing::Shared);
+            object.pending = own.filter_map(|it| it.pending).reduce(|a, b| Pending {
+                flags: a.flags | b.flags,
+                has_spilled: a.has_spilled || b.has_spilled,
+            });
+        }
+        keep_unowned(heap, &sides, &pairs, &mut result, purpose);
+        matches.sort_by_cached_key(|found| found.positions[0].ok_or(found.positions[1]));
+        result.cells.reserve(matches.len() + SPARE_CELLS);
+        for Match { mut cell, positions } in matches {
+            cell.is_dirty =
+                (0..2).any(|side| positions[side].is_some_and(|at| sides[side].cells[at].is_dirty));
+            result.cells.push(cell);
+        }
+        if heap.has_fields() {
+            result.thread = sides[0].thread.join(heap, &sides[1].thread, ghosts);
+            result.changes = sides[0].changes.join(&sides[1].changes);
+        }
+        result
+    }
+
+    /// This state without unused objects and symbols, computed by joining the state with itself.
+    pub(crate) fn collected(mut self, heap: &mut Heap, purpose: Purpose) -> Self {
+        let mut copy = self.clone();
+        Self::join(heap, [&mut self, &mut copy], purpose)
+    }
+
+    /// Whether this state, which must be the result of a join, includes `other`. May commit cells
+    /// of `other`. `is_interface` says whether the states are entry or exit states of a unit.
+    pub(crate) fn includes(&self, heap: &mut Heap, other: &mut Self, is_interface: bool) -> bool {
+        Self::join(heap, [&mut self.clone(), other], Purpose::Inclusion(is_interface)) == *self
+    }
+
+    /// Whether a variable has values in `other` that it lacks in this state. This quick test saves
+    /// most of the inclusion tests that would fail.
+    pub(crate) fn evidently_lacks(&self, other: &Self) -> bool {
+        self.frame().iter().any(|&(var, ours)| {
+            let Some(theirs) = other.local(var).filter(|it| it.object.is_none()) else {
+                return false;
+            };
+            let (general, specific) =
+                (self.numbers.interval(&ours.form), other.numbers.interval(&theirs.form));
+            ours.object.is_none()
+                && specific.fits(theirs.ty)
+                && !specific.leq(general)
+                && !other.numbers.bounds(&theirs.form).leq(general)
+        })
+    }
+
+    /// Makes all numbers exact, and replaces what has only one value by a constant.
+    fn normalise(&mut self) {
+        for at in 0..self.thread.ghosts.len() {
+            self.thread.ghosts[at].1 = self.normalised(self.thread.ghosts[at].1);
+        }
+        for depth in 0..self.frames.len() {
+            for at in 0..self.frames[depth].len() {
+                self.frames[depth][at].1 = self.normalised(self.frames[depth][at].1);
+            }
+        }
+        for at in 0..self.cells.len() {
+            self.cells[at].value = self.normalised(self.cells[at].value);
+            self.cells[at].offset = self.numbers.folded(&self.cells[at].offset);
+        }
+    }
+
+    fn normalised(&mut self, value: Value) -> Value {
+        let mut value = self.resolved(value);
+        value.form = self.numbers.folded(&value.form);
+        match value.object {
+            Some(object) => {
+                value.is_displaced &= self.object(object).flags.intersects(Flags::NO_OBJECT)
+            }
+            None => value.form = self.reduced(value.form, value.ty),
+        }
+        value
+    }
+}
+
+/// The effort of the joins in the unit that is being analysed.
+pub(crate) fn effort(heap: &Heap) -> Effort {
+    match heap.detail {
+        Detail::Coarse => Effort::LOW,
+        Detail::Full => Effort::MEDIUM,
+        Detail::Modes | Detail::Conditions => Effort::HIGH,
+    }
+}
+
+/// Takes an object in the first operand of a join from its owning field if the paired object in the
+/// second operand is shared and unowned. The first node of a list needs this if a loop frees one
+/// node after the other.
+fn acquire_alike(heap: &mut Heap, sides: &mut [&mut State; 2], pairs: &[[Side; 2]]) {
+    for pair in pairs {
+        let [Some(one), Some(other)] = pair.map(Side::index) else { continue };
+        let is_taken = |side: &State, index| {
+            side.object(index).is_unowned && side.object(index).sharing == Sharing::Shared
+        };
+        if is_taken(sides[1], other) {
+            sides[0].acquire(heap, one);
+        }
+    }
+}
+
+/// Marks the objects of `result` as unowned that are unowned in both operands of the join. Each
+/// object of an operand makes at most one object of the result unowned.
+fn keep_unowned(
+    heap: &Heap,
+    sides: &[&mut State; 2],
+    pairs: &[[Side; 2]],
+    result: &mut State,
+    purpose: Purpose,
+) {
+    let mut spent = Vec::new();
+    for (index, pair) in result.indices().zip(pairs) {
+        // A caller gives up the permissions of its arguments only.
+        if purpose.is_interface()
+            && result.frame().iter().all(|entry| entry.1.object != Some(index))
+        {
+            continue;
+        }
+        let object = result.object_mut(index);
+        let own = (0..2).filter_map(|side| Some((side, pair[side].index()?)));
+        let own = own.filter(|&(side, index)| heap.has_ownable(sides[side].object(index).targets));
+        let is_available = |key: (usize, ObjectIndex)| {
+            sides[key.0].object(key.1).is_unowned && !spent.contains(&key)
+        };
+        object.is_unowned = own.clone().next().is_some() && own.clone().all(is_available);
+        if object.is_unowned {
+            spent.extend(own);
+        }
+    }
+}
+
+/// Commits on each side what the result cannot represent.
+///
+/// One commit may call for others, so this takes several rounds. If they outnumber the changes that
+/// the cells and objects can need, the pass gives up. So a join always returns to a test of the budget.
+fn reconcile(heap: &mut Heap, sides: &mut [&mut State; 2], pairs: &[[Side; 2]], matches: &[Match]) {
+    let kept = [0, 1].map(|side| {
+        let mut kept = vec![false; sides[side].cells.len()];
+        matches.iter().filter_map(|found| found.positions[side]).for_each(|at| kept[at] = true);
+        kept
+    });
+    let occurrences =
+        |side: usize, index| pairs.iter().filter(|it| it[side].index() == Some(index)).count();
+    let size: usize = sides.iter().map(|side| side.cells.len() + side.objects.len()).sum();
+    // A tag may have two partners, one of which makes it dirty again after each commit.
+    let mut committed_tags = Vec::new();
+    for round in 0..=CHANGES_PER_ITEM * size {
+        if round >= PREPAID_ROUNDS {
+            steps::charge(Cost::HEAP_STATE, size);
+        }
+        let mut has_changed = false;
+        for pair in pairs {
+            for (side, other) in [(0, 1), (1, 0)] {
+                let Some(index) = pair[side].index() else { continue };
+                let own = *sides[side].object(index);
+                if !own.is_private() {
+                    continue;
+                }
+                let partner = pair[other].index().map(|index| *sides[other].object(index));
+                let partner = partner.filter(|partner| !partner.targets.is_empty());
+                let is_wild = matches!(pair[other], Side::Number(flags) if flags.intersects(Flags::WILD))
+                    || pair[other]
+                        .index()
+                        .is_some_and(|it| sides[other].object(it).flags.intersects(Flags::WILD));
+                if is_wild
+                    || partner.is_some_and(|it| !it.is_private())
+                    || occurrences(side, index) > 1
+                {
+                    sides[side].publish(heap, index);
+                    has_changed = true;
+                } else if own.pending.is_some() && partner.is_some_and(|it| it.pending.is_none()) {
+                    sides[side].settle(heap, index);
+                }
+            }
+        }
+        for side in 0..2 {
+            for at in (0..kept[side].len()).filter(|&at| !kept[side][at]) {
+                let cell = sides[side].cells[at];
+                let is_garbage = sides[side].object(cell.object).is_private()
+                    && occurrences(side, cell.object) == 0;
+                if cell.is_dirty && !is_garbage {
+                    // Without any of its cells, a new object would seem not to be initialised.
+                    let mut cells = sides[side].cells.iter().zip(&kept[side]);
+                    if !cells.any(|(other, &is_kept)| is_kept && other.object == cell.object) {
+                        sides[side].settle(heap, cell.object);
+                    }
+                    sides[side].commit(heap, at);
+                    has_changed = true;
+                } else if round == 0 && !cell.is_dirty {
+                    sides[side].write_back(heap, at);
+                }
+            }
+        }
+        for found in matches {
+            if let [Some(one), Some(other)] = found.positions
+                && sides[0].cells[one].is_dirty != sides[1].cells[other].is_dirty
+            {
+                let (side, at) = if sides[0].cells[one].is_dirty { (0, one) } else { (1, other) };
+                if sides[side].is_tag(heap, at) && !committed_tags.contains(&(side, at)) {
+                    // The commit of a joined tag would mix the variants of both sides.
+                    sides[side].commit(heap, at);
+                    committed_tags.push((side, at));
+                    has_changed = true;
+                } else {
+                    sides[0].make_dirty(heap, one);
+                    sides[1].make_dirty(heap, other);
+                }
+            }
+        }
+        if !has_changed {
+            return;
+        }
+    }
+    heap.has_given_up = true;
+}
+
+impl Join<'_> {
+    /// The products and quotients that both operands of the join remember for corresponding operands.
+    fn operations(&mut self) -> Vec<Operation> {
+        let [ours, _] = self.sides;
+        let is_wanted = !self.purpose.is_interface() && !self.heap.is_coarse();
+        let is_kept = |it: &&Operation| {
+            is_wanted
+                && matches!(it.op, Some(BinOp::Mul | BinOp::Div))
+                && it.operands[1].as_constant().is_none()
+        };
+        ours.operations.iter().filter(is_kept).filter_map(|it| self.operation(it)).collect()
+    }
+
+    /// The counterpart of `ours`, an operation of the first operand of the join, if the second operand
+    /// remembers it too.
+    fn operation(&mut self, ours: &Operation) -> Option<Operation> {
+        let (left, their_left) = self.forms.translated(0, &ours.operands[0])?;
+        let (right, their_right) = self.forms.translated(0, &ours.operands[1])?;
+        let ordered = |a: Form, b: Form| {
+            if ours.op == Some(BinOp::Mul) { [a.min(b), a.max(b)] } else { [a, b] }
+        };
+        let wanted = (ours.op, ours.ty, ordered(their_left, their_right));
+        let theirs =
+            self.sides[1].operations.iter().find(|it| (it.op, it.ty, it.operands) == wanted)?;
+        let results = [Some(ours.result), Some(theirs.result)];
+        let result = self.forms.form(results, Interval::of_type(ours.ty), Witness::Least);
+        Some(Operation { operands: ordered(left, right), result, ..*ours })
+    }
+
+    fn frame(&mut self, depth: usize) -> Frame {
+        let [a, b] = self.sides.map(|side| &side.frames[depth]);
+        let mut frame = Frame::with_capacity(a.len());
+        for pair in itertools::merge_join_by(a, b, |ours, theirs| ours.0.cmp(&theirs.0)) {
+            let (ours, theirs) = pair.left_and_right();
+            let &(var, given) = ours.or(theirs).expect("one side has it");
+            let values = [ours, theirs].map(|entry| entry.map(|entry| entry.1));
+            if let [Some(_), Some(_)] = values {
+                frame.push((var, self.value(values, Side::Absent)));
+            } else if self.heap.tables.is_pointer[var.index()] {
+                frame.push((var, self.value(values, Side::Number(Flags::UNDEFINED))));
+            } else if given.object.is_some() {
+                frame.push((var, self.value(values, Side::Number(Flags::NUMBER | Flags::ZERO))));
+            }
+        }
+        frame
+    }
+
+    /// The ghosts that both operands have.
+    fn ghosts(&mut self) -> Vec<(Ghost, Value)> {
+        let ([a, b], mut ghosts) = (self.sides, Vec::new());
+        for &(ghost, ours) in &a.thread.ghosts {
+            if let Some(theirs) = b.ghost(ghost) {
+                ghosts.push((ghost, self.value([Some(ours), Some(theirs)], Side::Absent)));
+            }
+        }
+        ghosts
+    }
+
+    /// A value of the joined state that generalises the two `values`. `otherwise` stands in for a
+    /// value that is missing in one operand.
+    fn value(&mut self, values: [Option<Value>; 2], otherwise: Side) -> Value {
+        let ty = values[0].or(values[1]).expect("one side has a value").ty;
+        let is_number = values.iter().flatten().all(|value| value.object.is_none());
+        if is_number && (otherwise == Side::Absent || !values.contains(&None)) {
+            // A cell may have been written with the other signedness.
+            let types = values.map(|value| value.map_or(ty, |value| value.ty));
+            let limits = Interval::of_type(types[0]).join(Interval::of_type(types[1]));
+            let forms = values.map(|value| value.map(|value| value.form));
+            return Value::number(self.forms.form(forms, limits, Witness::Least), ty);
+        }
+        let index = self.pair(values, otherwise);
+        let pair = self.pairs[index.index()];
+        let deltas = [0, 1].map(|side| match (pair[side], values[side]) {
+            (Side::Object(object, shift), Some(value)) if self.exists(side, object) => {
+                Some(value.form.minus(&shift))
+            }
+            _ => None,
+        });
+        let far = Interval::new(-FAR, FAR);
+        let form = match deltas {
+            [None, None] => Form::ZERO,
+            [Some(None), _] | [_, Some(None)] => self.forms.any(far),
+            [a, b] => self.forms.offset([a.flatten(), b.flatten()]),
+        };
+        let is_displaced = values.iter().flatten().any(|value| value.is_displaced);
+        Value { is_displaced, ..Value::pointer(index, form, ty) }
+    }
+
+    /// Whether the anchor of `object` may point into an object in operand `side` of the join.
+    fn exists(&self, side: usize, object: ObjectIndex) -> bool {
+        !self.sides[side].object(object).targets.is_empty()
+    }
+
+    /// Finds or adds the object of the joined state that corresponds to the objects of the two
+    /// `values`. `otherwise` stands in for a missing value.
+    fn pair(&mut self, values: [Option<Value>; 2], otherwise: Side) -> ObjectIndex {
+        let mut pair = [0, 1].map(|side| match values[side] {
+            None => otherwise,
+            Some(Value { object: Some(object), .. }) => Side::Object(object, Form::ZERO),
+            Some(number) => Side::Number(self.sides[side].pointer_flags(&number)),
+        });
+        let objects = [0, 1].map(|side| pair[side].index().map(|it| self.sides[side].object(it)));
+        let deltas = values.map(|value| value.map_or(Form::ZERO, |value| value.form));
+        // The anchors stay where they are, unless the members that they lead to differ.
+        let is_moved = match objects {
+            [Some(a), Some(b)] if a.declared.is_some() && a.declared == b.declared => {
+                self.purpose.is_interface() && deltas[0] != deltas[1]
+            }
+            [Some(a), Some(b)] => {
+                let classes = [a, b].map(|object| self.heap.sets.only_class(object.targets));
+                let is_cursor = classes[0].is_some()
+                    && classes[0] == classes[1]
+                    && deltas.iter().any(|delta| delta.as_constant().is_none());
+                self.purpose.is_interface() || a.targets != b.targets && !is_cursor
+            }
+            [Some(only), None] | [None, Some(only)] => {
+                only.declared.is_none() || otherwise != Side::Absent || !values.contains(&None)
+            }
+            [None, None] => false,
+        };
+        let is_declared = |known: &Object| known.declared.is_some();
+        let is_same = |known: &[Side; 2]| {
+            (0..2).all(|side| match (known[side], pair[side]) {
+                (Side::Object(one, _), Side::Object(other, _)) => one == other,
+                // Two numbers need not be equal.
+                (Side::Number(one), Side::Number(other)) => {
+                    one == other
+                        && (one == Flags::ZERO || one == Flags::UNDEFINED && values[side].is_none())
+                }
+                (one, other) => one == other,
+            })
+        };
+        let stays_declared = !is_moved && objects.iter().flatten().all(|it| is_declared(it));
+        let found = self.pairs.iter().zip(&self.objects).position(|(known, object)| {
+            is_same(known)
+                && is_declared(object)
+                    == (stays_declared && pair.iter().all(|it| it.index().is_some()))
+        });
+        if let Some(index) = found {
+            return ObjectIndex(index as u32);
+        }
+        // A loop invariant keeps its anchors, which could otherwise move on in each iteration.
+        let is_invariant = matches!(self.purpose, Purpose::Widen(1..) | Purpose::Inclusion(false));
+        let deltas = match deltas[1].minus(&deltas[0]) {
+            _ if let Some(shift) = self.shift_to_common_anchor(pair) => [Form::ZERO, shift],
+            Some(difference)
+                if is_invariant && deltas[0].as_constant().is_some() && objects[0].is_some() =>
+            {
+                [Form::ZERO, difference]
+            }
+            _ if is_invariant && objects[0].is_some() => [Form::ZERO; 2],
+            _ => deltas,
+        };
+        for side in (0..2).filter(|_| is_moved) {
+            if let Side::Object(object, shift) = &mut pair[side] {
+                let data = self.sides[side].object(*object);
+                let forms = [Some(data.before), Some(data.room), data.terminator];
+                if forms.iter().flatten().all(|form| {
+                    form.plus(1, &deltas[side]).and(form.minus(&deltas[side])).is_some()
+                }) {
+                    *shift = deltas[side];
+                }
+            }
+        }
+        self.add_pair(pair, !is_moved)
+    }
+
+    /// If several arguments of a call point into the object of `pair`: the distance from its anchor in the
+    /// second operand to the same offset as in the first. An anchor that followed one argument would make
+    /// the offsets of the others variable.
+    fn shift_to_common_anchor(&self, pair: [Side; 2]) -> Option<Form> {
+        let index = pair[0].index().filter(|_| self.purpose.is_interface())?;
+        let (ours, theirs) = (self.sides[0].object(index), self.sides[1].object(pair[1].index()?));
+        let arguments = self.sides[0].frame().iter().filter(|entry| entry.1.object == Some(index));
+        let is_same_class = self.heap.sets.only_class(ours.targets)?
+            == self.heap.sets.only_class(theirs.targets)?;
+        let shift = ours.before.as_constant()? - theirs.before.as_constant()?;
+        (is_same_class && arguments.count() > 2).then_some(Form::constant(shift))
+    }
+
+    fn add_pair(&mut self, pair: [Side; 2], may_be_declared: bool) -> ObjectIndex {
+        let mut result = Object::without_targets(Flags::empty(), None);
+        let (mut targets, mut forms) = ([result.targets; 2], [None::<[Option<Form>; 3]>; 2]);
+        let (mut classes, mut is_first_zero) = ([None; 2], true);
+        for side in 0..2 {
+            match pair[side] {
+                Side::Absent => result.is_conditional = true,
+                Side::Number(flags) => result.taint(flags, Some(self.heap.users_edge)),
+                Side::Object(index, shift) => {
+                    let (state, object) = (self.sides[side], self.sides[side].object(index));
+                    result.taint(object.flags, object.provenance.cause);
+                    result.provenance.field = result.provenance.field.or(object.provenance.field);
+                    result.provenance.cause = result.provenance.cause.or(object.provenance.cause);
+                    result.is_conditional |= object.is_conditional;
+                    classes[side] = object.declared;
+                    if !object.targets.is_empty() {
+                        targets[side] = if shift == Form::ZERO {
+                            object.targets
+                        } else {
+                            state.targets_at(self.heap, index, &shift)
+                        };
+                        let terminator = object.terminator.and_then(|end| end.minus(&shift));
+                        is_first_zero &= object.is_first_zero
+                            && (shift == Form::ZERO || state.precedes_first_zero(index, &shift));
+                        let own =
+                            [object.before.plus(1, &shift), object.room.minus(&shift), terminator];
+                        forms[side] =
+                            Some(own.map(|form| form.map(|form| state.numbers.folded(&form))));
+                    }
+                }
+            }
+        }
+        result.targets = match self.purpose.widenings() {
+            Some(_) => self.heap.sets.widen(targets[0], targets[1]),
+            None => self.heap.sets.union(targets[0], targets[1]),
+        };
+        if forms != [None, None] {
+            let [before, room, terminator] =
+                [0, 1, 2].map(|part| forms.map(|own| own.and_then(|own| own[part])));
+            let sizes = Interval::new(-HUGE, HUGE);
+            result.before = self.forms.offset(before);
+            result.room = self.forms.form(room, sizes, Witness::Huge(0));
+            if (0..2).all(|side| forms[side].is_none() || terminator[side].is_some()) {
+                result.terminator = Some(self.forms.form(terminator, sizes, Witness::Huge(1)));
+                result.is_first_zero = is_first_zero;
+            }
+        }
+        result.declared = classes[0].filter(|_| may_be_declared && classes[0] == classes[1]);
+        self.pairs.push(pair);
+        self.objects.push(result);
+        ObjectIndex(self.objects.len() as u32 - 1)
+    }
+
+    /// Inequalities that later checks are likely to need: a pointer lies within its string or else
+    /// within its object, and so does the character that a loop reads at an index.
+    fn bounds_of_cursors(&self, frames: &[Frame]) -> Vec<Form> {
+        let mut guesses = Vec::new();
+        if matches!(self.purpose, Purpose::Inclusion(_)) || self.purpose.widenings() > Some(1) {
+            return guesses;
+        }
+        let cells = self.matches.iter().map(|found| found.cell.value);
+        let values = Vec::from_iter(frames.iter().flatten().map(|entry| entry.1).chain(cells));
+        for value in values.iter().filter(|value| value.form.as_constant().is_none()) {
+            let Some(index) = value.object else { continue };
+            let object = &self.objects[index.index()];
+            let is_loop = matches!(self.purpose, Purpose::Widen(_));
+            let end = object.terminator.or((!is_loop).then_some(object.room));
+            guesses.extend(end.and_then(|end| value.form.minus(&end)));
+            guesses.extend(object.before.plus(1, &value.form).map(|offset| offset.negated()));
+        }
+        if !matches!(self.purpose, Purpose::Widen(_)) {
+            return guesses;
+        }
+        let is_index = |value: &&Value| value.object.is_none() && self.forms.has_moved(&value.form);
+        for (object, pair) in self.objects.iter().zip(&self.pairs) {
+            let (Some(end), Side::Object(own, shift)) = (object.terminator, pair[1]) else {
+                continue;
+            };
+            let is_read = |cell: &&Cell| cell.object == own && cell.value.bytes() == 1;
+            let Some(last) = self.sides[1].cells.iter().rfind(is_read) else { continue };
+            // The iteration has read at `start + index`, and then advanced the index by one.
+            let excess = |index: &Value| {
+                let earlier = self.forms.instance(1, &index.form)?.shifted(-1);
+                let start = last.offset.minus(&shift)?.minus(&earlier)?;
+                self.forms.translated(1, &start)?.0.plus(1, &index.form)?.minus(&end)
+            };
+            guesses.extend(values.iter().filter(is_index).filter_map(excess));
+        }
+        guesses
+    }
+
+    /// Orders between the values of the result, of the form `lesser - greater`, that a join with high
+    /// effort tries to keep: pointers lie within their objects and strings, and indices below sizes.
+    fn thresholds(&self, frames: &[Frame], segments: &[Segment]) -> Vec<Form> {
+        let mut thresholds = Vec::new();
+        if self.heap.detail < Detail::Modes || matches!(self.purpose, Purpose::Inclusion(_)) {
+            return thresholds;
+        }
+        let cells = self.matches.iter().map(|found| found.cell.value);
+        let values = frames.iter().flatten().map(|entry| entry.1).chain(cells);
+        let values = values.filter(|value| value.ty.bits > 8 || self.purpose != Purpose::Merge);
+        let ends = segments.iter().filter_map(|segment| Some((None, segment.length()?)));
+        let values =
+            Vec::from_iter(values.map(|value| (value.object, value.form)).chain(ends).unique());
+        let is_merge = self.purpose == Purpose::Merge;
+        for &(object, form) in &values {
+            if form.as_constant().is_some() || is_merge && !self.forms.differs(&form) {
+                continue;
+            }
+            if let Some(object) = object.map(|index| &self.objects[index.index()]) {
+                for end in object.terminator.into_iter().chain([object.room]) {
+                    thresholds.extend(
+                        (0..=if is_merge { LOOKAHEAD } else { 1 })
+                            .rev()
+                            .filter_map(|ahead| form.shifted(ahead).minus(&end)),
+                    );
+                }
+                for overshoot in OVERSHOOTS {
+                    thresholds.extend(form.shifted(-overshoot).minus(&object.room));
+                    thresholds.extend(form.shifted(overshoot).negated().minus(&object.before));
+                }
+            } else {
+                thresholds.push(form.negated());
+            }
+            for (_, other) in values.iter().filter(|other| other.0 == object && other.1 != form) {
+                // The constants that matter for a number are among its landmarks.
+                if object.is_none() && other.as_constant().is_some() {
+                    continue;
+                }
+                let Some(difference) = form.minus(other) else { continue };
+                for order in [difference, difference.negated()] {
+                    thresholds.extend([order.shifted(1), order]);
+                }
+            }
+        }
+        thresholds.into_iter().unique().collect()
+    }
+
+    /// Differences between pointers in cells that point into the same object, as forms for which
+    /// the join seeks bounds. Empty for inclusion tests and later widenings.
+    fn distances(&self) -> Vec<Form> {
+        if matches!(self.purpose, Purpose::Inclusion(_)) || self.purpose.widenings() > Some(0) {
+            return Vec::new();
+        }
+        let pointers =
+            self.matches.iter().map(|found| found.cell.value).filter(|it| it.object.is_some());
+        let pairs = pointers.tuple_combinations().filter(|(one, other)| one.object == other.object);
+        let distances = pairs.filter_map(|(one, other)| one.form.minus(&other.form));
+        distances.filter(|distance| distance.terms().len() > 1).take(MAX_DISTANCES).collect()
+    }
+
+    /// Matches the cells of all pairs of objects, which may lead to more pairs.
+    fn cells(&mut self) {
+        let [a, b] = self.sides;
+        for index in a.indices() {
+            let object = a.object(index);
+            let Some(other) = object.declared.and_then(|class| b.find_declared(class)) else {
+                continue;
+            };
+            let class = object.declared.expect("it has been found by its class");
+            if self.heap.class(class).is_fixed {
+                continue;
+            }
+            // The status of a text says as much as a terminator in its last byte.
+            let is_implied = |object: &Object| {
+                self.heap.is_text(class) && object.terminator == Some(object.room.shifted(-1))
+            };
+            let is_string = [object, b.object(other)]
+                .iter()
+                .all(|&object| object.terminator.is_some() && !is_implied(object));
+            let is_shared = |cell: &Cell| {
+                cell.object == index
+                    && (b.find_cell(other, &cell.offset, cell.value.bytes()).is_some()
+                        || !self.purpose.is_interface() && cell.offset.as_constant().is_none())
+            };
+            if (is_string || a.cells.iter().any(is_shared))
+                && !self.objects.iter().any(|known| known.declared == object.declared)
+            {
+                self.add_pair(
+                    [Side::Object(index, Form::ZERO), Side::Object(other, Form::ZERO)],
+                    true,
+                );
+            }
+        }
+        // A variable offset may depend on the value of any cell at a constant offset.
+        let (mut constant, mut variable) = (0, 0);
+        while variable < self.pairs.len() {
+            let is_constant = constant < self.pairs.len();
+            let done = if is_constant { &mut constant } else { &mut variable };
+            self.match_cells(ObjectIndex(*done as u32), is_constant);
+            *done += 1;
+        }
+    }
+
+    /// Finds a cell of `object` in the second operand whose variable offset corresponds to the
+    /// offset of `cell` in the first operand, as `table[i]` corresponds to `table[0]` where `i`
+    /// is 0. Returns the index of the cell and its offset in the join.
+    fn moved_cell(
+        &self,
+        cell: &Cell,
+        offset: Form,
+        object: ObjectIndex,
+        shift: Form,
+    ) -> Option<(usize, Form)> {
+        if self.purpose.is_interface() || offset.as_constant().is_none() {
+            return None;
+        }
+        self.sides[1].cells.iter().enumerate().find_map(|(at, other)| {
+            let is_alike = other.object == object
+                && other.value.bytes() == cell.value.bytes()
+                && other.offset.as_constant().is_none();
+            let (general, instance) =
+                self.forms.translated(1, &is_alike.then(|| other.offset.minus(&shift))??)?;
+            (instance == offset).then_some((at, general))
+        })
+    }
+
+    /// Whether a pointer has been written to an object on one side, and a number to the same bytes on the
+    /// other. Their join would be a pointer to anything, whereas the invariants can keep them apart by a
+    /// tag. Each object comes with the shift of its anchor.
+    fn have_different_members(&self, objects: [(ObjectIndex, Form); 2]) -> bool {
+        let ([a, b], [(one, our_shift), (other, their_shift)]) = (self.sides, objects);
+        let is_different = |ours: &Cell| {
+            let offset = ours.offset.minus(&our_shift)?.plus(1, &their_shift)?;
+            let theirs = b.cells[b.find_cell(other, &offset, ours.value.bytes())?];
+            let is_wild = |state: &State, value| state.pointer_flags(value).intersects(Flags::WILD);
+            Some(
+                (ours.is_dirty || theirs.is_dirty)
+                    && ours.value.object.is_some() != theirs.value.object.is_some()
+                    && is_wild(a, &ours.value) != is_wild(b, &theirs.value),
+            )
+        };
+        a.object(one).declared != Some(Class::GLOBALS)
+            && a.cells.iter().any(|cell| cell.object == one && is_different(cell) == Some(true))
+    }
+
+    /// Matches the cells of `object` at constant offsets, or else all that have no match yet.
+    fn match_cells(&mut self, object: ObjectIndex, is_constant: bool) {
+        let pair = self.pairs[object.index()];
+        let [ours, theirs] = [0, 1].map(|side| match pair[side] {
+            Side::Object(index, shift) if self.exists(side, index) => Some((index, shift)),
+            _ => None,
+        });
+        let (side, Some((index, shift))) = (usize::from(ours.is_none()), ours.or(theirs)) else {
+            return;
+        };
+        let has_variable_cell = |side: usize| {
+            self.sides[side].cells.iter().any(|cell| {
+                Some(cell.object) == pair[side].index() && cell.offset.as_constant().is_none()
+            })
+        };
+        if self.objects[object.index()].flags.intersects(Flags::WILD)
+            || !is_constant && !has_variable_cell(0) && !has_variable_cell(1)
+        {
+            return;
+        }
+        // Otherwise the cells of a list that grows would be followed further in each iteration.
+        if ours.is_none() && self.purpose.widenings().is_some() {
+            return;
+        }
+        if let (Some(ours), Some(theirs)) = (ours, theirs)
+            && self.have_different_members([ours, theirs])
+        {
+            return;
+        }
+        let state = self.sides[side];
+        for (at, cell) in state.cells.iter().enumerate().filter(|(_, cell)| cell.object == index) {
+            let Some(mut offset) = cell.offset.minus(&shift) else { continue };
+            let is_matched = || {
+                self.matches
+                    .iter()
+                    .any(|it| it.cell.object == object && it.positions[side] == Some(at))
+            };
+            if is_constant && offset.as_constant().is_none() || !is_constant && is_matched() {
+                continue;
+            }
+            let (mut positions, mut values) = ([None; 2], [None; 2]);
+            (positions[side], values[side]) = (Some(at), Some(cell.value));
+            let mut other_offset = Some(offset);
+            if offset.as_constant().is_none() {
+                let is_wanted = !self.purpose.is_interface() && side == 0 && theirs.is_some();
+                let Some(found) = self.forms.translated(0, &offset).filter(|_| is_wanted) else {
+                    continue;
+                };
+                (offset, other_offset) = (found.0, Some(found.1));
+            }
+            if let (Some(_), Some((other, shift))) = (ours, theirs) {
+                let wanted = other_offset.and_then(|offset| offset.plus(1, &shift));
+                let found =
+                    wanted.and_then(|it| self.sides[1].find_cell(other, &it, cell.value.bytes()));
+                let found = found.or_else(|| {
+                    let (found, general) = self.moved_cell(cell, offset, other, shift)?;
+                    offset = general;
+                    Some(found)
+                });
+                let Some(found) = found else { continue };
+                (positions[1], values[1]) = (Some(found), Some(self.sides[1].cells[found].value));
+            }
+            let value = self.value(values, Side::Absent);
+            self.matches.push(Match { cell: Cell { object, offset, value, ..*cell }, positions });
+        }
+    }
+}

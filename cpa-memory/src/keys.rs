@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Which calls of a function share a unit.
+
+use std::sync::Arc;
+
+use cfa::{FuncId, Scope, VarId};
+use mem_unknowns::threads::ActorId;
+use mem_values::flags::Flags;
+use mem_values::targets::{Class, Place};
+use serde::{Deserialize, Serialize};
+
+use crate::MemoryDomain;
+use crate::state::{State, Value};
+
+/// The maximum total number of edges in the context-specific units of a function. One further unit
+/// serves all remaining calls.
+const MAX_CLONED_EDGES: usize = 600;
+/// The maximum total number of edges in the context-specific units of a function, for calls that
+/// pass a temporary object, as variadic calls do. Joining such calls would lose the types of the
+/// arguments.
+const MAX_VARIADIC_EDGES: usize = 40_000;
+/// The maximum number of edges of a function that gets separate units depending on which of its
+/// arguments may be null.
+const MAX_NULL_CONTEXT_EDGES: usize = 100;
+/// The most combinations of masks for which a dispatcher has a unit.
+const MAX_MASK_CONTEXTS: usize = 16;
+
+/// The property of one argument by which calling contexts are distinguished.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Passed {
+    /// A pointer to a writable declared object, or to an allocated structure of one class. A
+    /// pointer to a member also has the member's offset.
+    Object(Class, Option<i128>),
+    /// A pointer that may be null, for this parameter.
+    Null(VarId),
+    /// For a dispatcher, a bit for each of its [masks](mem_tables::Tables::masks) that is certainly set. So
+    /// a handler does not see the state from before it is enabled.
+    Masks(u64),
+    /// The calling thread, with its locks and the threads that it has started.
+    Actor(ActorId),
+}
+
+pub(crate) type Context = smallvec::SmallVec<[Passed; 4]>;
+
+impl MemoryDomain {
+    /// The context of a call of `func` in the state `entry`, and how many units the function may have.
+    /// Each combination of passed objects is a context, so `grow(&line, &line_size)` and
+    /// `grow(&name, &name_size)` stay apart.
+    pub(crate) fn context_of(&mut self, func: FuncId, entry: &State) -> (Context, usize) {
+        if let Some(masks) = Arc::clone(&self.heap.tables).masks.get(&func) {
+            let mut bits = 0_u64;
+            for &var in masks {
+                let field = self.heap.field_of_variable(var);
+                let is_set = field
+                    .is_some_and(|it| !entry.flags_of(&mut self.heap, it).contains(Flags::ZERO));
+                bits = bits.rotate_left(1) | u64::from(is_set);
+            }
+            return (smallvec::smallvec![Passed::Masks(bits)], MAX_MASK_CONTEXTS);
+        }
+        let (heap, size) = (&self.heap, self.heap.tables.sizes[func.index()]);
+        let passed = |&(param, value): &(VarId, Value)| {
+            if !heap.tables.manages_objects.contains(func.index()) {
+                let class = entry.object(value.object?).declared?;
+                return (!heap.class(class).is_fixed).then_some(Passed::Object(class, None));
+            }
+            if size <= MAX_NULL_CONTEXT_EDGES
+                && heap.tables.is_pointer[param.index()]
+                && entry.pointer_flags(&value).contains(Flags::ZERO)
+            {
+                return Some(Passed::Null(param));
+            }
+            let object = entry.object(value.object?);
+            let is_structure =
+                |&class: &Class| object.room.as_constant().is_some() && heap.is_ownable(class);
+            let class =
+                object.declared.or(heap.sets.only_class(object.targets).filter(is_structure))?;
+            let offset = object.before.plus(1, &value.form).and_then(|offset| offset.as_constant());
+            // One that breaks a relation would otherwise break those of the others too.
+            let is_member = |&offset: &i128| {
+                let place = Place::scalar(class, offset as i64, (heap.word.bits / 8).into());
+                heap.known_field(place).is_some_and(|field| !heap.field(field).relations.is_empty())
+            };
+            (!heap.class(class).is_fixed).then_some(Passed::Object(class, offset.filter(is_member)))
+        };
+        let is_parameter =
+            |entry: &&(VarId, Value)| heap.module().vars[entry.0.index()].scope != Scope::Global;
+        let context =
+            Context::from_iter(entry.frame().iter().filter(is_parameter).filter_map(passed));
+        let is_temporary = |&passed: &Passed| {
+            let Passed::Object(class, _) = passed else { return false };
+            let object = self.heap.class(class).declared();
+            let object = object.map(|object| &self.heap.module().objects[object.index()]);
+            object.is_some_and(|object| object.scope != Scope::Global && object.visible.is_none())
+        };
+        let has_temporary = context.iter().any(is_temporary);
+        let most = if has_temporary { MAX_VARIADIC_EDGES } else { MAX_CLONED_EDGES };
+        (context, most / size.max(1))
+    }
+}

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Relates integers cheaply by short linear forms over symbols.
+//!
+//! The symbols have ranges and a few inequalities.
+//!
+//! ```
+//! use mem_numbers::numbers::Numbers;
+//! use numeric::Interval;
+//!
+//! let mut numbers = Numbers::default();
+//! let [index, length] = [(); 2].map(|()| numbers.any_in(Interval::new(0, 100)));
+//! numbers.assume_at_most(&index.shifted(1), &length).expect("there is such an index");
+//! assert_eq!(numbers.bounds(&index), Interval::new(0, 99));
+//! assert!(numbers.is_at_most(&index, &length));
+//! ```
+
+pub mod form;
+pub mod generalisation;
+pub mod numbers;

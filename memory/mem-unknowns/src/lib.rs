@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Holds the flow-insensitive unknowns that all states of the memory domain share.
+//!
+//! They are the classes of objects, their fields, and the invariants of the fields. Each knows the
+//! units that have read it, and makes them stale when it grows.
+//!
+//! ```
+//! use std::sync::Arc;
+//!
+//! use cpa_core::domain::{Unit, Unknowns};
+//! use mem_unknowns::{Heap, Source};
+//! use mem_values::hull::Values;
+//! use mem_values::targets::{Class, Place};
+//!
+//! let source = cfa::Source { name: "a.c".into(), text: "int main(void) {}".into() };
+//! let program = cfa_c::load(&[source], &cfa::Options::default())?;
+//! let tables = Arc::new(mem_tables::Tables::new(&program.checked));
+//! let mut heap = Heap::new(Arc::clone(&program.checked), tables);
+//! heap.add_unit();
+//!
+//! let field = heap.field_at(Place::scalar(Class::GLOBALS, 0, 4));
+//! heap.hull(field);
+//! assert!(!heap.schedule.stale.contains(Unit::START.index()));
+//! heap.extend(field, &Values::constant(7).hull, Source::Constant, heap.edge);
+//! assert!(heap.schedule.stale.contains(Unit::START.index()));
+//! # Ok::<(), cfa_c::LoadError>(())
+//! ```
+//!
+//! | Modules | Contents |
+//! |---|---|
+//! | `classes`, `heap` | the classes of objects; the invariants of all fields |
+//! | `entries` | the flags at the entries of units |
+//! | `exposure` | the objects that numbers may point to |
+//! | `relations`, `variants`, `description` | invariants between two fields; tagged unions; their text |
+//! | `owners` | the fields that hold the only pointers to their objects |
+//! | `saturation` | the heap without fields |
+//! | `threads`, `handlers` | what threads and handlers do to each other |
+//! | `divisions` | pools and arenas |
+//! | `absorption`, `saved` | the join of two copies; the unknowns as plain data, for an edited program |
+
+mod absorption;
+mod classes;
+mod description;
+mod divisions;
+mod entries;
+mod exposure;
+mod handlers;
+mod heap;
+mod owners;
+mod relations;
+mod saturation;
+mod saved;
+pub mod threads;
+mod variants;
+
+pub use absorption::{Conflict, Renaming};
+pub use classes::{ClassData, Kind, Site};
+pub use divisions::{Arena, Division, Divisions};
+pub use entries::UnitFlags;
+pub use heap::{Field, Heap, Source};
+pub use relations::RelationId;
+pub use saved::{Restoration, SavedHeap};
+pub use variants::UNTRACKED;
