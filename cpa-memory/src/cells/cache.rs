@@ -711,9 +711,8 @@ impl State {
             || !wild.is_empty()
             || is_fixed
             || self.may_extend_segment(heap, location)
+            || !heap.has_fields()
         {
-            self.commit(heap, last);
-        } else if !heap.has_fields() {
             self.commit(heap, last);
         } else if self.is_strong(heap, object, &places) {
             self.update_flags(heap, places[0], &value);

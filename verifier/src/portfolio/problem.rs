@@ -168,7 +168,7 @@ mod tests {
         let source = Source { name: "a.c".into(), text: text.into() };
         let program = Arc::new(cfa_c::load(&[source], &Default::default()).unwrap());
         let checks = Check::all(&program.checked, &Property::default_errors());
-        let mut decisions = Decisions::new(&program.checked, &checks, &());
+        let mut decisions = Decisions::new(&program.checked, &checks, false, &());
         decisions.proved(&[&checks[0]], &Outcome::proof());
         let cx = Cx::unlimited();
         let problem = Problem::new(

@@ -88,6 +88,12 @@ fn program(seed: u64) -> String {
         .replace("choice()", "__VERIFIER_nondet_bool()")
 }
 
+/// Generates a C program for `seed` whose threads share numbers, strings and blocks, with and without
+/// locks.
+fn program_with_threads(seed: u64) -> String {
+    Generator::new(include_str!("threads.txt"), seed).scenario("void entry(void)", 0)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -109,10 +115,4 @@ mod tests {
             panic!("{problem}");
         }
     }
-}
-
-/// Generates a C program for `seed` whose threads share numbers, strings and blocks, with and without
-/// locks.
-fn program_with_threads(seed: u64) -> String {
-    Generator::new(include_str!("threads.txt"), seed).scenario("void entry(void)", 0)
 }
