@@ -627,15 +627,19 @@ impl Join<'_> {
         guesses
     }
 
-    /// Orders between the values of the result, of the form `lesser - greater`, that a join with high
-    /// effort tries to keep: pointers lie within their objects and strings, and indices below sizes.
+    /// Orders between the values of the result, of the form `lesser - greater`, that the join tries to keep.
+    /// With high effort, pointers lie within their objects and strings, and indices below sizes.
     fn thresholds(&self, frames: &[Frame], segments: &[Segment]) -> Vec<Form> {
         let mut thresholds = Vec::new();
-        if self.heap.detail < Detail::Modes || matches!(self.purpose, Purpose::Inclusion(_)) {
+        if matches!(self.purpose, Purpose::Inclusion(_)) {
             return thresholds;
         }
         let cells = self.matches.iter().map(|found| found.cell.value);
         let values = frames.iter().flatten().map(|entry| entry.1).chain(cells);
+        thresholds.extend(values.clone().filter_map(|value| self.excess_of_element(value)));
+        if self.heap.detail < Detail::Modes {
+            return thresholds;
+        }
         let values = values.filter(|value| value.ty.bits > 8 || self.purpose != Purpose::Merge);
         let ends = segments.iter().filter_map(|segment| Some((None, segment.length()?)));
         let values =
@@ -672,6 +676,16 @@ impl Join<'_> {
             }
         }
         thresholds.into_iter().unique().collect()
+    }
+
+    /// If `pointer` moves over an array of elements larger than a byte, as the top of a stack does: by how
+    /// many bytes its element reaches beyond the end of the object.
+    fn excess_of_element(&self, pointer: Value) -> Option<Form> {
+        let (object, size) = (&self.objects[pointer.object?.index()], pointer.form.content());
+        if size < 2 {
+            return None;
+        }
+        pointer.form.shifted(size).minus(&object.room)
     }
 
     /// Differences between pointers in cells that point into the same object, as forms for which
