@@ -113,6 +113,13 @@ impl Functions {
         body.blocks[blocks].iter().flat_map(|block| &block.edges).any(shrinks)
     }
 
+    /// Whether one of `blocks` has an unsupported construct other than a call, as each `va_arg` has for a
+    /// missing argument.
+    pub(crate) fn may_refuse(&self, blocks: &[Block]) -> bool {
+        let refuses = |&edge: &EdgeId| matches!(&self.cfg.edge(edge).op, Op::Unsupported { construct } if !construct.is_call());
+        blocks.iter().flat_map(|block| &block.edges).any(refuses)
+    }
+
     /// The number of edges that can be reached and enter `node`.
     pub(crate) fn entering(&self, node: NodeId) -> u32 {
         self.entering[node.index()]

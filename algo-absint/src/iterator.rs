@@ -24,6 +24,12 @@ const RETURN: Position = Position::MAX;
 /// The maximum number of partitions at a location, including those that distinguish the states of a
 /// state machine in the program.
 pub(crate) const MAX_MODES: usize = 128;
+/// The maximum number of blocks of a loop over variable arguments that every pass unrolls.
+const SHORT_LOOP: usize = 40;
+/// The maximum number of unrolled iterations of such a loop.
+const UNROLLED_ARGUMENTS: u32 = 8;
+/// The steps after which such a loop is not unrolled further.
+const STEPS_FOR_ARGUMENTS: u64 = 1000;
 /// The steps between two polls of the budget.
 const POLL_INTERVAL: u64 = 4096;
 
@@ -359,6 +365,19 @@ impl<'p> Pass<'p> {
         states
     }
 
+    /// The precision with which the loop `blocks` is unrolled. An unsupported construct makes all memory
+    /// unknown, so a short loop with one is unrolled in any pass. That shows that a loop over variable
+    /// arguments ends at their null pointer.
+    fn precision_of_loop(&self, blocks: &[Block]) -> Precision {
+        let mut precision = self.precision;
+        if blocks.len() <= SHORT_LOOP && self.functions.may_refuse(blocks) {
+            precision.peeled = precision.peeled.max(UNROLLED_ARGUMENTS);
+            precision.unrolled = precision.unrolled.max(UNROLLED_ARGUMENTS);
+            precision.unrolling_steps = precision.unrolling_steps.max(STEPS_FOR_ARGUMENTS);
+        }
+        precision
+    }
+
     /// Analyses the loop `blocks` completely, by a summary, unrolling or a fixpoint. Replaces the
     /// states of `frontier` inside the loop by the states that leave the loop.
     fn iterate(
@@ -372,10 +391,12 @@ impl<'p> Pass<'p> {
         let states = frontier.remove(&blocks.start).unwrap_or_default();
         let states = self.summarise_loop(body, &blocks, states, frontier);
         let mut states = self.merge(states);
-        let last_step = self.steps() + self.precision.unrolling_steps;
+        let Precision { peeled, unrolled, unrolling_steps, .. } =
+            self.precision_of_loop(&body.blocks[blocks.clone()]);
+        let last_step = self.steps() + unrolling_steps;
         let is_over_digits =
             self.precision.unrolled > 0 && self.functions.is_over_digits(body, blocks.start);
-        for count in 0..self.precision.unrolled {
+        for count in 0..unrolled {
             if states.is_empty() || self.steps() > last_step {
                 break;
             }
@@ -383,7 +404,7 @@ impl<'p> Pass<'p> {
             states = self.merge(exits.remove(&blocks.start).unwrap_or_default());
             let is_counted = exits.is_empty();
             add_all(frontier, exits);
-            if !is_counted && !is_over_digits && count + 1 >= self.precision.peeled {
+            if !is_counted && !is_over_digits && count + 1 >= peeled {
                 break;
             }
         }

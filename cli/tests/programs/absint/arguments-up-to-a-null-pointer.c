@@ -1,0 +1,9 @@
+// expect: TRUE
+// run: --preset absint --stats
+// no-output: Pass precise
+// Even the first passes see that the model of `execl` reads no argument after the null pointer.
+#include <unistd.h>
+
+int main(int argc, char **argv) {
+  return execl("/bin/ls", "ls", argc > 1 ? "-l" : NULL, NULL);
+}
