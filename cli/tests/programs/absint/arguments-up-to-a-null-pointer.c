@@ -4,6 +4,6 @@
 // Even the first passes see that the model of `execl` reads no argument after the null pointer.
 #include <unistd.h>
 
-int main(int argc, char **argv) {
-  return execl("/bin/ls", "ls", argc > 1 ? "-l" : NULL, NULL);
+int main(void) {
+  return execl("/bin/ls", "ls", "-l", "-a", NULL);
 }
