@@ -10,6 +10,8 @@ use crate::dictionary::Dictionary;
 
 /// The most missing paths of one run that are created.
 const MAX_PATHS: usize = 4;
+/// The binary logarithms of the usual sizes of a buffer for a line.
+const BUFFER_EXPONENTS: std::ops::RangeInclusive<u32> = 5..=12;
 /// The value of a new option or variable, and the contents of a new file.
 const VALUE: &[u8] = b"1";
 const CONTENTS: &[u8] = b"a\n";
@@ -19,6 +21,8 @@ const CONTENTS: &[u8] = b"a\n";
 #[derive(Default)]
 pub(crate) struct Prober {
     failed_sites: FxHashSet<CallSite>,
+    /// Whether a test case with standard input has been given lines that just fill a buffer.
+    has_tried_full_lines: bool,
     /// Whether an allocation may fail.
     pub(crate) fails_allocations: bool,
 }
@@ -41,6 +45,9 @@ impl Prober {
         let (options, variables) = dictionary.learn(observations);
         variants.extend(options.iter().map(|option| with_option(case, option, VALUE)));
         variants.extend(variables.iter().map(|name| with_variable(case, name, VALUE)));
+        if !case.input.is_empty() && !std::mem::replace(&mut self.has_tried_full_lines, true) {
+            variants.extend(with_full_lines(case));
+        }
         for (site, call) in self.failing_calls(observations) {
             if self.failed_sites.insert(*site) || is_sample {
                 variants.push(TestCase { failure: Some(call.clone()), ..case.clone() });
@@ -60,6 +67,17 @@ impl Prober {
             fails_allocations || !concrete_libc::is_allocation(&call.function)
         })
     }
+}
+
+/// Copies of `case` whose standard input starts with a line as long as a power of two, with or without
+/// its newline and a terminator. A buffer that doubles is full at those lengths, and random changes
+/// seldom hit one exactly.
+fn with_full_lines(case: &TestCase) -> impl Iterator<Item = TestCase> {
+    let lengths = BUFFER_EXPONENTS.flat_map(|exponent| (1 << exponent) - 2..=1 << exponent);
+    lengths.map(|length| {
+        let input = [&vec![b'x'; length][..], b"\n", &case.input].concat();
+        TestCase { input: input.into(), ..case.clone() }
+    })
 }
 
 /// A copy of `case` with a new file system entry at `path`. A new file gets the bytes of standard
