@@ -231,7 +231,7 @@ impl Numbers {
 
     /// The bounds of each symbol by its range and by each single inequality. They may be empty if the
     /// state is infeasible.
-    pub fn tightened(&self) -> Vec<Interval> {
+    pub(crate) fn tightened(&self) -> Vec<Interval> {
         let mut all = Vec::from_iter(self.ranges.iter().map(|range| range.interval));
         for relation in &self.relations {
             let slack = -self.interval(relation).low;

@@ -22,15 +22,9 @@ impl Cost {
     pub const TRANSFER: Self = Self(2_300);
     /// Publishing the result of a pass, for each node.
     pub const PUBLISHED_NODE: Self = Self(320);
-    /// A unit of the work that the memory domain counts.
-    pub const MEMORY_WORK: Self = Self(280);
-    /// A transfer of the memory domain, for each constraint and object of the state.
-    pub const MEMORY_STATE: Self = Self(4);
-    /// A join of the memory domain, for each constraint and object.
-    pub const MEMORY_JOIN: Self = Self(33);
-    /// A transfer of the heap domain, for each object and cell of the state.
+    /// A transfer of the memory domain, for each object and cell of the state.
     pub const HEAP_STATE: Self = Self(52);
-    /// A join of the heap domain, for each object and cell.
+    /// A join of the memory domain, for each object and cell.
     pub const HEAP_JOIN: Self = Self(1_300);
     /// Finding the fields at a place of the heap.
     pub const HEAP_PLACE: Self = Self(66);
@@ -38,10 +32,6 @@ impl Cost {
     pub const HEAP_FIELD: Self = Self(160);
     /// A step in the search for a bound of a linear form.
     pub const LINEAR_BOUND: Self = Self(150);
-    /// A transfer of the thread-modular domain.
-    pub const THREAD_TRANSFER: Self = Self(2_100);
-    /// A join of the thread-modular domain.
-    pub const THREAD_JOIN: Self = Self(10_000);
     /// A transfer of the CPA algorithm, with the upkeep of its graph.
     pub const CPA_TRANSFER: Self = Self(3_000);
     /// A comparison or merge of two states of the CPA algorithm.

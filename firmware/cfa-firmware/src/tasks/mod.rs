@@ -156,7 +156,7 @@ impl Tasks {
         edges.retain(|at| startup.binary_search(at).is_err() && module.func_of(*at) != dispatcher);
         let written = |&at: &usize| Some((at, module.graph.edges[at].op.written()?));
         let writes = Vec::from_iter(edges.iter().filter_map(written));
-        // No thread starts another, since the thread-modular analysis could not follow that.
+        // Only the first thread starts the thread of a handler, early if another thread may enable it.
         let in_threads = called_by(module, [primitive(module, Primitive::ThreadBody)], |_| true);
         let is_switched_in_thread = |handler: &Handler| {
             writes.iter().any(|(at, var)| {
