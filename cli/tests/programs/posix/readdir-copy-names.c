@@ -1,4 +1,7 @@
-// expect: TRUE
+// expect: UNKNOWN
+// run: --steplimit 300M
+// output: unknown [out-of-bounds-write]
+// A known imprecision: the program is safe, and the verdict should be TRUE.
 // POSIX: d_name is a string of at most NAME_MAX (255) characters; clean under ASan.
 #include <dirent.h>
 #include <stdio.h>

@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// output: unknown [assertion]
 // run: --preset absint --checks assertions
 #include <assert.h>
 #include <pthread.h>

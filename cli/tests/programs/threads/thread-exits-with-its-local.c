@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// output: unknown [use-after-scope]
 // run: --preset absint --checks memory
 #include <pthread.h>
 static void *work(void *unused) {
