@@ -17,7 +17,6 @@ use super::{Expansion, Extent};
 use crate::aliases::target_of;
 use crate::caller::fail;
 use crate::conditions::assigns;
-use crate::format::literal_format;
 use crate::intrinsics::choose;
 use crate::{Caller, Literal, names};
 
@@ -199,14 +198,19 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         Some(())
     }
 
-    /// The member of `ENDLESS_DEVICES`, such as `/dev/zero`, that the call opens by a literal path,
-    /// if any.
+    /// A member of `ENDLESS_DEVICES`, such as `/dev/zero`, whose name may flow to the path that the
+    /// call opens.
     fn opened_device(&self) -> Option<&'static str> {
-        if !OPENING.contains(&target_of(self.name)) {
+        let function = target_of(self.name);
+        if !OPENING.contains(&function) {
             return None;
         }
-        let path = self.call.args.iter().find_map(|&arg| literal_format(self.call.ast, arg))?;
-        ENDLESS_DEVICES.into_iter().find(|device| device.as_bytes() == path)
+        let &path = self.call.args.get(usize::from(function == "openat"))?;
+        let paths = self.out.possible_formats(path).literals;
+        ENDLESS_DEVICES.into_iter().find(|device| {
+            let units = Vec::from_iter(device.bytes().map(i128::from));
+            paths.iter().any(|path| path.units == units)
+        })
     }
 
     /// Whether the format at an argument position may contain `%m`, which prints `strerror(errno)`.
