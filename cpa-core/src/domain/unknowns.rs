@@ -24,6 +24,15 @@ pub trait Unknowns {
     /// Ends a round, in which each stale unit was analysed. That may make further units stale.
     fn end_round(&mut self) {}
 
+    /// Lets the following analyses rely on a [`Hypothesis`] at any edge other than the `refuted`.
+    fn allow_hypotheses(&mut self, _refuted: &[cfa::EdgeId]) {}
+
+    /// Forbids hypotheses again, and returns those that analyses have relied on. The units of these
+    /// analyses become stale, so that the next fixpoint holds without any hypothesis.
+    fn retract_hypotheses(&mut self) -> Vec<super::Hypothesis> {
+        Vec::new()
+    }
+
     /// How often the domain has begun to track a new kind of fact. States from before that lack it.
     fn refinements(&self) -> usize {
         0

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What a domain supposes about a pointer or a call where the rules of C give no bound.
+//!
+//! ```c
+//! cell->as.number = 7;        // elsewhere, in the same union
+//! cell->as.next->mark = 1;    // hypothesis: `cell->as.next` holds a pointer
+//! ```
+//!
+//! Without the hypothesis, the store might change any object. A check that holds under hypotheses
+//! is *conditional*, which never counts as proved.
+
+use cfa::EdgeId;
+
+use super::Origin;
+
+/// A statement about what one operation may reach, which the analysis relies on but has not proved.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Hypothesis {
+    /// The operation in the user's code.
+    pub edge: EdgeId,
+    /// What is supposed of the operation.
+    pub kind: HypothesisKind,
+    /// The operation that makes the hypothesis necessary, such as the store of a number.
+    pub cause: EdgeId,
+    /// The *known* objects and functions of the pointer: those whose addresses flow to it.
+    pub objects: Vec<Origin>,
+}
+
+/// The form of a [`Hypothesis`].
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum HypothesisKind {
+    /// The pointer that the operation reads from memory is no number: it is null, indeterminate,
+    /// or derived from the address of a known object.
+    HoldsPointer,
+    /// The access through a pointer reaches no object of the program other than the known ones.
+    ReachesKnownObjects,
+    /// The call through a pointer reaches one of the known functions.
+    CallsKnownFunction,
+    /// The code that is not analysed overwrites no pointer to an object of the program, and frees
+    /// no such object.
+    KeepsPointers,
+}
