@@ -12,6 +12,7 @@ use cpa_core::{Cx, Invariants, Stop, Workers};
 use rustc_hash::FxHashSet;
 
 use crate::blocks::Functions;
+use crate::conditional::CopyFixpoint;
 use crate::erased::{AnyDomain, State};
 use crate::findings::{Findings, Log, Visit};
 use crate::iterator::{Pass, Watched};
@@ -62,6 +63,10 @@ pub struct Analyser<D: ?Sized> {
     pub(crate) functions: Arc<Functions>,
     /// The fixpoint of the last pass, if that has found one for the whole program.
     fixpoint: Option<Solver>,
+    /// The fixpoint under hypotheses from which the next pass continues.
+    pub(crate) started: Option<Solver>,
+    /// `None` unless the domain may state hypotheses.
+    pub(crate) copy_fixpoint: Option<CopyFixpoint>,
     pub(crate) findings: Findings,
     steps: u64,
     self_check: Option<Arc<SelfCheck>>,
@@ -73,7 +78,7 @@ pub struct Analyser<D: ?Sized> {
     pub(crate) ignored: BTreeSet<PointId>,
     /// The abstract domain. This must be the last field, so that its type can be
     /// [erased](Self::erased).
-    domain: D,
+    pub(crate) domain: D,
 }
 
 impl<D: Interpretable> Analyser<D> {
@@ -90,6 +95,8 @@ impl<D: Interpretable> Analyser<D> {
         let functions = Functions::new(domain.cfg().clone());
         Self {
             fixpoint: None,
+            started: None,
+            copy_fixpoint: None,
             findings: Findings::new(&functions.cfg),
             domain,
             functions: Arc::new(functions),
@@ -194,6 +201,8 @@ impl<D: ?Sized> Analyser<D> {
             domain,
             functions: Arc::clone(&self.functions),
             fixpoint: None,
+            started: None,
+            copy_fixpoint: None,
             findings: self.findings.clone(),
             steps: 0,
             self_check: self.self_check.clone(),
@@ -304,16 +313,33 @@ impl Analyser<dyn AnyDomain> {
             resume(self, cx, &fixpoint, precision)?;
             return Ok(Exports::nothing());
         }
-        let mut solver = Solver::new(&mut self.domain, precision);
-        let store = self.store.clone().filter(|_| precision.extent == Extent::Whole);
-        if let Some(store) = &store {
-            store.restore(&mut self.domain, &mut solver);
+        if let Some(mut solver) = self.started.take() {
+            solver.units.unknowns(&mut self.domain).retract_hypotheses();
+            return self.solve(cx, solver, precision, request);
         }
+        let solver = self.start(precision);
         let exports = self.solve(cx, solver, precision, request)?;
-        if let (Some(store), Some(fixpoint)) = (store, &self.fixpoint) {
-            store.save(&self.domain, fixpoint);
+        if let Some(fixpoint) = &self.fixpoint {
+            self.save(fixpoint);
         }
         Ok(exports)
+    }
+
+    /// Begins a pass, from a saved fixpoint if there is one for `precision`.
+    pub(crate) fn start(&mut self, precision: Precision) -> Solver {
+        let mut solver = Solver::new(&mut self.domain, precision);
+        if let Some(store) = self.store.as_ref().filter(|_| precision.extent == Extent::Whole) {
+            store.restore(&mut self.domain, &mut solver);
+        }
+        solver
+    }
+
+    /// Saves `fixpoint` for a later run, if it is that of a pass with one precision everywhere.
+    pub(crate) fn save(&self, fixpoint: &Solver) {
+        let is_uniform = fixpoint.precision.extent == Extent::Whole && fixpoint.focus.is_none();
+        if let Some(store) = self.store.as_ref().filter(|_| is_uniform) {
+            store.save(&self.domain, fixpoint);
+        }
     }
 
     /// Lets `solver` find a fixpoint, with the extent and the limits of `precision`, and adds its
@@ -325,14 +351,35 @@ impl Analyser<dyn AnyDomain> {
         precision: Precision,
         request: &Request,
     ) -> Result<Exports, Stop> {
-        let (watched, is_modular) = (&self.watched(request), precision.extent == Extent::Modular);
+        let is_modular = precision.extent == Extent::Modular;
+        let result = self.run_solver(cx, &mut solver, precision, request);
+        if !self.domain.is_valid() {
+            return cx.check().map(|()| Exports::nothing());
+        }
+        if !is_modular {
+            result.clone()?;
+        }
+        let exports = self.conclude(cx, solver.log(), request)?;
+        self.fixpoint = (!is_modular).then_some(solver);
+        result.map(|()| exports)
+    }
+
+    /// Analyses the stale units of `solver` until none is left.
+    pub(crate) fn run_solver(
+        &mut self,
+        cx: &Cx,
+        solver: &mut Solver,
+        precision: Precision,
+        request: &Request,
+    ) -> Result<(), Stop> {
+        let watched = &self.watched(request);
         let open = match precision.extent {
             Extent::Modular | Extent::Whole => BTreeSet::new(),
             Extent::OpenResumed | Extent::OpenAfresh => self.open_functions(),
         };
         let operations = self.functions.cfg.checked().flow.size().max(1) as u64;
         let mut pass =
-            Pass::new(cx, &mut self.domain, &self.functions, &self.findings, &mut solver, watched);
+            Pass::new(cx, &mut self.domain, &self.functions, &self.findings, solver, watched);
         pass.last_step =
             precision.max_steps.min(precision.max_steps_per_operation.saturating_mul(operations));
         // If no open check is known, the wanted proof may lie anywhere.
@@ -340,21 +387,12 @@ impl Analyser<dyn AnyDomain> {
             pass.solver.precision = PRECISE;
             pass.focus_on(open, precision);
         }
-        let result =
-            if is_modular { pass.solve_modularly() } else { pass.solve(self.forks.as_mut()) };
+        let result = if precision.extent == Extent::Modular {
+            pass.solve_modularly()
+        } else {
+            pass.solve(self.forks.as_mut())
+        };
         self.steps += pass.steps();
-        if !self.domain.is_valid() {
-            return cx.check().map(|()| Exports::nothing());
-        }
-        if !is_modular {
-            result.clone()?;
-        }
-        let mut log = Log::default();
-        for last in solver.units.ids().filter_map(|unit| solver.units[unit].last.as_ref()) {
-            log.add(&last.log);
-        }
-        let exports = self.conclude(cx, log, request)?;
-        self.fixpoint = (!is_modular).then_some(solver);
-        result.map(|()| exports)
+        result
     }
 }

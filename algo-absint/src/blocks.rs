@@ -15,6 +15,7 @@ use petgraph::graph::DiGraph;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::interrupts::OptionalCall;
+use crate::orders::{EarlyOperand, EarlyOperands};
 
 /// The maximum number of basic blocks of an innermost loop that counts as small.
 const SMALL_LOOP: usize = 24;
@@ -34,6 +35,8 @@ pub(crate) struct Block {
     pub(crate) is_join: bool,
     /// The call of a dispatcher that the branch of the block only makes optional.
     pub(crate) optional_call: Option<OptionalCall>,
+    /// The operands of later blocks that a compiler may as well evaluate before this block.
+    pub(crate) early_operands: Vec<Body>,
     /// Whether the block is a join only because of such a call, and so merges no states.
     pub(crate) follows_optional_call: bool,
     /// If the block is a loop head, the position just after the last block of the loop.
@@ -45,7 +48,7 @@ pub(crate) struct Block {
     pub(crate) live: Vec<VarId>,
 }
 
-/// The blocks of a function; the first one is its entry.
+/// The blocks of a function, or of an operand in it; the first one is the entry.
 #[derive(Debug)]
 pub(crate) struct Body {
     pub(crate) func: FuncId,
@@ -73,6 +76,7 @@ pub(crate) struct Functions {
     start: OnceLock<Body>,
     loop_heads: OnceLock<BTreeSet<NodeId>>,
     pub(crate) calls: CallGraph,
+    pub(crate) early_operands: EarlyOperands,
 }
 
 impl Functions {
@@ -86,7 +90,7 @@ impl Functions {
         let operations = edges.iter().map(|&at| (cfg.func_of(cfg.edge(at).src), &cfg.edge(at).op));
         let calls = CallGraph::from_operations(cfg.funcs().len(), operations);
         let bodies = cfg.funcs().iter().map(|_| OnceLock::new()).collect();
-        Self {
+        let mut functions = Self {
             cfg,
             leaving,
             entering,
@@ -94,7 +98,22 @@ impl Functions {
             start: OnceLock::new(),
             loop_heads: OnceLock::new(),
             calls,
+            early_operands: EarlyOperands::default(),
+        };
+        if let Cfg::Module(checked) = &functions.cfg {
+            functions.early_operands = functions.find_early_operands(checked);
         }
+        functions
+    }
+
+    /// The reachable edges that leave `node`.
+    pub(crate) fn leaving(&self, node: NodeId) -> &[EdgeId] {
+        &self.leaving[node.index()]
+    }
+
+    /// Whether `edge` can be reached.
+    pub(crate) fn has_edge(&self, edge: EdgeId) -> bool {
+        self.leaving(self.cfg.edge(edge).src).contains(&edge)
     }
 
     /// Whether a small loop divides a variable or shifts it to the right, as one over the digits of a number does. The
@@ -183,7 +202,7 @@ impl Functions {
     }
 
     pub(crate) fn body(&self, func: FuncId) -> &Body {
-        self.bodies[func.index()].get_or_init(|| self.blocks_from(self.entry(func)))
+        self.bodies[func.index()].get_or_init(|| self.blocks_from(self.entry(func), None))
     }
 
     /// The body of `func` or, for `None`, the blocks from the start of the program: first the
@@ -191,11 +210,12 @@ impl Functions {
     pub(crate) fn body_or_start(&self, func: Option<FuncId>) -> &Body {
         match func {
             Some(func) => self.body(func),
-            None => self.start.get_or_init(|| self.blocks_from(self.cfg.start())),
+            None => self.start.get_or_init(|| self.blocks_from(self.cfg.start(), None)),
         }
     }
 
-    fn blocks_from(&self, start: NodeId) -> Body {
+    /// The blocks from `start` up to the end of its function, or of the `operand` that starts there.
+    fn blocks_from(&self, start: NodeId, operand: Option<&EarlyOperand>) -> Body {
         let (cfg, func) = (&self.cfg, self.cfg.func_of(start));
         let body = cfg.func(func).body.expect("called functions have bodies");
         let (mut blocks, mut positions) = (Vec::<Block>::new(), FxHashMap::from_iter([(start, 0)]));
@@ -205,6 +225,9 @@ impl Functions {
             let next: Vec<NodeId> = loop {
                 match self.leaving[end.index()][..] {
                     [] => break Vec::new(),
+                    [first, ..] if operand.is_some_and(|it| !it.edges.contains(&first)) => {
+                        break Vec::new();
+                    }
                     [at] => {
                         let edge = cfg.edge(at);
                         edges.push(at);
@@ -212,6 +235,7 @@ impl Functions {
                         if self.entering[end.index()] > 1
                             || [start, body.entry, body.exit].contains(&end)
                             || matches!(edge.op, Op::Call { .. })
+                            || self.early_operands.contains_key(&end)
                         {
                             break vec![end];
                         }
@@ -246,6 +270,8 @@ impl Functions {
             };
             let successors = next.into_iter().map(&mut position).collect();
             let is_join = self.entering[node.index()] > 1;
+            let early = self.early_operands.get(&node).into_iter().flatten();
+            let early = early.filter(|inner| operand.is_none_or(|outer| inner.is_within(outer)));
             blocks.push(Block {
                 node,
                 edges,
@@ -253,6 +279,7 @@ impl Functions {
                 successors,
                 is_join,
                 optional_call: None,
+                early_operands: early.map(|it| self.blocks_from(it.entry, Some(it))).collect(),
                 follows_optional_call: false,
                 loop_end: None,
                 parent: None,

@@ -12,6 +12,7 @@ use cpa_core::{
 use steps::Cost;
 
 use crate::analyser::Request;
+use crate::conditional::ConditionalResult;
 use crate::erased::AnyDomain;
 use crate::lines::{LineStates, Lines};
 use crate::{Alarm, Analyser, Extent, PRECISIONS, Precision, Reachable};
@@ -19,6 +20,9 @@ use crate::{Alarm, Analyser, Extent, PRECISIONS, Precision, Reachable};
 /// The number of the pass that exports loop invariants: the first with all kinds of facts about the
 /// whole program.
 pub const INVARIANT_PASS: usize = 3;
+
+/// The name, in statistics, of the part of a pass that follows its result under hypotheses.
+const RETRACTION: &str = "without hypotheses";
 
 /// The combined results of all passes up to a given pass. [`AbstractInterpreter`] publishes one in
 /// its [`Facts`] after each pass.
@@ -81,6 +85,8 @@ pub struct Wanted {
     pub all_passes: bool,
     /// Whether the [`INVARIANT_PASS`] exports loop invariants.
     pub invariants: bool,
+    /// Whether the passes over the whole program also publish a [`ConditionalResult`].
+    pub hypotheses: bool,
     /// The lines at which each pass describes its states.
     pub lines: Option<Lines>,
 }
@@ -170,7 +176,10 @@ impl AbstractInterpreter {
         };
         // No later pass would find code on the lines either.
         self.wanted.all_passes &= lines.is_none() || !request.described.is_empty();
-        let (invariants, mut states, ended) = match analyser.pass(cx, precision, &request) {
+        if precision.extent == Extent::Whole && self.wanted.hypotheses {
+            self.publish_conditional_result(cx, precision, &request)?;
+        }
+        let (invariants, mut states, ended) = match self.analyser.pass(cx, precision, &request) {
             Ok(exports) => (exports.invariants, exports.described, Ok(())),
             Err(stop) if precision.extent == Extent::Modular => {
                 (Invariants::new(), LineStates::new(), Err(stop))
@@ -183,6 +192,26 @@ impl AbstractInterpreter {
         }
         self.publish(cx, passes, invariants, states);
         ended
+    }
+
+    /// Begins a pass under hypotheses, and publishes the result if it needs any or replaces an earlier
+    /// result.
+    fn publish_conditional_result(
+        &mut self,
+        cx: &mut Cx,
+        precision: Precision,
+        request: &Request,
+    ) -> Result<(), Stop> {
+        if let Some(result) = self.analyser.solve_under_hypotheses(cx, precision, request)? {
+            steps::charge(Cost::PUBLISHED_NODE, self.analyser.functions.cfg.node_count());
+            self.facts.publish(Arc::new(result));
+            cx.report(&Progress::Interpreted { passes: self.next });
+            cx.report(&Progress::Interpreting { pass: RETRACTION });
+        } else if self.facts.results::<ConditionalResult>().next().is_some() {
+            let result = ConditionalResult::without_hypotheses(self.analyser.reachable());
+            self.facts.publish(Arc::new(result));
+        }
+        Ok(())
     }
 
     /// Publishes the findings so far as the result of the pass with a number.

@@ -252,6 +252,7 @@ impl<'p> Pass<'p> {
         let (block, cfg) = (&body.blocks[position], self.cfg);
         self.poll()?;
         self.watch(block.node, &states);
+        self.evaluate_early(&block.early_operands, &states)?;
         let (mut next, mut taken) = (Vec::new(), 0);
         for &edge in &block.edges {
             self.transfers += states.len() as u64;

@@ -26,6 +26,8 @@
 //! | `blocks`, `iterator` | control flow and liveness; trace partitioning and unrolling |
 //! | `fixpoint`, `candidate` | loop invariants; when to join and when to widen |
 //! | `calls`, `inlining` | how a call is analysed |
+//! | `orders` | operands that a compiler may evaluate before those to their left |
+//! | `conditional` | results under hypotheses |
 //! | `units`, `solver` | the entry states and summaries of functions; their fixpoint |
 //! | `modular`, `focus` | the first pass; more precision where checks are open |
 //! | `rounds`, `forks`, `saved` | rounds on several threads; their merge; fixpoints for later runs |
@@ -40,6 +42,7 @@ mod analyser;
 mod blocks;
 mod calls;
 mod candidate;
+mod conditional;
 mod configurable;
 mod engine;
 mod erased;
@@ -53,6 +56,7 @@ mod iterator;
 mod lines;
 mod memoization;
 mod modular;
+mod orders;
 mod precision;
 mod rankings;
 mod reachable;
@@ -65,6 +69,7 @@ mod threads;
 mod units;
 
 pub use analyser::Analyser;
+pub use conditional::ConditionalResult;
 pub use configurable::{ModuleCpa, ModuleState};
 pub use cpa_core::domain::Cause;
 pub use engine::{AbstractInterpreter, INVARIANT_PASS, PassResult, Wanted};

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Where executions can get: among the points of a module, and in a program that is built from it.
 
-use cfa::{CheckedModule, EdgeId, Link, LinkKind, NodeId, Op, PointId, Program};
+use cfa::{CheckedModule, EdgeId, Link, LinkKind, NodeId, Op, PointId, Program, Span};
 use cpa_core::domain::Cfg;
 use fixedbitset::FixedBitSet;
+use itertools::Itertools;
+use rustc_hash::FxHashSet;
 
 use crate::blocks::Functions;
 use crate::findings::Findings;
@@ -14,6 +16,7 @@ use crate::findings::Findings;
 pub struct Reachable {
     points: FixedBitSet,
     evidence: Evidence,
+    early_operands: FixedBitSet,
 }
 
 /// The reachability results of the passes, in terms of the code that they analysed: a module or a
@@ -83,7 +86,8 @@ impl Findings {
                 unreachable!("the evidence is about this code")
             }
         };
-        Reachable { points: connected_points(functions.cfg.checked(), is_excluded), evidence }
+        let points = connected_points(functions.cfg.checked(), is_excluded);
+        Reachable { points, evidence, early_operands: functions.indices_of_early_operands() }
     }
 }
 
@@ -108,6 +112,19 @@ fn connected_points(checked: &CheckedModule, is_excluded: impl Fn(PointId) -> bo
 }
 
 impl Reachable {
+    /// The source spans of the operations of `checked` that may be executed.
+    pub fn executed_spans(&self, checked: &CheckedModule) -> FxHashSet<Span> {
+        let links = checked.flow.links().iter();
+        let taken = links.filter(|link| link.kind != LinkKind::Skip && self.takes(link));
+        taken.map(|link| checked.edge(link.edge).span).dedup().collect()
+    }
+
+    /// Whether the operands with an `index` in [`CheckedModule::unsequenced`] have also been analysed
+    /// with the right one first. Then no proof in that operand depends on a check in the others.
+    pub fn covers_both_orders(&self, index: usize) -> bool {
+        self.early_operands.contains(index)
+    }
+
     /// Whether an execution may reach the point.
     pub fn reaches(&self, point: PointId) -> bool {
         self.points.contains(point.index())

@@ -14,6 +14,7 @@ use cpa_core::{PartitionKey, Stop};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::erased::{AnyDomain, State};
+use crate::findings::Log;
 use crate::fixpoint::Seeds;
 use crate::focus::Focus;
 use crate::inlining::Costs;
@@ -86,6 +87,15 @@ impl Solver {
             focus,
             analyses,
         }
+    }
+
+    /// What the latest analyses of all units have recorded.
+    pub(crate) fn log(&self) -> Log {
+        let mut log = Log::default();
+        for last in self.units.ids().filter_map(|unit| self.units[unit].last.as_ref()) {
+            log.add(&last.log);
+        }
+        log
     }
 }
 

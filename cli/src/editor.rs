@@ -179,7 +179,8 @@ fn severity(summary: &Summary, result: &CheckResult) -> Option<Severity> {
         Status::Violated(_) => Some(Severity::Violated),
         Status::Unknown(_) | Status::Bounded(_) if is_suspect => Some(Severity::Suspect),
         Status::Unknown(_) | Status::Bounded(_) => Some(Severity::Open),
-        Status::Blocked(_) | Status::Proved | Status::Dead | Status::Unreachable => None,
+        Status::Conditional { .. } | Status::Blocked(_) => None,
+        Status::Proved | Status::Dead | Status::Unreachable => None,
     }
 }
 

@@ -31,15 +31,18 @@ pub enum CheckKind {
     Fault(Fault),
     /// Reaching the described construct, which cannot be checked for run-time errors.
     Unsupported(cfa::Construct),
+    /// An execution in which a [hypothesis](crate::domain::Hypothesis) is false. Only reports have
+    /// such checks.
+    Hypothesis,
 }
 
 impl CheckKind {
-    /// The category; `None` for an unsupported construct.
+    /// The category; `None` for an unsupported construct or a hypothesis.
     pub fn category(&self) -> Option<Category> {
         match self {
             CheckKind::Call(_) | CheckKind::Label(_) => Some(Category::Assertions),
             CheckKind::Fault(fault) => Some(fault.category()),
-            CheckKind::Unsupported(_) => None,
+            CheckKind::Unsupported(_) | CheckKind::Hypothesis => None,
         }
     }
 

@@ -6,11 +6,12 @@
 //! result has no garbage, and its numbering depends only on its structure. So a state includes
 //! another one if their join is equal to it.
 
+mod guesses;
+
 use cfa::BinOp;
 use cpa_core::domain::Detail;
-use itertools::Itertools;
 use mem_numbers::form::Form;
-use mem_numbers::generalisation::{Effort, Generalisation, Guesses, Purpose, Witness};
+use mem_numbers::generalisation::{Effort, Generalisation, Purpose, Witness};
 use mem_numbers::numbers::{FAR, HUGE};
 use mem_unknowns::Heap;
 use mem_values::flags::Flags;
@@ -18,12 +19,9 @@ use mem_values::targets::Class;
 use numeric::Interval;
 use steps::Cost;
 
-use crate::cells::{Segment, joined_segments};
+use crate::cells::joined_segments;
 use crate::concurrency::Ghost;
 use crate::state::{Cell, Frame, Object, ObjectIndex, Operation, Pending, Sharing, State, Value};
-
-/// The most distances between pointers for which a join looks for bounds.
-const MAX_DISTANCES: usize = 6;
 
 /// The spare capacity for cells that is reserved in the result of a join.
 const SPARE_CELLS: usize = 6;
@@ -35,11 +33,6 @@ const CHANGES_PER_ITEM: usize = 3;
 const PREPAID_ROUNDS: usize = 2;
 /// The number of widenings after which a loop invariant gets no further cells.
 const LAST_NEW_CELL: u32 = 3;
-/// The distances in bytes by which a pointer is guessed to leave its object at most. Code that copies
-/// in blocks overshoots a little, and a pointer within the greatest distance cannot wrap around.
-const OVERSHOOTS: [i128; 3] = [0, 64, 1 << 53];
-/// The number of bytes after a pointer that are guessed to lie within its string or object.
-const LOOKAHEAD: i128 = 2;
 
 /// What an object of a joined state corresponds to in one operand of the join.
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -111,11 +104,7 @@ impl State {
         join.cells();
         let segments = joined_segments([a, b], purpose, &mut join.forms);
         let operations = join.operations();
-        let guesses = Guesses {
-            inequalities: join.bounds_of_cursors(&frames),
-            differences: join.distances(),
-            thresholds: join.thresholds(&frames, &segments),
-        };
+        let guesses = join.guesses(&frames, &segments);
         let Join { forms, pairs, objects, mut matches, .. } = join;
         let mut result = Self {
             unit: a.unit,
@@ -587,118 +576,6 @@ impl Join<'_> {
         self.pairs.push(pair);
         self.objects.push(result);
         ObjectIndex(self.objects.len() as u32 - 1)
-    }
-
-    /// Inequalities that later checks are likely to need: a pointer lies within its string or else
-    /// within its object, and so does the character that a loop reads at an index.
-    fn bounds_of_cursors(&self, frames: &[Frame]) -> Vec<Form> {
-        let mut guesses = Vec::new();
-        if matches!(self.purpose, Purpose::Inclusion(_)) || self.purpose.widenings() > Some(1) {
-            return guesses;
-        }
-        let cells = self.matches.iter().map(|found| found.cell.value);
-        let values = Vec::from_iter(frames.iter().flatten().map(|entry| entry.1).chain(cells));
-        for value in values.iter().filter(|value| value.form.as_constant().is_none()) {
-            let Some(index) = value.object else { continue };
-            let object = &self.objects[index.index()];
-            let is_loop = matches!(self.purpose, Purpose::Widen(_));
-            let end = object.terminator.or((!is_loop).then_some(object.room));
-            guesses.extend(end.and_then(|end| value.form.minus(&end)));
-            guesses.extend(object.before.plus(1, &value.form).map(|offset| offset.negated()));
-        }
-        if !matches!(self.purpose, Purpose::Widen(_)) {
-            return guesses;
-        }
-        let is_index = |value: &&Value| value.object.is_none() && self.forms.has_moved(&value.form);
-        for (object, pair) in self.objects.iter().zip(&self.pairs) {
-            let (Some(end), Side::Object(own, shift)) = (object.terminator, pair[1]) else {
-                continue;
-            };
-            let is_read = |cell: &&Cell| cell.object == own && cell.value.bytes() == 1;
-            let Some(last) = self.sides[1].cells.iter().rfind(is_read) else { continue };
-            // The iteration has read at `start + index`, and then advanced the index by one.
-            let excess = |index: &Value| {
-                let earlier = self.forms.instance(1, &index.form)?.shifted(-1);
-                let start = last.offset.minus(&shift)?.minus(&earlier)?;
-                self.forms.translated(1, &start)?.0.plus(1, &index.form)?.minus(&end)
-            };
-            guesses.extend(values.iter().filter(is_index).filter_map(excess));
-        }
-        guesses
-    }
-
-    /// Orders between the values of the result, of the form `lesser - greater`, that the join tries to keep.
-    /// With high effort, pointers lie within their objects and strings, and indices below sizes.
-    fn thresholds(&self, frames: &[Frame], segments: &[Segment]) -> Vec<Form> {
-        let mut thresholds = Vec::new();
-        if matches!(self.purpose, Purpose::Inclusion(_)) {
-            return thresholds;
-        }
-        let cells = self.matches.iter().map(|found| found.cell.value);
-        let values = frames.iter().flatten().map(|entry| entry.1).chain(cells);
-        thresholds.extend(values.clone().filter_map(|value| self.excess_of_element(value)));
-        if self.heap.detail < Detail::Modes {
-            return thresholds;
-        }
-        let values = values.filter(|value| value.ty.bits > 8 || self.purpose != Purpose::Merge);
-        let ends = segments.iter().filter_map(|segment| Some((None, segment.length()?)));
-        let values =
-            Vec::from_iter(values.map(|value| (value.object, value.form)).chain(ends).unique());
-        let is_merge = self.purpose == Purpose::Merge;
-        for &(object, form) in &values {
-            if form.as_constant().is_some() || is_merge && !self.forms.differs(&form) {
-                continue;
-            }
-            if let Some(object) = object.map(|index| &self.objects[index.index()]) {
-                for end in object.terminator.into_iter().chain([object.room]) {
-                    thresholds.extend(
-                        (0..=if is_merge { LOOKAHEAD } else { 1 })
-                            .rev()
-                            .filter_map(|ahead| form.shifted(ahead).minus(&end)),
-                    );
-                }
-                for overshoot in OVERSHOOTS {
-                    thresholds.extend(form.shifted(-overshoot).minus(&object.room));
-                    thresholds.extend(form.shifted(overshoot).negated().minus(&object.before));
-                }
-            } else {
-                thresholds.push(form.negated());
-            }
-            for (_, other) in values.iter().filter(|other| other.0 == object && other.1 != form) {
-                // The constants that matter for a number are among its landmarks.
-                if object.is_none() && other.as_constant().is_some() {
-                    continue;
-                }
-                let Some(difference) = form.minus(other) else { continue };
-                for order in [difference, difference.negated()] {
-                    thresholds.extend([order.shifted(1), order]);
-                }
-            }
-        }
-        thresholds.into_iter().unique().collect()
-    }
-
-    /// If `pointer` moves over an array of elements larger than a byte, as the top of a stack does: by how
-    /// many bytes its element reaches beyond the end of the object.
-    fn excess_of_element(&self, pointer: Value) -> Option<Form> {
-        let (object, size) = (&self.objects[pointer.object?.index()], pointer.form.content());
-        if size < 2 {
-            return None;
-        }
-        pointer.form.shifted(size).minus(&object.room)
-    }
-
-    /// Differences between pointers in cells that point into the same object, as forms for which
-    /// the join seeks bounds. Empty for inclusion tests and later widenings.
-    fn distances(&self) -> Vec<Form> {
-        if matches!(self.purpose, Purpose::Inclusion(_)) || self.purpose.widenings() > Some(0) {
-            return Vec::new();
-        }
-        let pointers =
-            self.matches.iter().map(|found| found.cell.value).filter(|it| it.object.is_some());
-        let pairs = pointers.tuple_combinations().filter(|(one, other)| one.object == other.object);
-        let distances = pairs.filter_map(|(one, other)| one.form.minus(&other.form));
-        distances.filter(|distance| distance.terms().len() > 1).take(MAX_DISTANCES).collect()
     }
 
     /// Matches the cells of all pairs of objects, which may lead to more pairs.

@@ -53,7 +53,7 @@
 //! | `join` | anti-unification |
 //! | `keys`, `units` | the calls that share a unit; the entry and exit states of functions |
 //! | `forks`, `saved` | the merge of copies of the fixpoint; its use for an edited program |
-//! | `unanalysed` | code that is not analysed |
+//! | `unanalysed`, `hypotheses` | code that is not analysed; what is supposed where C gives no bound |
 //! | `export` | states as text, and as conditions |
 //! | `membership` | for the self-check: the meaning of states |
 
@@ -63,6 +63,7 @@ mod domain;
 mod export;
 mod fields;
 mod forks;
+mod hypotheses;
 mod join;
 mod keys;
 mod membership;

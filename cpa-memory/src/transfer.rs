@@ -8,10 +8,10 @@ use cfa::{
 };
 use cfa_analysis::stack_slots::slot_of;
 use cfa_analysis::{Damage, Interference};
-use cpa_core::domain::{Alarms, Detail, Env};
+use cpa_core::domain::{Alarms, Detail, Env, HypothesisKind};
 use mem_numbers::form::Form;
 use mem_numbers::numbers::{Infeasible, Range};
-use mem_unknowns::{Heap, Kind, Site};
+use mem_unknowns::{Heap, Release, Site};
 use mem_values::flags::Flags;
 use mem_values::hull::Values;
 use numeric::Interval;
@@ -181,6 +181,9 @@ impl Transfer<'_, '_> {
                 if may_stray && value.object.is_none() && !is_pointer {
                     value = state.any_number(ty);
                 }
+                if is_pointer && !state.object(object).flags.intersects(Flags::WILD) {
+                    state.suppose_pointer(heap, value);
+                }
                 state.note_selector(
                     heap,
                     Location { object, offset, bytes: value.bytes() },
@@ -208,7 +211,7 @@ impl Transfer<'_, '_> {
             Op::Free { addr } => {
                 let pointer = state.evaluate(heap, addr)?;
                 if let Some(object) = state.check_free(heap, pointer, self.env.alarms)? {
-                    state.release(heap, object, |kind| kind == Kind::Heap);
+                    state.release(heap, object, Release::Heap);
                 }
             }
             Op::Unsupported { construct: Construct::Spawn } if heap.threads.are_analysed => {}
@@ -320,6 +323,16 @@ impl Transfer<'_, '_> {
                 // It is no function, so the call is undefined.
                 return Err(Infeasible);
             }
+            let (object, _) = state.as_pointer(heap, pointer);
+            if !may_be_code && !may_be_rom && state.suppose_known_callee(heap, object) {
+                return Err(Infeasible);
+            }
+        }
+        // The edges that follow a refused call write to its arguments.
+        let is_refused_call = construct.is_call()
+            && !matches!(construct, Construct::InvalidCallee | Construct::Spawn);
+        if is_refused_call && heap.suppose(HypothesisKind::KeepsToArguments, None) {
+            return Ok(());
         }
         if Interference::is_start(construct) {
             heap.note_unanalysed_start();
@@ -403,7 +416,7 @@ impl Transfer<'_, '_> {
             ObjectOp::Close(pointer) => {
                 let pointer = state.evaluate(heap, pointer)?;
                 let (object, _) = state.as_pointer(heap, pointer);
-                state.release(heap, object, |kind| !matches!(kind, Kind::Declared | Kind::Stack));
+                state.release(heap, object, Release::Allocated);
             }
             ObjectOp::When(cond, ref inner) => {
                 let mut selected = state.clone();

@@ -69,13 +69,13 @@ impl<'a> Run<'a> {
             Some(reachable) => continuations(checked, reachable, &open),
             None => Vec::new(),
         };
-        let hiding = hiding_checks(checked, &proved, &open);
+        let interpreted =
+            BTreeSet::<CheckId>::from_iter(self.passes.proved.iter().map(|check| check.id));
+        let hiding = self.hiding(&proved, &open, &interpreted);
         let cut_off = paths.following_within(continuations, |point| !self.may_reach(point));
         let after_access = self.after_unknown_accesses(&paths, &open);
         let results = Vec::from_iter(self.facts.results::<PassResult>());
         let is_left = |point: &&PointId| results.iter().all(|pass| pass.reachable.reaches(**point));
-        let interpreted =
-            BTreeSet::<CheckId>::from_iter(self.passes.proved.iter().map(|check| check.id));
         let (mut doubtful, mut places) = (Vec::new(), BTreeMap::new());
         self.dead.clear();
         for check in proved {
@@ -135,6 +135,44 @@ impl<'a> Run<'a> {
         }
         self.verifier.observer.interpreted(&self.dead, &self.passes.alarms, &self.facts);
         doubtful
+    }
+
+    /// Maps each `proved` check to an `open` one that may hide its failure in another operand. Only the
+    /// proofs of the `interpreted` checks may cover another order of evaluation.
+    fn hiding(
+        &self,
+        proved: &[&'a Check],
+        open: &[&'a Check],
+        interpreted: &BTreeSet<CheckId>,
+    ) -> BTreeMap<CheckId, &'a Check> {
+        let checked = self.decisions.checked;
+        let (interpreted, others): (Vec<&Check>, Vec<&Check>) =
+            proved.iter().partition(|check| interpreted.contains(&check.id));
+        let is_covered = |index| self.reachable().is_some_and(|it| it.covers_both_orders(index));
+        let mut hiding = hiding_checks(checked, &interpreted, open, is_covered);
+        hiding.extend(hiding_checks(checked, &others, open, |_| false));
+        hiding
+    }
+
+    /// Of the checks `holding`, whose targets `reachable` excludes, those that one of the `open` checks
+    /// cuts off, or may hide in another operand.
+    pub(crate) fn blocked_under(
+        &self,
+        reachable: &Reachable,
+        holding: &[&'a Check],
+        open: &[&'a Check],
+    ) -> BTreeSet<CheckId> {
+        let checked = self.decisions.checked;
+        let paths = Paths::new(checked, |point| reachable.reaches(point));
+        let continuations = continuations(checked, reachable, open);
+        let cut_off = paths.following_within(continuations, |point| !reachable.reaches(point));
+        let is_cut_off = |check: &&&Check| {
+            !check.tests.iter().any(|&test| reachable.reaches(test))
+                && check.tests.iter().any(|&test| cut_off.of(test).is_some())
+        };
+        let hidden = hiding_checks(checked, holding, open, |it| reachable.covers_both_orders(it))
+            .into_keys();
+        holding.iter().filter(is_cut_off).map(|check| check.id).chain(hidden).collect()
     }
 
     /// Makes the final decision on which proved checks are reported as blocked. If there is time,

@@ -38,6 +38,7 @@
 //! | `opening` | the turns in which abstract interpretation proves most checks at once, and the searches between them |
 //! | `campaign`, `attribution` | the turns of the search for test cases; the check that a failure of a test case belongs to |
 //! | `threads` | the turns of the analyses of a program that starts threads |
+//! | `hypotheses` | the checks that hold under hypotheses; the tests of these |
 //! | `inspection` | its self-check, and its states at a line |
 //! | `portfolio` | time slicing of stages, one thread each |
 //! | [`engines`] | builds the engine that a configuration describes |
@@ -55,6 +56,7 @@ pub mod domains;
 pub mod engines;
 mod error;
 pub mod features;
+mod hypotheses;
 mod incremental;
 mod inspection;
 mod observer;
@@ -80,6 +82,7 @@ pub use campaign::{CampaignResults, Testing};
 pub use cfa_interp::{Need, PossibleViolation};
 pub use config::Config;
 pub use error::Error;
+pub use hypotheses::Conditional;
 pub use incremental::{IncrementalRun, Record};
 pub use observer::{Activity, Observer, QueryLog, Work};
 pub use results::{

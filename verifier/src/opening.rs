@@ -11,12 +11,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use algo_absint::{Extent, PRECISIONS, PassResult, Reachable};
-use cfa::{Fault, LinkKind, PointId};
+use cfa::{Fault, PointId};
 use cpa_core::domain::Domain;
 use cpa_core::{Check, CheckId, CheckKind, Cx, Outcome, Reason, Stop, Verdict};
 use cpa_memory::MemoryDomain;
-use itertools::Itertools;
-use rustc_hash::FxHashSet;
 use steps::Steps;
 
 use crate::decisions::under_assumptions;
@@ -265,14 +263,8 @@ impl Run<'_> {
                 && !self.decisions.is_concurrent(check)
         }));
         // An operation may be executed on a path that bypasses its guard.
-        let checked = self.decisions.checked;
-        let mut unexecuted = FxHashSet::from_iter(untested.iter().map(|check| check.span));
-        let links = checked.flow.links().iter();
-        let taken = links.filter(|link| link.kind != LinkKind::Skip && reachable.takes(link));
-        for span in taken.map(|link| checked.edge(link.edge).span).dedup() {
-            unexecuted.remove(&span);
-        }
-        let dead = untested.iter().filter(|check| unexecuted.contains(&check.span));
+        let executed = reachable.executed_spans(self.decisions.checked);
+        let dead = untested.iter().filter(|check| !executed.contains(&check.span));
         self.passes.dead.extend(dead.map(|check| check.id));
     }
 

@@ -194,6 +194,7 @@ impl Run<'_> {
         if *outcome.verdict() == Verdict::True {
             self.test_interpreted_proofs()?;
         }
+        let conditional = Arc::clone(&self.hypotheses.conditional);
         let Run { decisions, mut searches, dead, facts, passes, possible, outlook, .. } = self;
         let is_proved = *outcome.verdict() == Verdict::True && decisions.blocked.is_empty();
         let reachable = passes.latest.filter(|_| is_proved).map(|result| result.reachable.clone());
@@ -205,6 +206,7 @@ impl Run<'_> {
             dead,
             reachable,
             alarms: passes.alarms,
+            conditional,
             possible,
             campaign,
             outlook,

@@ -23,6 +23,7 @@ use crate::campaign::Tests;
 use crate::config::Technique;
 use crate::decisions::{Decisions, under_assumptions};
 use crate::features::Feature;
+use crate::hypotheses::Hypotheses;
 use crate::incremental::Expectations;
 use crate::opening::Passes;
 use crate::portfolio::{Ending, Fallback, Portfolio, Problem, Runner};
@@ -85,6 +86,7 @@ pub(crate) struct Run<'a> {
     /// The results that the resident stage is to publish in `facts`.
     pub(crate) wanted: Wanted,
     pub(crate) passes: Passes<'a>,
+    pub(crate) hypotheses: Hypotheses,
     /// The resident stage, while no portfolio has it.
     pub(crate) resident: Option<Runner>,
     pub(crate) fallback: Fallback,
@@ -126,7 +128,13 @@ impl<'a> Run<'a> {
             ),
             searches: Vec::new(),
             facts: known.with_targets([]),
-            wanted: Wanted { all_passes: true, invariants: verifier.invariants, lines: None },
+            wanted: Wanted {
+                all_passes: true,
+                invariants: verifier.invariants,
+                hypotheses: true,
+                lines: None,
+            },
+            hypotheses: Hypotheses::default(),
             passes: Passes::default(),
             resident: None,
             fallback: Fallback::default(),

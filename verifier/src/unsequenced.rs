@@ -5,6 +5,9 @@
 //! dangle in `f(p->a, p->b)`, they leave the first access open and prove the second. But the order is
 //! unspecified (C11 6.5), and gcc starts with the second. The same holds for the checks of `g` in
 //! `f(p->a, g(p))`, and for `p->b` in `f(g(p), p->b)` if a check of `g` is open.
+//!
+//! Abstract interpretation also analyses most operands with calls first, so that an open check hides
+//! none of its proofs in a whole tree of callees.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,12 +24,16 @@ type Calls = FxHashMap<Span, Vec<usize>>;
 
 /// Maps each `proved` check to an `open` check that may hide its failure under another evaluation
 /// order, if there is one: a check in an operand to its left, or to the left of a call that leads
-/// to it.
+/// to it. `is_covered` tells by their index the operands for whose other order the proofs hold too.
 pub(crate) fn hiding_checks<'c>(
     checked: &CheckedModule,
     proved: &[&'c Check],
     open: &[&'c Check],
+    is_covered: impl Fn(usize) -> bool,
 ) -> BTreeMap<CheckId, &'c Check> {
+    if proved.is_empty() {
+        return BTreeMap::new();
+    }
     let module = &checked.module;
     let edges = &module.graph.edges;
     // A handler may as well run before all operands.
@@ -63,7 +70,7 @@ pub(crate) fn hiding_checks<'c>(
     let own = open.iter().map(|(&at, checks)| (module.func_of(at), checks[0]));
     let failing = spread(&CallGraph::from_calls(module.funcs.len(), callers), own.collect());
     let (mut found, mut called) = (BTreeMap::new(), Vec::new());
-    for operands in &checked.unsequenced {
+    for (_, operands) in checked.unsequenced.iter().enumerate().filter(|it| !is_covered(it.0)) {
         let direct = open.range(operands.left.clone()).map(|(_, checks)| checks[0]);
         let callees =
             callees_of(&operands.left, &operands.right).filter(|_| !operands.is_order_assumed);

@@ -53,7 +53,7 @@ pub enum Cause {
 }
 
 /// Where an object comes from, as the user knows it.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Origin {
     /// The object is declared.
     Declared(ObjectId),

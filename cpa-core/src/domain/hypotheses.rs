@@ -21,22 +21,26 @@ pub struct Hypothesis {
     /// What is supposed of the operation.
     pub kind: HypothesisKind,
     /// The operation that makes the hypothesis necessary, such as the store of a number.
-    pub cause: EdgeId,
+    pub cause: Option<EdgeId>,
     /// The *known* objects and functions of the pointer: those whose addresses flow to it.
     pub objects: Vec<Origin>,
 }
 
 /// The form of a [`Hypothesis`].
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum HypothesisKind {
-    /// The pointer that the operation reads from memory is no number: it is null, indeterminate,
-    /// or derived from the address of a known object.
+    /// The operation reads a value that was stored as a pointer: null, or derived from the address
+    /// of a known object.
     HoldsPointer,
-    /// The access through a pointer reaches no object of the program other than the known ones.
-    ReachesKnownObjects,
+    /// The write or release through a pointer changes no object of the program other than the known
+    /// ones.
+    ChangesKnownObjects,
+    /// The write with an unbounded offset or length, as into a member array, changes no byte of a
+    /// pointer.
+    SparesPointers,
     /// The call through a pointer reaches one of the known functions.
     CallsKnownFunction,
-    /// The code that is not analysed overwrites no pointer to an object of the program, and frees
-    /// no such object.
-    KeepsPointers,
+    /// The call that is not analysed changes only the objects that its arguments point into, and
+    /// calls only the functions among its arguments, before it returns.
+    KeepsToArguments,
 }

@@ -4,11 +4,11 @@
 //! Transfers read and extend them. A unit is *stale* if something has grown that its latest analysis
 //! has read. Once no unit is stale, those analyses cover all executions.
 
-use cfa::Span;
+use cfa::{EdgeId, Span};
 use cfa_analysis::outline::Correspondence;
 use serde::{Deserialize, Serialize};
 
-use super::{AdoptedAnalyses, Calls, Schedule, Unit};
+use super::{AdoptedAnalyses, Calls, Hypothesis, Schedule, Unit};
 
 /// The flow-insensitive unknowns of a domain, as the solver sees them.
 pub trait Unknowns {
@@ -25,13 +25,17 @@ pub trait Unknowns {
     fn end_round(&mut self) {}
 
     /// Lets the following analyses rely on a [`Hypothesis`] at any edge other than the `refuted`.
-    fn allow_hypotheses(&mut self, _refuted: &[cfa::EdgeId]) {}
+    /// The units that have relied on a refuted hypothesis become stale.
+    fn allow_hypotheses(&mut self, _refuted: &[EdgeId]) {}
 
-    /// Forbids hypotheses again, and returns those that analyses have relied on. The units of these
-    /// analyses become stale, so that the next fixpoint holds without any hypothesis.
-    fn retract_hypotheses(&mut self) -> Vec<super::Hypothesis> {
+    /// The hypotheses that analyses have relied on, in the order of their edges.
+    fn hypotheses(&self) -> Vec<Hypothesis> {
         Vec::new()
     }
+
+    /// Forbids hypotheses again. The units that have relied on one become stale, so that the next
+    /// fixpoint holds without any.
+    fn retract_hypotheses(&mut self) {}
 
     /// How often the domain has begun to track a new kind of fact. States from before that lack it.
     fn refinements(&self) -> usize {

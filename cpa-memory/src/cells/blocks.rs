@@ -89,6 +89,17 @@ impl Length {
     }
 }
 
+/// Whether a hypothesis says that a block of some `length` at `start` misses `field`. That is stated if
+/// the block may run from a member of a structure into a part of a later member that is a pointer.
+fn is_spared(heap: &mut Heap, start: Target, length: Length, field: FieldId) -> bool {
+    let place = heap.field(field).place;
+    let may_overrun = place.is_scalar()
+        && (1..place.first.into()).contains(&start.offsets.range.low)
+        && length.bounds.as_constant().is_none()
+        && length.coverage(start.offsets, place) == Coverage::Fragments;
+    may_overrun && heap.suppose_spared(heap.users_edge, field)
+}
+
 impl State {
     fn length_of(&self, block: &Block, unit: i128) -> Length {
         let end = block.offset.plus(1, &block.length);
@@ -188,6 +199,7 @@ impl State {
         }
         let (is_zero, object) = (byte.flags == Flags::ZERO, *self.object(block.object));
         let (starts, extents) = self.extents(heap, &block, length);
+        self.note_change(heap, block.object);
         self.clear(heap, &block, &extents, if is_zero { Flags::empty() } else { Flags::CLOBBERED });
         if is_zero && length.bounds.low > 0 {
             let last = block.offset.plus(1, &block.length).map(|end| end.shifted(-1));
@@ -211,7 +223,7 @@ impl State {
             let covered = Vec::from_iter(fields.iter().copied().filter(is_covered));
             for field in fields {
                 let place = heap.field(field).place;
-                if !place.overlaps(extent) {
+                if !place.overlaps(extent) || is_spared(heap, start, length, field) {
                     continue;
                 }
                 let coverage = length.coverage(start.offsets, place);
@@ -232,7 +244,7 @@ impl State {
             if byte.flags.contains(Flags::FOREIGN) {
                 heap.expose_all();
             }
-            self.clobber_exposed(heap, object.flags & Flags::WILD);
+            self.clobber_beyond_targets(heap, block.object, Flags::empty());
         }
     }
 
@@ -270,11 +282,12 @@ impl State {
             !self.is_contended(heap, to.object) && !self.is_contended(heap, from.object);
         let terminator = self.copied_terminator(heap, &from).filter(|_| is_indivisible);
         let (starts, extents) = self.extents(heap, &to, length);
+        self.note_change(heap, to.object);
         let mut writes = Vec::new();
         for (start, extent) in starts.iter().zip(&extents) {
             for field in heap.fields_with_extents(start.class) {
                 let place = heap.field(field).place;
-                if !place.overlaps(*extent) {
+                if !place.overlaps(*extent) || is_spared(heap, *start, length, field) {
                     continue;
                 }
                 let (coverage, mut values) =
@@ -329,7 +342,7 @@ impl State {
                 let bytes = self.bytes_within(heap, read);
                 heap.expose(bytes.hull.fragments);
             }
-            self.clobber_exposed(heap, (target.flags | source.flags) & Flags::WILD);
+            self.clobber_beyond_targets(heap, to.object, wild);
         } else if let Some(end) = terminator.and_then(|end| end.plus(1, &to.offset)) {
             self.set_terminator(heap, to.object, end);
         }

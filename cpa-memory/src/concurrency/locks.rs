@@ -7,8 +7,8 @@
 //! [`Hazard::Blocking`].
 
 use mem_numbers::form::Form;
-use mem_unknowns::Heap;
 use mem_unknowns::threads::{Element, Hazard, Hold, Lock};
+use mem_unknowns::{Heap, WildAccess};
 use mem_values::flags::Flags;
 use mem_values::targets::{Place, TargetSet};
 
@@ -83,7 +83,10 @@ impl State {
         let words = match self.lock_at(heap, pointer) {
             Some(lock @ Lock::Fixed(_)) if self.release_lock(heap, lock) => return,
             Some(lock) => heap.words_of(lock),
-            None => heap.reachable_by(Flags::FOREIGN).into_iter().map(Place::whole).collect(),
+            None => {
+                let anywhere = heap.reach_of(Flags::FOREIGN);
+                heap.access_wildly(anywhere, WildAccess::Read).classes().map(Place::whole).collect()
+            }
         };
         heap.note_hazard(Hazard::Blocking);
         for word in words {

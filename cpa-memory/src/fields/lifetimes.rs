@@ -10,10 +10,10 @@ use cfa::{FuncId, ObjectId, Op, VarId};
 use cfa_analysis::Damage;
 use mem_numbers::form::Form;
 use mem_tables::Effect;
-use mem_unknowns::{Heap, Kind, Site};
+use mem_unknowns::{Footprint, Heap, Kind, Reach, Release, Site, WildAccess};
 use mem_values::flags::{Changes, FieldId, Flags};
 use mem_values::hull::Values;
-use mem_values::targets::{Class, TargetSet};
+use mem_values::targets::Class;
 use numeric::Interval;
 
 use crate::concurrency::Written;
@@ -205,24 +205,19 @@ impl State {
         }
     }
 
-    /// Ends the lifetime of the object that the anchor at `index` points into, if `is_released`
-    /// accepts its kind.
-    pub(crate) fn release(
-        &mut self,
-        heap: &mut Heap,
-        index: ObjectIndex,
-        is_released: fn(Kind) -> bool,
-    ) {
+    /// Ends the lifetime of the object that the anchor at `index` points into, if `release` accepts its
+    /// kind.
+    pub(crate) fn release(&mut self, heap: &mut Heap, index: ObjectIndex, release: Release) {
         if !heap.has_fields() {
-            return self.release_aliases(heap, index, is_released);
+            return self.release_aliases(heap, index, release);
         }
         self.abandon_parts(heap, index);
         self.announce_access(heap, index);
-        let object = *self.object(index);
+        let (object, wild) = (*self.object(index), self.wild_reach(heap, index));
         let mut classes = Vec::from_iter(heap.sets.get(object.targets).iter().map(|it| it.class));
         classes.dedup();
         let is_certain = !object.flags.intersects(Flags::WILD | Flags::DANGLING)
-            && classes.iter().all(|&class| is_released(heap.class(class).kind));
+            && classes.iter().all(|&class| heap.is_released_by(release, class));
         let others = self.acquire(heap, index).then(|| {
             Vec::from_iter(self.indices().filter(|&other| self.is_apart_from(heap, other, index)))
         });
@@ -245,20 +240,19 @@ impl State {
             data.pending =
                 data.pending.map(|_| Pending { flags: Flags::UNDEFINED, has_spilled: true });
         }
-        if object.flags.intersects(Flags::WILD) {
-            classes.extend(heap.reachable_by(object.flags));
+        if !wild.is_empty() {
+            let reach = heap.reach_of(wild);
+            self.release_wildly(heap, reach, release);
         }
-        classes.retain(|&class| is_released(heap.class(class).kind));
+        classes.retain(|&class| heap.is_released_by(release, class));
         if !classes.is_empty() {
             self.object_mut(index).taint(Flags::DANGLING, Some(heap.users_edge));
         }
-        if object.flags.contains(Flags::FOREIGN) {
+        if wild.contains(Flags::FOREIGN) {
             let status = heap.status(Class::GLOBALS);
             self.add_flags(heap, status, FOREIGN_RELEASE);
             for other in self.indices() {
-                if self.has_class(heap, other, |class| is_released(class.kind))
-                    && self.object(other).is_private()
-                {
+                if self.may_be_released(heap, other, release) && self.object(other).is_private() {
                     self.object_mut(other).taint(Flags::DANGLING, Some(heap.users_edge));
                 }
             }
@@ -274,6 +268,17 @@ impl State {
                 .into_iter()
                 .for_each(|class| self.mark_dangling(heap, class, sharing, others.as_deref()));
         }
+    }
+
+    /// Whether `release` accepts the kind of a target of the anchor at `index`.
+    pub(crate) fn may_be_released(
+        &self,
+        heap: &Heap,
+        index: ObjectIndex,
+        release: Release,
+    ) -> bool {
+        let targets = heap.sets.get(self.object(index).targets);
+        targets.iter().any(|target| heap.is_released_by(release, target.class))
     }
 
     /// Forgets the contents of the declared objects of a function.
@@ -316,18 +321,29 @@ impl State {
         }
     }
 
-    /// Applies a write through a pointer that is a number or foreign, as `wild` says: all objects
-    /// that such a pointer may reach get arbitrary contents.
-    pub(crate) fn clobber_exposed(&mut self, heap: &mut Heap, wild: Flags) {
+    /// Applies a write through the anchor of `object`, which may be a number or foreign: all objects
+    /// that such a pointer may reach get arbitrary contents. `source` has the [`Flags::WILD`] flags
+    /// of the pointer from which the bytes are copied, if any.
+    pub(crate) fn clobber_beyond_targets(
+        &mut self,
+        heap: &mut Heap,
+        object: ObjectIndex,
+        source: Flags,
+    ) {
+        let wild = self.wild_reach(heap, object);
+        if wild.is_empty() {
+            return;
+        }
+        let wild = wild | source;
         if !heap.has_fields() {
             return self.forget(heap, Effect { objects: Damage::Pointer, ..Effect::default() });
         }
-        let classes = heap.reachable_by(wild);
         let flags = if wild.contains(Flags::FOREIGN) { Flags::WILD } else { Flags::NUMBER };
         if wild.contains(Flags::FOREIGN) {
             heap.expose_all();
         }
-        self.clobber(heap, &classes, flags, |_, _| true);
+        let reach = heap.reach_of(wild);
+        self.clobber(heap, reach, flags);
         if wild.contains(Flags::FOREIGN) {
             let status = heap.status(Class::GLOBALS);
             self.add_flags(heap, status, FOREIGN_WRITE);
@@ -379,57 +395,54 @@ impl State {
         }
         self.indices().for_each(|index| self.publish(heap, index));
         heap.expose_all();
-        let mut classes = heap.changed_by(damage);
-        classes.push(Class::GLOBALS);
-        self.clobber(heap, &classes, Flags::WILD, |heap, field| {
-            let place = heap.field(field).place;
-            place.class != Class::GLOBALS
-                || heap.tables.interference.changes_variable(damage, Heap::variable_at(place.first))
-        });
-        for class in classes {
-            let data = heap.class(class);
-            let is_spared =
-                data.kind == Kind::Stream && data.declared().is_some() && !closes_streams;
-            if !matches!(data.kind, Kind::Declared | Kind::Stack) && !is_spared {
-                self.mark_dangling(heap, class, Sharing::Shared, None);
-            }
-        }
+        self.clobber(heap, Reach::Damaged(damage), Flags::WILD);
+        let release =
+            if closes_streams { Release::Allocated } else { Release::AllocatedButStandardStreams };
+        self.release_wildly(heap, Reach::Damaged(damage), release);
     }
 
-    /// Adds the wild `flags` to the fields of `classes` that `is_selected` accepts, so that they
-    /// may hold anything. Drops the cells and terminators of those classes.
-    fn clobber(
-        &mut self,
-        heap: &mut Heap,
-        classes: &[Class],
-        flags: Flags,
-        is_selected: impl Fn(&Heap, FieldId) -> bool,
-    ) {
-        let mut is_hit = vec![false; heap.classes.len()];
-        for &class in classes {
-            is_hit[class.index()] = !heap.class(class).is_fixed;
-        }
-        let hits = |heap: &Heap, set: TargetSet| {
-            heap.sets.get(set).iter().any(|it| is_hit[it.class.index()])
-        };
-        self.evict_cells(heap, |state, heap, cell| hits(heap, state.object(cell.object).targets));
-        for object in self.objects.iter_mut().filter(|object| hits(heap, object.targets)) {
-            object.terminator = None;
-        }
-        for &class in classes.iter().filter(|class| is_hit[class.index()]) {
-            heap.abandon_around(class);
-            self.announce_class_write(heap, class, Written::Anything);
-            self.reset_cursors(heap, None, class);
-            for field in heap.fields_of(class) {
-                if is_selected(heap, field) {
-                    self.update(heap, field, &Values::only(flags), Write::WEAK);
-                }
-            }
-            let status = heap.status(class);
-            self.add_flags(heap, status, Flags::CLOBBERED);
-            for holder in heap.holders(class) {
-                self.taint_holder(heap, holder, Flags::UNTERMINATED, Sharing::Shared);
+    /// Adds the wild `flags` to the fields of all objects within `reach`, so that they may hold
+    /// anything. Drops the cells and terminators of those objects.
+    fn clobber(&mut self, heap: &mut Heap, reach: Reach, flags: Flags) {
+        let access = WildAccess::Write(flags);
+        let before = heap.access_wildly(reach, access);
+        let is_hit =
+            |state: &Self, heap: &Heap, index| before.reaches(heap, state.object(index).targets);
+        self.evict_cells(heap, |state, heap, cell| is_hit(state, heap, cell.object));
+        for index in self.indices() {
+            if is_hit(self, heap, index) {
+                self.object_mut(index).terminator = None;
             }
         }
+        // The commits of those cells may have added fields.
+        let footprint = heap.access_wildly(reach, access);
+        if heap.threads.are_analysed {
+            for class in footprint.classes() {
+                self.announce_class_write(heap, class, Written::Anything);
+            }
+        }
+        self.claim = None;
+        self.weaken_segments_by(heap, &footprint.flags);
+        self.add_footprint(heap, &footprint);
+    }
+
+    /// Marks as dangling everything that may refer to an object within `reach` that `release` accepts,
+    /// except for the private objects.
+    fn release_wildly(&mut self, heap: &mut Heap, reach: Reach, release: Release) {
+        let footprint = heap.access_wildly(reach, WildAccess::Release(release));
+        if heap.threads.are_analysed {
+            footprint.classes().for_each(|class| self.announce_release(heap, class));
+        }
+        for object in &mut self.objects {
+            if !object.is_private() && footprint.reaches(heap, object.targets) {
+                object.taint(Flags::DANGLING, Some(heap.users_edge));
+            }
+        }
+        self.add_footprint(heap, &footprint);
+    }
+
+    fn add_footprint(&mut self, heap: &mut Heap, footprint: &Footprint) {
+        heap.threads.note_all_flags(self.thread.actor, &footprint.flags);
+        self.changes.set = self.changes.set.union(&footprint.flags);
     }
 }

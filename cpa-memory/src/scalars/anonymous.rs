@@ -13,7 +13,7 @@ use cfa::{Fault, IntTy};
 use cfa_analysis::Damage;
 use cpa_core::domain::{Alarms, Cause, Known};
 use mem_numbers::form::Form;
-use mem_unknowns::{Heap, Kind};
+use mem_unknowns::{Heap, Kind, Release};
 use mem_values::flags::Flags;
 use mem_values::targets::Class;
 use numeric::Interval;
@@ -78,18 +78,13 @@ impl State {
             && !self.has_class(heap, object, |class| class.is_fixed || class.kind == Kind::Stream)
     }
 
-    /// Ends the lifetime of the object at `index`, if `is_released` accepts its kind, in a heap
+    /// Ends the lifetime of the object at `index`, if `release` accepts its kind, in a heap
     /// without fields. Only the pointers of this state need a mark then.
-    pub(crate) fn release_aliases(
-        &mut self,
-        heap: &Heap,
-        index: ObjectIndex,
-        is_released: fn(Kind) -> bool,
-    ) {
+    pub(crate) fn release_aliases(&mut self, heap: &Heap, index: ObjectIndex, release: Release) {
         let is_wild = self.object(index).flags.intersects(Flags::WILD);
         for other in self.indices() {
             if (is_wild || self.may_alias(heap, index, other))
-                && self.has_class(heap, other, |class| is_released(class.kind))
+                && self.may_be_released(heap, other, release)
             {
                 self.object_mut(other).taint(Flags::DANGLING, Some(heap.users_edge));
             }

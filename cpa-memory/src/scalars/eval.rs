@@ -257,8 +257,7 @@ impl State {
             PointerExpr::Offset { base, index, scale } => {
                 let (base, index) = (self.evaluate(heap, base)?, self.number(heap, index)?);
                 let index = self.exact(index, heap.signed_word());
-                let bytes = index.times(scale.into()).unwrap_or_else(|| self.any_distance(1));
-                self.wrapping_add(heap, base, bytes)
+                self.wrapping_add(heap, base, index, scale)
             }
             PointerExpr::Distance(left, right) => {
                 let (left, right) = (self.evaluate(heap, left)?, self.evaluate(heap, right)?);

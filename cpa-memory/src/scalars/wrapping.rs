@@ -22,8 +22,8 @@ use crate::state::{ObjectIndex, State, Value};
 
 /// The greatest alignment that an offset keeps when it wraps around is 2 to this power.
 const MAX_ALIGNMENT_BITS: u32 = 12;
-/// The distances from a null pointer of 64 bits at which a subscript points to no object. A larger
-/// index may be an address, as in `(char *)0 + address`.
+/// The distances from a null pointer of 64 bits at which a subscript of bytes points to no object. A
+/// larger index may be an address, as in `(char *)0 + address`.
 const AROUND_NULL: Interval = Interval::new(-1 << 20, 1 << 20);
 
 /// The byte distances of pointer additions that count as short, and so are assumed not to add up to
@@ -34,14 +34,20 @@ fn short_moves(heap: &Heap) -> Interval {
 }
 
 impl State {
-    /// Adds `bytes` to a pointer or number, modulo the size of the address space. If the offset may
-    /// wrap around, only its alignment stays known.
-    pub(super) fn wrapping_add(&mut self, heap: &Heap, pointer: Value, bytes: Form) -> Value {
+    /// Adds `index` elements of `scale` bytes to a pointer or number, modulo the size of the address
+    /// space. If the offset may wrap around, only its alignment stays known.
+    pub(super) fn wrapping_add(
+        &mut self,
+        heap: &Heap,
+        pointer: Value,
+        index: Form,
+        scale: i64,
+    ) -> Value {
+        let bytes = index.times(scale.into()).unwrap_or_else(|| self.any_distance(1));
         let is_subscript_of_null = pointer.as_constant() == Some(0)
             && bytes.as_constant().is_none()
-            && heap.word.bits == 64
             && heap.module().device_memory.is_empty()
-            && self.lies_in(&bytes, AROUND_NULL);
+            && (scale.abs() > 1 || heap.word.bits == 64 && self.lies_in(&bytes, AROUND_NULL));
         let pointer = if is_subscript_of_null {
             self.stray_pointer(heap, Flags::ZERO, pointer.ty)
         } else {

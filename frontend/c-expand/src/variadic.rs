@@ -28,7 +28,7 @@ const INT: i128 = 1;
 const LONG: i128 = 2;
 const POINTER: i128 = 3;
 const DOUBLE: i128 = 4;
-/// The type tag of an opaque argument. No range of the other tags includes it.
+/// The type tag of an opaque floating-point argument. No range of the other tags includes it.
 const OTHER: i128 = i64::MAX as i128;
 /// The type tag of a structure, union or multiword value, which is passed as the address of a copy.
 /// The tag includes the value's class and size.
@@ -98,11 +98,19 @@ fn variable_argument(out: &mut impl Emitter, value: Val) -> (i128, ExprId) {
             copy(out, &place, &from, &ty);
             match place {
                 Place::Memory(address) => (record_tag(out, &ty), address),
-                _ => (OTHER, out.exprs().constant(CELL, 0)),
+                _ => unsupported_argument(out),
             }
         }
-        _ => (OTHER, out.exprs().constant(CELL, 0)),
+        Val::Opaque(ty, _) if ty.is_float() => (OTHER, out.exprs().constant(CELL, 0)),
+        _ => unsupported_argument(out),
     }
+}
+
+/// Emits an unsupported edge for an argument whose value cannot be stored, and returns a tag and a
+/// value in its place.
+fn unsupported_argument(out: &mut impl Emitter) -> (i128, ExprId) {
+    out.refuse("variable argument of an unsupported type");
+    (OTHER, out.exprs().constant(CELL, 0))
 }
 
 /// The type in which a promoted integer is stored in the argument array: `size_t` if the integer is
@@ -166,10 +174,12 @@ pub fn next_argument(out: &mut impl Emitter, list: &Place, ty: &Type) -> Val {
     let expected = out.exprs().constant(CELL, kind);
     let other = out.exprs().cmp(CmpOp::Ne, found, expected);
     // Each test has one comparison, so that a domain of ranges knows the tag after the guard.
-    let (is_opaque, mismatch, end) = (out.exprs().equals(found, OTHER), out.fresh(), out.fresh());
-    let modelled = out.fresh();
-    out.branch(is_opaque, mismatch, modelled);
-    out.resume(modelled);
+    let (mismatch, end) = (out.fresh(), out.fresh());
+    if ty.is_float() {
+        let (is_opaque, modelled) = (out.exprs().equals(found, OTHER), out.fresh());
+        out.branch(is_opaque, mismatch, modelled);
+        out.resume(modelled);
+    }
     out.guard(Fault::Precondition, other, Operands::None);
     out.branch(other, mismatch, end);
     out.resume(mismatch);

@@ -4,9 +4,11 @@
 use c_expand::Val;
 use c_sema::layout::leads_to_function;
 use c_sema::types::Type;
-use cfa::{CmpOp, Construct, ExprId, FuncId, HavocOrigin};
+use cfa::objects::Query;
+use cfa::{BinOp, CmpOp, Construct, ExprId, Filling, FuncId, HavocOrigin, ObjectOp};
 
 use crate::Caller;
+use crate::entries::has_pointers;
 
 /// The address-taken functions that `pointer` may point to, each with the run-time condition that
 /// it does. If `count` is given, only functions with that many parameters are considered.
@@ -74,7 +76,29 @@ pub(crate) fn refuse_call(out: &mut impl Caller, mut call: Construct, values: &[
         call = call.interfering();
     }
     out.refuse_call(call, &given);
+    overwrite_arguments(out, values);
     call_back(out, values);
+}
+
+/// Gives unmodelled contents to the writable objects that the arguments of an unsupported call point
+/// into, from each pointer on. An analysis may suppose that the call has no other effect.
+fn overwrite_arguments(out: &mut impl Caller, values: &[Val]) {
+    for value in values {
+        let Val::Int(to, Type::Pointer(target)) = value else { continue };
+        if matches!(**target, Type::Function(_)) || out.exprs().as_const(*to) == Some(0) {
+            continue;
+        }
+        let (to, has_pointers) = (*to, has_pointers(target, out.records()));
+        let bytes = out.size(1);
+        let is_writable = out.query(Query::Accessible { bytes, write: true }, to);
+        out.when(is_writable, |out| {
+            let [whole, offset] = [Query::Size, Query::Offset].map(|query| out.query(query, to));
+            let size = out.exprs().binary(BinOp::Sub, whole, offset);
+            let what = "memory that an unsupported call may write".into();
+            let value = Filling::Unmodelled { what, unit: 1, has_pointers, is_partial: false };
+            out.emit(ObjectOp::Fill { to, value, size }.into());
+        });
+    }
 }
 
 /// Emits a branch that, if `cond` holds, may or may not call `func` with unmodelled arguments.

@@ -237,8 +237,13 @@ impl<'a> Analyser<'_, 'a> {
 }
 
 /// Applies attributes to a type. Changing its alignment is unsupported.
-fn attributed(cx: &Analyser<'_, '_>, ty: Type, attribute: LayoutAttribute) -> Type {
+fn attributed(cx: &mut Analyser<'_, '_>, ty: Type, mut attribute: LayoutAttribute) -> Type {
     let changed = Type::Unknown("value of a type with an attribute");
+    if let Some(Mode::ComputedVector(size)) = attribute.mode {
+        let bytes = cx.constant_value(size).and_then(|bytes| u32::try_from(bytes).ok());
+        let Some(bytes) = bytes.filter(|bytes| bytes.is_power_of_two()) else { return changed };
+        attribute.mode = Some(Mode::Vector(bytes.into()));
+    }
     let ty = match (attribute.mode, ty) {
         (None, ty) => ty,
         (Some(Mode::Bits(bits)), Type::Int(ty)) => int(bits, ty.signed),

@@ -72,8 +72,7 @@ setpgid(process, group): returns -1..0
 setpgrp, setsid(): returns -1..
 fork, _Fork(): returns -1..; changes signals; changes process
 vfork(): unsupported "a child process that shares the memory of its parent"
-daemon(keep_directory, keep_files): returns -1..0; changes descriptors; changes signals;
-    changes process
+daemon(keep_directory, keep_files): returns -1..0; changes descriptors; changes process
 execv, execvp(path, arguments): reads string path; reads strings arguments?; returns -1
 execve, execvpe(path, arguments, environment): reads string path; reads strings arguments?;
     reads strings environment?; returns -1

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Parsing of the GNU layout attributes `packed`, `aligned(n)`, `mode(m)` and `vector_size(n)`.
 
+use crate::ast::ExprRef;
 use crate::promises::is_promise;
 use crate::text::identifier_at;
 
@@ -33,6 +34,11 @@ pub enum Mode {
     Complex,
     /// A vector of this many bytes.
     Vector(u64),
+    /// A vector whose size must be parsed as an expression. The number is the offset of the name
+    /// `vector_size`. No syntax tree has this mode.
+    UnparsedVector(u32),
+    /// A vector of as many bytes as a constant expression says.
+    ComputedVector(ExprRef),
 }
 
 /// Unsupported attributes that change a type.
@@ -89,6 +95,10 @@ impl LayoutAttribute {
                 ("vector_size", args) => match args.and_then(constant) {
                     Some(bytes) if bytes.is_power_of_two() && !has_mode => {
                         found.mode = Some(Mode::Vector(bytes))
+                    }
+                    None if args.is_some() && !has_mode => {
+                        let at = name.as_ptr().addr() - text.as_ptr().addr();
+                        found.mode = Some(Mode::UnparsedVector(at as u32));
                     }
                     _ => found.other = true,
                 },

@@ -200,6 +200,7 @@ impl Heap {
             let [uses, writes] = [&theirs.uses, &theirs.writes].map(|it| renaming.flags(it));
             self.extend_handlers(dispatcher, &Interference { uses, writes });
         }
+        self.absorb_hypotheses(other, &mut renaming);
         self.has_given_up |= other.has_given_up;
         if other.has_unanalysed_start {
             self.note_unanalysed_start();
@@ -276,8 +277,11 @@ impl Heap {
         for (&dispatcher, (_, theirs)) in &other.handlers {
             adopt(&mut self.handlers.entry(dispatcher).or_default().1, theirs);
         }
-        adopt(&mut self.census_readers, &other.census_readers);
+        for (&kind, (_, theirs)) in &other.footprints {
+            adopt(&mut self.footprints.entry(kind).or_default().1, theirs);
+        }
         adopt(&mut self.exposure.readers, &other.exposure.readers);
         adopt(&mut self.divisions.readers, &other.divisions.readers);
+        self.adopt_readers_of_hypotheses(other, analyses);
     }
 }

@@ -253,7 +253,7 @@ impl Heap {
         let class = Class(self.classes.len() as u32);
         self.sites.extend(data.site.clone().map(|site| (site, class)));
         self.classes.push(data);
-        self.schedule.wake(&mut self.census_readers);
+        self.outdate_footprints(class);
         class
     }
 

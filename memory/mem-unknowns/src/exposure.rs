@@ -10,6 +10,7 @@ use mem_values::targets::{Class, Offsets, Place, TargetSet};
 use numeric::Interval;
 
 use crate::heap::Heap;
+use crate::wild_accesses::WildAccess;
 
 /// The objects whose addresses a number may be (the model PNVI-ae of ISO/IEC TS 6010).
 #[derive(Clone, Default)]
@@ -39,6 +40,7 @@ impl Heap {
             return;
         }
         self.exposure.classes.push(class);
+        self.outdate_footprints(class);
         self.schedule.wake(&mut self.exposure.readers);
         if self.exposure.is_transitive {
             self.expose_targets_of(class);
@@ -61,9 +63,9 @@ impl Heap {
     }
 
     /// Whether a pointer with `flags` may point to any object, even after its bytes are copied. The
-    /// targets of such a pointer add no information.
+    /// targets of such a pointer add no information, unless a hypothesis may be stated about them.
     pub fn may_point_anywhere(&self, flags: Flags) -> bool {
-        flags.intersects(Flags::WILD) && self.exposure.is_total
+        flags.intersects(Flags::WILD) && self.exposure.is_total && !self.allows_hypotheses()
     }
 
     /// Exposes all objects: a number may from now on be the address of any object.
@@ -106,28 +108,8 @@ impl Heap {
         if wild.contains(Flags::NUMBER) {
             self.expose_transitively();
         }
-        for class in self.reachable_by(wild) {
-            self.abandon_around(class);
-            self.fields_of(class).into_iter().for_each(|field| self.note_use(field));
-        }
-    }
-
-    /// The classes that a pointer may refer to besides its listed targets, because of the
-    /// [`Flags::WILD`] flags in `flags`.
-    pub fn reachable_by(&mut self, flags: Flags) -> Vec<Class> {
-        self.schedule.read(&mut self.exposure.readers);
-        if flags.contains(Flags::FOREIGN) || self.exposure.is_total {
-            self.changed_by(Damage::Pointer)
-        } else {
-            self.exposure.classes.clone()
-        }
-    }
-
-    /// The classes of the objects that unanalysed code with the effects `damage` may change.
-    pub fn changed_by(&mut self, damage: Damage) -> Vec<Class> {
-        self.schedule.read(&mut self.census_readers);
-        let classes = (0..self.classes.len() as u32).map(Class);
-        classes.filter(|&class| self.is_changed_by(damage, class)).collect()
+        let reach = self.reach_of(wild);
+        self.access_wildly(reach, WildAccess::Read);
     }
 
     /// Whether code with the effects `damage` may change an object of `class`.

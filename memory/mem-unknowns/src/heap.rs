@@ -26,8 +26,10 @@ use crate::divisions::Divisions;
 use crate::entries::{NewFields, UnitFlags};
 use crate::exposure::Exposure;
 use crate::handlers::Handlers;
+use crate::hypotheses::Hypotheses;
 use crate::relations::RelationId;
 use crate::threads::Threads;
+use crate::wild_accesses::Footprints;
 
 /// The distance in bytes between consecutive global variables in the pseudo-object
 /// [`Class::GLOBALS`].
@@ -91,6 +93,8 @@ pub struct Field {
     pub(crate) overlap_readers: Readers,
     /// Whether the program may write to the field after its initialiser.
     pub(crate) is_written: bool,
+    /// Whether a pointer has been loaded from the field. This only guides hypotheses.
+    pub is_read_as_pointer: bool,
     /// The relations that involve the field, including relations that have been given up.
     #[serde(skip)]
     pub relations: Vec<RelationId>,
@@ -153,9 +157,9 @@ pub struct Heap {
     pub(crate) fixed_values: FxHashMap<Place, Values>,
     pub(crate) fixed_offsets: FxHashMap<(Place, u8), Option<Interval>>,
     pub(crate) fixed_lengths: FxHashMap<Class, Option<i128>>,
-    /// The units that depend on the set of all classes.
-    pub(crate) census_readers: Readers,
+    pub(crate) footprints: Footprints,
     pub(crate) exposure: Exposure,
+    pub(crate) hypotheses: Hypotheses,
     /// The pools and arenas.
     pub divisions: Divisions,
     /// What threads know of each other.
@@ -202,8 +206,9 @@ impl Heap {
             fixed_values: FxHashMap::default(),
             fixed_offsets: FxHashMap::default(),
             fixed_lengths: FxHashMap::default(),
-            census_readers: Readers::default(),
+            footprints: Footprints::default(),
             exposure: Exposure::default(),
+            hypotheses: Hypotheses::default(),
             divisions: Divisions::default(),
             threads: Threads::default(),
             handlers: Handlers::default(),
@@ -309,6 +314,7 @@ impl Heap {
             overlapping: Vec::new(),
             overlap_readers: Readers::default(),
             is_written: false,
+            is_read_as_pointer: false,
             relations: Vec::new(),
             is_borrowing: !self.layers.contains(Layers::OWNERSHIP),
             variants: Vec::new(),
@@ -398,6 +404,7 @@ impl Heap {
         let data = &mut self.classes[place.class.index()];
         data.fields.push(field);
         self.schedule.wake(&mut data.field_readers);
+        self.outdate_footprints(place.class);
         if place.is_scalar() {
             self.known.insert(place, field);
         }
@@ -534,6 +541,9 @@ impl Heap {
         steps::charge(Cost::HEAP_PLACE, 1);
         let own = self.field_at(place);
         self.schedule.read(&mut self.fields[own.index()].overlap_readers);
+        if self.field(own).place == place {
+            return smallvec::SmallVec::from_slice(&self.field(own).overlapping);
+        }
         let overlapping = self.field(own).overlapping.iter().copied();
         overlapping.filter(|&field| self.field(field).place.overlaps(place)).collect()
     }
@@ -603,6 +613,7 @@ impl Heap {
         let data = &mut self.fields[field.index()];
         data.extensions = data.extensions.max(other.extensions);
         data.read_at = data.read_at.or(other.read_at);
+        data.is_read_as_pointer |= other.is_read_as_pointer;
         for (own, theirs) in data.causes.iter_mut().zip(other.causes) {
             *own = own.or(theirs);
         }
@@ -628,10 +639,11 @@ impl Heap {
         if grown.targets != old.targets {
             for target in Arc::clone(self.sets.get(grown.targets)).iter() {
                 let held = &mut self.classes[target.class.index()];
+                self.schedule.wake(&mut held.holder_readers);
                 if !held.holders.contains(&field) {
                     held.holders.push(field);
+                    self.outdate_footprints(target.class);
                 }
-                self.schedule.wake(&mut held.holder_readers);
             }
         }
         if self.exposure.is_transitive && self.class(class).is_exposed {

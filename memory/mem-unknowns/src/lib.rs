@@ -30,7 +30,8 @@
 //! |---|---|
 //! | `classes`, `heap` | the classes of objects; the invariants of all fields |
 //! | `entries` | the flags at the entries of units |
-//! | `exposure` | the objects that numbers may point to |
+//! | `exposure`, `wild_accesses` | the objects that numbers may point to; what an access through one does |
+//! | `hypotheses` | what a pass supposes about such pointers, and about code that is not analysed |
 //! | `relations`, `variants`, `description` | invariants between two fields; tagged unions; their text |
 //! | `owners` | the fields that hold the only pointers to their objects |
 //! | `saturation` | the heap without fields |
@@ -46,12 +47,14 @@ mod entries;
 mod exposure;
 mod handlers;
 mod heap;
+mod hypotheses;
 mod owners;
 mod relations;
 mod saturation;
 mod saved;
 pub mod threads;
 mod variants;
+mod wild_accesses;
 
 pub use absorption::{Conflict, Renaming};
 pub use classes::{ClassData, Kind, Site};
@@ -61,3 +64,4 @@ pub use heap::{Field, Heap, Source};
 pub use relations::RelationId;
 pub use saved::{Restoration, SavedHeap};
 pub use variants::UNTRACKED;
+pub use wild_accesses::{Footprint, Reach, Release, WildAccess};

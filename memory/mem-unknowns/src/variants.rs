@@ -32,6 +32,11 @@ impl Heap {
             self.initialise_variants(field);
         }
         self.wake_users(class);
+        // A release changes the variants of the fields that hold pointers, in any class.
+        for (footprint, readers) in self.footprints.values_mut() {
+            *footprint = None;
+            self.schedule.wake(readers);
+        }
     }
 
     /// Adopts the tag at `place` that another heap has given a class. `unchecked` has the values

@@ -7,7 +7,7 @@ use numeric::Interval;
 use serde::{Deserialize, Serialize};
 
 use crate::flags::Flags;
-use crate::targets::{Offsets, Target, TargetSet, TargetSets};
+use crate::targets::{TargetSet, TargetSets};
 
 /// The values of a field other than zero and those that [`Flags`] describe.
 #[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
@@ -67,8 +67,7 @@ impl Hull {
     /// The hull for a location that holds only some of the bytes of these values.
     pub fn fragmented(&self, sets: &mut TargetSets) -> Self {
         let all = sets.union(self.targets, self.fragments);
-        let at_start = |target| Some(Target { offsets: Offsets::constant(0), ..target });
-        Self { fragments: sets.restricted(all, at_start), ..Self::EMPTY }
+        Self { fragments: sets.starts(all), ..Self::EMPTY }
     }
 }
 

@@ -84,17 +84,25 @@ impl Offsets {
             return range.contains(phase).then(|| Self::constant(phase));
         }
         let (end, mut range) = (i128::from(END), range);
+        // A division of 128 bits is slow, and most strides are powers of two.
+        let remainder = |number: i128| {
+            if stride & (stride - 1) == 0 {
+                number & (stride - 1)
+            } else {
+                number.rem_euclid(stride)
+            }
+        };
         range.low = match range.low.min(end) {
             low if low < -end => Interval::TOP.low,
-            low => low + (phase - low).rem_euclid(stride),
+            low => low + remainder(phase - low),
         };
         range.high = match range.high.max(-end) {
             high if high >= end => Interval::TOP.high,
-            high => high - (high - phase).rem_euclid(stride),
+            high => high - remainder(high - phase),
         };
         match range.non_empty()?.as_constant() {
             Some(offset) => Some(Self::constant(offset)),
-            None => Some(Self { range, stride, phase: phase.rem_euclid(stride) }),
+            None => Some(Self { range, stride, phase: remainder(phase) }),
         }
     }
 
@@ -295,13 +303,14 @@ pub struct TargetSets {
     digests: Vec<(u64, Offsets)>,
     unions: FxHashMap<[TargetSet; 2], TargetSet>,
     moves: FxHashMap<(TargetSet, Offsets), TargetSet>,
+    starts: FxHashMap<TargetSet, TargetSet>,
 }
 
 impl Default for TargetSets {
     #[inline]
     fn default() -> Self {
-        let (sets, digests, unions, moves) = Default::default();
-        let mut all = Self { sets, digests, unions, moves };
+        let (sets, digests, unions, moves, starts) = Default::default();
+        let mut all = Self { sets, digests, unions, moves, starts };
         all.of(Vec::new());
         all
     }
@@ -449,6 +458,17 @@ impl TargetSets {
         let moved = |target: &Target| Target { offsets: target.offsets.plus(bytes), ..*target };
         let result = self.of(self.get(set).iter().map(moved).collect());
         self.moves.insert((set, bytes), result);
+        result
+    }
+
+    /// The starts of the objects that `set` points into.
+    pub(crate) fn starts(&mut self, set: TargetSet) -> TargetSet {
+        if let Some(&known) = self.starts.get(&set) {
+            return known;
+        }
+        let at_start = |target| Some(Target { offsets: Offsets::constant(0), ..target });
+        let result = self.restricted(set, at_start);
+        self.starts.insert(set, result);
         result
     }
 

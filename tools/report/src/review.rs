@@ -27,6 +27,14 @@ pub(crate) struct LineCounts {
     /// The lines with unknown, bounded or blocked checks that are all accepted by `cpa-reviewed`
     /// comments.
     pub(crate) reviewed: usize,
+    /// The lines that are neither open nor reviewed, and have a check that holds only under
+    /// hypotheses.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub(crate) conditional: usize,
+}
+
+fn is_zero(count: &usize) -> bool {
+    *count == 0
 }
 
 impl LineCounts {
@@ -36,10 +44,12 @@ impl LineCounts {
         let count = |line: &[&CheckResult]| {
             let violated = line.iter().any(|check| check.violation().is_some());
             let open = line.iter().any(|check| check.needs_review());
-            let reviewed = !open && line.iter().any(|check| check.doubt().is_some());
-            let [proved, violated, open, reviewed] =
-                [!violated && !open && !reviewed, violated, open, reviewed].map(usize::from);
-            Self { checked: 1, proved, violated, open, reviewed }
+            let reviewed = !open && line.iter().any(|check| check.accepted_because.is_some());
+            let conditional = !open && !reviewed && line.iter().any(|check| check.is_conditional());
+            let proved = !violated && !open && !reviewed && !conditional;
+            let [proved, violated, open, reviewed, conditional] =
+                [proved, violated, open, reviewed, conditional].map(usize::from);
+            Self { checked: 1, proved, violated, open, reviewed, conditional }
         };
         checks.chunk_by(|a, b| is_same_line(a, b)).map(count).sum()
     }
@@ -58,6 +68,7 @@ impl Sum for LineCounts {
             violated: a.violated + b.violated,
             open: a.open + b.open,
             reviewed: a.reviewed + b.reviewed,
+            conditional: a.conditional + b.conditional,
         })
     }
 }

@@ -130,7 +130,7 @@ options! {
     /// A round of a pass with n * n times so many steps is divided into n groups of functions, which run
     /// on all cores.
     "absint.groupSteps" in MemoryPasses,
-    absint_group_steps: u32 = "7000";
+    absint_group_steps: u32 = "20000";
     /// The layers of the memory domain that are switched off. Proofs stay valid, but there are fewer.
     "absint.withoutLayers" in MemoryPasses,
     absint_without_layers: Vec<Layers> = "";

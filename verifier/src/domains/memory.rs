@@ -33,7 +33,7 @@ pub(crate) fn interpreter(mut task: ModuleTask) -> AbstractInterpreter {
         }
         let analyser = Analyser::with_domain(MemoryDomain::of(&task.checked).with_threads());
         return task
-            .interpreter(analyser.compared_with_runs())
+            .interpreter(analyser.with_hypotheses().compared_with_runs())
             .covering_threads(MemoryDomain::shared_objects);
     }
     let incremental = task.incremental.as_deref();
@@ -43,7 +43,7 @@ pub(crate) fn interpreter(mut task: ModuleTask) -> AbstractInterpreter {
         .with_store(incremental.map(|incremental| Arc::clone(&incremental.store)))
         .with_forks(task.config.absint_group_steps.into(), task.workers.clone())
         .ignoring(expectations.map(|it| it.ignored.clone()).unwrap_or_default());
-    task.interpreter(analyser.compared_with_runs())
+    task.interpreter(analyser.with_hypotheses().compared_with_runs())
 }
 
 crate::config::value!(

@@ -1,7 +1,4 @@
-// expect: UNKNOWN
-// run: --steplimit 300M
-// output: unknown [out-of-bounds-write]
-// A known imprecision: the program is safe, and the verdict should be TRUE.
+// expect: TRUE
 // POSIX: d_name is a string of at most NAME_MAX (255) characters; clean under ASan.
 #include <dirent.h>
 #include <stdio.h>

@@ -26,6 +26,8 @@ mod statics;
 mod values;
 mod writes;
 
+pub(crate) use writes::has_pointers;
+
 use c_expand::{Assumption, Val};
 use c_sema::types::{FunctionType, Type};
 use c_spec::{Alias, Clause, Entry, Expr, Keeping, Specifications, State, Structure, Timing};

@@ -49,7 +49,7 @@ struct Objects<'o> {
 }
 
 /// Whether the bytes of an object may be those of a pointer.
-fn has_pointers(ty: &Type, records: &[Record]) -> bool {
+pub(crate) fn has_pointers(ty: &Type, records: &[Record]) -> bool {
     match ty.innermost_element() {
         Type::Record(index) => {
             records[*index].members.iter().flatten().any(|member| has_pointers(&member.ty, records))

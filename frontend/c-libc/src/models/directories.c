@@ -77,9 +77,9 @@ void *__next_entry(void **directory, size_t header) {
   if ((type != 1 && type & 1) || (type != 4 && __is_dots(name, length))) type = 0;
   name[-1] = type;
   *(uint16_t *)(name - 3) = used + (-used & 7);
-  // Abstract interpretation keeps these two facts best if they come last, and both.
-  name[length] = 0;
   entry[size - 1] = 0;
+  // Abstract interpretation takes the zero that is stored last for the end of the name.
+  name[length] = 0;
   directory[1] = entry;
   return entry;
 }

@@ -10,11 +10,11 @@ use crate::tree::Node;
 use super::Builder;
 
 impl Builder<'_, '_> {
-    /// The operand of the attribute `aligned` at an offset, which is parsed like that of `typeof`.
-    pub(super) fn alignment_operand(&mut self, at: u32) -> ExprRef {
+    /// The operand of the attribute whose name is at an offset. It is parsed like that of `typeof`.
+    pub(super) fn attribute_operand(&mut self, at: u32) -> ExprRef {
         match self.typeofs.get(&at) {
             Some(TypeSpec::TypeofValue(operand)) => *operand,
-            _ => self.push_expr(Expr::Other("this alignment"), (at, at)),
+            _ => self.push_expr(Expr::Other("this operand of an attribute"), (at, at)),
         }
     }
 
@@ -37,7 +37,7 @@ impl Builder<'_, '_> {
                 if *at < items[0].2.0 || position(*at) == position(name) {
                     all.extend(attribute.aligned.map(Alignment::Bytes));
                     all.extend(
-                        attribute.operand.map(|at| Alignment::Operand(self.alignment_operand(at))),
+                        attribute.operand.map(|at| Alignment::Operand(self.attribute_operand(at))),
                     );
                 }
             }

@@ -53,7 +53,7 @@ impl<'a> Builder<'a, '_> {
         let aligned = all.aligned.filter(|_| node.kind() == "type_definition");
         let operand = all.operand.filter(|_| node.kind() == "type_definition");
         let all = LayoutAttribute { packed: false, aligned, operand, ..all };
-        let spec = attributed(
+        let spec = self.attributed(
             spec,
             all,
             node.kind() != "function_definition" && has_plain_declarator(node),
@@ -384,7 +384,7 @@ impl<'a> Builder<'a, '_> {
                 let position = self.packs.partition_point(|(at, _)| *at < self.range(body).1);
                 let pack = position.checked_sub(1).and_then(|position| self.packs[position].1);
                 let own = self.record_attributes(node, body).unwrap_or_default();
-                let operand = own.operand.map(|at| Alignment::Operand(self.alignment_operand(at)));
+                let operand = own.operand.map(|at| Alignment::Operand(self.attribute_operand(at)));
                 let align = own.aligned.map(Alignment::Bytes).or(operand);
                 let unclear = pack == Some(0) || (own.aligned.is_some() && operand.is_some());
                 let (fields, packed) = (Some(fields), own.packed);
@@ -470,9 +470,9 @@ impl<'a> Builder<'a, '_> {
                 .iter()
                 .any(|one| one.other || (one.operand.is_some() && declarators.len() != 1));
             let mut alignas = self.alignas(node)?;
-            alignas.extend(attributes[0].operand.map(|at| self.alignment_operand(at)));
+            alignas.extend(attributes[0].operand.map(|at| self.attribute_operand(at)));
             let spec = match attributes.as_slice() {
-                [one] if mode => attributed(
+                [one] if mode => self.attributed(
                     spec,
                     LayoutAttribute { mode: one.mode, ..Default::default() },
                     has_plain_declarator(node),
@@ -546,6 +546,27 @@ impl<'a> Builder<'a, '_> {
         })
     }
 
+    /// Applies the layout attributes of a declaration to its type. `plain` says that the declarator is
+    /// a bare name; if it is not, or if an attribute is unsupported, the layout of the type becomes
+    /// unknown.
+    fn attributed(
+        &mut self,
+        spec: TypeSpec<'a>,
+        mut attribute: LayoutAttribute,
+        plain: bool,
+    ) -> TypeSpec<'a> {
+        if let Some(Mode::UnparsedVector(name)) = attribute.mode {
+            attribute.mode = Some(Mode::ComputedVector(self.attribute_operand(name)));
+        }
+        if attribute == LayoutAttribute::default() {
+            spec
+        } else if attribute.other || attribute.operand.is_some() || !plain {
+            layout_changed(spec)
+        } else {
+            TypeSpec::Attributed(spec.into(), attribute)
+        }
+    }
+
     pub(super) fn type_name(&mut self, node: Node<'_>) -> Result<TypeName<'a>, ParseError> {
         let spec = self.type_spec(self.required(node, "type")?)?;
         let spec = self.qualified(spec, node);
@@ -553,8 +574,11 @@ impl<'a> Builder<'a, '_> {
             .own(node, self.layout)
             .into_iter()
             .fold(LayoutAttribute::default(), |all, (_, one)| all.and(one));
-        let spec =
-            attributed(spec, LayoutAttribute { packed: false, ..all }, has_plain_declarator(node));
+        let spec = self.attributed(
+            spec,
+            LayoutAttribute { packed: false, ..all },
+            has_plain_declarator(node),
+        );
         let declarator = match node.child_by_field("declarator") {
             Some(declarator) => self.declarator(declarator)?,
             None => Declarator::Abstract,
@@ -638,19 +662,6 @@ pub(super) fn qualifier_nodes(node: Node<'_>) -> impl Iterator<Item = Node<'_>> 
 
 /// The diagnostic for a type with an unsupported attribute.
 const CHANGED: &str = "type with an attribute that changes it";
-
-/// Applies the layout attributes of a declaration to its type. `plain` says that the declarator is
-/// a bare name; if it is not, or if an attribute is unsupported, the layout of the type becomes
-/// unknown.
-fn attributed(spec: TypeSpec<'_>, attribute: LayoutAttribute, plain: bool) -> TypeSpec<'_> {
-    if attribute == LayoutAttribute::default() {
-        spec
-    } else if attribute.other || attribute.operand.is_some() || !plain {
-        layout_changed(spec)
-    } else {
-        TypeSpec::Attributed(spec.into(), attribute)
-    }
-}
 
 /// Whether a declaration has at most one declarator, which is a plain identifier.
 fn has_plain_declarator(node: Node<'_>) -> bool {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Rewrites of attributes, digraphs and irregular declarations.
 
-use crate::attributes::{LayoutAttribute, gnu_spelling};
+use crate::attributes::{LayoutAttribute, Mode, gnu_spelling};
 use crate::error::ParseError;
 use crate::text::without_comments;
 
@@ -53,6 +53,10 @@ impl Scanner<'_> {
             if let Some(operand) = &mut found.operand {
                 *operand += Self::offset(list);
                 self.parse_operand(*operand as usize)?;
+            }
+            if let Some(Mode::UnparsedVector(name)) = &mut found.mode {
+                *name += Self::offset(list);
+                self.parse_operand(*name as usize)?;
             }
             self.layout_attributes.push((Self::offset(start), found));
         }

@@ -68,6 +68,13 @@ impl Threads {
         }
     }
 
+    /// Notes that `actor` sets `flags` in their fields.
+    pub fn note_all_flags(&mut self, actor: ActorId, flags: &FlagVector) {
+        if self.are_analysed {
+            flags.iter().for_each(|(field, flags)| self.note_flags(actor, field, flags));
+        }
+    }
+
     /// Notes that the current step, which `actor` takes, may access any exposed object.
     pub fn note_wild_step(&mut self, actor: ActorId) {
         self.is_wild_step = self.are_analysed;

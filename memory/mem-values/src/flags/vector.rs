@@ -57,6 +57,9 @@ fn trim(chunks: &mut Vec<Chunk>) {
 }
 
 impl FlagVector {
+    /// An operation on whole vectors takes about one unit of work for so many fields.
+    pub const FIELDS_PER_CHUNK: usize = CHUNK;
+
     #[inline]
     fn chunk(&self, index: usize) -> &Chunk {
         self.0.get(index).unwrap_or(&None)

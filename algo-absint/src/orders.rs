@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The analysis of an operand as if the compiler evaluated it first (C11 6.5).
+//!
+//! ```c
+//! return expected[cores] == run();
+//! ```
+//!
+//! The module reads the array before the call, and the analysis goes on as if the check of the index
+//! had held. A compiler may call `run` first, and a proof in `run` must not depend on that check. So
+//! the states before the left operand also pass through the right one, and are dropped at its end.
+
+use std::ops::Range;
+
+use cfa::{CheckedModule, EdgeId, FuncId, FunctionRole, NodeId, Op, Span, UnsequencedEdges};
+use cpa_core::Stop;
+use fixedbitset::FixedBitSet;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::blocks::{Body, Functions};
+use crate::erased::State;
+use crate::iterator::Pass;
+
+/// An operand that calls a function of the user, and is also analysed before the operands to its left.
+pub(crate) struct EarlyOperand {
+    /// The index of the operands in [`CheckedModule::unsequenced`].
+    index: usize,
+    /// The edges of the operands to the left, as they were lowered.
+    left: Range<usize>,
+    /// The edges of this operand, as they were lowered.
+    right: Range<usize>,
+    /// The node at which the operand starts.
+    pub(crate) entry: NodeId,
+    /// The edges of the operand, with those that passes have inserted.
+    pub(crate) edges: FxHashSet<EdgeId>,
+}
+
+impl EarlyOperand {
+    /// Whether this operand and those to its left are parts of the operand `outer`.
+    pub(crate) fn is_within(&self, outer: &Self) -> bool {
+        outer.right.start <= self.left.start && self.right.end <= outer.right.end
+    }
+}
+
+/// The early operands of a module, by the nodes at which the operands to their left start.
+pub(crate) type EarlyOperands = FxHashMap<NodeId, Vec<EarlyOperand>>;
+
+/// Finds the operands that can be analysed early.
+struct Search<'a> {
+    functions: &'a Functions,
+    checked: &'a CheckedModule,
+    /// The edges that have a guard.
+    guarded: FixedBitSet,
+    /// The reachable calls at each place in the source. The passes may have copied a call, or have
+    /// replaced one through a pointer by several.
+    calls: FxHashMap<Span, Vec<EdgeId>>,
+    /// For each edge, the end of the run of consecutive edges of its function. Passes append their
+    /// edges after all functions.
+    ends_of_runs: Vec<usize>,
+}
+
+impl<'a> Search<'a> {
+    fn new(functions: &'a Functions, checked: &'a CheckedModule) -> Self {
+        let (module, count) = (&checked.module, checked.module.graph.edges.len());
+        let mut guarded = FixedBitSet::with_capacity(count);
+        guarded.extend(checked.guards.iter().map(|guard| guard.edge.index()));
+        let mut ends_of_runs = vec![count; count];
+        for at in (1..count).rev() {
+            let continues = module.func_of(at - 1) == module.func_of(at);
+            ends_of_runs[at - 1] = if continues { ends_of_runs[at] } else { at };
+        }
+        let mut search =
+            Self { functions, checked, guarded, calls: Default::default(), ends_of_runs };
+        for edge in (0..count).map(EdgeId::new) {
+            if search.callee(edge).is_some() && functions.has_edge(edge) {
+                search.calls.entry(checked.edge(edge).span).or_default().push(edge);
+            }
+        }
+        search
+    }
+
+    /// The function that `edge` calls, unless that only runs handlers.
+    fn callee(&self, edge: EdgeId) -> Option<FuncId> {
+        match self.checked.edge(edge).op {
+            Op::Call { callee, .. }
+                if self.checked.func(callee).role != FunctionRole::Dispatcher =>
+            {
+                Some(callee)
+            }
+            _ => None,
+        }
+    }
+
+    /// The edges that the `lowered` ones have become. `None` if the passes have rearranged them, or
+    /// have copied one of their calls to another place.
+    fn region(&self, lowered: &Range<usize>) -> Option<FxHashSet<EdgeId>> {
+        let edges = &self.checked.module.graph.edges;
+        let (entry, exit) = (edges[lowered.start].src, edges.get(lowered.end)?.src);
+        let first_inserted = self.ends_of_runs[lowered.start];
+        let is_inside =
+            |edge: &EdgeId| lowered.contains(&edge.index()) || edge.index() >= first_inserted;
+        let leaving = |node: NodeId| {
+            let all = self.functions.leaving(node);
+            if node != exit && all.iter().all(is_inside) { all } else { &[] }
+        };
+        let nodes =
+            cfa::reachable([entry], |node| leaving(node).iter().map(|it| edges[it.index()].dst));
+        let region = FxHashSet::from_iter(nodes.into_iter().flat_map(leaving).copied());
+
+        let originals = lowered.clone().map(EdgeId::new).filter(|&it| self.functions.has_edge(it));
+        let calls = region.iter().filter(|&&edge| self.callee(edge).is_some());
+        let copies = calls.filter_map(|edge| self.calls.get(&edges[edge.index()].span)).flatten();
+        let is_complete = originals.chain(copies.copied()).all(|edge| region.contains(&edge));
+        (self.functions.has_node(entry) && is_complete).then_some(region)
+    }
+
+    /// The right one of the `operands`, if a check on the left may hide those of its callees.
+    fn early_operand(&self, index: usize, operands: &UnsequencedEdges) -> Option<EarlyOperand> {
+        let UnsequencedEdges { left, right, is_order_assumed } = operands;
+        let edges = self.region(right)?;
+        let mut callees = edges.iter().filter_map(|&edge| self.callee(edge));
+        if callees.all(|callee| self.checked.module.is_model(callee)) {
+            return None;
+        }
+        let earlier = self.region(left)?;
+        let has_call = earlier.iter().any(|&edge| self.callee(edge).is_some());
+        let has_guard = earlier.iter().any(|edge| self.guarded.contains(edge.index()));
+        // If the order is assumed, the right operand may need the effects of a call on the left.
+        let is_wanted = if has_call { !is_order_assumed } else { has_guard };
+        let entry = self.checked.edge(EdgeId::new(right.start)).src;
+        let (left, right) = (left.clone(), right.clone());
+        is_wanted.then_some(EarlyOperand { index, left, right, entry, edges })
+    }
+}
+
+impl Functions {
+    /// The operands of `checked`, which is the analysed module, that each pass also analyses early.
+    pub(crate) fn find_early_operands(&self, checked: &CheckedModule) -> EarlyOperands {
+        let (search, mut found) = (Search::new(self, checked), EarlyOperands::default());
+        for (index, operands) in checked.unsequenced.iter().enumerate() {
+            if let Some(operand) = search.early_operand(index, operands) {
+                let start = checked.edge(EdgeId::new(operands.left.start)).src;
+                found.entry(start).or_default().push(operand);
+            }
+        }
+        found
+    }
+
+    /// The indices of the early operands in [`CheckedModule::unsequenced`].
+    pub(crate) fn indices_of_early_operands(&self) -> FixedBitSet {
+        self.early_operands.values().flatten().map(|operand| operand.index).collect()
+    }
+}
+
+impl Pass<'_> {
+    /// Analyses each of the `operands` from the `states` before the operands to its left.
+    pub(crate) fn evaluate_early(
+        &mut self,
+        operands: &[Body],
+        states: &[State],
+    ) -> Result<(), Stop> {
+        for operand in operands {
+            for state in states {
+                self.run(operand, state.clone())?;
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,33 @@
+// expect: UNKNOWN
+// run: --steplimit 1G --no-test-cases
+// output: changes no object of the program but object `counter`
+// Only the second call needs the hypothesis, which must be true of the first one too.
+#include <stdio.h>
+#include <stdlib.h>
+
+struct note { struct note *next; const char *text; } *notes;
+
+static void note(int c) {
+  struct note *n = malloc(sizeof *n);
+  if (!n) exit(1);
+  n->text = c & 1 ? "odd" : "even";
+  n->next = notes;
+  notes = n;
+}
+
+static void report(void) {
+  for (struct note *n = notes; n; n = n->next) putchar(n->text[2]);
+}
+
+#include <netdb.h>
+static int counter;
+
+static void clear(int *place) { *place = 0; }
+
+int main(void) {
+  for (int c; (c = getchar()) != EOF;) note(c);
+  clear(&counter);
+  struct hostent *host = gethostbyname("localhost");
+  if (host) clear((int *)host->h_addr_list);
+  report();
+}
