@@ -225,7 +225,7 @@ impl Functions {
             let next: Vec<NodeId> = loop {
                 match self.leaving[end.index()][..] {
                     [] => break Vec::new(),
-                    [first, ..] if operand.is_some_and(|it| !it.edges.contains(&first)) => {
+                    [first, ..] if operand.is_some_and(|it| !it.region.edges.contains(&first)) => {
                         break Vec::new();
                     }
                     [at] => {
@@ -279,7 +279,9 @@ impl Functions {
                 successors,
                 is_join,
                 optional_call: None,
-                early_operands: early.map(|it| self.blocks_from(it.entry, Some(it))).collect(),
+                early_operands: early
+                    .map(|it| self.blocks_from(it.region.entry, Some(it)))
+                    .collect(),
                 follows_optional_call: false,
                 loop_end: None,
                 parent: None,

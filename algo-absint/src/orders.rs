@@ -14,6 +14,7 @@ use std::ops::Range;
 use cfa::{CheckedModule, EdgeId, FuncId, FunctionRole, NodeId, Op, Span, UnsequencedEdges};
 use cpa_core::Stop;
 use fixedbitset::FixedBitSet;
+use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::blocks::{Body, Functions};
@@ -28,9 +29,14 @@ pub(crate) struct EarlyOperand {
     left: Range<usize>,
     /// The edges of this operand, as they were lowered.
     right: Range<usize>,
-    /// The node at which the operand starts.
+    pub(crate) region: Region,
+}
+
+/// The code of some operands.
+pub(crate) struct Region {
+    /// The node at which the code starts.
     pub(crate) entry: NodeId,
-    /// The edges of the operand, with those that passes have inserted.
+    /// Its edges, with those that passes have inserted.
     pub(crate) edges: FxHashSet<EdgeId>,
 }
 
@@ -90,45 +96,62 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// The edges that the `lowered` ones have become. `None` if the passes have rearranged them, or
+    /// The code that the `lowered` edges have become. `None` if the passes have rearranged them, or
     /// have copied one of their calls to another place.
-    fn region(&self, lowered: &Range<usize>) -> Option<FxHashSet<EdgeId>> {
-        let edges = &self.checked.module.graph.edges;
-        let (entry, exit) = (edges[lowered.start].src, edges.get(lowered.end)?.src);
-        let first_inserted = self.ends_of_runs[lowered.start];
+    fn region(&self, lowered: &Range<usize>) -> Option<Region> {
+        let edges = &self.checked.module.graph.edges[lowered.clone()];
+        // The edge that enters an argument is added after the others.
+        let inner = FxHashSet::from_iter(edges.iter().map(|edge| edge.dst));
+        let entries = edges.iter().map(|edge| edge.src).filter(|node| !inner.contains(node));
+        let mut regions = entries.dedup().filter_map(|entry| self.region_from(entry, lowered));
+        regions.find(|region| self.is_complete(region, lowered))
+    }
+
+    /// The `lowered` and the inserted edges that follow `entry`. `None` if they lead back there.
+    fn region_from(&self, entry: NodeId, lowered: &Range<usize>) -> Option<Region> {
+        let all = &self.checked.module.graph.edges;
+        let (exit, first_inserted) = (all.get(lowered.end)?.src, self.ends_of_runs[lowered.start]);
         let is_inside =
             |edge: &EdgeId| lowered.contains(&edge.index()) || edge.index() >= first_inserted;
         let leaving = |node: NodeId| {
-            let all = self.functions.leaving(node);
-            if node != exit && all.iter().all(is_inside) { all } else { &[] }
+            let edges = self.functions.leaving(node);
+            if node != exit && edges.iter().all(is_inside) { edges } else { &[] }
         };
-        let nodes =
-            cfa::reachable([entry], |node| leaving(node).iter().map(|it| edges[it.index()].dst));
-        let region = FxHashSet::from_iter(nodes.into_iter().flat_map(leaving).copied());
-
-        let originals = lowered.clone().map(EdgeId::new).filter(|&it| self.functions.has_edge(it));
-        let calls = region.iter().filter(|&&edge| self.callee(edge).is_some());
-        let copies = calls.filter_map(|edge| self.calls.get(&edges[edge.index()].span)).flatten();
-        let is_complete = originals.chain(copies.copied()).all(|edge| region.contains(&edge));
-        (self.functions.has_node(entry) && is_complete).then_some(region)
+        let successors = |node| leaving(node).iter().map(|edge| all[edge.index()].dst);
+        let nodes = cfa::reachable([entry], successors);
+        let edges = FxHashSet::from_iter(nodes.into_iter().flat_map(leaving).copied());
+        let is_entry = self.functions.has_node(entry)
+            && edges.iter().all(|edge| all[edge.index()].dst != entry);
+        is_entry.then_some(Region { entry, edges })
     }
 
-    /// The right one of the `operands`, if a check on the left may hide those of its callees.
-    fn early_operand(&self, index: usize, operands: &UnsequencedEdges) -> Option<EarlyOperand> {
-        let UnsequencedEdges { left, right, is_order_assumed } = operands;
-        let edges = self.region(right)?;
-        let mut callees = edges.iter().filter_map(|&edge| self.callee(edge));
+    /// Whether `region` has all `lowered` edges that can be reached, and all copies of its calls.
+    fn is_complete(&self, region: &Region, lowered: &Range<usize>) -> bool {
+        let originals = lowered.clone().map(EdgeId::new).filter(|&it| self.functions.has_edge(it));
+        let calls = region.edges.iter().filter(|&&edge| self.callee(edge).is_some());
+        let copies = calls.filter_map(|&call| self.calls.get(&self.checked.edge(call).span));
+        originals.chain(copies.flatten().copied()).all(|edge| region.edges.contains(&edge))
+    }
+
+    /// The right one of the `operands`, if a check on the left may hide those of its callees, with the
+    /// node at which the left ones start.
+    fn early_operand(
+        &self,
+        index: usize,
+        operands: &UnsequencedEdges,
+    ) -> Option<(NodeId, EarlyOperand)> {
+        let UnsequencedEdges { left, right, is_order_assumed } = operands.clone();
+        let region = self.region(&right)?;
+        let mut callees = region.edges.iter().filter_map(|&edge| self.callee(edge));
         if callees.all(|callee| self.checked.module.is_model(callee)) {
             return None;
         }
-        let earlier = self.region(left)?;
-        let has_call = earlier.iter().any(|&edge| self.callee(edge).is_some());
-        let has_guard = earlier.iter().any(|edge| self.guarded.contains(edge.index()));
+        let earlier = self.region(&left)?;
+        let has_call = earlier.edges.iter().any(|&edge| self.callee(edge).is_some());
+        let has_guard = earlier.edges.iter().any(|edge| self.guarded.contains(edge.index()));
         // If the order is assumed, the right operand may need the effects of a call on the left.
         let is_wanted = if has_call { !is_order_assumed } else { has_guard };
-        let entry = self.checked.edge(EdgeId::new(right.start)).src;
-        let (left, right) = (left.clone(), right.clone());
-        is_wanted.then_some(EarlyOperand { index, left, right, entry, edges })
+        is_wanted.then_some((earlier.entry, EarlyOperand { index, left, right, region }))
     }
 }
 
@@ -137,8 +160,7 @@ impl Functions {
     pub(crate) fn find_early_operands(&self, checked: &CheckedModule) -> EarlyOperands {
         let (search, mut found) = (Search::new(self, checked), EarlyOperands::default());
         for (index, operands) in checked.unsequenced.iter().enumerate() {
-            if let Some(operand) = search.early_operand(index, operands) {
-                let start = checked.edge(EdgeId::new(operands.left.start)).src;
+            if let Some((start, operand)) = search.early_operand(index, operands) {
                 found.entry(start).or_default().push(operand);
             }
         }

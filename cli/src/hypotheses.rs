@@ -14,6 +14,8 @@ use crate::causes;
 
 /// The most objects or hypotheses that one sentence names.
 const MAX_NAMED: usize = 3;
+/// A pointer that may have other objects or offsets than those whose addresses flow to it.
+const WILD_POINTER: &str = "a pointer that was an integer or comes from outside the program";
 
 /// One open check for each operation with a hypothesis, numbered from `first` on, with its doubt.
 pub(crate) fn checks(
@@ -48,25 +50,27 @@ pub(crate) fn checks(
 /// What a hypothesis of some `kind` says about the `operation`, whose pointer has known `objects`.
 fn statement(kind: HypothesisKind, operation: &str, objects: &[String]) -> String {
     let known = listed(objects, "or");
-    match kind {
+    let claim = match kind {
         HypothesisKind::HoldsPointer => {
-            format!("`{operation}` reads no number, but null or a pointer into {known}")
+            format!("reads a value that was stored as a pointer: null, or one into {known}")
         }
         HypothesisKind::ChangesKnownObjects if objects.is_empty() => {
-            format!("`{operation}` changes no object of the program")
+            "changes no object of the program".to_owned()
         }
         HypothesisKind::ChangesKnownObjects => {
-            format!("`{operation}` changes no object of the program but {known}")
+            format!("changes no object of the program but {known}, and none through {WILD_POINTER}")
         }
-        HypothesisKind::SparesPointers => format!("`{operation}` writes no byte of a pointer"),
+        HypothesisKind::SparesPointers => "writes no byte of a pointer".to_owned(),
         HypothesisKind::CallsKnownFunction => {
-            format!("`{operation}` calls {}", known.replace("object `", "`"))
+            format!("calls {}, and not through {WILD_POINTER}", known.replace("object `", "`"))
         }
-        HypothesisKind::KeepsToArguments => format!(
-            "`{operation}` changes only the objects that its arguments point into, and keeps none of \
-             its arguments"
-        ),
-    }
+        HypothesisKind::KeepsToArguments => {
+            "changes only the objects that its pointer arguments point into, and neither frees nor \
+             keeps any"
+                .to_owned()
+        }
+    };
+    format!("`{operation}` {claim}")
 }
 
 /// Why a check is conditional: a clause that names the places of the `hypotheses`.

@@ -328,10 +328,12 @@ impl Transfer<'_, '_> {
                 return Err(Infeasible);
             }
         }
-        // The edges that follow a refused call write to its arguments.
-        let is_refused_call = construct.is_call()
-            && !matches!(construct, Construct::InvalidCallee | Construct::Spawn);
-        if is_refused_call && heap.suppose(HypothesisKind::KeepsToArguments, None) {
+        // The edges that follow such a call write to its arguments. One that is known to keep an
+        // argument, or to get a function, would contradict the hypothesis.
+        let is_plain_call = construct.is_call()
+            && !construct.may_interfere()
+            && *construct != Construct::InvalidCallee;
+        if is_plain_call && heap.suppose(HypothesisKind::KeepsToArguments, None) {
             return Ok(());
         }
         if Interference::is_start(construct) {

@@ -149,8 +149,11 @@ impl<'a> Run<'a> {
         let (interpreted, others): (Vec<&Check>, Vec<&Check>) =
             proved.iter().partition(|check| interpreted.contains(&check.id));
         let is_covered = |index| self.reachable().is_some_and(|it| it.covers_both_orders(index));
-        let mut hiding = hiding_checks(checked, &interpreted, open, is_covered);
-        hiding.extend(hiding_checks(checked, &others, open, |_| false));
+        let mut hiding = hiding_checks(checked, &others, open, |_| false);
+        // Such a check may fail in the other order, in which it hides further ones.
+        let hidden = others.iter().filter(|check| hiding.contains_key(&check.id));
+        let open = Vec::from_iter(open.iter().chain(hidden).copied());
+        hiding.extend(hiding_checks(checked, &interpreted, &open, is_covered));
         hiding
     }
 
@@ -166,9 +169,13 @@ impl<'a> Run<'a> {
         let paths = Paths::new(checked, |point| reachable.reaches(point));
         let continuations = continuations(checked, reachable, open);
         let cut_off = paths.following_within(continuations, |point| !reachable.reaches(point));
+        let blockers = self.blockers(open);
+        let blockers = blockers.iter().filter(|blocker| blocker.cause != Cause::Undecided);
+        let after_blocker = paths.following(blockers.map(|blocker| (blocker.point, blocker)));
         let is_cut_off = |check: &&&Check| {
+            let is_behind = |&test| cut_off.of(test).is_some() || after_blocker.of(test).is_some();
             !check.tests.iter().any(|&test| reachable.reaches(test))
-                && check.tests.iter().any(|&test| cut_off.of(test).is_some())
+                && check.tests.iter().any(is_behind)
         };
         let hidden = hiding_checks(checked, holding, open, |it| reachable.covers_both_orders(it))
             .into_keys();

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use algo_absint::ConditionalResult;
 use algo_campaign::Conjecture;
 use cfa::{CheckedModule, Fault, Span};
-use cpa_core::domain::{Hypothesis, Origin};
+use cpa_core::domain::{Hypothesis, HypothesisKind, Origin};
 use cpa_core::{Check, CheckId, CheckKind, Verdict};
 use itertools::Itertools;
 use steps::Steps;
@@ -69,15 +69,17 @@ impl Run<'_> {
     fn conditional_checks(&mut self, result: &ConditionalResult) -> Conditional {
         let (checked, reachable) = (self.decisions.checked, &result.reachable);
         let supposed = BTreeSet::from_iter(result.hypotheses.iter().map(|it| span(checked, it)));
+        let calls =
+            result.hypotheses.iter().filter(|it| it.kind == HypothesisKind::KeepsToArguments);
+        let contained = BTreeSet::from_iter(calls.map(|it| span(checked, it)));
         let may_fail = |check: &Check| check.targets.iter().any(|&it| reachable.reaches(it));
-        let is_harmless = |obstacle: &Check| {
-            let is_unsupported = matches!(obstacle.kind, CheckKind::Unsupported(_));
-            !may_fail(obstacle) || is_unsupported && supposed.contains(&obstacle.span)
+        let is_contained = |check: &Check| {
+            matches!(check.kind, CheckKind::Unsupported(_)) && contained.contains(&check.span)
         };
         if supposed.is_empty() {
             return Conditional::default();
         }
-        if let Some(obstacle) = self.decisions.obstacles().iter().find(|it| !is_harmless(it)) {
+        if let Some(obstacle) = self.decisions.obstacles().iter().find(|it| may_fail(it)) {
             let place = checked.location(obstacle.span);
             self.log(&format!("No hypothesis covers the construct at {place}"));
             return Conditional::default();
@@ -87,7 +89,8 @@ impl Run<'_> {
             self.decisions.checks.iter().filter(is_open).partition(|check| may_fail(check));
         // Code that is taken to change nothing may still synchronise threads, or fail to.
         holding.retain(|check| !matches!(check.kind, CheckKind::Fault(Fault::Deadlock)));
-        let blocked = self.blocked_under(reachable, &holding, &open);
+        let blockers = Vec::from_iter(open.into_iter().filter(|check| !is_contained(check)));
+        let blocked = self.blocked_under(reachable, &holding, &blockers);
         holding.retain(|check| !blocked.contains(&check.id));
         let is_dead = |check: &&&Check| !check.tests.iter().any(|&test| reachable.reaches(test));
         let executed = reachable.executed_spans(checked);

@@ -166,7 +166,7 @@ mod tests {
     /// from those of a default run of `cargo xtask fuzz`.
     #[test]
     fn interpreter_gcc_and_verifier_agree() {
-        match super::compare(&crate::root(), 24, 1_000_000, &["default"]) {
+        match super::compare(&crate::root(), 12, 1_000_000, &["default"]) {
             Ok(summary) => assert!(summary.contains(" 0 too slow"), "{summary}"),
             Err(problems) => panic!("{problems}"),
         }

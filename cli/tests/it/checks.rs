@@ -176,8 +176,9 @@ fn an_open_check_blocks_those_of_later_operands() {
     assert_eq!(column(&lifetimes, "status"), json!(["violated", "blocked", "proved"]));
 }
 
+/// The access in `last` fails first if the compiler starts with the call, so it has no proof.
 #[test]
-fn an_open_check_blocks_those_of_functions_that_later_operands_call() {
+fn a_function_that_a_later_operand_calls_is_not_proved_by_an_open_check() {
     let text = "#include <stdlib.h>\nint input(void);\nint last(int *p) { return p[1]; }\n\
         int outer(int *p) { return last(p); }\nint after(int *p) { return p[1]; }\n\
         int main(void) {\n  int *p = calloc(2, sizeof *p); if (!p) return 0; if (input()) free(p);\n\

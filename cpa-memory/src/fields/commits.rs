@@ -109,22 +109,13 @@ impl State {
             heap.has_given_up |= heap.tables.startup.contains(heap.edge.index());
             return;
         }
+        let mut fields = heap.fields_over(place);
         let is_number = cell.value.object.is_none() && values.flags != Flags::ZERO;
-        let fields = heap.fields_over(place);
-        let is_member_of_same_union = |&field: &FieldId| {
-            let other = heap.field(field);
-            other.is_read_as_pointer && other.place.stride == place.stride
-        };
-        let may_overrun =
-            is_number && !place.is_scalar() && !fields.iter().any(is_member_of_same_union);
+        if let Some(store) = how.store.filter(|_| is_number && !place.is_scalar()) {
+            heap.spare_pointers(store, place, &mut fields);
+        }
         for field in fields {
             let own = heap.field(field).place;
-            if may_overrun
-                && own.stride != place.stride
-                && how.store.is_some_and(|store| heap.suppose_spared(store, field))
-            {
-                continue;
-            }
             if own.is_aligned_with(place) {
                 self.update(
                     heap,

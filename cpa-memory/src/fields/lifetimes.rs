@@ -421,6 +421,9 @@ impl State {
                 self.announce_class_write(heap, class, Written::Anything);
             }
         }
+        if !heap.divisions.of.is_empty() {
+            footprint.classes().for_each(|class| self.reset_cursors(heap, None, class));
+        }
         self.claim = None;
         self.weaken_segments_by(heap, &footprint.flags);
         self.add_footprint(heap, &footprint);

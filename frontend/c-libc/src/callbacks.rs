@@ -5,7 +5,7 @@ use c_expand::Val;
 use c_sema::layout::leads_to_function;
 use c_sema::types::Type;
 use cfa::objects::Query;
-use cfa::{BinOp, CmpOp, Construct, ExprId, Filling, FuncId, HavocOrigin, ObjectOp};
+use cfa::{CmpOp, Construct, ExprId, Filling, FuncId, HavocOrigin, ObjectOp};
 
 use crate::Caller;
 use crate::entries::has_pointers;
@@ -81,7 +81,7 @@ pub(crate) fn refuse_call(out: &mut impl Caller, mut call: Construct, values: &[
 }
 
 /// Gives unmodelled contents to the writable objects that the arguments of an unsupported call point
-/// into, from each pointer on. An analysis may suppose that the call has no other effect.
+/// into. An analysis may suppose that the call has no other effect.
 fn overwrite_arguments(out: &mut impl Caller, values: &[Val]) {
     for value in values {
         let Val::Int(to, Type::Pointer(target)) = value else { continue };
@@ -92,8 +92,8 @@ fn overwrite_arguments(out: &mut impl Caller, values: &[Val]) {
         let bytes = out.size(1);
         let is_writable = out.query(Query::Accessible { bytes, write: true }, to);
         out.when(is_writable, |out| {
-            let [whole, offset] = [Query::Size, Query::Offset].map(|query| out.query(query, to));
-            let size = out.exprs().binary(BinOp::Sub, whole, offset);
+            let [size, offset] = [Query::Size, Query::Offset].map(|query| out.query(query, to));
+            let to = out.exprs().offset(to, offset, -1);
             let what = "memory that an unsupported call may write".into();
             let value = Filling::Unmodelled { what, unit: 1, has_pointers, is_partial: false };
             out.emit(ObjectOp::Fill { to, value, size }.into());

@@ -77,7 +77,7 @@ impl Heap {
     /// Abandons the division of `class` and of each pool or arena that contains it, because its
     /// objects may be accessed without a pointer to them. Such an access could reach a block that
     /// counts as private.
-    pub fn abandon_around(&mut self, class: Class) {
+    pub(crate) fn abandon_around(&mut self, class: Class) {
         for whole in self.class(class).wholes.clone().into_iter().chain([class]) {
             self.abandon(whole);
         }

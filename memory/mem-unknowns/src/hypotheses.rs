@@ -10,8 +10,9 @@ use cfa::{EdgeId, Scope, Span};
 use cpa_core::domain::{AdoptedAnalyses, Hypothesis, HypothesisKind, Origin, Readers};
 use itertools::Itertools;
 use mem_values::flags::FieldId;
-use mem_values::targets::TargetSet;
+use mem_values::targets::{Place, TargetSet};
 use rustc_hash::FxHashMap;
+use smallvec::SmallVec;
 
 use crate::absorption::Renaming;
 use crate::heap::Heap;
@@ -34,8 +35,8 @@ pub(crate) struct Hypotheses {
     are_allowed: bool,
     /// The edges at which no hypothesis may be stated.
     refuted: BTreeSet<EdgeId>,
-    /// The hypotheses that have been withdrawn because no address has reached their pointers.
-    vacuous: BTreeSet<Subject>,
+    /// The hypotheses that the analysis has found to be of no use.
+    withdrawn: BTreeSet<Subject>,
     stated: BTreeMap<Subject, Statement>,
     /// What each operation of the user's code reaches, also in the states that need no hypothesis. A
     /// hypothesis lists these targets, since it speaks of all executions of its operation.
@@ -44,7 +45,7 @@ pub(crate) struct Hypotheses {
 
 impl Heap {
     /// Whether the analyses may rely on hypotheses at present.
-    pub fn allows_hypotheses(&self) -> bool {
+    pub(crate) fn allows_hypotheses(&self) -> bool {
         self.hypotheses.are_allowed
     }
 
@@ -78,10 +79,32 @@ impl Heap {
         holds_pointers && self.suppose_about((store, HypothesisKind::SparesPointers), None)
     }
 
+    /// Handles the edge `store`, which writes numbers to the array `place`: removes the `fields` that it
+    /// misses by a hypothesis. There is no such hypothesis if the elements of the array are unions with a pointer.
+    pub fn spare_pointers(
+        &mut self,
+        store: EdgeId,
+        place: Place,
+        fields: &mut SmallVec<[FieldId; 4]>,
+    ) {
+        if !self.hypotheses.are_allowed {
+            return;
+        }
+        let is_in_step = |heap: &Self, field| heap.field(field).place.stride == place.stride;
+        if fields.iter().any(|&it| is_in_step(self, it) && self.field(it).is_read_as_pointer) {
+            let subject = (store, HypothesisKind::SparesPointers);
+            if self.hypotheses.withdrawn.insert(subject) {
+                self.withdraw(|stated| stated == subject);
+            }
+        } else {
+            fields.retain(|&mut it| is_in_step(self, it) || !self.suppose_spared(store, it));
+        }
+    }
+
     fn suppose_about(&mut self, subject: Subject, cause: Option<EdgeId>) -> bool {
         let (edge, _) = subject;
-        let Hypotheses { are_allowed, refuted, vacuous, stated, .. } = &mut self.hypotheses;
-        if !*are_allowed || refuted.contains(&edge) || vacuous.contains(&subject) {
+        let Hypotheses { are_allowed, refuted, withdrawn, stated, .. } = &mut self.hypotheses;
+        if !*are_allowed || refuted.contains(&edge) || withdrawn.contains(&subject) {
             return false;
         }
         // The user could not review a statement about code that is not in a source file.
@@ -132,7 +155,7 @@ impl Heap {
         let vacuous =
             BTreeSet::from_iter(self.hypotheses.stated.keys().copied().filter(is_vacuous));
         self.withdraw(|subject| vacuous.contains(&subject));
-        self.hypotheses.vacuous.extend(vacuous);
+        self.hypotheses.withdrawn.extend(vacuous);
     }
 
     /// Removes the hypotheses that `is_selected` accepts. The analyses that have relied on them become

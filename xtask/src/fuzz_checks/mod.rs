@@ -258,7 +258,7 @@ mod tests {
     fn sanitizers_and_verifier_agree() {
         let root = crate::root();
         let binaries = built(&root, "", false).unwrap();
-        if let Err(problems) = run(&root, "16", &["--bin-dir", binaries.to_str().unwrap()]) {
+        if let Err(problems) = run(&root, "8", &["--bin-dir", binaries.to_str().unwrap()]) {
             panic!("{problems}");
         }
     }

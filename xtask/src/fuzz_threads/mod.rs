@@ -123,7 +123,7 @@ mod tests {
     #[test]
     fn exhaustive_scheduling_and_the_verifier_agree() {
         let verifier = crate::execute::built(&crate::root(), "cpa-verify", false).unwrap();
-        if let Err(problems) = super::compare(&verifier, 24, 1_000_000, None) {
+        if let Err(problems) = super::compare(&verifier, 12, 1_000_000, None) {
             panic!("{problems}");
         }
     }

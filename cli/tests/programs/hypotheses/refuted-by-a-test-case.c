@@ -1,7 +1,7 @@
 // expect: UNKNOWN
 // run: --steplimit 1G
 // output: `saved->text = "seen"`: changes no object of the program but object allocated at
-// no-output: reads no number
+// no-output: stored as a pointer
 // The program is safe, but it does read a number as a pointer, which it then leaves alone. So the
 // hypothesis about the load is dropped, and the store gets one.
 #include <stdio.h>

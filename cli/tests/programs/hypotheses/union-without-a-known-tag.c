@@ -1,6 +1,6 @@
 // expect: UNKNOWN
 // run: --steplimit 1G
-// output: unknown [hypothesis] `values[top].note`: reads no number, but null or a pointer into object allocated at
+// output: unknown [hypothesis] `values[top].note`: reads a value that was stored as a pointer: null, or one into object allocated at
 // output: conditional
 // no-output: unknown [out-of-bounds-read] `n->text[2]`
 // As in the stack of a parser, the tag of each union is in another array.

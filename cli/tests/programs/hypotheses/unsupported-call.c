@@ -1,6 +1,6 @@
 // expect: UNKNOWN
 // run: --steplimit 1G --no-test-cases
-// output: changes only the objects that its arguments point into
+// output: changes only the objects that its pointer arguments point into
 // output: unknown [division-by-zero] `100 / written`
 // no-output: unknown [out-of-bounds-read] `n->text[2]`
 // Even under the hypothesis, the call may change what its argument points to.

@@ -161,7 +161,7 @@ fn scanf_inputs() {
             found.remove(at);
         }
     };
-    let text = "result of 'scanf'";
+    let (text, written) = ("result of 'scanf'", "memory that an unsupported call may write");
     let refusal =
         "call of 'scanf' of the C library, which is not modelled (the conversions of this format)";
     for (main, expected) in [
@@ -187,8 +187,8 @@ fn scanf_inputs() {
             vec!["bool", "bool", "call of 'scanf' with an argument that does not fit its format"],
         ),
         ("return scanf(\"%d\");", vec!["call of 'scanf' with too few arguments"]),
-        ("return scanf(\"%n\", &x);", vec![refusal, text]),
-        ("return scanf(b, &x);", vec![refusal, text]),
+        ("return scanf(\"%n\", &x);", vec![refusal, written, written, text]),
+        ("return scanf(b, &x);", vec![refusal, written, written, text]),
     ] {
         let mut found = origins(main);
         others(&mut found, &["bool", "char", text, text]);

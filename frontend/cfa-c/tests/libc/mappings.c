@@ -15,5 +15,5 @@ static void cases(void) {
   CASE SEE_AS(see_mapping, mmap64, MEMORY(8192)), SEE(munmap, start + 4096, 4096), see(*start), SEE(munmap, NULL, 1);
   CASE SEE_AS(see_mapping, mmap, NULL, 1, PROT_READ, MAP_PRIVATE, -1, 0), SEE_AS(see_mapping, mmap, NULL, 1, PROT_READ, 0, 0, 0);
   CASE see((file = open("/etc/passwd", O_RDONLY)) < 0), SEE_AS(see_mapping, mmap, NULL, 1, PROT_READ, MAP_PRIVATE, file, 1);
-  CASE see((file = open("/etc/passwd", O_RDONLY)) < 0), SEE_AS(see_mapping, mmap, NULL, 1, PROT_READ, MAP_PRIVATE, file, 0), see(*start), SEE(munmap, start, 1);
+  CASE see((file = open("/etc/passwd", O_RDONLY)) < 0), SEE_AS(see_mapping, mmap, NULL, 1, PROT_READ, MAP_PRIVATE, file, 0), *(volatile char *)start, SEE(munmap, start, 1);
 }
