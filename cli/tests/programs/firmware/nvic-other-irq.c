@@ -1,6 +1,6 @@
 // expect: FALSE
-// run: --target arm-none-eabi --interrupt tick,irq=37 --device-memory 0xe000e000+0x1000
-// run: --target arm-none-eabi --interrupt tick --device-memory 0xe000e000+0x1000
+// run: --target arm-none-eabi --interrupt tick,irq=37 --device-memory 0xe000e000+0x1000 --stop-on-fail
+// run: --target arm-none-eabi --interrupt tick --device-memory 0xe000e000+0x1000 --stop-on-fail
 // output: null pointer dereference
 static int value, *target;
 void tick(void) { *target = 1; }
