@@ -50,8 +50,9 @@ causes! {
     UNWINDING: "unwinding", "a loop may exceed its unwinding bound",
         "raise the bound with --unwind or --unwindset, or omit both.";
     UNKNOWN_OBJECT: "unknown-object", "the object of a pointer is not known",
-        "find where the pointer comes from. Define the function that returns it, or let the \
-         harness allocate its object with cpa_nondet_buffer (see --print-header).";
+        "find where the pointer comes from; --list-open shows its origin. If a function without a \
+         body returns it, define that function. A harness can allocate its object with \
+         cpa_nondet_buffer (see --print-header).";
     SEVERAL_OBJECTS: "several-objects", "a pointer may refer to several objects",
         "verify the function for one caller at a time, each with a harness named by --function.";
     LIFETIME: "lifetime", "an object may be freed or out of scope",

@@ -64,8 +64,10 @@ mod cost {
     pub(super) const CONFIRMATION: Duration = Duration::from_secs(1);
     /// The compile time per check in the native build that all test cases share. `TEST_CASE` is the
     /// time for running one test case.
-    pub(super) const CHECK_IN_BUILD: Duration = Duration::from_micros(250);
+    pub(super) const CHECK_IN_BUILD: Duration = Duration::from_micros(900);
     pub(super) const TEST_CASE: Duration = Duration::from_millis(80);
+    /// The time for linking the executable of a test case in which a call fails.
+    pub(super) const FAILING_CALL: Duration = Duration::from_millis(220);
 }
 
 /// The CPU time of the process and of its children that have ended, such as the preprocessor.
@@ -101,7 +103,10 @@ pub(crate) fn output_time(args: &Args, ledger: &Ledger) -> Duration {
     let per_violation = cost::VIOLATION + only_if(args.confirm, cost::CONFIRMATION);
     let test_cases = ledger.campaign.findings.len();
     let paths = (ledger.violations + ledger.possible.len()).saturating_sub(test_cases);
-    let build = cost::CONFIRMATION + cost::CHECK_IN_BUILD * ledger.checks.len() as u32;
+    let failing_calls = ledger.campaign.findings.values().filter(|it| it.case.failure.is_some());
+    let build = cost::CONFIRMATION
+        + cost::CHECK_IN_BUILD * ledger.checks.len() as u32
+        + cost::FAILING_CALL * failing_calls.count() as u32;
     per_check * ledger.checks.len() as u32
         + per_violation * paths as u32
         + cost::PATH_STEP * ledger.path_steps as u32
@@ -158,13 +163,14 @@ impl Limits {
     fn time_left(&self, deadline: Deadline, resident: u64) -> [Option<Duration>; 2] {
         let exit = cost::FIXED + cost::EXIT * (resident / MIB) as u32;
         let left = |limit: Duration, used: Duration| {
-            let kept = match deadline {
-                Deadline::Analysis(output) => {
-                    output + (limit / STOPPING_DIVISOR).clamp(MIN_STOPPING, MAX_STOPPING)
-                }
-                Deadline::Output(output) => output,
-            };
-            limit.saturating_sub(used + (kept + exit).min(limit / 2))
+            let stopping = (limit / STOPPING_DIVISOR).clamp(MIN_STOPPING, MAX_STOPPING);
+            let (Deadline::Analysis(output) | Deadline::Output(output)) = deadline;
+            let mut kept = (output + stopping + exit).min(limit / 2);
+            if let Deadline::Output(_) = deadline {
+                // However long the output takes, the analysis has time to hand over its results.
+                kept = kept.saturating_sub(stopping).max((output + exit).min(limit / 4));
+            }
+            limit.saturating_sub(used + kept)
         };
         [
             self.cpu.map(|limit| left(limit, self.cpu_time())),

@@ -165,6 +165,10 @@ impl SanitizerBuild {
         match report(&messages) {
             Ok(report) => Ok(format!("the program triggers {report} ({how})")),
             Err(Some(other)) => Err(format!("the report is of another kind: {other}")),
+            Err(None) if finding.earlier_failure.is_some() => Err(format!(
+                "no sanitizer reports it, and the compiled program {ending}; it follows other \
+                 undefined behaviour, which the compiler may treat differently"
+            )),
             Err(None) => Err(format!("no sanitizer reports it, and the compiled program {ending}")),
         }
     }

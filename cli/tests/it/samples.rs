@@ -116,6 +116,64 @@ fn samples_give_their_output_and_their_violations() {
     assert_confirmed(violation);
 }
 
+/// A program that turns its crash into an ordinary exit.
+const HANDLED_CRASH: &str = r#"#include <signal.h>
+#include <stdio.h>
+#include <unistd.h>
+static void leave(int number) { _exit(3); }
+int main(void) {
+  signal(SIGSEGV, leave);
+  return getc(fopen("missing", "r"));
+}
+"#;
+
+#[test]
+fn a_crash_is_confirmed_despite_a_signal_handler() {
+    let folder = Folder::with_program(HANDLED_CRASH);
+    let result = result(&folder, &["--stop-on-fail", "--sample", "p", "--confirm"]);
+    assert_confirmed(violations(&result)[0]);
+}
+
+/// A program with an unchecked allocation, so slow that the step limit allows only a few runs.
+const SLOW_PROGRAM: &str = r#"#include <stdio.h>
+#include <stdlib.h>
+int main(void) {
+  unsigned hash = 5381;
+  char *block = malloc(1);
+  *block = 0;
+  for (int c; (c = getchar()) != EOF;) hash += c < 'a' ? 1 : 2;
+  for (int i = 0; i < 2000000; i++) hash = hash * hash + i;
+  return hash == 7;
+}
+"#;
+
+#[test]
+fn the_calls_of_a_slow_sample_fail_early() {
+    let folder = Folder::with_program(SLOW_PROGRAM);
+    folder.file("text", "some text ".repeat(20));
+    let result = result(&folder, &["--stop-on-fail", "--sample", "p < text"]);
+    let reproducer = &violations(&result)[0]["counterexample"]["reproducer"];
+    assert_eq!(reproducer["failing_call"], "call number 1 of `malloc`");
+}
+
+/// A program that rejects most inputs at once, and works long on the others before its fault.
+const LATE_FAULT: &str = r#"#include <stdio.h>
+int main(void) {
+  char table[4] = {0};
+  unsigned hash = 5381;
+  if (getchar() != 'x') return 1;
+  for (int i = 0; i < 2000000; i++) hash = hash * hash + i;
+  return table[hash % 8 + 4];
+}
+"#;
+
+#[test]
+fn a_long_mutant_that_reaches_new_code_runs_to_its_end() {
+    let folder = Folder::with_program(LATE_FAULT);
+    let result = result(&folder, &["--sample", "p"]);
+    assert_eq!(violations(&result)[0]["counterexample"]["reproducer"]["priority"], "from-input");
+}
+
 #[test]
 fn a_reproducer_runs_on_the_users_own_build() {
     let folder = hidden_fault();
@@ -123,6 +181,27 @@ fn a_reproducer_runs_on_the_users_own_build() {
     let script = "cc -g -no-pie -fsanitize=address p.c -o p && found/p.c-9-*/run.sh p";
     let output = Command::new("sh").args(["-c", script]).current_dir(&*folder).output().unwrap();
     assert!(String::from_utf8_lossy(&output.stderr).contains("heap-buffer-overflow"), "{output:?}");
+}
+
+/// A program that overflows a buffer only for a long path of an existing file, and removes the file.
+const LONG_PATH: &str = r#"#include <stdio.h>
+#include <string.h>
+int main(int argc, char **argv) {
+  char name[300];
+  if (argc < 2 || !strstr(argv[1], "notes.txt") || remove(argv[1])) return 1;
+  return *strcpy(name, argv[1]);
+}
+"#;
+
+#[test]
+fn a_long_path_is_found_and_its_reproducer_runs_twice() {
+    let folder = Folder::with_program(LONG_PATH);
+    folder.file("notes.txt", "text");
+    result(&folder, &["--sample", "p notes.txt", "--reproducers", "found"]);
+    let script = "cc -g -no-pie -fsanitize=address p.c -o p; found/*/run.sh p; found/*/run.sh p";
+    let output = Command::new("sh").args(["-c", script]).current_dir(&*folder).output().unwrap();
+    let errors = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(errors.matches("ERROR: AddressSanitizer").count(), 2, "{errors}");
 }
 
 #[test]

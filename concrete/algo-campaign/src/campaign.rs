@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use algo_concolic::{Explorer, Targets};
 use cfa::{Fault, Span};
-use cfa_vm::{Code, Failure, FailureKind, Tracer};
+use cfa_vm::{Code, Failure, FailureKind, Resource, Tracer};
 use concrete_libc::{Ending, Entry, Options, Process, RealFiles};
 use cpa_core::Cx;
 use indexmap::IndexMap;
@@ -45,6 +45,8 @@ const MUTANT_WORK: u64 = 200_000;
 const MUTANT_WORK_PER_BYTE: u64 = 400;
 /// The number of instructions that are spent on a seed each time it is scheduled.
 const BATCH_WORK: u64 = 400_000;
+/// A seed is slow if its run takes more instructions than this.
+const SLOW_WORK: u64 = 20 * BATCH_WORK;
 /// The instruction limit of a run whose comparisons are recorded. Such a run is slower by the
 /// factor `TRACING_SLOWDOWN`.
 const TRACED_WORK: u64 = 4_000_000;
@@ -74,6 +76,10 @@ const SOLVER_SHARE: u32 = 8;
 const SETTING_SHARE: u32 = 5;
 /// The repair of checksums gets at most one in this many steps of the campaign.
 const REPAIR_SHARE: u32 = 3;
+/// The failing calls of slow seeds overtake other probes for at most one in this many steps.
+const FAILURE_SHARE: u32 = 4;
+/// Running mutants again with a higher instruction limit gets one in this many steps.
+const RETRY_SHARE: u32 = 8;
 /// The most checksums that are repaired in one mutant.
 const MAX_REPAIRS: usize = 3;
 /// The maximum number of instructions that concolic execution follows in the run of a sample.
@@ -95,6 +101,8 @@ enum Origin {
     /// A mutant whose run took `work` instructions in the program without the guards of proved
     /// checks.
     Mutant { work: u64 },
+    /// A mutant that entered a new block, but was cut off by its instruction limit.
+    LongMutant,
 }
 
 /// The key by which failures are deduplicated: the span of the operation, the kind of failure, and
@@ -143,6 +151,10 @@ pub struct Campaign {
     solver_steps: Steps,
     setting_steps: Steps,
     repair_steps: Steps,
+    /// The part of `steps` that went to the failing calls of slow seeds.
+    failure_steps: Steps,
+    /// The part of `steps` that went to running mutants again with a higher instruction limit.
+    retry_steps: Steps,
     /// The value of `steps` when a new block was last covered.
     steps_at_progress: Steps,
     has_progressed: bool,
@@ -215,6 +227,8 @@ impl Campaign {
             solver_steps: Steps::ZERO,
             setting_steps: Steps::ZERO,
             repair_steps: Steps::ZERO,
+            failure_steps: Steps::ZERO,
+            retry_steps: Steps::ZERO,
             steps_at_progress: Steps::ZERO,
             has_progressed: false,
         };
@@ -368,7 +382,7 @@ impl Campaign {
         let mut waiting = VecDeque::new();
         for candidate in candidates {
             let probe = Probe::Bytes(candidate);
-            if deadline.is_over() || self.corpus[id].work > 20 * BATCH_WORK {
+            if deadline.is_over() || self.corpus[id].work > SLOW_WORK {
                 waiting.push_back(probe);
             } else {
                 self.try_probe(probe, id);
@@ -392,6 +406,16 @@ impl Campaign {
         let deadline = Deadline::after(Cost::CONCRETE_INSTRUCTION.of(BATCH_WORK as usize));
         let (case, work) = (Rc::clone(&self.corpus[id].case), self.corpus[id].work);
         self.record_comparisons(id);
+        // A slow seed may never get through its probes, and a failing call often ends a run early.
+        if work > SLOW_WORK
+            && self.failure_steps * FAILURE_SHARE < self.steps
+            && let Some(probe) = self.corpus[id].take_failing_probe()
+        {
+            let watch = Stopwatch::start();
+            self.try_probe(probe, id);
+            self.failure_steps += watch.elapsed();
+            return true;
+        }
         // A seed with many probes gets random mutants in between.
         if !self.corpus[id].probes.is_empty()
             && (!self.takes_input || self.random.random_ratio(3, 4))
@@ -543,6 +567,17 @@ impl Campaign {
         let ending = run(&mut self.focused, &case, max_work);
         self.runs += 1;
         let machine = self.focused.machine();
+        // The first valid input may take far longer than its seed, which the program has rejected.
+        if matches!(ending, Ending::Exhausted(Resource::Work, _))
+            && max_work < FIRST_WORK
+            && self.retry_steps * RETRY_SHARE < self.steps
+            && self.guidance.has_new_block(machine.counts())
+        {
+            let watch = Stopwatch::start();
+            self.examine(case, FIRST_WORK, Origin::LongMutant);
+            self.retry_steps += watch.elapsed();
+            return;
+        }
         let is_interesting = match ending {
             _ if machine.failures().iter().any(|failure| self.is_new(failure, &case)) => true,
             // A run with a failing call is no seed, but it reaches lines.

@@ -62,6 +62,16 @@ pub(crate) struct Seed {
     pub(crate) spent: u64,
 }
 
+impl Seed {
+    /// Removes and returns the first probe that makes a library call fail.
+    pub(crate) fn take_failing_probe(&mut self) -> Option<Probe> {
+        let fails_call =
+            |probe: &Probe| matches!(probe, Probe::Case(case) if case.failure.is_some());
+        let position = self.probes.iter().position(fails_call)?;
+        self.probes.remove(position)
+    }
+}
+
 /// A targeted change of a test case, which is tried before random mutations.
 pub(crate) enum Probe {
     /// Replaces `length` bytes at an offset.

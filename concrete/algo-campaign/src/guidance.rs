@@ -58,6 +58,11 @@ impl Guidance {
         Box::new(move |span| open.as_ref().is_none_or(|open| open.contains(&span)))
     }
 
+    /// Whether the run with these block `counts` has entered a block that is not covered yet.
+    pub(crate) fn has_new_block(&self, counts: &[u8]) -> bool {
+        self.is_covered.iter().zip(counts).any(|(&is_covered, &count)| count > 0 && !is_covered)
+    }
+
     /// Records the blocks of a run. Returns whether one is new.
     pub(crate) fn cover(&mut self, counts: &[u8]) -> bool {
         let mut is_new = false;

@@ -18,6 +18,8 @@ const MAX_NEW_ENTRIES: usize = 300;
 /// The longest argument or variable. Linux permits 128 KiB.
 const MAX_STRING: usize = 100_000;
 const MAX_NAME: usize = 255;
+/// The most bytes before a name, such that the path stays shorter than `PATH_MAX`.
+const MAX_PREFIX: usize = 4095 - MAX_NAME;
 
 pub(crate) struct Mutator<'a> {
     pub(crate) random: &'a mut Pcg64Mcg,
@@ -204,7 +206,7 @@ impl Mutator<'_> {
         }
     }
 
-    /// Gives another name to the file that an argument names.
+    /// Gives another name, or a longer path, to the file that an argument names.
     fn rename(&mut self, case: &mut TestCase, argument: usize) {
         if let Some(entry) = case
             .files
@@ -212,6 +214,11 @@ impl Mutator<'_> {
             .filter(|it| it.kind == EntryKind::File)
             .cloned()
         {
+            if self.random.random() {
+                let prefix = b"./".repeat(self.havoc(&[]).size().min(MAX_PREFIX) / 2);
+                case.arguments[argument] = [&prefix, &case.arguments[argument][..]].concat().into();
+                return;
+            }
             let name = self.name();
             case.add_entry(&name, entry);
             case.arguments[argument] = name.into();

@@ -480,6 +480,7 @@ impl Machine {
     pub fn roll_back(&mut self, checkpoint: &Checkpoint) {
         self.memory.roll_back(checkpoint.memory);
         self.memory.moved_bytes = 0;
+        self.memory.site = checkpoint.state.pc;
         self.registers[..checkpoint.registers.len()].copy_from_slice(&checkpoint.registers);
         let (state, saved) = (&mut self.state, &checkpoint.state);
         state.globals.clone_from(&saved.globals);

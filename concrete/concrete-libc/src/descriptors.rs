@@ -56,9 +56,7 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     function("pread", |call| at_offset(call, Call::read)).may_fail(EIO),
     function("pwrite", |call| at_offset(call, Call::write_from)).may_fail(ENOSPC),
     function("writev", writev),
-    function("lseek", |call| {
-        Ok(call.libc.seek(call.int(0), call.argument(1) as i64, call.int(2))?)
-    }),
+    function("lseek", |call| call.libc.seek(call.int(0), call.argument(1) as i64, call.int(2))),
     function("ftruncate", ftruncate),
     function("dup", |call| duplicate(call, 0)),
     function("dup2 dup3", |call| {
@@ -277,13 +275,16 @@ impl Libc {
     }
 
     /// Implements `lseek`, where `origin` is `whence`. Returns the new position.
-    pub(crate) fn seek(&mut self, descriptor: i32, offset: i64, origin: i32) -> Result<u64, Errno> {
+    pub(crate) fn seek(&mut self, descriptor: i32, offset: i64, origin: i32) -> Outcome {
         let &mut OpenFile { node, position, .. } = self.descriptors.file(descriptor)?;
+        if origin == libc::SEEK_END && self.files.node(node).kind == NodeKind::Directory {
+            return unsupported("the end of a directory, which depends on the file system");
+        }
         let start = match origin {
             libc::SEEK_SET => 0,
             libc::SEEK_CUR => position,
             libc::SEEK_END => self.contents(node).0.len(),
-            _ => return Err(Errno(EINVAL)),
+            _ => return error(EINVAL),
         };
         // File systems refuse an offset beyond their largest file, which is 16 TiB on ext4.
         let target =

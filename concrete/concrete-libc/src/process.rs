@@ -373,7 +373,11 @@ impl Call<'_> {
     ) -> Result<Address, Stop> {
         let vector = self.create(what, 8 * (strings.len() as u64 + 1))?;
         for (position, bytes) in strings.iter().enumerate() {
-            let to = self.create_string("a string from the environment", bytes)?;
+            let description = match part(position) {
+                Part::Argument(_) => "a command-line argument",
+                _ => "a string from the environment",
+            };
+            let to = self.create_string(description, bytes)?;
             self.store(vector + 8 * position as u64, 8, to)?;
             if part(position) != Part::Argument(0) {
                 let input = self.libc.observations.add_input(part(position));

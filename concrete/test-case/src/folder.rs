@@ -70,12 +70,15 @@ impl TestCase {
              # Runs a build of the program on this test case: {SCRIPT} PROGRAM\n\
              # Nothing confines the program. Read the last line first: it acts on each path that it is given.\n\
              program=$(realpath \"${{1:?name the program}}\") || exit\n\
-             cd \"$(dirname \"$0\")/{WORKING_DIRECTORY}\" || exit\n\
+             # The program may change its files, so it runs in a copy.\n\
+             copy=$(mktemp -d) || exit\n\
+             trap 'rm -rf \"$copy\"' EXIT\n\
+             cp -a \"$(dirname \"$0\")/.\" \"$copy\" && cd \"$copy/{WORKING_DIRECTORY}\" || exit\n\
              # It gets no variables but those of the test case, of the sanitizers and of the dynamic linker.\n\
              for name in $(compgen -e); do\n  \
              case $name in *SAN_* | LD_*) ;; *) export -n \"$name\" ;; esac\n\
              done\n\
-             {variables}exec -a {} \"$program\" {arguments}< ../{INPUT_FILE}\n",
+             ({variables}exec -a {} \"$program\" {arguments}< ../{INPUT_FILE})\n",
             self.arguments.first().map_or("program".into(), |name| word(name)),
         )
     }

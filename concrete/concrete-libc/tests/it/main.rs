@@ -169,3 +169,11 @@ fn a_run_ends_where_compilers_differ() {
         assert!(matches!(ending, Ending::Unsupported(..)), "{value}: {ending:?}");
     }
 }
+
+#[test]
+fn a_run_ends_where_file_systems_differ() {
+    let text = r#"int open(const char *, int, ...); long lseek(int, long, int);
+        int main(void) { return lseek(open("docs", 0), 0, 2) == 0; }"#;
+    let ending = load(text).run(&case().into(), 10_000);
+    assert!(matches!(ending, Ending::Unsupported(..)), "{ending:?}");
+}
