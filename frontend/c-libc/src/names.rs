@@ -290,9 +290,8 @@ pub fn assumption(name: &str) -> Option<&'static str> {
         }
         "signal" | "sigaction" | "sigprocmask" | "pthread_sigmask" | "sigblock" | "sigsetmask"
         | "raise" | "kill" | "killpg" => "no signal is ignored or blocked at the start",
-        "inflateInit_" | "inflateInit2_" | "deflateInit_" | "deflateInit2_" => {
-            "zlib is of version 1.2.9 or later"
-        }
+        "inflateInit_" | "inflateInit2_" | "inflateBackInit_" | "deflateInit_"
+        | "deflateInit2_" => "zlib is of version 1.2.9 or later",
         "qsort" => "the comparator of 'qsort' defines a total order",
         "fesetround" => {
             "operators on constants round to nearest and all others in the current mode, as with gcc -O0"

@@ -73,9 +73,9 @@ pub struct Layout {
 }
 
 impl Layout {
-    /// Raises the alignment to `bytes`, if the size is a multiple of `bytes`.
+    /// Raises the alignment to `bytes` and keeps the size, as `aligned` on a `typedef` does.
     pub(crate) fn align_without_padding(&mut self, bytes: u64) {
-        if bytes > self.preferred && self.size.is_multiple_of(bytes) {
+        if bytes > self.preferred {
             (self.align, self.preferred, self.user_aligned) = (bytes, bytes, true);
         }
     }

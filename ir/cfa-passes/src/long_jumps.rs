@@ -3,8 +3,8 @@
 //!
 //! Each activation of a function that calls `setjmp` gets a number, which `setjmp` stores in its buffer
 //! with the number of the call. `longjmp` loads both and starts to unwind: each function returns at
-//! once, until the activation with that number continues after that call. If the entry function is
-//! passed, the buffer was not set or its function has returned.
+//! once, until the activation with that number continues after that call. If the entry function or
+//! the routine of a thread is passed, the buffer was not set or its function has returned.
 //!
 //! An unsupported call of foreign code may jump to any active call of `setjmp`. So may any function
 //! without a body, if the address of a buffer is stored or passed on.
@@ -16,6 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::cursor::Builder;
 use cfa::objects::Check;
+use cfa::threads::Primitive;
 use cfa::{
     BinOp, CmpOp, Construct, EdgeId, ExprId, Fault, FuncId, HavocOrigin, IntTy, Module, NodeId, Op,
     Operands, Options, RegionId, Scope, Span, VarId,
@@ -217,13 +218,17 @@ pub(crate) fn expand(
     let calls_main =
         |edge: &cfa::Edge| matches!(edge.op, Op::Call { callee, .. } if callee == module.main);
     let origins = Vec::from_iter(jumps.iter().map(|jump| module.graph[jump.edge].span));
-    let exits = Exits {
+    let mut exits = Exits {
         unwinding,
         landings,
         origins,
         is_checked: options.faults.contains(&Fault::Precondition)
             && !module.graph.edges.iter().any(calls_main),
+        shared_rejection: None,
     };
+    if calls.iter().any(|&call| is_thread_body(module, module.func_of(call))) {
+        exits.share_rejection(module);
+    }
     for (number, jump) in (1..).zip(jumps) {
         Builder::after(module, jump.edge.index(), |code| {
             exits.unwinding.start(code, jump, number);
@@ -474,6 +479,12 @@ struct Exits {
     /// Whether a jump without a target is a fault. In a program that calls its entry function,
     /// the target may still be further up.
     is_checked: bool,
+    /// If a jump may leave a thread, the function that rejects the jumps of all threads.
+    shared_rejection: Option<FuncId>,
+}
+
+fn is_thread_body(module: &Module, func: FuncId) -> bool {
+    module.primitive(func) == Some(Primitive::ThreadBody)
 }
 
 impl Exits {
@@ -505,8 +516,11 @@ impl Exits {
             let passes = exprs.not(lands);
             code.branch(passes, landing.node);
         }
-        if func == code.module.main {
-            self.reject(code);
+        if func == code.module.main || is_thread_body(code.module, func) {
+            match self.shared_rejection {
+                Some(callee) => code.emit(Op::Call { callee, args: Vec::new(), result: None }),
+                None => self.reject(code),
+            }
         }
         let function = &code.module.funcs[func.index()];
         let exit = function.body.expect("it has edges").exit;
@@ -515,6 +529,17 @@ impl Exits {
         }
         code.flow_to(exit);
         code.current = code.fresh();
+    }
+
+    /// Moves the rejection of jumps into a function, so that each `longjmp` has one check for all
+    /// threads. That function counts as the user's, since a check in a model belongs to its call.
+    fn share_rejection(&mut self, module: &mut Module) {
+        let span = module.funcs[module.main.index()].span;
+        let (func, body) = module.add_function("(longjmp)", span);
+        let code = &mut Builder::new(module, body.entry, span);
+        self.reject(code);
+        code.flow_to(body.exit);
+        self.shared_rejection = Some(func);
     }
 
     /// Emits the code for a `longjmp` that has found no active `setjmp`: a failing precondition

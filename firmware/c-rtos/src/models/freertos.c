@@ -254,6 +254,16 @@ static int __rtos_has_timer_queue(void) {
 // The program's own handler of SysTick may call this.
 BaseType_t xTaskIncrementTick(void) { return pdFALSE; }
 
+// The port's definition stores the address of a function for the return of a task, which would pass for a handler.
+#if portHAS_STACK_OVERFLOW_CHECKING
+StackType_t *pxPortInitialiseStack(StackType_t *top, StackType_t *end, void (*code)(void *), void *argument) {
+#else
+StackType_t *pxPortInitialiseStack(StackType_t *top, void (*code)(void *), void *argument) {
+#endif
+  __interfering("'pxPortInitialiseStack' of FreeRTOS, which has no model");
+  return top;
+}
+
 // It returns only if memory is lacking.
 void vTaskStartScheduler(void) {
   __rtos_link_handlers();

@@ -161,6 +161,9 @@ void __pthread_register_cancel(void *context) {
 
 void __pthread_unregister_cancel(void *context) { return; }
 
+// Only an exit or a cancellation leads here, and neither is supported beside a handler.
+void __pthread_unwind_next(void *context) { __VERIFIER_assume(0); }
+
 // The first word says whether the thread is detached. No other attribute of a thread or a condition matters.
 int pthread_attr_init(int *attributes) {
   *attributes = 0;
@@ -195,10 +198,17 @@ int pthread_condattr_destroy(int *attributes) { return 0; }
 // Whether the nanoseconds of a `struct timespec` are out of range.
 int __is_invalid_deadline(const long *deadline) { return deadline[1] < 0 || deadline[1] >= 1000000000; }
 
+// Whatever the attributes of a mutex are, a thread holds it once a lock has succeeded.
+int __lock_other_mutex(int *mutex) {
+  int error = __unspecified("result of locking a mutex that is destroyed or has other attributes than a type");
+  if (!error) __thread_lock(mutex, 0);
+  return error;
+}
+
 int pthread_mutex_trylock(int *mutex) {
   __thread_yield();
   int type = *__mutex_type(mutex);
-  if (type & ~3) return __unspecified("result of locking a mutex that is destroyed or has other attributes than a type");
+  if (type & ~3) return __lock_other_mutex(mutex);
   if (mutex[0] == 0) {
     mutex[0] = 1;
     mutex[1] = *__thread_number();
@@ -214,7 +224,7 @@ int pthread_mutex_trylock(int *mutex) {
 
 int pthread_mutex_lock(int *mutex) {
   int type = *__mutex_type(mutex);
-  if (type & ~3) return __unspecified("result of locking a mutex that is destroyed or has other attributes than a type");
+  if (type & ~3) return __lock_other_mutex(mutex);
   if ((type == 1 || type == 2) && mutex[0] && mutex[1] == *__thread_number()) {
     return type == 1 ? pthread_mutex_trylock(mutex) : 35;
   }
@@ -242,7 +252,10 @@ int pthread_mutex_unlock(int *mutex) {
 
 int __leave_mutex(int *mutex) {
   int type = *__mutex_type(mutex);
-  if (type & ~3) return __unspecified("result of unlocking a mutex that is destroyed or has other attributes than a type");
+  if (type & ~3) {
+    __thread_unlock(mutex, 0);
+    return __unspecified("result of unlocking a mutex that is destroyed or has other attributes than a type");
+  }
   if ((type == 1 || type == 2) && (mutex[0] == 0 || mutex[1] != *__thread_number())) return 1;
   __thread_unlock(mutex, 0);
   mutex[0] = type == 1 ? mutex[0] - 1u : 0;
@@ -327,10 +340,13 @@ int pthread_spin_unlock(int *lock) {
   return 0;
 }
 
-// The state is 1 after the call of the function, and 2 during it.
+// The state is 1 after the call of the function, and 2 during it. If the function is left in another way than by a
+// return, a later call either waits for ever or runs it again.
 int pthread_once(int *state, void (*function)(void)) {
-  IF_USED(longjmp _longjmp siglongjmp pthread_exit thrd_exit) if (*state == 2) __unsupported("'pthread_once' whose function may have been left by 'longjmp' or 'pthread_exit'");
-  __thread_await((unsigned *)state, 2);
+  unsigned awaited = 2;
+  IF_USED(longjmp _longjmp siglongjmp pthread_exit thrd_exit) awaited = 0;
+  __thread_await((unsigned *)state, awaited);
+  IF_USED(longjmp _longjmp siglongjmp pthread_exit thrd_exit) if (*state == 2 && __unmodelled_bool()) __thread_await((unsigned *)state, 2);
   __thread_acquire(state);
   if (*state == 1) return 0;
   *state = 2;

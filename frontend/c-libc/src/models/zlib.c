@@ -97,17 +97,24 @@ int __zlib_end(struct z_stream_s *stream, _Bool compresses) {
   return compresses && __unmodelled_bool() ? -3 : 0;
 }
 
+// Gives a stream the default for each function of its allocator that it lacks.
+void __zlib_complete_allocator(struct z_stream_s *stream) {
+  if (!stream->zalloc) {
+    stream->zalloc = (char *)__zlib_malloc;
+    stream->opaque = 0;
+  }
+  if (!stream->zfree) stream->zfree = (char *)__zlib_free;
+  // Only a call links a model.
+  if (0) __zlib_free(0, 0);
+}
+
 // Z_VERSION_ERROR is -6, and Z_MEM_ERROR is -4. Invalid parameters are found before or after the allocation.
 int __zlib_begin(struct z_stream_s *stream, const char *version, int size, _Bool compresses) {
   if (!version || version[0] != '1' || size != sizeof *stream) return -6;
   if (!stream) return -2;
   __over_approximate("the state of a zlib stream");
   stream->msg = 0;
-  if (!stream->zalloc) {
-    stream->zalloc = (char *)__zlib_malloc;
-    stream->opaque = 0;
-  }
-  if (!stream->zfree) stream->zfree = (char *)__zlib_free;
+  __zlib_complete_allocator(stream);
   if (__unmodelled_bool()) return -2;
   void **state = __new_storage(12 * sizeof(void *), 8);
   state[1] = state[2] = state[3] = state[4] = 0;
@@ -222,6 +229,69 @@ int inflateGetHeader(struct z_stream_s *stream, void *header) {
   return __unmodelled_int();
 }
 
+// The state of such a stream has one block, and two more words: the window and its size. It names no stream,
+// so the other functions reject it.
+int inflateBackInit_(struct z_stream_s *stream, int bits, unsigned char *window, const char *version, int size) {
+  if (!version || version[0] != '1' || size != sizeof *stream) return -6;
+  if (!stream || !window || bits < 8 || bits > 15) return -2;
+  __over_approximate("the state of a zlib stream");
+  stream->msg = 0;
+  __zlib_complete_allocator(stream);
+  void **state = __new_storage(14 * sizeof(void *), 8);
+  state[10] = 0;
+  state[12] = window;
+  ((size_t *)state)[13] = 1u << bits;
+  __zlib_allocate(stream, state, 0, 1);
+  if (!state[0]) {
+    __end_storage(state);
+    return -4;
+  }
+  stream->state = (char *)state;
+  return 0;
+}
+
+// Asks `input` for bytes whenever it has none left, and passes the start of the window to `output`.
+int inflateBack(struct z_stream_s *stream, unsigned (*input)(void *, const char **), void *source, int (*output)(void *, void *, unsigned), void *sink) {
+  if (!stream || !stream->state) return -2;
+  void **state = (void **)stream->state;
+  void *window = state[12];
+  size_t size = ((size_t *)state)[13];
+  const char *next = stream->next_in;
+  unsigned available = next ? stream->avail_in : 0;
+  stream->msg = 0;
+  do {
+    __zlib_use(stream, state, 0);
+    if (!available && __unmodelled_bool()) {
+      available = input(source, &next);
+      if (!available) next = 0;
+    }
+    unsigned taken = __unmodelled_uint(), given = __unmodelled_uint();
+    __VERIFIER_assume(taken <= available && given <= size);
+    __zlib_read(next, available);
+    if (taken) {
+      next += taken;
+      available -= taken;
+    }
+    __zlib_complain(stream);
+    if (given) {
+      __overwrite(window, given, "the output of zlib");
+      if (__unmodelled_bool()) output(sink, window, given);
+    }
+  } while (__unmodelled_bool());
+  stream->next_in = (char *)next;
+  stream->avail_in = available;
+  return __zlib_result();
+}
+
+int inflateBackEnd(struct z_stream_s *stream) {
+  if (!stream || !stream->state || !stream->zfree) return -2;
+  void **state = (void **)stream->state;
+  __zlib_release(stream, state[0]);
+  __end_storage(state);
+  stream->state = 0;
+  return 0;
+}
+
 int deflateInit_(struct z_stream_s *stream, int level, const char *version, int size) { return __zlib_begin(stream, version, size, 1); }
 
 int deflateInit2_(struct z_stream_s *stream, int level, int method, int bits, int memory, int strategy, const char *version, int size) {
@@ -245,6 +315,15 @@ int deflateSetDictionary(struct z_stream_s *stream, const unsigned char *bytes, 
   return __zlib_result();
 }
 
+int deflatePending(struct z_stream_s *stream, unsigned *bytes, int *bits) {
+  if (!__zlib_state(stream, 1)) return -2;
+  if (bytes) *bytes = __unmodelled_uint();
+  if (bits) *bits = __unmodelled_uchar();
+  return 0;
+}
+
+int deflatePrime(struct z_stream_s *stream, int bits, int value) { return __zlib_state(stream, 1) ? __zlib_result() : -2; }
+
 unsigned long deflateBound(struct z_stream_s *stream, unsigned long length) {
   __zlib_state(stream, 1);
   return __unmodelled_ulong();
@@ -258,6 +337,27 @@ int deflateSetHeader(struct z_stream_s *stream, void *header) {
   if (!__zlib_state(stream, 1)) return -2;
   __unsupported("a gzip header that later calls of 'deflate' read");
   return __unmodelled_int();
+}
+
+// The version of the library at run time, which may differ from the version of the header.
+const char *zlibVersion(void) {
+  static char *version;
+  __over_approximate("the version of zlib");
+  if (!version) {
+    size_t length = 3 + __unmodelled_uchar();
+    char *text = __new_read_only_storage(length + 1, 1);
+    __fill_read_only(text + length, 0, sizeof *text);
+    version = text;
+  }
+  return version;
+}
+
+const uint32_t *get_crc_table(void) {
+  static uint32_t *table;
+  (void)sizeof(struct z_stream_s);
+  __over_approximate("the CRC table of zlib");
+  if (!table) table = __new_read_only_storage(256 * sizeof *table, sizeof *table);
+  return table;
 }
 
 // Other libraries have functions with the names of the checksums. Naming the type of streams leaves these

@@ -13,6 +13,7 @@ static void cases(void) {
     see(CALL(crc32, sums[i], text, count));
     see(CALL(adler32, sums[i], text, count));
   }
+  CASE see(CALL(zlibVersion) != 0), see(CALL(get_crc_table) != 0);
   CASE see(CALL(crc32, 7, 0, 3)), see(CALL(adler32, 7, 0, 3));
   CASE see(CALL(inflateInit_, &closed, "0.9", sizeof closed)), see(CALL(inflateInit_, &closed, 0, sizeof closed));
   CASE see(CALL(inflateInit2_, &closed, 15, ZLIB_VERSION, 8)), see(CALL(inflateInit2_, 0, 15, ZLIB_VERSION, sizeof closed));
@@ -22,7 +23,9 @@ static void cases(void) {
   CASE see(CALL(inflateReset, &closed)), see(CALL(inflateReset2, &closed, 15)), see(CALL(deflateReset, &closed));
   CASE see(CALL(inflateValidate, &closed, 1)), see(CALL(deflateBound, &closed, 100));
   CASE see(CALL(inflateSetDictionary, &closed, text, 1)), see(CALL(deflateSetDictionary, &closed, text, 1));
-  CASE see(CALL(deflateParams, &closed, 1, 0));
+  CASE see(CALL(deflateParams, &closed, 1, 0)), see(CALL(deflatePending, &closed, 0, 0)), see(CALL(deflatePrime, &closed, 1, 0));
+  CASE see(CALL(inflateBackInit_, &closed, 15, 0, ZLIB_VERSION, sizeof closed));
+  CASE see(CALL(inflateBack, &closed, 0, 0, 0, 0)), see(CALL(inflateBackEnd, &closed));
   CASE see(CALL(inflateGetHeader, &closed, 0)), see(CALL(deflateSetHeader, &closed, 0));
   CASE see(CALL(inflateEnd, &closed)), see(CALL(deflateEnd, &closed)), see(CALL(inflateEnd, 0));
 }
