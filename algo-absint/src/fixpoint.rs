@@ -171,7 +171,10 @@ impl Fixpoint<'_, '_> {
             arrival.partition =
                 Some(self.partitions.get_index_of(&place).unwrap_or(self.partitions.len()));
             let Some(partition) = self.partitions.get_mut(&place) else {
-                self.pass.domain.collect_garbage(&mut arrival.state, true);
+                // The entry states have no garbage.
+                if source.is_some() {
+                    self.pass.domain.collect_garbage(&mut arrival.state, true);
+                }
                 let (domain, seed) = (&mut *self.pass.domain, self.seeds.remove(&place));
                 let is_seeded = seed.is_some();
                 let first = seed.unwrap_or_else(|| arrival.state.clone());

@@ -112,6 +112,7 @@ impl<D: Interpretable + Forkable> Merge<'_, D> {
         let log = &mut Arc::get_mut(&mut last).expect("only the fork has its analyses").log;
         log.states.iter_mut().for_each(|visit| self.rename(&mut visit.state));
         self.receiver.units[own].last = Some(last);
+        self.receiver.units[own].refinements = self.fork.units[theirs].refinements;
         self.receiver.units[own].updates.is_analysed = true;
         if self.fork.units[theirs].updates.has_summary_changed
             && let Some(summary) = self.renamed_summary(theirs)
@@ -151,6 +152,8 @@ impl Solver {
                 merge.receiver.units[own].first_caller.get_or_insert(units[caller.index()]);
             }
             if merge.unit(theirs, own) {
+                let callees = merge.fork.units[theirs].callees.iter();
+                merge.receiver.units[own].callees = callees.map(|it| units[it.index()]).collect();
                 adopted.push((theirs, own));
             }
         }

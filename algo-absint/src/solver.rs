@@ -35,7 +35,6 @@ const MAX_ROUNDS: u32 = 2000;
 pub(crate) struct Active {
     unit: Unit,
     pub(crate) func: FuncId,
-    refinements: usize,
     /// The steps spent on other units whose analyses were nested in this analysis.
     nested_steps: u64,
 }
@@ -49,8 +48,6 @@ pub(crate) struct LoopSite {
     head: NodeId,
     /// The partition key of the state at the entry of the loop.
     key: PartitionKey,
-    /// The [refinements](cpa_core::domain::Unknowns::refinements) when the analysis of the unit began.
-    refinements: usize,
 }
 
 /// The progress of a pass that analyses units in rounds until none is stale.
@@ -103,25 +100,24 @@ impl Pass<'_> {
     /// The key under which the invariants of the loop at `head` are saved for the state `entry`.
     /// `None` unless a unit is being analysed.
     pub(crate) fn loop_site(&self, head: NodeId, entry: &State) -> Option<LoopSite> {
-        let &Active { unit, refinements, .. } = self.solver.active.last()?;
+        let &Active { unit, .. } = self.solver.active.last()?;
         let key = self.domain.key(entry, Level::Flags);
-        Some(LoopSite { unit, calls: self.calls.clone(), head, key, refinements })
+        Some(LoopSite { unit, calls: self.calls.clone(), head, key })
     }
 
     /// Analyses units until none is stale.
     pub(crate) fn solve(&mut self, mut forks: Option<&mut Forks>) -> Result<(), Stop> {
         for _ in 0..MAX_ROUNDS {
-            if self.solver.units.stale(self.domain).is_empty() || !self.domain.is_valid() {
+            if self.solver.units.schedule(self.domain).stale.is_clear() || !self.domain.is_valid() {
                 return Ok(());
             }
-            // No analysis asks for the seeds from before a refinement.
-            let refinements = self.solver.units.unknowns(self.domain).refinements();
-            self.solver.seeds.retain(|site, _| site.refinements == refinements);
+
             self.solver.visited.clear();
             match &mut forks {
                 Some(forks) => forks.round(self)?,
                 None => self.round()?,
             }
+            self.solver.units.retire_uncalled(self.domain);
             self.solver.units.end_round(self.domain);
         }
         Err(Stop::GaveUp("the invariants do not converge".into()))
@@ -147,9 +143,9 @@ impl Pass<'_> {
         let outer_unit = self.solver.units.schedule(self.domain).current;
 
         let func = self.solver.units[unit].func().unwrap_or(self.cfg.main());
-        let refinements = self.solver.units.unknowns(self.domain).refinements();
+        self.drop_outdated_seeds(unit);
         self.solver.visited.insert(unit);
-        self.solver.active.push(Active { unit, func, refinements, nested_steps: 0 });
+        self.solver.active.push(Active { unit, func, nested_steps: 0 });
         let first_step = self.steps();
         let result = self.analyse_body(unit);
         let steps = self.steps() - first_step;
@@ -165,6 +161,17 @@ impl Pass<'_> {
         self.solver.units[unit].last =
             Some(Arc::new(Analysed { log, steps: steps - nested_steps }));
         result
+    }
+
+    /// Makes `unit` the current one. Drops its saved loop invariants if the domain has since begun to
+    /// track a new fact for it, which they would keep out.
+    fn drop_outdated_seeds(&mut self, unit: Unit) {
+        let Solver { units, seeds, .. } = &mut *self.solver;
+        units.schedule(self.domain).current = unit;
+        let refinements = units.unknowns(self.domain).refinements();
+        if std::mem::replace(&mut units[unit].refinements, refinements) < refinements {
+            seeds.retain(|site, _| site.unit != unit);
+        }
     }
 
     fn replace_precision(&mut self, precision: Precision) -> Precision {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use cfa::{EdgeId, FuncId};
 use cpa_core::domain::{Call, Readers, Schedule, Unit, Unknowns};
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 use serde::{Deserialize, Serialize};
 
 use crate::erased::{AnyDomain, Context, State, Summary};
@@ -54,6 +54,10 @@ pub(crate) struct UnitData {
     pub(crate) key: Option<Key>,
     /// The unit that has first called this one. Until then, any states come from a saved fixpoint.
     pub(crate) first_caller: Option<Unit>,
+    /// The units that the latest analysis has called.
+    pub(crate) callees: FxHashSet<Unit>,
+    /// Whether no chain of calls leads to the unit any more. Its next call makes it stale.
+    is_retired: bool,
     pub(crate) entry: Option<Arc<State>>,
     /// How often each call has enlarged the entry state.
     pub(crate) growths: FxHashMap<EdgeId, u32>,
@@ -61,6 +65,8 @@ pub(crate) struct UnitData {
     /// The analyses that have read the summary.
     pub(crate) callers: Readers,
     pub(crate) last: Option<Arc<Analysed>>,
+    /// The [refinements](Unknowns::refinements) when the latest analysis began.
+    pub(crate) refinements: usize,
     pub(crate) updates: Updates,
 }
 
@@ -79,7 +85,7 @@ impl UnitData {
     }
 
     fn is_reached(&self) -> bool {
-        self.key.is_none() || self.first_caller.is_some()
+        self.key.is_none() || self.first_caller.is_some() && !self.is_retired
     }
 }
 
@@ -150,6 +156,21 @@ impl Units {
         stale
     }
 
+    /// Retires the units to which no chain of calls leads, since their callers have moved on to
+    /// other contexts. Such a unit is no longer analysed, and its alarms do not count.
+    pub(crate) fn retire_uncalled(&mut self, domain: &mut dyn AnyDomain) {
+        let called = cfa::reachable([Unit::START], |unit| self[unit].callees.iter().copied());
+        for unit in self.ids() {
+            if self[unit].is_reached() && !called.contains(&unit) {
+                self[unit].is_retired = true;
+                self[unit].last = None;
+                // An empty analysis replaces the reads of the latest one.
+                let schedule = self.schedule(domain);
+                schedule.current = schedule.begin(unit);
+            }
+        }
+    }
+
     /// Ends a round, in which each stale unit was analysed. That may make further units stale.
     pub(crate) fn end_round(&mut self, domain: &mut dyn AnyDomain) {
         for unit in self.ids() {
@@ -201,6 +222,8 @@ impl Units {
     /// Makes the entry state of the called unit cover the state of a `caller`, with widening if the
     /// same edge has enlarged it often.
     pub(crate) fn enter(&mut self, domain: &mut dyn AnyDomain, call: Call, caller: &mut State) {
+        let current = self.schedule(domain).current;
+        self[current].callees.insert(call.unit);
         let data = &mut self[call.unit];
         let new = domain.reduce(call, caller, data.summary.as_ref());
         let growths = data.growths.get(&call.edge).copied().unwrap_or(0);
@@ -219,6 +242,7 @@ impl Units {
     pub(crate) fn set_entry(&mut self, domain: &mut dyn AnyDomain, unit: Unit, entry: State) {
         let current = self.schedule(domain).current;
         self[unit].first_caller.get_or_insert(current);
+        self[unit].is_retired = false;
         self[unit].entry = Some(Arc::new(entry));
         self[unit].updates.has_entry_grown = true;
         self.make_stale(domain, unit);
@@ -245,6 +269,7 @@ impl Units {
     pub(crate) fn begin(&mut self, domain: &mut dyn AnyDomain, unit: Unit) -> State {
         self.schedule(domain).begin(unit);
         self[unit].updates.is_analysed = true;
+        self[unit].callees.clear();
         domain.begin_unit(unit, self[unit].entry.as_deref())
     }
 

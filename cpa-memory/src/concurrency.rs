@@ -26,7 +26,8 @@ mod spin_locks;
 
 use std::hash::{BuildHasher, Hash};
 
-use cfa::EdgeId;
+use cfa::{EdgeId, FuncId};
+use cpa_core::domain::Level;
 use mem_numbers::form::Form;
 use mem_unknowns::Heap;
 use mem_unknowns::threads::{Actor, ActorId, ThreadId};
@@ -35,7 +36,7 @@ use rustc_hash::FxBuildHasher;
 
 pub(crate) use self::accesses::Written;
 pub(crate) use self::interference::uses_memory;
-pub(crate) use self::primitives::needs_inlining;
+pub(crate) use self::primitives::{needs_inlining, starts_thread};
 use crate::state::{State, Value};
 
 /// The most families of threads by which the states at one location are kept apart.
@@ -90,23 +91,47 @@ impl ThreadState {
         Self { actor: self.actor, ghosts: self.ghosts.clone(), ..Self::default() }
     }
 
-    /// A hash of the locks that the thread certainly holds; 0 if there are none.
+    /// The actor by which calls are told apart. A coarse pass only asks which thread calls, with
+    /// which locks, and whether it has started any other.
+    pub(crate) fn context(&self, heap: &mut Heap) -> ActorId {
+        if !heap.is_coarse() || self.actor == ActorId::START {
+            return self.actor;
+        }
+        let actor = heap.threads.actor(self.actor);
+        let general = Actor {
+            thread: actor.thread,
+            locks: actor.locks.clone(),
+            may_have_started_all: !actor.is_alone(),
+            starting: actor.starting,
+            ..Actor::default()
+        };
+        heap.threads.id_of(general)
+    }
+
+    /// A hash of the locks by which states are kept apart; 0 if there are none.
+    ///
+    /// A coarse pass ignores how often a lock is held, and the locks that are held for reading.
     pub(crate) fn hash_of_locks(&self, heap: &Heap) -> u64 {
-        heap.threads
-            .actor(self.actor)
-            .locks
-            .iter()
-            .fold(0, |all, hold| all ^ FxBuildHasher.hash_one(hold))
+        let locks = heap.threads.actor(self.actor).locks.iter();
+        if !heap.is_coarse() {
+            return locks.fold(0, |all, hold| all ^ FxBuildHasher.hash_one(hold));
+        }
+        let exclusive = locks.filter(|hold| !hold.is_shared);
+        exclusive.fold(0, |all, hold| all ^ FxBuildHasher.hash_one(hold.lock))
     }
 
     /// What a join should not mix: the locks, and which of the latest families are running.
-    pub(crate) fn key<'h>(&self, heap: &'h Heap) -> impl Hash + use<'h> {
+    pub(crate) fn key(&self, heap: &Heap, level: Level) -> impl Hash + use<> {
         let actor = heap.threads.actor(self.actor);
         // The tasks of a kernel are never joined.
-        let most = if heap.module().has_kernel { 0 } else { MAX_KEYED_FAMILIES };
+        let follows_joins = !heap.module().has_kernel && !heap.is_coarse();
+        let most = if follows_joins { MAX_KEYED_FAMILIES } else { 0 };
         let families = actor.families.iter().rev().take(most);
         let families = families.map(|(&thread, it)| (thread, it.joinable.is_some(), it.has_others));
-        (&actor.locks, Vec::from_iter(families), self.is_claim_valid)
+        // A lock that an error path keeps would otherwise multiply the states of all later code.
+        let may_mix_locks = level == Level::Modes && heap.is_coarse() && !heap.module().has_kernel;
+        let locks = if may_mix_locks { 0 } else { self.hash_of_locks(heap) };
+        (locks, Vec::from_iter(families), self.is_claim_valid)
     }
 }
 
@@ -119,6 +144,19 @@ impl State {
         let mut actor = self.actor(heap).clone();
         change(&mut actor);
         self.thread.actor = heap.threads.id_of(actor);
+    }
+
+    /// Takes over the actor at the `exit` of the callee `func`.
+    pub(crate) fn adopt_actor(&mut self, heap: &mut Heap, func: FuncId, exit: ActorId) {
+        let caller = std::mem::replace(&mut self.thread.actor, exit);
+        // The unit also serves calls after the start of further threads.
+        if caller != exit
+            && heap.is_coarse()
+            && !heap.thread_tables().manages_threads.contains(func.index())
+        {
+            let families = heap.threads.actor(caller).families.clone();
+            self.change_actor(heap, |actor| actor.families = families);
+        }
     }
 
     /// Whether the execution may have started a thread.

@@ -122,6 +122,7 @@ impl MemoryDomain {
         }
         frame.sort_unstable_by_key(|entry| entry.0);
         state.frames.push(frame);
+        state.call = Some(self.heap.edge);
         state.claim = None;
         Ok(state)
     }
@@ -134,6 +135,7 @@ impl MemoryDomain {
     ) -> Result<State, Infeasible> {
         let value = self.cfg.func(func).ret.and_then(|ret| state.local(ret));
         state.frames.pop();
+        state.call = None;
         state.claim = None;
         state.leave_in_thread(&mut self.heap, func, value)?;
         if let Some(result) = result {
@@ -165,18 +167,19 @@ impl Domain for MemoryDomain {
     }
 
     fn post(&mut self, env: &mut Env<'_>, mut state: State, step: Step, next: &mut Vec<State>) {
-        let (ir, edge) = (Arc::clone(&self.heap.ir), step.edge());
+        let edge = step.edge();
+        if self.heap.tables.redundant.contains(edge.index()) {
+            return next.push(state);
+        }
+        let ir = Arc::clone(&self.heap.ir);
         self.move_to(edge, env);
         state.suffer_background(&mut self.heap);
-        if state.objects.len() > 2 * MAX_GARBAGE && edge.index() % MAX_GARBAGE == 0 {
+        if state.objects.len() > 2 * MAX_GARBAGE && edge.index().is_multiple_of(MAX_GARBAGE) {
             // One block may initialise a large table of addresses.
             self.collect_garbage(&mut state, true);
         }
         let (first, before) = (next.len(), state.footprint());
         match (step, &ir.module.graph.edges[edge.index()].op) {
-            (Step::Edge(_), _) if self.heap.tables.redundant.contains(edge.index()) => {
-                next.push(state)
-            }
             (Step::Edge(_), op) => {
                 _ = Transfer { heap: &mut self.heap, env, next }.transfer(op, state)
             }
@@ -313,7 +316,7 @@ impl Domain for MemoryDomain {
             has_read_zero,
             has_stored_null,
             has_freed_member,
-            state.thread.key(heap),
+            state.thread.key(heap, level),
         ))
     }
 

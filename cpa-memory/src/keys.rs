@@ -3,13 +3,14 @@
 
 use std::sync::Arc;
 
-use cfa::{FuncId, Scope, VarId};
+use cfa::{EdgeId, FuncId, Scope, VarId};
 use mem_unknowns::threads::ActorId;
 use mem_values::flags::Flags;
 use mem_values::targets::{Class, Place};
 use serde::{Deserialize, Serialize};
 
 use crate::MemoryDomain;
+use crate::concurrency::starts_thread;
 use crate::state::{State, Value};
 
 /// The maximum total number of edges in the context-specific units of a function. One further unit
@@ -22,6 +23,9 @@ const MAX_VARIADIC_EDGES: usize = 40_000;
 /// The maximum number of edges of a function that gets separate units depending on which of its
 /// arguments may be null.
 const MAX_NULL_CONTEXT_EDGES: usize = 100;
+/// The maximum total number of edges in the units of a function that has one for each call, or for
+/// each constant.
+const MAX_SPECIALISED_EDGES: usize = 20_000;
 /// The most combinations of masks for which a dispatcher has a unit.
 const MAX_MASK_CONTEXTS: usize = 16;
 
@@ -33,6 +37,10 @@ pub enum Passed {
     Object(Class, Option<i128>),
     /// A pointer that may be null, for this parameter.
     Null(VarId),
+    /// A number that is known, for this parameter.
+    Constant(VarId, i128),
+    /// The edge of the call, for a function that creates an object or a thread for its caller.
+    Site(EdgeId),
     /// For a dispatcher, a bit for each of its [masks](mem_tables::Tables::masks) that is certainly set. So
     /// a handler does not see the state from before it is enabled.
     Masks(u64),
@@ -43,6 +51,25 @@ pub enum Passed {
 pub(crate) type Context = smallvec::SmallVec<[Passed; 4]>;
 
 impl MemoryDomain {
+    /// The context of the current call of `func`, if joining it with other calls would mix objects,
+    /// threads or handlers that have nothing to do with each other.
+    fn specialised_context(&self, func: FuncId, entry: &State) -> Option<Context> {
+        let heap = &self.heap;
+        let is_wrapper = heap.tables.allocation_wrappers.contains(&func);
+        if is_wrapper || starts_thread(heap, func) {
+            return Some(smallvec::smallvec![Passed::Site(entry.call?)]);
+        }
+        // `NVIC_EnableIRQ(5)` starts the thread of one handler, and its wrappers pass the number on.
+        let may_select_handler = heap.module().has_kernel
+            && heap.threads.are_analysed
+            && heap.thread_tables().configures_handlers.contains(func.index());
+        let constant =
+            |&(param, value): &(VarId, Value)| Some(Passed::Constant(param, value.as_constant()?));
+        let has_only_numbers = entry.frame().iter().all(|(_, value)| value.object.is_none());
+        (may_select_handler && has_only_numbers)
+            .then(|| entry.frame().iter().filter_map(constant).collect())
+    }
+
     /// The context of a call of `func` in the state `entry`, and how many units the function may have.
     /// Each combination of passed objects is a context, so `grow(&line, &line_size)` and
     /// `grow(&name, &name_size)` stay apart.
@@ -58,6 +85,9 @@ impl MemoryDomain {
             return (smallvec::smallvec![Passed::Masks(bits)], MAX_MASK_CONTEXTS);
         }
         let (heap, size) = (&self.heap, self.heap.tables.sizes[func.index()]);
+        if let Some(context) = self.specialised_context(func, entry) {
+            return (context, MAX_SPECIALISED_EDGES / size.max(1));
+        }
         let passed = |&(param, value): &(VarId, Value)| {
             if !heap.tables.manages_objects.contains(func.index()) {
                 let class = entry.object(value.object?).declared?;

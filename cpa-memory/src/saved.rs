@@ -95,7 +95,8 @@ impl Persistent for MemoryDomain {
     ) -> Option<Context> {
         let restoration = Restoration::new(&saved.heap, edit, units);
         let restored = |&passed| match passed {
-            Passed::Actor(_) => None,
+            Passed::Actor(_) | Passed::Constant(..) => None,
+            Passed::Site(edge) => edit.edge(edge).map(Passed::Site),
             Passed::Masks(_) => Some(passed),
             Passed::Null(param) => edit.variable(param).map(Passed::Null),
             Passed::Object(class, offset) => {

@@ -4,6 +4,7 @@
 mod anonymous;
 mod checks;
 mod conditions;
+mod devices;
 mod eval;
 mod floats;
 mod products;

@@ -218,6 +218,9 @@ pub struct State {
     pub(crate) claim: Option<Claim>,
     #[serde(skip)]
     pub(crate) thread: ThreadState,
+    /// The latest call that the state has entered. It only chooses the unit of the callee.
+    #[serde(skip)]
+    pub(crate) call: Option<EdgeId>,
 }
 
 impl State {
@@ -233,6 +236,7 @@ impl State {
             changes: Changes::default(),
             claim: None,
             thread: ThreadState::default(),
+            call: None,
         }
     }
 

@@ -184,19 +184,19 @@ impl Transfer<'_, '_> {
                 if is_pointer && !state.object(object).flags.intersects(Flags::WILD) {
                     state.suppose_pointer(heap, value);
                 }
-                state.note_selector(
-                    heap,
-                    Location { object, offset, bytes: value.bytes() },
-                    var,
-                    value,
-                );
+                let location = Location { object, offset, bytes: value.bytes() };
+                if is_pointer
+                    && state.orders_of_access(heap).is_none()
+                    && let Some((address, mut null)) = state.split_by_device(heap, location)
+                {
+                    value = address;
+                    if null.assign(heap, var, Value::constant(0, ty)).is_ok() {
+                        self.next.push(null);
+                    }
+                }
+                state.note_selector(heap, location, var, value);
                 state.assign(heap, var, value)?;
-                state.loaded_in_thread(
-                    heap,
-                    Location { object, offset, bytes: value.bytes() },
-                    value,
-                    self.next,
-                )?;
+                state.loaded_in_thread(heap, location, value, self.next)?;
             }
             Op::Zero { addr, size, .. } => {
                 let length = state.exact_value(heap, size)?;

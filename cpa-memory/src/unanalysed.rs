@@ -70,6 +70,8 @@ impl State {
         if effect != Effect::default() {
             self.indices().for_each(|index| self.publish(heap, index));
             self.forget(heap, effect);
+            // A thread that frees nothing still leaves the scopes of its own locals.
+            self.end_anonymous_scopes(heap);
         }
     }
 

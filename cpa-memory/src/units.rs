@@ -412,7 +412,7 @@ impl Import<'_> {
 
     /// Takes over the actor of the exit state of `func`, and the ghosts that the function may change.
     fn adopt_thread(&mut self, func: FuncId) {
-        self.caller.thread.actor = self.exit.thread.actor;
+        self.caller.adopt_actor(self.heap, func, self.exit.thread.actor);
         self.caller.thread.ghosts.retain(|entry| !entry.0.is_changed_by(self.heap, func));
         for &(ghost, value) in &self.exit.thread.ghosts {
             if ghost.is_changed_by(self.heap, func) {
@@ -497,7 +497,8 @@ impl Calls for MemoryDomain {
     type Summary = Summary;
 
     fn context(&mut self, _: FuncId, caller: &State) -> Context {
-        let actor = Some(caller.thread.actor).filter(|&actor| actor != ActorId::START);
+        let actor =
+            Some(caller.thread.context(&mut self.heap)).filter(|&actor| actor != ActorId::START);
         actor.map(Passed::Actor).into_iter().collect()
     }
 
@@ -510,6 +511,9 @@ impl Calls for MemoryDomain {
     fn reduce(&mut self, call: Call, caller: &mut State, summary: Option<&Summary>) -> State {
         let heap = &mut self.heap;
         heap.edge = call.edge;
+        if crate::concurrency::starts_thread(heap, call.func) {
+            heap.threads.note_first_call(call.unit, call.edge);
+        }
         if self.cfg.func(call.func).role == FunctionRole::Dispatcher && heap.has_fields() {
             caller.prepare_call_in_thread(heap, call.func);
             let entry = caller.admit_handlers(heap, summary);
@@ -533,7 +537,9 @@ impl Calls for MemoryDomain {
     ) -> Option<State> {
         let heap = &mut self.heap;
         let Some(entry) = entry else { return Some(new.collected(heap, Purpose::Interface(None))) };
-        if entry.is_vacuous() && new.frame().is_empty() || entry.includes(heap, &mut new, true) {
+        let is_plainly_included =
+            entry.is_vacuous() && new.frame().is_empty() && entry.thread.actor == new.thread.actor;
+        if is_plainly_included || entry.includes(heap, &mut new, true) {
             return None;
         }
         let joined =
@@ -582,8 +588,11 @@ impl Calls for MemoryDomain {
         let mut joined = BTreeMap::<u64, State>::new();
         for mut exit in exits {
             exit.prepare_exit(&mut self.heap, func);
-            let key = self.outcome(&exit, self.cfg.func(func).ret.is_none());
-            let key = key ^ exit.thread.hash_of_locks(&self.heap);
+            let mut key = self.outcome(&exit, self.cfg.func(func).ret.is_none());
+            let is_jump = self.heap.statuses_among(&exit.changes.set) != 0;
+            if !(is_jump && self.heap.is_coarse()) {
+                key ^= exit.thread.hash_of_locks(&self.heap);
+            }
             if let Some(mut known) = joined.remove(&key) {
                 exit = State::join(&mut self.heap, [&mut known, &mut exit], Purpose::Merge);
             }

@@ -20,12 +20,21 @@ use crate::cells::Block;
 use crate::state::{Cell, Provenance, State, Value};
 use crate::unanalysed::background;
 
+/// The models that only reject some counterexamples. They write nothing, and access only the
+/// library's own tables.
+const FILTERS_OF_COUNTEREXAMPLES: [&str; 4] =
+    ["__expect_access", "__expect_access_through", "__expect_mode", "__expect_open"];
+
 /// A state in which a model returns, with its result.
 type Exit = (State, Value);
 
 impl MemoryDomain {
     /// The states at the exit of a library model, if it has a summary that applies to an entry state.
     pub(crate) fn exits_of_model(&mut self, func: FuncId, entry: &State) -> Option<Vec<State>> {
+        let name = cfa::plain_name(&self.cfg.func(func).name);
+        if FILTERS_OF_COUNTEREXAMPLES.contains(&name) {
+            return Some(vec![entry.clone()]);
+        }
         if self.cfg.func(func).meets_devices || self.heap.background != Effect::default() {
             return None;
         }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The one step by which a state allows for all that other threads or handlers may do meanwhile.
 
-use cfa::{EdgeId, FuncId, Op, Scope};
+use cfa::objects::Check;
+use cfa::{EdgeId, FuncId, ObjectOp, Op, Scope};
 use mem_unknowns::Heap;
 use mem_unknowns::threads::{ActorId, Interference};
 use mem_values::flags::{Changes, FieldId, FlagVector, Flags};
@@ -19,7 +20,7 @@ pub(crate) fn uses_memory(heap: &Heap, edge: EdgeId) -> bool {
         Op::Assign { .. } | Op::Havoc { .. } | Op::Call { .. } => {
             op.written().is_some_and(|var| heap.ir.var(var).scope == Scope::Global)
         }
-        _ => true,
+        _ => !matches!(op.as_object(), Some(ObjectOp::Check(Check::Guard { .. }))),
     }
 }
 

@@ -67,8 +67,8 @@ impl State {
 
     /// The queue of just the identifier that the current creation has stored.
     fn new_queue(&mut self, heap: &mut Heap, thread: ThreadId) -> Option<Queue> {
-        let destination =
-            self.ghost(Ghost::Destination).filter(|_| heap.thread_tables().has_joins)?;
+        let follows_joins = heap.thread_tables().has_joins && !heap.is_coarse();
+        let destination = self.ghost(Ghost::Destination).filter(|_| follows_joins)?;
         let object = destination.object?;
         self.publish(heap, object);
         let identifiers = Identifiers { class: self.unique_class(heap, object)?, stride: None };

@@ -36,6 +36,12 @@ pub(crate) fn needs_inlining(heap: &Heap, func: FuncId) -> bool {
     selected.contains(func.index())
 }
 
+/// Whether the user's function `func` calls the library to start a thread. Each call of such a
+/// function has a unit, and threads of its own.
+pub(crate) fn starts_thread(heap: &Heap, func: FuncId) -> bool {
+    heap.threads.are_analysed && heap.thread_tables().starts_thread.contains(func.index())
+}
+
 impl State {
     /// Applies what the call of `func` on the current edge does to threads and locks. The state has
     /// just entered `func`, within the active `calls`. Appends the results to `next`.

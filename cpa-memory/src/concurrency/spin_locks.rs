@@ -28,7 +28,7 @@ const MAX_SPIN_LOCKS: usize = 2;
 impl State {
     /// The memory orders, for success and failure, of the load or store on the current edge; `None`
     /// if it is a plain access outside of atomic sections.
-    pub(super) fn orders_of_access(&self, heap: &Heap) -> Option<[MemoryOrder; 2]> {
+    pub(crate) fn orders_of_access(&self, heap: &Heap) -> Option<[MemoryOrder; 2]> {
         let (Op::Load { addr, .. } | Op::Store { addr, .. }) = heap.ir.edge(heap.edge).op else {
             return None;
         };

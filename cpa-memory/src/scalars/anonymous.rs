@@ -56,7 +56,7 @@ impl State {
     /// Notes that an anonymous `object` is in scope, since an access to it has succeeded. The class of
     /// the other writable objects then covers it, so a later `free` raises no alarm about its scope.
     pub(super) fn confirm_scope(&mut self, heap: &mut Heap, object: ObjectIndex) {
-        if self.is_anonymous(heap, object) && !heap.background.releases {
+        if self.is_anonymous(heap, object) {
             let targets = &mut self.object_mut(object).targets;
             *targets = heap.sets.restricted(*targets, |it| (it.class != ON_STACK).then_some(it));
         }

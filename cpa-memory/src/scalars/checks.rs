@@ -14,7 +14,7 @@ use mem_values::targets::Target;
 use numeric::Interval;
 
 use super::anonymous::OfUnknownObject;
-use crate::state::{ObjectIndex, State, Value, worst};
+use crate::state::{Object, ObjectIndex, State, Value, worst};
 
 /// The faults of a pointer without an object; the program's guards tell them apart by its value.
 const NO_OBJECT: [Fault; 3] =
@@ -652,7 +652,16 @@ impl State {
     /// Whether both anchors point into the same object; `None` if unknown.
     fn is_same_object(&self, heap: &mut Heap, both: [ObjectIndex; 2]) -> Option<bool> {
         let [one, other] = both.map(|index| self.object(index));
-        let may_be_same = (one.flags | other.flags).intersects(Flags::WILD)
+        let mut may_stray_into = |pointer: &Object, known: &Object| {
+            pointer.flags.intersects(Flags::WILD)
+                && (pointer.flags.contains(Flags::FOREIGN)
+                    || known.flags.intersects(Flags::WILD)
+                    || Arc::clone(heap.sets.get(known.targets))
+                        .iter()
+                        .any(|it| heap.is_exposed(it.class)))
+        };
+        let may_be_same = may_stray_into(one, other)
+            || may_stray_into(other, one)
             || heap.sets.intersect(one.targets, other.targets);
         if may_be_same { self.have_same_object(heap, both).then_some(true) } else { Some(false) }
     }

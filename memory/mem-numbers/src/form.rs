@@ -90,6 +90,17 @@ impl Form {
         }
     }
 
+    /// A Bloom filter of the symbols, each with the sign of its coefficient.
+    #[inline]
+    pub(crate) fn signature(&self) -> u64 {
+        let mut bits = 0;
+        for (symbol, coefficient) in self.terms {
+            let position = symbol.0 % 32 * 2 + u32::from(coefficient < 0);
+            bits |= u64::from(coefficient != 0) << position;
+        }
+        bits
+    }
+
     /// Whether the two differ by a constant.
     #[inline]
     pub fn has_same_terms(&self, other: &Self) -> bool {

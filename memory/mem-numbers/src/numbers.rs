@@ -181,7 +181,7 @@ impl Numbers {
         let mut sum = form.constant;
         for &(symbol, coefficient) in form.terms() {
             let Interval { low, high } = self.ranges[symbol.index()].interval;
-            sum += i128::from(coefficient) * if coefficient > 0 { high } else { low };
+            sum += product(coefficient, if coefficient > 0 { high } else { low });
         }
         sum
     }
@@ -192,7 +192,7 @@ impl Numbers {
         let (mut least, mut most) = (form.constant, form.constant);
         for &(symbol, coefficient) in form.terms() {
             let Interval { low, high } = self.ranges[symbol.index()].interval;
-            let (a, b) = (i128::from(coefficient) * low, i128::from(coefficient) * high);
+            let (a, b) = (product(coefficient, low), product(coefficient, high));
             least += a.min(b);
             most += a.max(b);
         }
@@ -208,17 +208,26 @@ impl Numbers {
         if steps == 0 || terms.is_empty() {
             return best;
         }
+        let signature = form.signature();
         for relation in self.relations.iter().rev() {
             if best <= enough {
                 break;
             }
+            if signature & relation.signature() == 0 {
+                continue;
+            }
             let Some((ours, theirs)) = shared_term(terms, relation.terms()) else { continue };
+            if self.plain_upper(relation) <= 0 {
+                // The ranges imply this inequality.
+                continue;
+            }
             let divisor = if ours == theirs { ours } else { gcd(ours, theirs) };
             let (scale, factor) = (i128::from(theirs / divisor), i128::from(ours / divisor));
             let Some(rest) = form.times(scale).and_then(|form| form.plus(-factor, relation)) else {
                 continue;
             };
-            let bound = self.upper(&rest, steps - 1, enough.saturating_mul(scale));
+            let enough = if scale == 1 { enough } else { enough.saturating_mul(scale) };
+            let bound = self.upper(&rest, steps - 1, enough);
             best = best.min(if scale == 1 { bound } else { div_floor(bound, scale) });
         }
         best
@@ -559,6 +568,16 @@ impl Numbers {
                 }
             }
         }
+    }
+}
+
+/// The value of a term. A checked multiplication of 128 bits is slow, and most factors are 1 or -1.
+#[inline]
+fn product(coefficient: i32, value: i128) -> i128 {
+    match coefficient {
+        1 => value,
+        -1 => -value,
+        _ => i128::from(coefficient) * value,
     }
 }
 

@@ -107,6 +107,8 @@ pub struct Tables {
     pub slots: StackSlots,
     /// The functions that may return an object that they have allocated, or a block of an arena.
     pub allocators: FxHashSet<FuncId>,
+    /// The `allocators` whose callers choose the size, and so the type, of the new object.
+    pub allocation_wrappers: FxHashSet<FuncId>,
     /// The allocators of arenas.
     pub bump_allocators: BumpAllocators,
     /// The variables whose values may be freed or closed, by way of variables and calls.
@@ -271,6 +273,7 @@ impl Tables {
             .iter()
             .all(|fault| checked.options.faults.contains(fault));
         let bump_allocators = BumpAllocators::new(module, &edges, &is_pointer);
+        let allocators = allocators(module, &edges, &bump_allocators);
         Self {
             is_users,
             roles,
@@ -303,7 +306,8 @@ impl Tables {
             calls,
             locals,
             slots: StackSlots::new(module),
-            allocators: allocators(module, &edges, &bump_allocators),
+            allocation_wrappers: &allocators & &functions_with_size_parameter(module, &edges),
+            allocators,
             bump_allocators,
             is_released: released_variables(module, &edges),
             statuses,
@@ -484,6 +488,32 @@ fn allocators(module: &Module, edges: &[usize], arenas: &BumpAllocators) -> FxHa
     let returns_fresh =
         |func: &FuncId| module.funcs[func.index()].ret.is_some_and(|ret| reached.contains(&ret));
     (0..module.funcs.len()).map(FuncId::new).filter(returns_fresh).collect()
+}
+
+/// The functions with a parameter from which the size of an allocation is computed, by way of local
+/// variables and calls.
+fn functions_with_size_parameter(module: &Module, edges: &[usize]) -> FxHashSet<FuncId> {
+    let (mut sizes, mut values) = (Vec::new(), FxHashMap::<VarId, Vec<ExprId>>::default());
+    for &at in edges {
+        match &module.graph.edges[at].op {
+            &Op::Alloc { size, kind: AllocKind::Heap, .. } => sizes.extend(module.exprs.vars(size)),
+            &Op::Assign { var, value } if module.vars[var.index()].scope != Scope::Global => {
+                values.entry(var).or_default().push(value);
+            }
+            Op::Call { callee, args, .. } => {
+                for (&param, &arg) in module.funcs[callee.index()].params.iter().zip(args) {
+                    values.entry(param).or_default().push(arg);
+                }
+            }
+            _ => {}
+        }
+    }
+    let sizes = cfa::reachable(sizes, |var| {
+        values.get(&var).into_iter().flatten().flat_map(|&value| module.exprs.vars(value))
+    });
+    let has_size =
+        |func: &FuncId| module.funcs[func.index()].params.iter().any(|it| sizes.contains(it));
+    (0..module.funcs.len()).map(FuncId::new).filter(has_size).collect()
 }
 
 fn released_variables(module: &Module, edges: &[usize]) -> FxHashSet<VarId> {

@@ -10,6 +10,12 @@ use fixedbitset::FixedBitSet;
 
 use crate::callers;
 
+/// The models by which a program creates a thread or a task.
+const CREATIONS: [&str; 5] =
+    ["pthread_create", "thrd_create", "xTaskCreate", "xTaskCreateStatic", "osThreadNew"];
+/// The functions of a kernel's model that follow a write which enables or masks a handler.
+const CHANGES_OF_HANDLERS: [&str; 2] = ["__rtos_after_switch", "__rtos_update_locks"];
+
 /// Whether `checked` starts threads, and has no function or loop contracts. A contract says nothing
 /// about what other threads see meanwhile.
 pub fn analyses_threads(checked: &CheckedModule) -> bool {
@@ -32,6 +38,10 @@ pub struct ThreadTables {
     pub synchronises: FixedBitSet,
     /// The functions that may start, end, join or detach a thread, directly or not.
     pub manages_threads: FixedBitSet,
+    /// The user's functions that call a function of the library or the kernel which creates a thread.
+    pub starts_thread: FixedBitSet,
+    /// The functions that may enable a handler beside tasks or set its priority, directly or not.
+    pub configures_handlers: FixedBitSet,
 }
 
 impl ThreadTables {
@@ -48,7 +58,19 @@ impl ThreadTables {
         // The state of a kernel is data like any other.
         let implements_lock = (0..module.funcs.len())
             .filter(|&func| is_synchronising[func] && !module.is_kernel(FuncId::new(func)));
+        let calling = |names: &'static [&str]| {
+            let is_named = |&callee: &FuncId| {
+                module.is_model(callee)
+                    && names.contains(&cfa::plain_name(&checked.func(callee).name))
+            };
+            let all = (0..module.funcs.len()).map(FuncId::new);
+            all.filter(move |&func| {
+                !module.is_model(func) && calls.callees(func).iter().any(is_named)
+            })
+        };
         Some(Self {
+            starts_thread: calling(&CREATIONS).map(FuncId::index).collect(),
+            configures_handlers: callers(module, calls, calling(&CHANGES_OF_HANDLERS)),
             checks_races: checked.options.faults.contains(&Fault::DataRace),
             has_joins: callers_of(&[Primitive::Join, Primitive::Detach])
                 .contains(module.main.index()),

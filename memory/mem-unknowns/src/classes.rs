@@ -78,6 +78,7 @@ pub struct ClassData {
     /// The fields that may point to an object of the class.
     #[serde(skip)]
     pub holders: Vec<FieldId>,
+    /// The analyses that depend on `holders` or on `is_exposed`.
     #[serde(skip)]
     pub(crate) holder_readers: Readers,
     pub(crate) status: Option<FieldId>,

@@ -91,8 +91,11 @@ impl Unknowns for Heap {
         self.forbid_hypotheses();
     }
 
+    /// The number of relations between the fields that the current unit has read.
     fn refinements(&self) -> usize {
-        self.relations.len()
+        let read = &self.flags[self.schedule.current.index()].read;
+        let known = self.relations.iter();
+        known.filter(|it| it.fields.iter().any(|&field| !read.get(field).is_empty())).count()
     }
 
     fn invariants(&self) -> Vec<(cfa::Span, String)> {

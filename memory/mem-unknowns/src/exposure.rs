@@ -19,6 +19,7 @@ pub(crate) struct Exposure {
     /// Whether a load through a number has happened, which exposes what exposed objects point to.
     pub(crate) is_transitive: bool,
     pub(crate) classes: Vec<Class>,
+    /// The analyses that depend on whether any object is exposed, or all objects are.
     pub(crate) readers: Readers,
 }
 
@@ -41,7 +42,10 @@ impl Heap {
         }
         self.exposure.classes.push(class);
         self.outdate_footprints(class);
-        self.schedule.wake(&mut self.exposure.readers);
+        self.schedule.wake(&mut self.classes[class.index()].holder_readers);
+        if self.exposure.classes.len() == 1 {
+            self.schedule.wake(&mut self.exposure.readers);
+        }
         if self.exposure.is_transitive {
             self.expose_targets_of(class);
         }
@@ -53,6 +57,7 @@ impl Heap {
     /// Whether a number may be the address of an object of a class.
     pub fn is_exposed(&mut self, class: Class) -> bool {
         self.schedule.read(&mut self.exposure.readers);
+        self.schedule.read(&mut self.classes[class.index()].holder_readers);
         self.exposure.is_total || self.class(class).is_exposed
     }
 

@@ -638,6 +638,9 @@ impl Heap {
         let class = data.place.class;
         if grown.targets != old.targets {
             for target in Arc::clone(self.sets.get(grown.targets)).iter() {
+                if self.sets.get(old.targets).binary_search(target).is_ok() {
+                    continue;
+                }
                 let held = &mut self.classes[target.class.index()];
                 self.schedule.wake(&mut held.holder_readers);
                 if !held.holders.contains(&field) {

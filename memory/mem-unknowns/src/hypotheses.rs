@@ -37,6 +37,9 @@ pub(crate) struct Hypotheses {
     refuted: BTreeSet<EdgeId>,
     /// The hypotheses that the analysis has found to be of no use.
     withdrawn: BTreeSet<Subject>,
+    /// Whether a fixpoint has had vacuous hypotheses. No further ones are stated then, since each
+    /// would cost another fixpoint.
+    had_vacuous: bool,
     stated: BTreeMap<Subject, Statement>,
     /// What each operation of the user's code reaches, also in the states that need no hypothesis. A
     /// hypothesis lists these targets, since it speaks of all executions of its operation.
@@ -102,6 +105,9 @@ impl Heap {
     }
 
     fn suppose_about(&mut self, subject: Subject, cause: Option<EdgeId>) -> bool {
+        if self.hypotheses.had_vacuous && self.is_vacuous(subject) {
+            return false;
+        }
         let (edge, _) = subject;
         let Hypotheses { are_allowed, refuted, withdrawn, stated, .. } = &mut self.hypotheses;
         if !*are_allowed || refuted.contains(&edge) || withdrawn.contains(&subject) {
@@ -145,15 +151,18 @@ impl Heap {
         self.withdraw(|_| true);
     }
 
-    /// Withdraws the hypotheses about loads and calls whose pointers no address has reached, which is
-    /// only known at a fixpoint. They would say no more than that some code is not executed.
+    /// Whether `subject` is a load or a call whose pointer no address has reached so far. Its
+    /// hypothesis would say no more than that some code is not executed.
+    fn is_vacuous(&self, subject @ (_, kind): Subject) -> bool {
+        matches!(kind, HypothesisKind::HoldsPointer | HypothesisKind::CallsKnownFunction)
+            && self.targets_of(subject).is_empty()
+    }
+
+    /// Withdraws the hypotheses that are still vacuous at a fixpoint.
     pub(crate) fn withdraw_vacuous_hypotheses(&mut self) {
-        let is_vacuous = |&subject @ (_, kind): &Subject| {
-            matches!(kind, HypothesisKind::HoldsPointer | HypothesisKind::CallsKnownFunction)
-                && self.targets_of(subject).is_empty()
-        };
-        let vacuous =
-            BTreeSet::from_iter(self.hypotheses.stated.keys().copied().filter(is_vacuous));
+        let stated = self.hypotheses.stated.keys().copied();
+        let vacuous = BTreeSet::from_iter(stated.filter(|&subject| self.is_vacuous(subject)));
+        self.hypotheses.had_vacuous |= !vacuous.is_empty();
         self.withdraw(|subject| vacuous.contains(&subject));
         self.hypotheses.withdrawn.extend(vacuous);
     }

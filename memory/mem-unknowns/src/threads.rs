@@ -26,7 +26,7 @@ mod sharing;
 use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::EdgeId;
-use cpa_core::domain::Readers;
+use cpa_core::domain::{Readers, Unit};
 use indexmap::IndexMap;
 use mem_tables::ThreadTables;
 use mem_values::targets::{Class, Place};
@@ -68,6 +68,8 @@ pub struct Threads {
     all: Vec<Thread>,
     /// The actors, indexed by [`ActorId`].
     actors: IndexMap<Actor, Effects, FxBuildHasher>,
+    /// The call that each unit serves, for the functions that start a thread.
+    first_calls: BTreeMap<Unit, EdgeId>,
     classes: BTreeMap<Class, ClassUse>,
     /// The accesses through pointers whose objects are not known.
     wild_accesses: AccessLog,
@@ -91,6 +93,7 @@ impl Default for Threads {
             is_wild_step: false,
             all: vec![Thread::default()],
             actors: IndexMap::from_iter([Default::default()]),
+            first_calls: BTreeMap::new(),
             classes: BTreeMap::new(),
             wild_accesses: AccessLog::default(),
             locks: IndexMap::default(),

@@ -26,20 +26,21 @@ pub(crate) fn is_selected(config: &Config) -> bool {
 
 /// Builds the abstract interpreter for `task`.
 pub(crate) fn interpreter(mut task: ModuleTask) -> AbstractInterpreter {
+    let layers = !Layers::from_iter(task.config.absint_without_layers.iter().copied());
+    let domain = MemoryDomain::of(&task.checked).with_layers(layers);
     if cpa_memory::analyses_threads(&task.checked) {
         if task.checked.module.has_kernel {
             // The modular pass cannot exclude what the model of a kernel does not support.
             task.config.absint_precision = task.config.absint_precision.max(1);
         }
-        let analyser = Analyser::with_domain(MemoryDomain::of(&task.checked).with_threads());
+        let analyser = Analyser::with_domain(domain.with_threads());
         return task
             .interpreter(analyser.with_hypotheses().compared_with_runs())
             .covering_threads(MemoryDomain::shared_objects);
     }
     let incremental = task.incremental.as_deref();
     let expectations = incremental.and_then(|incremental| incremental.expectations.as_ref());
-    let layers = !Layers::from_iter(task.config.absint_without_layers.iter().copied());
-    let analyser = Analyser::with_domain(MemoryDomain::of(&task.checked).with_layers(layers))
+    let analyser = Analyser::with_domain(domain)
         .with_store(incremental.map(|incremental| Arc::clone(&incremental.store)))
         .with_forks(task.config.absint_group_steps.into(), task.workers.clone())
         .ignoring(expectations.map(|it| it.ignored.clone()).unwrap_or_default());

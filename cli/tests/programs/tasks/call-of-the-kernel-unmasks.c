@@ -1,7 +1,6 @@
-// expect: UNKNOWN
-// run: --cc arm-none-eabi-gcc -mcpu=cortex-m3 -mthumb --stop-on-fail --device-memory 0x40000000+4 --priority-bits 4 --interrupt uart,irq=5 --steplimit 300M
-// output: the step limit was reached
-// A known gap of the search: the program has a violation, and the verdict should be FALSE.
+// expect: FALSE
+// run: --cc arm-none-eabi-gcc -mcpu=cortex-m3 -mthumb --stop-on-fail --device-memory 0x40000000+4 --priority-bits 4 --interrupt uart,irq=5
+// output: the handler 'uart'
 #include "tasks.h"
 UBaseType_t uxQueueMessagesWaiting(QueueHandle_t);
 static QueueHandle_t queue;

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::EdgeId;
-use cpa_core::domain::Readers;
+use cpa_core::domain::{Readers, Unit};
 use mem_values::flags::FieldId;
 use mem_values::layers::Layers;
 use mem_values::targets::Class;
@@ -27,7 +27,7 @@ impl ThreadId {
 pub(super) struct Thread {
     /// The thread that has first created one of them.
     creator: ThreadId,
-    /// The active calls of the unit that creates them.
+    /// The call of the unit that creates them, and the active calls within that unit.
     calls: Vec<EdgeId>,
     /// Whether an execution may create more than one of them.
     is_repeated: bool,
@@ -148,6 +148,12 @@ impl Actor {
 }
 
 impl Threads {
+    /// Notes that `call` is a part of the names of the threads that `unit` starts, unless an earlier
+    /// call is.
+    pub fn note_first_call(&mut self, unit: Unit, call: EdgeId) {
+        self.first_calls.entry(unit).or_insert(call);
+    }
+
     /// The actor with an index.
     pub fn actor(&self, id: ActorId) -> &Actor {
         self.actors.get_index(id.0 as usize).expect("actors are never removed").0
@@ -220,14 +226,11 @@ impl Heap {
 
     /// The threads that `creator` starts within the active `calls`.
     pub fn thread_at(&mut self, creator: ThreadId, calls: &[EdgeId]) -> ThreadId {
+        let first_call = self.threads.first_calls.get(&self.schedule.current);
+        let calls = Vec::from_iter(first_call.into_iter().chain(calls).copied());
         let all = &mut self.threads.all;
         let Some(index) = all.iter().position(|thread| thread.calls == calls) else {
-            all.push(Thread {
-                creator,
-                calls: calls.to_vec(),
-                spacing: i64::MAX.into(),
-                ..Thread::default()
-            });
+            all.push(Thread { creator, calls, spacing: i64::MAX.into(), ..Thread::default() });
             return ThreadId(all.len() as u32 - 1);
         };
         if all[index].creator != creator
