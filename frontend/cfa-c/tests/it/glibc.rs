@@ -105,9 +105,16 @@ fn model(file: &Path, variant: &str) -> Program {
     for edge in &mut program.edges {
         if let Op::Havoc { origin, .. } = &mut edge.op
             && let HavocOrigin::Unmodelled { what } = origin
-            && ["result of", "choice of", "whether", "value that the C library"]
-                .iter()
-                .any(|kind| what.starts_with(kind))
+            && [
+                "result of",
+                "choice of",
+                "whether",
+                "value that the C library",
+                "the version",
+                "the CRC table",
+            ]
+            .iter()
+            .any(|kind| what.starts_with(kind))
         {
             *origin = HavocOrigin::Nondet { function: what.clone() };
         }
