@@ -229,6 +229,8 @@ impl Transfer<'_, '_> {
         let heap = &mut *self.heap;
         match *op {
             Op::Assign { var, .. } => state.assign(heap, var, value)?,
+            // The null pointer at the end of a vector is implied.
+            Op::Store { .. } if creates_vector(heap) => {}
             Op::Store { addr, .. } => {
                 let (pointer, bytes) =
                     (state.evaluate(heap, addr)?, Form::constant(value.bytes().into()));
@@ -251,6 +253,7 @@ impl Transfer<'_, '_> {
 
     fn allocate(&mut self, state: &mut State, size: Form, kind: AllocKind) -> Value {
         let heap = &mut *self.heap;
+        let kind = if creates_vector(heap) { AllocKind::Arguments } else { kind };
         let site = match kind {
             AllocKind::Stack | AllocKind::VariableLength => Site::of(heap.edge, kind),
             _ => heap.site(self.env.calls, kind),
@@ -451,4 +454,14 @@ impl Transfer<'_, '_> {
         self.next.push(state);
         Ok(())
     }
+}
+
+/// Whether the current edge belongs to the helper by which the models of the library allocate a
+/// vector of pointers that ends with a null pointer. Such a vector is described like `argv`.
+fn creates_vector(heap: &Heap) -> bool {
+    let module = heap.module();
+    let func = module.func_of(heap.edge.index());
+    heap.has_fields()
+        && module.is_model(func)
+        && *module.funcs[func.index()].name == *"__new_vector"
 }

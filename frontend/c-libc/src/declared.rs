@@ -31,7 +31,7 @@ impl Imported {
 }
 
 /// The structures whose definitions the C models take from the program.
-pub(crate) const STRUCTURES: [Imported; 13] = [
+pub(crate) const STRUCTURES: [Imported; 14] = [
     Imported::new("stat"),
     Imported::new("pollfd"),
     Imported::new("in_addr"),
@@ -51,6 +51,11 @@ pub(crate) const STRUCTURES: [Imported; 13] = [
         integers: &["gr_gid"],
         pointers: &["gr_name", "gr_passwd", "gr_mem"],
         ..Imported::new("group")
+    },
+    Imported {
+        integers: &["ai_flags", "ai_family", "ai_socktype", "ai_protocol", "ai_addrlen"],
+        pointers: &["ai_addr", "ai_canonname", "ai_next"],
+        ..Imported::new("addrinfo")
     },
     Imported {
         integers: &["avail_in", "total_in", "avail_out", "total_out", "data_type", "adler"],

@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use c_expand::Val;
 use c_sema::types::Type;
-use c_syntax::ast::Ast;
+use c_syntax::ast::{Ast, Expr};
 use cfa::{FuncId, MachineModel};
 
 use crate::entries::{Observations, invalidate_results};
@@ -29,6 +29,8 @@ pub struct ProgramFacts {
     pub has_jump_target: bool,
     /// Whether the program may change how a stream is buffered.
     pub sets_buffers: bool,
+    /// Whether the program may give `glob` its own functions for reading directories.
+    redirects_glob: bool,
     /// The implicit effects of library calls that the program can observe.
     pub(crate) observations: Rc<Observations>,
 }
@@ -41,6 +43,8 @@ impl ProgramFacts {
             changes_locale: asts.iter().any(changes_locale),
             keeps_static_results: crate::entries::keeps_static_results(asts, specifications),
             sets_buffers: crate::selection::mentions(asts, &["setvbuf", "setbuf", "setbuffer"]),
+            redirects_glob: (asts.iter().flat_map(|ast| &ast.exprs))
+                .any(|(expr, _)| matches!(expr, Expr::Member { field: "gl_opendir", .. })),
             observations: Observations::new(asts, specifications).into(),
             has_jump_target: (asts.iter().flat_map(|ast| ast.calls_by_name()))
                 .any(|(name, _)| names::SETJMP.contains(&cfa::plain_name(name))),
@@ -50,7 +54,8 @@ impl ProgramFacts {
     /// Whether the model of a function, if it has one, holds for a target and this program.
     pub fn model_holds(&self, name: &str, machine: MachineModel) -> bool {
         let needs_other_library = !machine.has_glibc() && names::needs_glibc(name);
-        let is_bypassed = self.exposes_environment && uses_environment(name);
+        let is_bypassed = self.exposes_environment && uses_environment(name)
+            || self.redirects_glob && matches!(name, "glob" | "globfree");
         !(needs_other_library || is_bypassed)
     }
 }

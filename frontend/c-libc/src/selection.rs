@@ -82,13 +82,16 @@ const TEXTS: [&str; 28] = [
 ];
 
 /// The files whose models hold only for glibc on Linux.
-const GLIBC_TEXTS: [&str; 8] = [
+const GLIBC_TEXTS: [&str; 11] = [
     include_str!("models/buffers.c"),
     include_str!("models/calendar.c"),
     include_str!("models/devices.c"),
     include_str!("models/directories.c"),
+    include_str!("models/glob.c"),
     include_str!("models/locks.c"),
     include_str!("models/mappings.c"),
+    include_str!("models/netdb.c"),
+    include_str!("models/obstack.c"),
     include_str!("models/processes.c"),
     include_str!("models/users.c"),
 ];

@@ -15,3 +15,20 @@ char *__any_string(void) {
   text[length] = 0;
   return text;
 }
+
+// A string on the heap whose length and characters are not modelled.
+char *__allocated_name(void) {
+  size_t length = __unmodelled_size_t() & (size_t)-1 >> 2;
+  char *name = __new_block(length + 1, 1);
+  __overwrite(name, length, "result of a search for names");
+  name[length] = 0;
+  return name;
+}
+
+// Room for `count` pointers, at least one, and a null pointer after them. The caller must store all of
+// those pointers before it reads any: abstract interpretation relies on that, as it does for `argv`.
+char **__new_vector(size_t count) {
+  char **vector = __new_storage((count + 1) * sizeof *vector, sizeof *vector);
+  vector[count] = 0;
+  return vector;
+}
