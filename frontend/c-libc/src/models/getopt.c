@@ -78,7 +78,22 @@ void __reject_option(int letter) {
   IF_USED(optopt) *__rejected_option() = letter;
 }
 
-// The result of `getopt`, or -2 if the program `has_names` for options and one is at `optind`.
+// With `W;` among the `letters`, `-W name` means `--name`. Sets `optarg` to the name, which may follow the
+// letter directly `at` its end, and returns 256.
+int __option_after_w(int count, char **vector, const char *letters, char *at) {
+  extern char *optarg;
+  extern int optind;
+  if (!*at && optind >= count) {
+    __reject_option('W');
+    return *letters == ':' ? ':' : '?';
+  }
+  optarg = *at ? at : vector[optind];
+  if (optind < count) optind++;
+  return 256;
+}
+
+// The result of `getopt`. If the program `has_names` for options, it is -2 if one is at `optind`, and 256 if
+// one is in `optarg`.
 int __next_option(int count, char **vector, const char *letters, _Bool has_names) {
   extern char *optarg;
   extern int optind, optopt;
@@ -116,7 +131,7 @@ int __next_option(int count, char **vector, const char *letters, _Bool has_names
   if (!*at && optind < count) optind++;
   for (const char *known = letters; *known; known++) {
     if (*known != letter || letter == ':' || letter == ';') continue;
-    IF_USED(W_OPTION) if (has_names && letter == 'W' && known[1] == ';') __unsupported("'getopt_long' with \"W;\"");
+    IF_USED(W_OPTION) if (has_names && letter == 'W' && known[1] == ';') return rest = 0, __option_after_w(count, vector, letters, at);
     if (known[1] != ':') return *known;
     rest = 0;
     if (*at) {
@@ -162,11 +177,15 @@ int getopt_long(int count, char *const *vector, const char *letters, const struc
   extern char *optarg;
   extern int optind;
   int result = __next_option(count, (char **)vector, letters, options != 0);
-  if (result != -2) return result;
-  if (optind >= count) return -1;
-  char *name = vector[optind++];
-  if (name[0] != '-' || name[1] != '-') return -1;
-  name += 2;
+  char *name;
+  IF_USED(W_OPTION) if (result == 256) name = optarg, optarg = 0; else
+  {
+    if (result != -2) return result;
+    if (optind >= count) return -1;
+    name = vector[optind++];
+    if (name[0] != '-' || name[1] != '-') return -1;
+    name += 2;
+  }
   char *end = name;
   while (*end && *end != '=') end++;
   int found = __named_option(options, name, end - name);

@@ -14,6 +14,11 @@ static char *const lines[][7] = {
     {"p", "--al", "--a", "--all=1", "--color=", "--size"},
     {"p", "--also", "--col", "--none", "--=", "-a"},
 };
+static char *const lines_with_w[][7] = {
+    {"p", "-Wall", "x", "-W", "size", "1"},
+    {"p", "-aWnone", "-W", "size=2", "-W"},
+    {"p", "-Wall=1", "-Walso", "-Wsize"},
+};
 static int flag;
 static const struct option options[] = {
     {"also", no_argument, &flag, 5},     {"all", no_argument, 0, 'a'}, {"size", required_argument, 0, 's'},
@@ -35,4 +40,5 @@ static void parse(char *const *line, const char *letters, _Bool has_names) {
 static void cases(void) {
   CASE EACH(i, letters) EACH(j, lines) parse(lines[j], letters[i], 0);
   CASE EACH(i, letters) EACH(j, lines) parse(lines[j], letters[i], 1);
+  CASE EACH(j, lines_with_w) parse(lines_with_w[j], "aW;", 1), parse(lines_with_w[j], ":aW;", 1);
 }
