@@ -198,6 +198,10 @@ impl State {
             return Ok((object, offset));
         }
         if flags.contains(Flags::DANGLING) {
+            // Memory that no object describes may have been unmapped or protected since its last access.
+            if self.is_anonymous(heap, object) {
+                alarms.raise(Fault::UnknownPointer, Cause::UnknownObject, Known::Nothing);
+            }
             if self.has_class(heap, object, |class| class.kind == Kind::Stack) {
                 alarms.raise(Fault::UseAfterScope, Cause::Lifetime, self.loss(object));
             }

@@ -15,7 +15,8 @@
 //! `W_OPTION` if an option string of `getopt_long` may contain `W;`. `OWN_BUFFER` holds if the program may
 //! give a stream a buffer, `ANY_EXIT_HANDLER` if code may run when the process ends, and
 //! `UNMODELLED_SYNCHRONISATION` if threads may wait for each other in ways that no model shows.
-//! `ANY_SLEEP` stands for the functions whose entries say `sleeps`.
+//! `ANY_SLEEP` stands for the functions whose entries say `sleeps`. `UNUSUAL_MAPPING` holds unless each
+//! call of `mmap` evidently asks for an ordinary mapping.
 
 use c_sema::symbols::Symbols;
 use c_syntax::ast::{Ast, Expr, ExprRef, Unary};
@@ -26,6 +27,7 @@ use rustc_hash::FxHashSet;
 use crate::aliases::target_of;
 use crate::format::literal_format;
 use crate::locale::is_null;
+use crate::mappings::{MAPPING, is_ordinary_mapping};
 use crate::threads::hides_synchronisation;
 use crate::{modelled_functions, names};
 
@@ -54,31 +56,26 @@ const OPENING: [&str; 4] = ["fopen", "fopen64", "freopen", "freopen64"];
 
 /// Whether a file may pass a string that contains `part` to one of some functions, as argument `at`.
 fn may_pass(ast: &Ast<'_>, functions: &[&str], at: usize, part: &[u8]) -> bool {
-    !passes_only(ast, functions, at, |arg| {
-        let text = literal_format(ast, arg);
+    !passes_only(ast, functions, |args| {
+        let text = args.get(at).and_then(|&arg| literal_format(ast, arg));
         text.is_some_and(|text| !text.windows(part.len()).any(|window| window == part))
     })
 }
 
 /// Whether a translation unit may pass a non-null buffer to `setvbuf`, `setbuf` or `setbuffer`.
 fn lends_buffer(ast: &Ast<'_>) -> bool {
-    !passes_only(ast, &["setvbuf", "setbuf", "setbuffer"], 1, |buffer| is_null(ast, buffer))
+    !passes_only(ast, &["setvbuf", "setbuf", "setbuffer"], |args| {
+        args.get(1).is_some_and(|&buffer| is_null(ast, buffer))
+    })
 }
 
 /// Whether every mention of one of `functions` in a translation unit is a direct call whose
-/// argument at position `at` satisfies `test`.
-fn passes_only(
-    ast: &Ast<'_>,
-    functions: &[&str],
-    at: usize,
-    test: impl Fn(ExprRef) -> bool,
-) -> bool {
+/// arguments satisfy `test`.
+fn passes_only(ast: &Ast<'_>, functions: &[&str], test: impl Fn(&[ExprRef]) -> bool) -> bool {
     let is_listed = |name: &str| functions.contains(&target_of(name));
     let mentions =
         ast.exprs.iter().filter(|(expr, _)| matches!(expr, Expr::Ident(name) if is_listed(name)));
-    let passing = ast
-        .calls_by_name()
-        .filter(|(name, args)| is_listed(name) && args.get(at).is_some_and(|&arg| test(arg)));
+    let passing = ast.calls_by_name().filter(|(name, args)| is_listed(name) && test(args));
     mentions.count() <= passing.count()
 }
 
@@ -130,6 +127,8 @@ impl<'a> Uses<'a> {
             names.extend(assigns(ast, &["optind"]).then_some("ASSIGNED_OPTIND"));
             names.extend(may_pass(ast, &OPENING, 1, b"ccs=").then_some("ENCODED_STREAM"));
             names.extend(may_pass(ast, &["getopt_long"], 2, b"W;").then_some("W_OPTION"));
+            let is_ordinary = passes_only(ast, &MAPPING, |args| is_ordinary_mapping(ast, args));
+            names.extend((!is_ordinary).then_some("UNUSUAL_MAPPING"));
             names.extend(lends_buffer(ast).then_some("OWN_BUFFER"));
             names.extend(ast.hooks.iter().any(|(_, it)| it.at_exit).then_some("ANY_EXIT_HANDLER"));
         }

@@ -27,6 +27,8 @@
 //! | `__is_writable(start, size)` | whether a range lies within a live, writable object |
 //! | `__check_read(start, size)`, `__check_write(..)` | checks a range |
 //! | `__overwrite(start, size, "what")` | checks a range, and gives it unmodelled contents |
+//! | `__change_object(start)` | gives an object unmodelled contents if it is live, even if it is read-only |
+//! | `__unknown_pointer("what")` | a pointer whose accesses stay open; like `__interfering` if accesses are not checked |
 //! | `__touch(buffer, size)` | nothing; a test harness contains the model, and reads the buffer so that a sanitizer checks it |
 //! | `__deadlock()`, `__invalid_argument()` | a check that fails wherever it is reached |
 //! | `__unsupported("what")` | an unsupported edge |
@@ -113,6 +115,11 @@ pub fn intrinsic(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
         }
         "__unsupported" => out.refuse(text()?),
         "__interfering" => out.refuse(Construct::Interfering(Box::new(text()?.into()))),
+        "__unknown_pointer" => return Some(unknown_pointer(out, &text()?)),
+        "__change_object" => {
+            let [start] = words(out)?;
+            change_object(out, start);
+        }
         "__unspecified" => return Some(out.unmodelled(&text()?, &Type::int(machine))),
         "__end_storage" | "__end_block" => {
             let [addr] = words(out)?;
@@ -170,6 +177,28 @@ pub fn intrinsic(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
         _ => return None,
     }
     Some(Val::Void)
+}
+
+/// A pointer to memory that no object describes. Only the open checks of its accesses keep a verdict
+/// from relying on that memory, so the pointer is unsupported without them.
+fn unknown_pointer(out: &mut impl Caller, what: &str) -> Val {
+    let faults = [Fault::UnknownPointer, Fault::OutOfBoundsRead, Fault::OutOfBoundsWrite];
+    if !faults.iter().all(|fault| out.options().faults.contains(fault)) {
+        out.refuse(Construct::from(what).interfering());
+    }
+    over_approximate(out, what);
+    out.havoc(HavocOrigin::Unmodelled { what: what.into() }, &Type::Pointer(Type::Void.into()))
+}
+
+/// Gives unmodelled contents to the object that begins at `start`, unless its lifetime has ended.
+fn change_object(out: &mut impl Caller, start: ExprId) {
+    let bytes = out.size(1);
+    let is_live = out.query(Query::Accessible { bytes, write: false }, start);
+    out.when(is_live, |out| {
+        let (size, what) = (out.query(Query::Size, start), "memory that the system changes".into());
+        let value = Filling::Unmodelled { what, unit: 1, has_pointers: false, is_partial: false };
+        out.emit(ObjectOp::Fill { to: start, value, size }.into());
+    });
 }
 
 /// The arguments of an intrinsic that takes `N` pointers or sizes.

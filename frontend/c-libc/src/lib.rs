@@ -22,6 +22,7 @@
 //! | `conditions` | models that hold only for some calls, and lines of models that only some programs need |
 //! | `declared`, `environment`, `getopt` | models that depend on the types and on the literals of a program |
 //! | `streams` | the modes and descriptors of streams, which counterexamples must respect |
+//! | `mappings` | what the arguments of `mmap` say about the kind of mapping |
 //! | `stubs` | the models that a test harness puts in place of the system's functions |
 //! | [`names`], `results` | facts about functions and variables; how a program uses results |
 //! | `threads` | the models for a program that starts threads |
@@ -65,6 +66,7 @@ mod intrinsics;
 mod links;
 mod locale;
 mod macros;
+mod mappings;
 mod math;
 mod members;
 mod model_calls;
@@ -117,7 +119,7 @@ pub use selection::{any_order_variant, fits_declaration, modelled_functions, rea
 pub use selection::{called_name, forget_inline_copies, imports, needed_declarations, source};
 pub use startup::{EntryFunction, Step};
 pub(crate) use streams::expect_open_stream;
-pub use streams::{USE_BUFFERS, use_buffers};
+pub use streams::{CHANGE_MAPPINGS, USE_BUFFERS, change_mappings, use_buffers};
 pub use stubs::{Stubs, reading_functions};
 pub use threads::{hides_races, starts_threads};
 pub use undefined::{Treatment, describe_undefined_functions, may_name_program, may_write};

@@ -5,12 +5,13 @@ use std::rc::Rc;
 
 use c_expand::Val;
 use c_sema::types::Type;
-use c_syntax::ast::{Ast, Expr};
+use c_syntax::ast::{Ast, Designator, Expr};
 use cfa::{FuncId, MachineModel};
 
 use crate::entries::{Observations, invalidate_results};
 use crate::environment::{exposes_environment, uses_environment, variable};
 use crate::locale::changes_locale;
+use crate::mappings::refuse_fixed_mapping;
 use crate::members::check_extent;
 use crate::results::unspecified_result;
 use crate::streams::{expect_open_stream, note_stream};
@@ -43,8 +44,7 @@ impl ProgramFacts {
             changes_locale: asts.iter().any(changes_locale),
             keeps_static_results: crate::entries::keeps_static_results(asts, specifications),
             sets_buffers: crate::selection::mentions(asts, &["setvbuf", "setbuf", "setbuffer"]),
-            redirects_glob: (asts.iter().flat_map(|ast| &ast.exprs))
-                .any(|(expr, _)| matches!(expr, Expr::Member { field: "gl_opendir", .. })),
+            redirects_glob: asts.iter().any(|ast| names_member(ast, "gl_opendir")),
             observations: Observations::new(asts, specifications).into(),
             has_jump_target: (asts.iter().flat_map(|ast| ast.calls_by_name()))
                 .any(|(name, _)| names::SETJMP.contains(&cfa::plain_name(name))),
@@ -58,6 +58,16 @@ impl ProgramFacts {
             || self.redirects_glob && matches!(name, "glob" | "globfree");
         !(needs_other_library || is_bypassed)
     }
+}
+
+/// Whether a file selects a member of this name, or designates one in an initialiser.
+fn names_member(ast: &Ast<'_>, name: &str) -> bool {
+    ast.exprs.iter().any(|(expr, _)| match expr {
+        Expr::Member { field, .. } => *field == name,
+        Expr::Init(items) => (items.iter().flat_map(|item| &item.path))
+            .any(|step| matches!(step, Designator::Field(field) if *field == name)),
+        _ => false,
+    })
 }
 
 /// Lowers a call of the C model `func`: evaluates the arguments, checks the preconditions, and
@@ -76,6 +86,7 @@ pub fn call_model(out: &mut impl Caller, call: &Call<'_>, func: FuncId) -> Val {
     }
     check_preconditions(out, call, &values);
     check_extent(out, call, &values);
+    refuse_fixed_mapping(out, call, &values);
     if let Some(result) = threads::create(out, call, func, &values) {
         return result;
     }

@@ -561,6 +561,9 @@ pub fn source(
     if chosen.contains_key(streams::RETURN_BUFFER) {
         chosen.extend(closure(&known, vec![streams::USE_BUFFERS]));
     }
+    if chosen.contains_key("__changing_mappings") {
+        chosen.extend(closure(&known, vec![streams::CHANGE_MAPPINGS]));
+    }
     if chosen.contains_key("__earliest_time") {
         chosen.extend(closure(&known, vec![names::NOTE_SLEEP]));
     }

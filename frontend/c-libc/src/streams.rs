@@ -22,6 +22,8 @@ const EXPECT_ACCESS_THROUGH: &str = "__expect_access_through";
 pub(crate) const RETURN_BUFFER: &str = "__return_buffer";
 /// The model that overwrites the buffers which the program has given to streams.
 pub const USE_BUFFERS: &str = "__use_buffers";
+/// The model that overwrites the mappings whose files the program may write to.
+pub const CHANGE_MAPPINGS: &str = "__change_mappings";
 
 /// Whether a function reads or writes a stream. The discriminants match the numbers that the C
 /// models use.
@@ -115,17 +117,27 @@ pub(crate) fn expect_open_stream(out: &mut impl Caller, call: &Call<'_>, values:
 /// Overwrites the buffers that the program has given to streams, unless the function cannot use a stream.
 /// That is needed both before a call, whose arguments may point into a buffer, and after it.
 pub fn use_buffers(out: &mut impl Caller, call: &Call<'_>) {
-    if call.model.is_some() || !out.is_linked(USE_BUFFERS) {
-        return;
-    }
-    let name = target_of(call.name);
-    let is_harmless = computes_on_arguments(name) && !name.starts_with("getopt")
-        || heap::FUNCTIONS.iter().any(|function| function.0 == name)
-        || name.starts_with("__VERIFIER_");
-    if !is_harmless || call.specifications.describes(call.name) {
+    if out.is_linked(USE_BUFFERS) && may_use_files(call) {
         let is_closing = out.constant(0, Type::Bool);
         out.call_model(USE_BUFFERS, vec![is_closing]);
     }
+}
+
+/// After a call that may write to a file, overwrites the mappings that may show that file.
+pub fn change_mappings(out: &mut impl Caller, call: &Call<'_>) {
+    if may_use_files(call) {
+        out.call_model(CHANGE_MAPPINGS, Vec::new());
+    }
+}
+
+/// Whether a call is in the user's code, and may use a stream or a descriptor.
+fn may_use_files(call: &Call<'_>) -> bool {
+    let name = target_of(call.name);
+    let is_harmless = computes_on_arguments(name) && !name.starts_with("getopt")
+        || heap::FUNCTIONS.iter().any(|function| function.0 == name)
+        || name.starts_with("__VERIFIER_")
+        || call.name.starts_with("__builtin_") && !names::is_function(name);
+    call.model.is_none() && (!is_harmless || call.specifications.describes(call.name))
 }
 
 /// Emits the stream bookkeeping before a library call. If the call closes a stream, which must

@@ -2,18 +2,20 @@
 //! Calls of `munmap` that get a variable or an object on the stack.
 //!
 //! No analysis ends the lifetime of such an object early, and the call also removes whatever else lies
-//! on its pages. So it is unsupported, and nothing that follows it is proved.
+//! on its pages. POSIX defines the call only for mappings, so it fails a precondition, at which the
+//! execution ends. Linux permits it, so the failure is never confirmed. If preconditions are not
+//! checked, the call is unsupported, and nothing that follows it is proved.
 
 use cfa::cursor::Builder;
-use cfa::objects::Query;
-use cfa::{Construct, ExprId, Module, Op, Options};
+use cfa::objects::{Check, Query};
+use cfa::{Construct, ExprId, Fault, Module, Op, Operands, Options};
 use cfa_analysis::memory::Tag;
 
 use crate::survey::survey;
 use crate::{Annotations, NeedsExternalsInMemory};
 
-/// Inserts an unsupported construct before the calls of `munmap`, on the paths where they get a
-/// variable or an object on the stack.
+/// Inserts a failing check or an unsupported construct before the calls of `munmap`, on the paths where
+/// they get a variable or an object on the stack.
 pub(crate) fn refuse_variables(
     module: &mut Module,
     annotations: &Annotations,
@@ -36,12 +38,12 @@ pub(crate) fn refuse_variables(
         Builder::before(module, at, |code| {
             for object in declared {
                 let is_variable = code.points_to(pointer, object);
-                code.when(is_variable, refuse);
+                code.when(is_variable, |code| refuse(code, options));
             }
             if may_be_on_stack {
                 // A mapping has no dynamic size.
                 let size = code.query(Query::DynamicSize, pointer);
-                code.when(size, refuse);
+                code.when(size, |code| refuse(code, options));
             }
         });
     }
@@ -62,7 +64,12 @@ fn calls_of_munmap(module: &Module) -> Vec<(usize, ExprId)> {
     found
 }
 
-fn refuse(code: &mut Builder<'_>) {
-    let construct = Construct::from("'munmap' of an object that 'mmap' has not returned");
-    code.emit(Op::Unsupported { construct: construct.interfering() });
+fn refuse(code: &mut Builder<'_>, options: &Options) {
+    let (fault, what) = (Fault::Precondition, "'munmap' of an object that 'mmap' has not returned");
+    if !options.faults.contains(&fault) {
+        return code.emit(Op::Unsupported { construct: Construct::from(what).interfering() });
+    }
+    let (cond, span) = (code.module.exprs.truth_const(true), code.span);
+    code.doubt_if(cond, what);
+    code.emit(Check::Guard { fault, span, cond, operands: Operands::None, is_fatal: true }.into());
 }

@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --steplimit 300M
 // output: may also write to
 #include <assert.h>
 #include <fcntl.h>

@@ -1,5 +1,6 @@
 // expect: UNKNOWN
-// output: may also write to
+// run: --steplimit 300M
+// output: unknown [assertion]
 #include <assert.h>
 #include <stdlib.h>
 #include <sys/mman.h>

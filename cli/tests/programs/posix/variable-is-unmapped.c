@@ -1,6 +1,6 @@
 // expect: UNKNOWN
 // run: --steplimit 300M --verbose
-// output: variable-is-unmapped.c:12:7: not supported: 'munmap' of an object that 'mmap' has not
+// output: variable-is-unmapped.c:12:7: unknown [precondition]
 // no-output: variable-is-unmapped.c:13:10: proved
 #include <sys/mman.h>
 

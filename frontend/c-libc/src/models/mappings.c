@@ -1,22 +1,44 @@
 // SPDX-License-Identifier: Apache-2.0
 // Models of `mmap` and `munmap`, with the constants of Linux. A mapping is an object of whole pages. It is
-// zero if it is anonymous, and otherwise its contents are inputs.
+// zero if it is anonymous, and otherwise its contents are inputs. Where a mapping does not behave like an object
+// of its own, the program gets an unknown pointer, so that the accesses to that mapping stay open.
 
 // The bytes from the end of a mapping to that of its last page. No page has less than 4096 bytes.
 size_t __rest_of_page(size_t length) { return -length & 4095; }
 
-// Refuses a mapping of a file whose contents the program could change in another way.
-void __expect_stable_file(int file, _Bool writes_through) {
+// The list of the mappings whose files the program may write to, as the link to its first element.
+void **__changing_mappings(void) {
+  static void *first;
+  return &first;
+}
+
+void __add_changing_mapping(void *start) {
+  __over_approximate("the contents of a mapping of a file that the program may also write to");
+  struct mapping { void *next, *start; } *added = __new_object(sizeof *added, sizeof(void *));
+  added->next = *__changing_mappings();
+  added->start = start;
+  *__changing_mappings() = added;
+}
+
+// The lowering calls this after each call that may write to a file.
+void __change_mappings(void) {
+  struct mapping { void *next, *start; };
+  for (struct mapping *each = *__changing_mappings(); each; each = each->next) __change_object(each->start);
+}
+
+// Records a new mapping of a file. Returns whether a store to it may change an earlier mapping, or the
+// other way round.
+_Bool __may_share_pages(_Bool writes_through) {
   static _Bool has_mapping, has_writing_mapping;
-  if (has_writing_mapping || (has_mapping && writes_through)) __interfering("a shared mapping that writes to a file, beside another mapping of a file");
-  IF_USED(write pwrite pwrite64 writev pwritev pwritev64 pwritev2 pwritev64v2 dprintf vdprintf __dprintf_chk __vdprintf_chk ftruncate ftruncate64 fallocate fallocate64 posix_fallocate posix_fallocate64 copy_file_range sendfile sendfile64 splice fdopen fileno fileno_unlocked) if (__descriptor_entry(file) != 1) __interfering("a mapping of a file that the program may also write to");
+  if (writes_through) has_writing_mapping = 1;
+  _Bool may_share = has_mapping && has_writing_mapping;
   has_mapping = 1;
-  has_writing_mapping = writes_through;
+  return may_share;
 }
 
 // The protection has PROT_READ (1) and PROT_WRITE (2). The flags have MAP_SHARED (1) or MAP_PRIVATE (2),
-// MAP_FIXED (0x10), MAP_ANONYMOUS (0x20), MAP_GROWSDOWN (0x100), MAP_HUGETLB (0x40000) and
-// MAP_FIXED_NOREPLACE (0x100000).
+// MAP_ANONYMOUS (0x20), MAP_GROWSDOWN (0x100), MAP_HUGETLB (0x40000) and
+// MAP_FIXED_NOREPLACE (0x100000). The lowering refuses MAP_FIXED.
 void *__map(size_t length, int protection, int flags, int file, int64_t offset) {
   _Bool is_anonymous = flags & 0x20, is_shared = flags & 1, is_writable = protection & 2;
   if (length == 0 || offset % 4096 != 0 || !(flags & 3)) {
@@ -29,21 +51,24 @@ void *__map(size_t length, int protection, int flags, int file, int64_t offset) 
     __set_errno(12); // ENOMEM
     return (void *)-1;
   }
-  IF_USED(mprotect pkey_mprotect mremap) __interfering("a mapping in a program that calls 'mprotect' or 'mremap'");
   IF_USED(ANY_FORK clone) if (is_shared) __interfering("a shared mapping in a program that calls 'fork' or the like");
-  if (flags & 0x140110) __interfering("a mapping at a fixed address, of a stack or of huge pages");
-  if (!is_writable && (is_anonymous || !(protection & 1))) __interfering("a mapping that only reserves addresses");
   size_t size = length + __rest_of_page(length);
+  void *start;
   if (is_anonymous) {
-    void *zeros = __new_storage(size, 4096);
-    __clear(zeros, size);
-    return zeros;
+    start = __new_storage(size, 4096);
+    __clear(start, size);
+  } else {
+    unsigned access = __descriptor_entry(file);
+    if (access == 2 || (access == 1 && is_shared && is_writable)) __over_approximate("whether a descriptor permits the protection of a mapping");
+    if (is_writable) start = __new_storage(size, 4096);
+    else start = __new_read_only_storage(size, 4096);
+    IF_USED(write pwrite pwrite64 writev pwritev pwritev64 pwritev2 pwritev64v2 dprintf vdprintf __dprintf_chk __vdprintf_chk ftruncate ftruncate64 fallocate fallocate64 posix_fallocate posix_fallocate64 copy_file_range sendfile sendfile64 splice fdopen fileno fileno_unlocked) if (access != 1) __add_changing_mapping(start);
+    IF_USED(UNUSUAL_MAPPING) if (__may_share_pages(is_shared && is_writable)) return __unknown_pointer("a shared mapping that writes to a file, beside another mapping of a file");
   }
-  unsigned access = __descriptor_entry(file);
-  if (access == 2 || (access == 1 && is_shared && is_writable)) __over_approximate("whether a descriptor permits the protection of a mapping");
-  __expect_stable_file(file, is_shared && is_writable);
-  if (is_writable) return __new_storage(size, 4096);
-  return __new_read_only_storage(size, 4096);
+  IF_USED(mprotect pkey_mprotect mremap) return __unknown_pointer("a mapping in a program that calls 'mprotect' or 'mremap'");
+  IF_USED(UNUSUAL_MAPPING) if (flags & 0x140100) return __unknown_pointer("a mapping at a given address, of a stack or of huge pages");
+  IF_USED(UNUSUAL_MAPPING) if (!is_writable && (is_anonymous || !(protection & 1))) return __unknown_pointer("a mapping that only reserves addresses");
+  return start;
 }
 
 void *mmap(void *hint, size_t length, int protection, int flags, int file, off_t offset) { return __map(length, protection, flags, file, offset); }

@@ -336,7 +336,7 @@ impl<'a> Lower<'a> {
 
     /// Emits what follows a call of a function that the program does not define: an unsupported
     /// edge if a `<math.h>` function lacks its declaration or a model would hide races, and the
-    /// effects of [`c_libc::use_buffers`].
+    /// effects of [`c_libc::use_buffers`] and [`c_libc::change_mappings`].
     pub(super) fn after_library_call(&mut self, call: &Call<'_, 'a>) {
         if self.symbols.definition(self.file, call.name).is_some() {
             return;
@@ -356,6 +356,10 @@ impl<'a> Lower<'a> {
         if self.library_function(c_libc::USE_BUFFERS).is_some() {
             let (mut out, description) = self.library_call(call);
             c_libc::use_buffers(&mut out, &description);
+        }
+        if self.library_function(c_libc::CHANGE_MAPPINGS).is_some() {
+            let (mut out, description) = self.library_call(call);
+            c_libc::change_mappings(&mut out, &description);
         }
     }
 

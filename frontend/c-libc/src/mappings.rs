@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What the arguments at a call of `mmap` say about the kind of mapping, with the constants of Linux.
+//!
+//! The model in `models/mappings.c` sees only its parameters. At the call they are mostly constants, so
+//! an ordinary program need not contain the cases for unusual mappings at all.
+
+use c_expand::Val;
+use c_syntax::ast::{Ast, Binary, Expr, ExprRef};
+use cfa::{BinOp, Construct};
+
+use crate::preconditions::word_argument;
+use crate::{Call, Caller};
+
+/// The functions that create a mapping.
+pub(crate) const MAPPING: [&str; 2] = ["mmap", "mmap64"];
+
+const PROT_READ: u32 = 1;
+const PROT_WRITE: u32 = 2;
+const MAP_SHARED: u32 = 1;
+const MAP_FIXED: u32 = 0x10;
+const MAP_ANONYMOUS: u32 = 0x20;
+/// `MAP_GROWSDOWN`, `MAP_HUGETLB` and `MAP_FIXED_NOREPLACE`.
+const SPECIAL_PAGES: u32 = 0x14_0100;
+
+/// Whether the arguments of `mmap` evidently ask for accessible, ordinary pages through which no file
+/// is written.
+pub(crate) fn is_ordinary_mapping(ast: &Ast<'_>, args: &[ExprRef]) -> bool {
+    let [Some(protection), Some(flags)] = [2, 3].map(|at| literal_flags(ast, *args.get(at)?))
+    else {
+        return false;
+    };
+    let has_file = flags & MAP_ANONYMOUS == 0;
+    let has_ordinary_access = if protection & PROT_WRITE != 0 {
+        !has_file || flags & MAP_SHARED == 0
+    } else {
+        has_file && protection & PROT_READ != 0
+    };
+    has_ordinary_access && flags & SPECIAL_PAGES == 0
+}
+
+/// The value of hexadecimal literals that are joined by `|`, which is how the headers spell flags.
+fn literal_flags(ast: &Ast<'_>, at: ExprRef) -> Option<u32> {
+    match *ast.expr(at) {
+        Expr::Number(text) => u32::from_str_radix(text.strip_prefix("0x")?, 16).ok(),
+        Expr::Binary(Binary::BitOr, left, right) => {
+            Some(literal_flags(ast, left)? | literal_flags(ast, right)?)
+        }
+        _ => None,
+    }
+}
+
+/// Makes a call of `mmap` unsupported if it has `MAP_FIXED`, with which it may replace any memory.
+pub(crate) fn refuse_fixed_mapping(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) {
+    if !MAPPING.contains(&call.name) {
+        return;
+    }
+    let fixed = out.size(MAP_FIXED.into());
+    let flags = word_argument(out, values, 3).unwrap_or(fixed);
+    let is_fixed = out.exprs().binary(BinOp::BitAnd, flags, fixed);
+    if out.exprs().as_truth(is_fixed) != Some(false) {
+        let construct = Construct::from("a mapping at a fixed address").interfering();
+        out.when(is_fixed, |out| out.refuse(construct));
+    }
+}
