@@ -5,8 +5,9 @@
 //! a cell of 64 bits, and passes its address in a hidden parameter. A narrow pointer fills only the
 //! start of its cell, since it would become a number if it were extended.
 //!
-//! A `va_list` is the address of the next argument, or 0 if invalid. A `va_arg` with a mismatched tag
-//! or past the end violates a precondition, and reaches an unsupported edge if those are not checked.
+//! A `va_list` is the address of the next argument, or 0 if invalid. A `va_arg` with an invalid list, with
+//! a mismatched tag or past the end violates a precondition, and reaches an unsupported edge if those
+//! are not checked.
 
 use c_sema::layout::size_align;
 use c_sema::types::{Type, int, promote};
@@ -38,6 +39,8 @@ const MEDIUM: i128 = 7;
 /// The factor by which a record's class and size are multiplied in its type tag, which keeps them
 /// apart from the basic tags.
 const RECORD_FACTOR: i128 = 16;
+
+const MISMATCH: &str = "variable argument of a mismatched type, or past the last one";
 
 /// Where execution continues if an argument does not have the expected type.
 #[derive(Clone, Copy)]
@@ -141,11 +144,26 @@ fn record_tag(out: &mut impl Emitter, ty: &Type) -> i128 {
     RECORD + RECORD_FACTOR * (class + 8 * extent.map_or(0, |(size, _)| i128::from(size)))
 }
 
-/// Emits an unsupported edge that is taken if the `va_list` value `list` is null, which stands for
-/// an uninitialised list.
+/// Emits the check that the `va_list` value `list` is not null, which stands for an invalid list.
+///
+/// A failure is never confirmed: a list counts as possibly invalid once it has been passed to a
+/// function, although that function may only have copied it.
 fn require_valid(out: &mut impl Emitter, list: ExprId) {
-    let none = out.exprs().equals(list, 0);
-    out.refuse_if(none, "uninitialised variable argument list");
+    let (none, what) = (out.exprs().equals(list, 0), "uninitialised variable argument list");
+    if !out.is_checked(Fault::Precondition) {
+        return out.refuse_if(none, what);
+    }
+    doubt_if(out, none, what);
+    out.guard(Fault::Precondition, none, Operands::None);
+}
+
+/// Lets no counterexample pass in which `cond` holds. `what` is the reason.
+fn doubt_if(out: &mut impl Emitter, cond: ExprId, what: &str) {
+    out.when(cond, |out| {
+        let goes_on = out.unmodelled(what, &int(8, false));
+        let goes_on = out.condition(goes_on);
+        out.enter_if(goes_on);
+    });
 }
 
 /// Lowers `va_arg(list, ty)`: returns the next argument and advances the list. A bit-precise result
@@ -174,17 +192,16 @@ pub fn next_argument(out: &mut impl Emitter, list: &Place, ty: &Type) -> Val {
     let expected = out.exprs().constant(CELL, kind);
     let other = out.exprs().cmp(CmpOp::Ne, found, expected);
     // Each test has one comparison, so that a domain of ranges knows the tag after the guard.
-    let (mismatch, end) = (out.fresh(), out.fresh());
-    if ty.is_float() {
-        let (is_opaque, modelled) = (out.exprs().equals(found, OTHER), out.fresh());
-        out.branch(is_opaque, mismatch, modelled);
-        out.resume(modelled);
+    if out.is_checked(Fault::Precondition) {
+        if ty.is_float() {
+            // A type that is not modelled may be passed like this one, so no failure is confirmed.
+            let is_opaque = out.exprs().equals(found, OTHER);
+            doubt_if(out, is_opaque, MISMATCH);
+        }
+        out.guard(Fault::Precondition, other, Operands::None);
+    } else {
+        out.refuse_if(other, MISMATCH);
     }
-    out.guard(Fault::Precondition, other, Operands::None);
-    out.branch(other, mismatch, end);
-    out.resume(mismatch);
-    out.refuse("variable argument of a mismatched type, or past the last one");
-    out.flow_to(end);
     let cell = out.exprs().displace(at, STEP / 2);
     let stored = match ty.storage(machine) {
         Some(_) if ty.is_float() => CELL,

@@ -2,8 +2,7 @@
 //! `va_start`, `va_arg`, `va_copy` and `va_end`, on the representation of [`c_expand::variadic`].
 
 use c_expand::variadic;
-use cfa::ids::{ExprId, VarId};
-use cfa::ir::{ExprKind, Op};
+use cfa::{ExprId, ExprKind, Fault, HavocOrigin, IntTy, Op, VarId};
 
 use crate::ast::{Expr, ExprRef, Range};
 use crate::types::Type;
@@ -76,19 +75,33 @@ impl<'a> Lower<'a> {
         self.emit(Op::Assign { var: list, value }, range);
     }
 
+    /// The value of `list` after it has been passed to a function. It is still valid if that function
+    /// has not read from it. Proofs must cover that case too where an invalid list ends the execution.
+    fn passed_list(&mut self, list: ExprId, range: Range) -> ExprId {
+        let invalid = self.exprs.constant(self.machine.size_type(), 0);
+        if !self.checks.has(Fault::Precondition) || self.execution.is_some() {
+            return invalid;
+        }
+        let what = "whether a call leaves an uninitialised variable argument list".into();
+        let byte = IntTy { bits: 8, signed: false };
+        let is_read = self.any_integer(HavocOrigin::Unmodelled { what }, byte, range);
+        self.exprs.ite(is_read, invalid, list)
+    }
+
     /// Invalidates each `va_list` passed to a callee, after which it is indeterminate (C11 7.16p3).
     pub(super) fn forget_lists(&mut self, values: &[Val], range: Range) {
         for value in values {
             if let Val::Int(expr, Type::VaList) = value {
                 match self.exprs.get(*expr).kind {
                     ExprKind::Var(var) if !self.vars[var.index()].temporary => {
-                        self.forget_list(var, range)
+                        let value = self.passed_list(*expr, range);
+                        self.emit(Op::Assign { var, value }, range);
                     }
                     ExprKind::Const(_) => {}
                     _ => match self.loaded_from(*expr) {
                         Some(address) => {
-                            let invalid = self.exprs.constant(self.machine.size_type(), 0);
-                            self.store_at(&Place::Memory(address), invalid, range);
+                            let value = self.passed_list(*expr, range);
+                            self.store_at(&Place::Memory(address), value, range);
                         }
                         None => self.unsupported("variable argument list that is computed", range),
                     },
