@@ -64,6 +64,8 @@ pub(crate) struct Analyser<'t, 'a> {
     pub(crate) retyped_in_c23: FxHashSet<DeclarationId>,
     /// The expressions whose type is irrelevant; computed on demand.
     pub(crate) converted: Option<FxHashSet<ExprRef>>,
+    /// The typedefs that only lower the alignment of an arithmetic type, each with that type.
+    pub(crate) unaligned: FxHashMap<DeclarationId, Type>,
 }
 
 /// A function definition whose body is still to be analysed.
@@ -123,6 +125,7 @@ impl<'t, 'a> Analyser<'t, 'a> {
             forward_enums: FxHashMap::default(),
             retyped_in_c23: FxHashSet::default(),
             converted: None,
+            unaligned: FxHashMap::default(),
         }
     }
 
@@ -378,8 +381,12 @@ impl<'t, 'a> Analyser<'t, 'a> {
         } else if kind == DeclarationKind::Object {
             self.require_complete(&declaration.ty, declarator);
         }
+        let is_alias =
+            kind == DeclarationKind::Typedef && matches!(declarator, Declarator::Name(..));
+        let plain = if is_alias { self.without_lowered_alignment(spec) } else { None };
         self.note_promises(spec, declarator, &declaration.ty, declaration.previous);
         let id = self.declare(declaration);
+        self.unaligned.extend(plain.map(|plain| (id, plain)));
         self.assign_operands(first, TypeSite::Declarator(id));
         self.request_alignment(id);
         if kind == DeclarationKind::Function {

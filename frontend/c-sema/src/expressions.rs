@@ -86,6 +86,9 @@ impl<'a> Analyser<'_, 'a> {
             Expr::Binary(..) => return self.binary_chain(at),
             Expr::Unary(op, operand) => {
                 self.expression(operand);
+                if matches!(op, Unary::Deref) {
+                    self.allow_unaligned_access(operand);
+                }
                 self.model().unary_type(op, operand)
             }
             Expr::Update { target, .. } => {

@@ -27,6 +27,7 @@
 //! | `declarations`, `records`, `enumerations` | the types that specifiers and declarators denote |
 //! | [`expressions`], `qualification`, `builtins` | the types and qualifiers of expressions |
 //! | `selection`, [`overloads`] | what `_Generic` and `<tgmath.h>` select |
+//! | `unaligned` | accesses through a typedef that lowers an alignment |
 //! | [`object_sizes`] | the results of `__builtin_object_size` |
 //! | `constants` | the values of constant expressions |
 //! | [`types`], [`qualifiers`] | C types and conversions |
@@ -82,6 +83,7 @@ pub mod tables;
 #[cfg(test)]
 mod tests;
 pub mod types;
+mod unaligned;
 pub mod undeclared;
 
 pub use model::{SemanticModel, UnitModel};
