@@ -8,6 +8,9 @@
 //! Each section is an object of its own, and the symbols point into it. The static objects of the program stay
 //! apart from it, with their initial values. That is right as long as the program only writes to their section, and
 //! does so before it uses any of them. All else is unsupported, and so is leaving a section.
+//!
+//! A symbol whose place is not known is either any number, or the address of an empty section. The first
+//! case covers all that the program may compute from it, and the second makes each access unsupported.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,7 +25,7 @@ use cfa_analysis::CallGraph;
 use itertools::Itertools;
 
 use crate::survey::survey;
-use crate::{Annotations, NeedsExternalsInMemory};
+use crate::{Annotations, NeedsExternalsInMemory, describe_undefined};
 
 /// The alignment in bytes of a section, and of the parts of one whose size is not known.
 const ALIGNMENT: u64 = 4;
@@ -33,6 +36,9 @@ pub struct Linker {
     /// For each linker symbol, such as `_sbss`: the global variable that holds its address, its
     /// section, and its position in that section.
     pub symbols: Vec<(VarId, Section, Position)>,
+    /// The linker symbols whose places are not known, by name, each with the global variables that
+    /// hold its address.
+    pub unplaced: BTreeMap<String, Vec<VarId>>,
     /// The objects that an attribute puts into a section, each with the name of its section.
     pub members: Vec<(String, ObjectId)>,
     /// The least number of members of each section that an attribute names, including the members
@@ -48,6 +54,8 @@ pub(crate) struct Sections {
     /// For each section, the edge that allocates it, the variable with its address, and what it
     /// holds.
     all: Vec<(usize, VarId, Contents)>,
+    /// The names of the symbols whose places are not known, by the variables of their empty sections.
+    unplaced: BTreeMap<VarId, String>,
     pub(crate) assumptions: BTreeSet<String>,
 }
 
@@ -55,7 +63,7 @@ pub(crate) struct Sections {
 /// section whose symbols the program uses, and points those symbols (such as `_sbss`) into it.
 pub(crate) fn allocate(module: &mut Module, linker: &Linker) -> Sections {
     let mut sections = Sections::default();
-    if linker.symbols.is_empty() {
+    if linker.symbols.is_empty() && linker.unplaced.is_empty() {
         return sections;
     }
     let operands = module.graph.edges.iter().flat_map(|edge| edge.op.operands());
@@ -64,7 +72,9 @@ pub(crate) fn allocate(module: &mut Module, linker: &Linker) -> Sections {
     for (var, section, position) in linker.symbols.iter().filter(|(var, ..)| used.contains(var)) {
         symbols.entry(section).or_default().push((*var, *position));
     }
-    if symbols.is_empty() {
+    let mut unplaced = Vec::from_iter(&linker.unplaced);
+    unplaced.retain(|(_, vars)| vars.iter().any(|var| used.contains(var)));
+    if symbols.is_empty() && unplaced.is_empty() {
         return sections;
     }
     Builder::at_startup(module, Vec::new());
@@ -72,6 +82,9 @@ pub(crate) fn allocate(module: &mut Module, linker: &Linker) -> Sections {
         (module.start, module.funcs[module.main.index()].span, module.startup_edges());
     let leaving = module.graph.leaving();
     Builder::at_node(module, start, leaving.of(start.index()), span, |code| {
+        for (name, vars) in unplaced {
+            place_anywhere(code, name, vars, &mut sections);
+        }
         let is_guessed = |it: &&Section| it.size.is_none() && it.contents != Contents::Table;
         let parts = symbols.keys().any(is_guessed).then(|| unknown_parts(code));
         for (section, symbols) in symbols {
@@ -117,6 +130,26 @@ pub(crate) fn allocate(module: &mut Module, linker: &Linker) -> Sections {
         }
     });
     sections
+}
+
+/// Emits the choice of an address for the symbol `name`, whose place is not known, and assigns it to
+/// `vars`.
+fn place_anywhere(code: &mut Builder<'_>, name: &str, vars: &[VarId], sections: &mut Sections) {
+    let (word, size) = (code.module.machine.size_type(), code.module.word(0));
+    let var = code.module.ghost(&format!("({name})"), word, Scope::Global);
+    sections.all.push((code.module.graph.edges.len(), var, Contents::Free));
+    sections.unplaced.insert(var, name.to_owned());
+    code.emit(Op::Alloc { var, size, kind: AllocKind::Static, region: RegionId::SHARED });
+    let section = code.module.read(var);
+    code.module.pointers.insert(section);
+    let what = format!("address of {}", describe_undefined(name));
+    let origin = HavocOrigin::Unmodelled { what: what.into() };
+    let (is_number, number) = (code.havoc(origin.clone(), IntTy::INT), code.havoc(origin, word));
+    let mut value = code.module.exprs.ite(is_number, number, section);
+    for &var in vars {
+        code.emit(Op::Assign { var, value });
+        value = code.module.read(var);
+    }
 }
 
 fn assumption(Section { name, contents, size }: &Section, members: usize) -> Option<String> {
@@ -301,30 +334,38 @@ pub(crate) fn confine(
             _ => false,
         } || (leading.contains(&func) || early.contains(&func))
             && uses_static(module, &op);
-        let relation = match op.as_object() {
-            Some(&ObjectOp::Check(Check::SameObject(both))) => Some(both),
-            _ => None,
+        // The linker's symbols are meant to be ordered with addresses outside their sections.
+        let ordered = match op.as_object() {
+            Some(&ObjectOp::Check(Check::SameObject(both))) => both.to_vec(),
+
+            _ => Vec::new(),
         };
-        let relation = relation.filter(|both| both.iter().any(|&it| !sections_of(it).is_empty()));
-        if !is_use
-            && relation.is_none()
-            && accesses(&op).iter().all(|&(it, _)| sections_of(it).is_empty())
-        {
+        if ordered.iter().any(|&it| !sections_of(it).is_empty()) {
+            Builder::replace(module, at, |code| {
+                let end = code.fresh();
+                for &pointer in &ordered {
+                    for (section, _) in sections_of(pointer) {
+                        let other = code.module.read(section);
+                        let is_its = code.query(Query::SameObject { other }, pointer);
+                        let is_elsewhere = code.module.exprs.not(is_its);
+                        code.branch(is_elsewhere, end);
+                    }
+                }
+                code.emit(op.clone());
+                code.flow_to(end);
+            });
+        }
+        if !is_use && accesses(&op).iter().all(|&(it, _)| sections_of(it).is_empty()) {
             continue;
         }
         let build = |code: &mut Builder<'_>| {
             for (pointer, access) in accesses(&op) {
-                sections_of(pointer)
-                    .into_iter()
-                    .for_each(|section| confine_access(code, pointer, access, section, are_used));
-            }
-            if let Some([pointer, other]) = relation {
-                let is_same = code.query(Query::SameObject { other }, pointer);
-                let differs = code.module.exprs.not(is_same);
-                code.unsupported_if(
-                    differs,
-                    "the position of a section, which the linker may place anywhere",
-                );
+                for section in sections_of(pointer) {
+                    match sections.unplaced.get(&section.0) {
+                        Some(name) => refuse_access(code, pointer, section.0, name),
+                        None => confine_access(code, pointer, access, section, are_used),
+                    }
+                }
             }
             if is_use && early.contains(&func) {
                 code.refuse("a use of a static object that may precede its initialisation");
@@ -423,4 +464,12 @@ fn confine_access(
             _ => {}
         }
     });
+}
+
+/// Emits an unsupported edge for the case that the accessed `pointer` is derived from the symbol
+/// `name`, whose place is not known. The variable `section` holds the address of its empty section.
+fn refuse_access(code: &mut Builder<'_>, pointer: ExprId, section: VarId, name: &str) {
+    let other = code.module.read(section);
+    let is_its = code.query(Query::SameObject { other }, pointer);
+    code.unsupported_if(is_its, &format!("the memory at {}", describe_undefined(name)));
 }

@@ -3,7 +3,8 @@
 //!
 //! Such a symbol may be a variable of a file that was not given. It may also come from the linker: a
 //! number, or a place in or between other objects, whose declared type means nothing. A symbol that
-//! looks like the latter is a place in a section, if that is known, and otherwise not modelled. Any other is assumed to be an object of its own, except in
+//! looks like the latter is a place in a section, if that is known, and otherwise any address, at which
+//! no access is supported. Any other is assumed to be an object of its own, except in
 //! the operations that tell the difference. Those on constant addresses are found here, before they
 //! are folded; a pass finds the others.
 
@@ -29,26 +30,31 @@ impl<'a> Lower<'a> {
             && !c_libc::names::GLOBALS.iter().any(|(name, _)| *name == key.name)
     }
 
-    /// The place of an undefined object if it is a symbol that the linker defines. The place is
-    /// unmodelled if only the name or type suggests such a symbol. `None` for an ordinary object.
+    /// The place of an undefined object if it is a symbol that the linker defines. Its address is
+    /// arbitrary if only the name or type suggests such a symbol. `None` for an ordinary object.
     pub(super) fn linker_symbol(&mut self, key: SymbolKey<'a>, ty: &Type) -> Option<Place> {
         let (word, is_taken) = (self.machine.size_type(), self.preanalysis.is_symbol_taken(key));
-        match linker::linker_symbol(key.name, self.options) {
+        let place = match linker::linker_symbol(key.name, self.options) {
             Some(LinkerSymbol::Number(value)) => {
                 return Some(Place::Memory(self.exprs.constant(word, value.into())));
             }
-            // A module for execution has no sections.
-            Some(LinkerSymbol::Within(section, position)) if self.execution.is_none() => {
-                let var = self.ghost(&format!("&{}", key.name), word, cfa::Scope::Global);
-                self.annotations.linker.symbols.push((var, section, position));
-                let address = self.exprs.var(var, word);
-                self.memory.pointers.insert(address);
-                return Some(Place::Memory(address));
-            }
+            Some(LinkerSymbol::Within(section, position)) => Some((section, position)),
             None if !linker::is_linker_symbol(key.name, ty, is_taken) => return None,
-            _ => {}
+            Some(LinkerSymbol::Elsewhere) | None => None,
+        };
+        // A module for execution has no sections.
+        if self.execution.is_some() {
+            return Some(Place::Unmodelled(describe_undefined(key.name).into()));
         }
-        Some(Place::Unmodelled(describe_undefined(key.name).into()))
+        let var = self.ghost(&format!("&{}", key.name), word, cfa::Scope::Global);
+        let linker = &mut self.annotations.linker;
+        match place {
+            Some((section, position)) => linker.symbols.push((var, section, position)),
+            None => linker.unplaced.entry(key.name.to_owned()).or_default().push(var),
+        }
+        let address = self.exprs.var(var, word);
+        self.memory.pointers.insert(address);
+        Some(Place::Memory(address))
     }
 
     /// The undefined object that a constant pointer points to.
