@@ -619,6 +619,47 @@ impl Join<'_> {
             self.match_cells(ObjectIndex(*done as u32), is_constant);
             *done += 1;
         }
+        if matches!(self.purpose, Purpose::Merge | Purpose::Widen(0)) {
+            for object in 0..self.pairs.len() {
+                self.match_current_character(ObjectIndex(object as u32));
+            }
+        }
+    }
+
+    /// Matches the characters of the string in `object` that both operands have loaded into the same
+    /// variable, although their offsets differ. At the head of `for (c = *s; c; c = *++s)`, that keeps
+    /// the fact that `c` is the character at `s`.
+    fn match_current_character(&mut self, object: ObjectIndex) -> Option<()> {
+        let joined = &self.objects[object.index()];
+        if joined.terminator.is_none() || !joined.flags.is_empty() {
+            return None;
+        }
+        let latest = |side: usize| {
+            let Side::Object(index, shift) = self.pairs[object.index()][side] else { return None };
+            let cells = &self.sides[side].cells;
+            let at = cells.iter().rposition(|cell| cell.object == index)?;
+            let cell = cells[at];
+            let is_character = cell.value.bytes() == 1 && cell.value.object.is_none();
+            let offset = cell.offset.minus(&shift)?;
+            (is_character && !cell.is_dirty && self.exists(side, index))
+                .then_some((at, cell, offset))
+        };
+        let ((our_at, ours, our_offset), (their_at, theirs, their_offset)) =
+            (latest(0)?, latest(1)?);
+        let holders = |side: usize, cell: Cell| {
+            let frame = self.sides[side].frame().iter();
+            frame.filter(move |(_, value)| value.form == cell.value.form).map(|(var, _)| var)
+        };
+        let is_in_variable = holders(0, ours).any(|var| holders(1, theirs).any(|it| it == var));
+        let is_matched = self.matches.iter().any(|it| it.positions[1] == Some(their_at));
+        if !is_in_variable || is_matched {
+            return None;
+        }
+        let offset = self.forms.offset([Some(our_offset), Some(their_offset)]);
+        let value = self.value([Some(ours.value), Some(theirs.value)], Side::Absent);
+        let positions = [Some(our_at), Some(their_at)];
+        self.matches.push(Match { cell: Cell { object, offset, value, ..ours }, positions });
+        Some(())
     }
 
     /// Finds a cell of `object` in the second operand whose variable offset corresponds to the
