@@ -37,6 +37,8 @@ struct Iteration {
     /// The state from which the iteration started. Kept only for the self-check.
     origin: Option<State>,
     exits: Frontier,
+    /// Whether a state has gone from the back edge straight to the exits, so that no arrival covers it.
+    bypasses_head: bool,
     log: Log,
 }
 
@@ -240,13 +242,18 @@ impl Fixpoint<'_, '_> {
             let mut iteration = self.iterate(index)?;
             // Either set of arrivals covers all executions, as long as the candidates include it.
             let is_last = index + 1 == self.partitions.len();
+            let bypasses_head = self.partitions[index].last.bypasses_head;
             let is_included = |arrival: &mut Arrival| {
                 arrival.partition = self.partitions.get_index_of(&self.place(arrival));
                 arrival.partition.is_some_and(|at| {
                     self.pass.domain.leq(&arrival.state, &self.partitions[at].candidate.state)
                 })
             };
-            if is_last || !iteration.arrivals.iter_mut().all(is_included) {
+            if is_last && !bypasses_head || !iteration.arrivals.iter_mut().all(is_included) {
+                if bypasses_head {
+                    // The earlier arrivals cover all executions only together with the earlier exits.
+                    continue;
+                }
                 let Iteration { arrivals, origin, .. } =
                     std::mem::take(&mut self.partitions[index].last);
                 iteration = Iteration { arrivals, origin, ..iteration };
@@ -328,10 +335,12 @@ impl Fixpoint<'_, '_> {
             }
             cuts.extend(exits.extract_if(self.blocks.clone(), |_, _| true));
         }
-        let mut arrivals = Vec::new();
+        let (mut arrivals, mut bypasses_head) = (Vec::new(), false);
         for (head, mut states) in cuts {
             if head == self.blocks.start && pass.precision.detail >= Detail::Modes {
+                let count = states.len();
                 states = pass.without_leaving_states(body, &self.blocks, states, &mut exits)?;
+                bypasses_head = states.len() < count;
             }
             let joined = pass.join_by_key(states, Level::Modes);
             arrivals.extend(joined.into_iter().map(|state| Arrival {
@@ -340,6 +349,6 @@ impl Fixpoint<'_, '_> {
                 partition: None,
             }));
         }
-        Ok(Iteration { arrivals, exits, ..Iteration::default() })
+        Ok(Iteration { arrivals, exits, bypasses_head, ..Iteration::default() })
     }
 }
