@@ -11,3 +11,5 @@ mod variants;
 
 pub(crate) use commits::Write;
 pub(crate) use parts::Claim;
+
+pub(crate) use lifetimes::FOREIGN_WRITE;

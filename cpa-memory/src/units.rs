@@ -576,6 +576,9 @@ impl Calls for MemoryDomain {
 
     fn leave_body(&mut self, func: FuncId, exit: &mut State) {
         exit.forget_locals(&mut self.heap, func);
+        if self.cfg.func(func).role == FunctionRole::Dispatcher {
+            exit.leave_dispatcher(&mut self.heap, func);
+        }
     }
 
     fn summarise(

@@ -67,6 +67,9 @@ impl State {
         let summary: fn(Self, &mut Heap, &[Value]) -> Option<Vec<Exit>> =
             match cfa::plain_name(&function.name) {
                 "memmove" => Self::memmove,
+                // Their bodies are loops over bytes only if a handler may interrupt them.
+                "memcpy" if heap.tables.interrupts.contains_key(&func) => Self::memmove,
+                "memset" if heap.tables.interrupts.contains_key(&func) => Self::memset,
                 "strlen" => Self::strlen,
                 "strcpy" => Self::strcpy,
                 "strcmp" => Self::strcmp,
@@ -143,6 +146,18 @@ impl State {
             Block { object, offset: pointer.form, length }
         });
         self.copy(heap, blocks, 1, false);
+        Some(vec![(self, to)])
+    }
+
+    /// The summary of `memset` for the byte 0. Its call has already checked the block.
+    fn memset(mut self, heap: &mut Heap, arguments: &[Value]) -> Option<Vec<Exit>> {
+        let &[to, byte, count] = arguments else { return None };
+        if byte.as_constant() != Some(0) {
+            return None;
+        }
+        let length = self.unsigned(heap, count);
+        let block = self.writable(heap, to, length)?;
+        self.fill(heap, block, Values::only(Flags::ZERO));
         Some(vec![(self, to)])
     }
 

@@ -11,7 +11,9 @@ use cfa::FuncId;
 use mem_unknowns::Heap;
 use mem_unknowns::threads::Interference;
 use mem_values::flags::{FlagVector, Flags};
+use mem_values::targets::Class;
 
+use crate::fields::FOREIGN_WRITE;
 use crate::state::{ObjectIndex, State, Value};
 use crate::units::Summary;
 
@@ -35,6 +37,17 @@ impl State {
         let mut entry = Self::empty(1);
         entry.thread.actor = self.thread.actor;
         entry
+    }
+
+    /// Notes the end of a call of `dispatcher`. If that was inlined, no summary says what its
+    /// handlers have done, so they count as writing anywhere.
+    pub(crate) fn leave_dispatcher(&self, heap: &mut Heap, dispatcher: FuncId) {
+        let is_inlined = self.frames.len() > 2;
+        if is_inlined && heap.has_fields() {
+            let mut effects = Interference::default();
+            effects.writes.add(heap.status(Class::GLOBALS), FOREIGN_WRITE);
+            heap.extend_handlers(dispatcher, &effects);
+        }
     }
 
     /// Whether a field of `object`, or the status of its class, has a flag in `fields`.
@@ -61,9 +74,14 @@ impl State {
         }
         let Some(dispatcher) = dispatcher else { return true };
         let handlers = heap.effects_of_handlers(dispatcher);
+        let status = heap.known_status(Class::GLOBALS);
+        if status.is_some_and(|status| handlers.writes.get(status).contains(FOREIGN_WRITE)) {
+            return false;
+        }
         let is_observed = written.and_then(|it| it.object).is_some_and(|object| {
             heap.statuses_among(&handlers.writes) != 0
-                || self.has_field_among(heap, object, &handlers.uses)
+                || !self.object(object).is_private()
+                    && self.has_field_among(heap, object, &handlers.uses)
         });
         heap.has_fields()
             && !is_observed

@@ -24,7 +24,7 @@ use crate::state::{Object, ObjectIndex, Pending, Sharing, State, Value};
 /// written through a foreign pointer; `FOREIGN_RELEASE` reports a release. A foreign pointer may
 /// refer even to a private object, since a module does not show which addresses code without a body
 /// has kept.
-const FOREIGN_WRITE: Flags = Flags::VALUE;
+pub(crate) const FOREIGN_WRITE: Flags = Flags::VALUE;
 const FOREIGN_RELEASE: Flags = Flags::ZERO;
 
 impl State {
