@@ -58,7 +58,7 @@ struct Search<'a> {
     guarded: FixedBitSet,
     /// The reachable calls at each place in the source. The passes may have copied a call, or have
     /// replaced one through a pointer by several.
-    calls: FxHashMap<Span, Vec<EdgeId>>,
+    calls: FxHashMap<(FuncId, Span), Vec<EdgeId>>,
     /// For each edge, the end of the run of consecutive edges of its function. Passes append their
     /// edges after all functions.
     ends_of_runs: Vec<usize>,
@@ -78,10 +78,15 @@ impl<'a> Search<'a> {
             Self { functions, checked, guarded, calls: Default::default(), ends_of_runs };
         for edge in (0..count).map(EdgeId::new) {
             if search.callee(edge).is_some() && functions.has_edge(edge) {
-                search.calls.entry(checked.edge(edge).span).or_default().push(edge);
+                search.calls.entry(search.place(edge)).or_default().push(edge);
             }
         }
         search
+    }
+
+    /// The function and the source of `edge`. A copy of a whole function has operands of its own.
+    fn place(&self, edge: EdgeId) -> (FuncId, Span) {
+        (self.checked.module.func_of(edge.index()), self.checked.edge(edge).span)
     }
 
     /// The function that `edge` calls, unless that only runs handlers.
@@ -96,8 +101,7 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// The code that the `lowered` edges have become. `None` if the passes have rearranged them, or
-    /// have copied one of their calls to another place.
+    /// The code that the `lowered` edges have become. `None` if the passes have rearranged them.
     fn region(&self, lowered: &Range<usize>) -> Option<Region> {
         let edges = &self.checked.module.graph.edges[lowered.clone()];
         // The edge that enters an argument is added after the others.
@@ -125,12 +129,18 @@ impl<'a> Search<'a> {
         is_entry.then_some(Region { entry, edges })
     }
 
-    /// Whether `region` has all `lowered` edges that can be reached, and all copies of its calls.
+    /// Whether `region` has all `lowered` edges that can be reached.
     fn is_complete(&self, region: &Region, lowered: &Range<usize>) -> bool {
-        let originals = lowered.clone().map(EdgeId::new).filter(|&it| self.functions.has_edge(it));
+        let mut originals =
+            lowered.clone().map(EdgeId::new).filter(|&it| self.functions.has_edge(it));
+        originals.all(|edge| region.edges.contains(&edge))
+    }
+
+    /// Whether a pass has copied a call of `region` to another place.
+    fn is_copied(&self, region: &Region) -> bool {
         let calls = region.edges.iter().filter(|&&edge| self.callee(edge).is_some());
-        let copies = calls.filter_map(|&call| self.calls.get(&self.checked.edge(call).span));
-        originals.chain(copies.flatten().copied()).all(|edge| region.edges.contains(&edge))
+        let copies = calls.filter_map(|&call| self.calls.get(&self.place(call)));
+        copies.flatten().any(|edge| !region.edges.contains(edge))
     }
 
     /// The right one of the `operands`, if a check on the left may hide those of its callees, with the
@@ -141,7 +151,7 @@ impl<'a> Search<'a> {
         operands: &UnsequencedEdges,
     ) -> Option<(NodeId, EarlyOperand)> {
         let UnsequencedEdges { left, right, is_order_assumed } = operands.clone();
-        let region = self.region(&right)?;
+        let region = self.region(&right).filter(|region| !self.is_copied(region))?;
         let mut callees = region.edges.iter().filter_map(|&edge| self.callee(edge));
         if callees.all(|callee| self.checked.module.is_model(callee)) {
             return None;

@@ -78,7 +78,10 @@ pub(crate) fn hiding_checks<'c>(
         let Some(earlier) = direct.chain(within).next() else { continue };
         let later = fatal.range(operands.right.clone()).flat_map(|(_, checks)| checks);
         found.extend(later.map(|check| (check.id, earlier)));
-        called.extend(callees_of(&operands.right, &operands.left).map(|func| (func, earlier)));
+        // If the calls are assumed to run from left to right, the check precedes those on the right.
+        if !operands.is_order_assumed {
+            called.extend(callees_of(&operands.right, &operands.left).map(|func| (func, earlier)));
+        }
     }
     let hidden = spread(&CallGraph::from_calls(module.funcs.len(), pairs), called);
     let guarded = fatal

@@ -101,6 +101,11 @@ impl cfa_firmware::Host for Host<'_> {
         extend(&mut sequencing.exiting, func);
         extend(&mut sequencing.sorts, |(sort, any)| Some((func(sort)?, func(any)?)));
         extend(&mut sequencing.argument_arrays, |array| renaming.objects.get(array).copied());
+        extend(&mut sequencing.edges, |operands| {
+            let copy = |edges| copied_edges(renaming, edges).filter(|copy| !copy.is_empty());
+            let (left, right) = (copy(&operands.left)?, copy(&operands.right)?);
+            Some(cfa::UnsequencedEdges { left, right, ..*operands })
+        });
         let groups = sequencing.pairs.iter().map(|pair| pair.group + 1).max().unwrap_or(0);
         extend(&mut sequencing.pairs, |pair| {
             Some(Unsequenced {
@@ -114,18 +119,20 @@ impl cfa_firmware::Host for Host<'_> {
     }
 }
 
+/// The copies of the edges in `range`.
+fn copied_edges(renaming: &Renaming, range: &Range<usize>) -> Option<Range<usize>> {
+    let copies = Vec::from_iter(renaming.edges.range(range.clone()).map(|(_, &copy)| copy));
+    // An empty range keeps its position among the others.
+    let mut later = renaming.edges.range(range.start..).map(|(_, &copy)| copy);
+    let start = later.next().or(renaming.edges.values().next_back().map(|last| last + 1));
+    start.map(|start| start..start + copies.len())
+}
+
 fn copied_operand(renaming: &Renaming, operand: &Operand) -> Option<Operand> {
-    let edges = |range: &Range<usize>| {
-        let copies = Vec::from_iter(renaming.edges.range(range.clone()).map(|(_, &copy)| copy));
-        // An empty range keeps its position among the others.
-        let mut later = renaming.edges.range(range.start..).map(|(_, &copy)| copy);
-        let start = later.next().or(renaming.edges.values().next_back().map(|last| last + 1));
-        start.map(|start| start..start + copies.len())
-    };
     Some(Operand {
-        edges: edges(&operand.edges)?,
+        edges: copied_edges(renaming, &operand.edges)?,
         end: *renaming.nodes.get(&operand.end)?,
-        saves: edges(&operand.saves)?,
+        saves: copied_edges(renaming, &operand.saves)?,
         globals: operand.globals.clone(),
         in_memory: operand.in_memory,
     })

@@ -141,11 +141,10 @@ pub(crate) struct Assumed {
 /// What the pass has done about the orders of some operands that conflict.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Resolution {
-    /// Each operand that has any code comes first in some order.
-    AllPermuted,
-    /// Only the conflicting operands are permuted. The operands that conflict with no other always
-    /// come last.
-    SomePermuted,
+    /// The right operand comes first in some order.
+    RightFirst,
+    /// The right operand never comes first, but no order that is left out changes a result.
+    Permuted,
     LeftToRight,
 }
 
@@ -218,7 +217,7 @@ pub(crate) fn resolve(
     unsequenced.retain_mut(|operands| {
         let resolution = pass.resolutions.get(&operands.right).copied();
         operands.is_order_assumed = resolution == Some(Resolution::LeftToRight);
-        resolution != Some(Resolution::AllPermuted)
+        resolution != Some(Resolution::RightFirst)
     });
     Assumed { one_order, exits_come_first, unsequenced }
 }
@@ -279,8 +278,14 @@ impl Orders<'_> {
         let next = self.neighbours.split(&mut self.module.graph, begin);
         let pairs = &group[..=last];
         let explored = if options.loop_sites { None } else { self.explore_orders(pairs, next) };
-        let resolution = explored.unwrap_or(Resolution::LeftToRight);
-        self.resolutions.extend(pairs.iter().map(|pair| (pair.right.edges.clone(), resolution)));
+        for (position, pair) in (1..).zip(pairs) {
+            let resolution = match &explored {
+                Some(leaders) if leaders.contains(&position) => Resolution::RightFirst,
+                Some(_) => Resolution::Permuted,
+                None => Resolution::LeftToRight,
+            };
+            self.resolutions.insert(pair.right.edges.clone(), resolution);
+        }
         if explored.is_some() {
             return None;
         }

@@ -15,7 +15,7 @@ use cfa_analysis::Effects;
 use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::{Footprint, Operand, Orders, Resolution, UNSPECIFIED_ORDER, Unsequenced};
+use super::{Footprint, Operand, Orders, UNSPECIFIED_ORDER, Unsequenced};
 
 /// The maximum number of conflicting operands to permute.
 const MAX_OPERANDS: usize = 4;
@@ -75,11 +75,13 @@ impl Orders<'_> {
     /// The outgoing edges of the group's start node must have been moved to `first` by
     /// [`Neighbours::split`]. Returns `None`, and emits nothing, if permuting whole operands would
     /// miss an order or copy too much code.
+    ///
+    /// Otherwise returns the positions of the operands that come first in some order.
     pub(super) fn explore_orders(
         &mut self,
         group: &[&Unsequenced],
         first: NodeId,
-    ) -> Option<Resolution> {
+    ) -> Option<BTreeSet<usize>> {
         let begin = group.first()?.node;
         let func = self.module.graph.func(begin);
         let exit = self.module.funcs[func.index()].body.map(|body| body.exit);
@@ -117,31 +119,35 @@ impl Orders<'_> {
         {
             return None;
         }
-        let orders = Vec::from_iter(involved.iter().copied().permutations(involved.len()));
+        // The code for the first permutation exists already.
+        let mut orders =
+            Vec::from_iter(involved.iter().copied().permutations(involved.len()).skip(1));
         let size: usize = atoms
             .iter()
             .map(|atom| &atom.piece)
             .chain(&glue)
             .map(|piece| piece.edges.len() + 1)
             .sum();
-        if size * (orders.len() - 1) > MAX_COPIED {
+        if size * orders.len() > MAX_COPIED {
             return None;
         }
+        let leaders =
+            self.add_orders_for_calls(&mut orders, MAX_COPIED / size, (&atoms, &glue), &involved);
         let span = group[group.len() - 1].span;
         let end = moved(from);
         let mut choice = begin;
         let pieces: Vec<Subgraph> = atoms.into_iter().map(|atom| atom.piece).collect();
-        for order in orders.into_iter().skip(1) {
+        for order in orders {
             let (yes, no) = self.choice(choice, func, span);
             let mut at = yes;
-            for operand in order {
+            for &operand in &order {
                 at = self.copy_of(&pieces[operand], at, func, span);
             }
             for position in 0..pieces.len() {
                 if position > 0 {
                     at = self.copy_of(&glue[position - 1], at, func, span);
                 }
-                if !involved.contains(&position) {
+                if !order.contains(&position) {
                     at = self.copy_of(&pieces[position], at, func, span);
                 }
             }
@@ -149,10 +155,34 @@ impl Orders<'_> {
             choice = no;
         }
         self.module.graph.edge(choice, first, Op::Skip, span);
+        Some(leaders)
+    }
+
+    /// Extends the `orders` of the operands `involved`, to at `most` so many, so that each operand with
+    /// a call comes first in one.
+    /// Otherwise an open check in an operand to its left would block all proofs in its
+    /// callees. Returns the operands that come first in some order, including the original one.
+    fn add_orders_for_calls(
+        &mut self,
+        orders: &mut Vec<Vec<usize>>,
+        most: usize,
+        (atoms, glue): (&[OperandGraph], &[Subgraph]),
+        involved: &[usize],
+    ) -> BTreeSet<usize> {
         let is_skip = |&at: &usize| self.module.graph.edges[at].op == Op::Skip;
-        let is_covered = |at: usize| involved.contains(&at) || pieces[at].edges.iter().all(is_skip);
-        let are_all_covered = (0..pieces.len()).all(is_covered);
-        Some(if are_all_covered { Resolution::AllPermuted } else { Resolution::SomePermuted })
+        let first = atoms.iter().position(|atom| !atom.piece.edges.iter().all(is_skip));
+        let mut leaders = BTreeSet::from_iter(orders.iter().map(|order| order[0]).chain(first));
+        for (position, atom) in atoms.iter().enumerate() {
+            let calls_user = atom.effects.own.callees.iter().any(|&it| !self.module.is_model(it));
+            if calls_user && orders.len() < most && !leaders.contains(&position) {
+                let order = Vec::from_iter([position].iter().chain(involved).copied().unique());
+                if self.may_move(atoms, glue, &order) {
+                    orders.push(order);
+                    leaders.insert(position);
+                }
+            }
+        }
+        leaders
     }
 
     /// The subgraph from `entry` to `exit`, if it is small enough to copy and has no other entry,
