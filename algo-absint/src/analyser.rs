@@ -281,7 +281,7 @@ impl Analyser<dyn AnyDomain> {
             .retain(|_, (nodes, _)| nodes.iter().all(|&it| !unanalysed.contains(&cfg.func_of(it))));
         let described = crate::lines::describe(&mut self.domain, analysed, &log.states);
         let mut findings = self.findings.clone();
-        findings.add(&self.functions, &self.domain, &log);
+        findings.add(&self.functions, |fault| self.domain.decides(fault), &log);
         if let Some(check) = &self.self_check {
             let (domain, functions) = (&self.domain, &*self.functions);
             let (invariants, log, findings) = (&invariants, &log, &findings);
@@ -298,6 +298,26 @@ impl Analyser<dyn AnyDomain> {
         self.findings = findings;
         log.states.retain(|visit| self.is_loop_head(visit.node));
         Ok(Exports { invariants, described, visits: unanalysed.is_empty().then_some(log.states) })
+    }
+
+    /// Takes over the `findings` of a floor. Fails if the self-check refutes them.
+    pub(crate) fn adopt_floor(&mut self, cx: &Cx, findings: Findings) -> Result<(), Stop> {
+        if let Some(check) = &self.self_check {
+            // A floor has no states of the domain, so only its dead code and its alarms are tested.
+            let all = (0..self.functions.cfg.funcs().len()).map(cfa::FuncId::new).collect();
+            let claims = Claims {
+                domain: &self.domain,
+                functions: &self.functions,
+                checked: self.functions.cfg.checked(),
+                log: &Log::default(),
+                unanalysed: &all,
+                findings: &findings,
+                invariants: &Invariants::new(),
+            };
+            (self.test)(check, cx, &claims)?;
+        }
+        self.findings = findings;
+        Ok(())
     }
 
     /// Runs a pass, and returns what `request` asks for.

@@ -14,47 +14,53 @@ use itertools::Itertools;
 use petgraph::graph::DiGraph;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::interrupts::OptionalCall;
+pub use crate::interrupts::OptionalCall;
 use crate::orders::{EarlyOperand, EarlyOperands};
 
 /// The maximum number of basic blocks of an innermost loop that counts as small.
 const SMALL_LOOP: usize = 24;
 
 /// The index of a basic block in the `Body` of its function.
-pub(crate) type Position = usize;
+pub type Position = usize;
 
+/// A sequence of edges that is entered only at its start.
 #[derive(Debug)]
-pub(crate) struct Block {
-    pub(crate) node: NodeId,
+pub struct Block {
+    /// The node at which the block starts.
+    pub node: NodeId,
     /// The edges of the straight-line part of the block. Only the last edge can be a call.
-    pub(crate) edges: Vec<EdgeId>,
+    pub edges: Vec<EdgeId>,
     /// The assume edges to the two successors of the block, the false branch first. With `None`,
     /// each successor is possible.
-    pub(crate) branch: Option<[EdgeId; 2]>,
-    pub(crate) successors: Vec<Position>,
-    pub(crate) is_join: bool,
+    pub branch: Option<[EdgeId; 2]>,
+    /// The blocks that may follow.
+    pub successors: Vec<Position>,
+    /// Whether the states of several predecessors are merged here.
+    pub is_join: bool,
     /// The call of a dispatcher that the branch of the block only makes optional.
-    pub(crate) optional_call: Option<OptionalCall>,
+    pub optional_call: Option<OptionalCall>,
     /// The operands of later blocks that a compiler may as well evaluate before this block.
-    pub(crate) early_operands: Vec<Body>,
+    pub early_operands: Vec<Body>,
     /// Whether the block is a join only because of such a call, and so merges no states.
-    pub(crate) follows_optional_call: bool,
+    pub follows_optional_call: bool,
     /// If the block is a loop head, the position just after the last block of the loop.
-    pub(crate) loop_end: Option<Position>,
+    pub loop_end: Option<Position>,
     /// The head of the innermost loop around the block, not counting a loop that the block itself
     /// heads.
     pub(crate) parent: Option<Position>,
     /// The local variables that are live at the start of the block, in ascending order.
-    pub(crate) live: Vec<VarId>,
+    pub live: Vec<VarId>,
 }
 
 /// The blocks of a function, or of an operand in it; the first one is the entry.
 #[derive(Debug)]
-pub(crate) struct Body {
-    pub(crate) func: FuncId,
-    pub(crate) blocks: Vec<Block>,
+pub struct Body {
+    /// The function.
+    pub func: FuncId,
+    /// The blocks. Each loop is contiguous, and starts with its head.
+    pub blocks: Vec<Block>,
     /// The block at whose end the function returns.
-    pub(crate) exit: Option<Position>,
+    pub exit: Option<Position>,
 }
 
 impl Body {
@@ -67,20 +73,23 @@ impl Body {
 }
 
 /// The control flow of all functions.
-pub(crate) struct Functions {
-    pub(crate) cfg: Cfg,
+pub struct Functions {
+    /// The code.
+    pub cfg: Cfg,
     /// The reachable edges that leave each node.
     leaving: Vec<ArrayVec<EdgeId, 2>>,
     entering: Vec<u32>,
     bodies: Vec<OnceLock<Body>>,
     start: OnceLock<Body>,
     loop_heads: OnceLock<BTreeSet<NodeId>>,
-    pub(crate) calls: CallGraph,
+    /// The calls on the edges that can be reached.
+    pub calls: CallGraph,
     pub(crate) early_operands: EarlyOperands,
 }
 
 impl Functions {
-    pub(crate) fn new(cfg: Cfg) -> Self {
+    /// Finds the reachable edges of `cfg`. The blocks of a function are computed on first use.
+    pub fn new(cfg: Cfg) -> Self {
         let mut leaving = vec![ArrayVec::new(); cfg.node_count()];
         let (edges, mut entering) = (cfg.reachable_edges(), vec![0; cfg.node_count()]);
         for &edge in &edges {
@@ -201,13 +210,14 @@ impl Functions {
         self.cfg.func(func).body.expect("called functions have bodies").entry
     }
 
-    pub(crate) fn body(&self, func: FuncId) -> &Body {
+    /// The blocks of `func`, which must be defined.
+    pub fn body(&self, func: FuncId) -> &Body {
         self.bodies[func.index()].get_or_init(|| self.blocks_from(self.entry(func), None))
     }
 
     /// The body of `func` or, for `None`, the blocks from the start of the program: first the
     /// initialisation of static objects, then the entry function.
-    pub(crate) fn body_or_start(&self, func: Option<FuncId>) -> &Body {
+    pub fn body_or_start(&self, func: Option<FuncId>) -> &Body {
         match func {
             Some(func) => self.body(func),
             None => self.start.get_or_init(|| self.blocks_from(self.cfg.start(), None)),

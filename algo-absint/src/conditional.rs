@@ -25,13 +25,26 @@ pub struct ConditionalResult {
     pub hypotheses: Vec<Hypothesis>,
     /// The points that these executions may reach.
     pub reachable: Reachable,
-    fixpoint: Mutex<Option<Box<dyn Fixpoint>>>,
+    /// Whether code that is dead only under the hypotheses counts as conditional. With the many
+    /// hypotheses of a floor, such code more likely shows that one is false.
+    pub covers_dead_code: bool,
+    fixpoint: Mutex<Option<Box<dyn Revisable>>>,
 }
 
 impl ConditionalResult {
-    /// The result of a pass that needs no hypothesis, and so adds nothing to the proofs.
-    pub(crate) fn without_hypotheses(reachable: Reachable) -> Self {
-        Self { hypotheses: Vec::new(), reachable, fixpoint: Mutex::new(None) }
+    /// A result that cannot be revised.
+    pub(crate) fn new(hypotheses: Vec<Hypothesis>, reachable: Reachable) -> Self {
+        Self { hypotheses, reachable, covers_dead_code: true, fixpoint: Mutex::new(None) }
+    }
+
+    /// The result of `analysis` without hypotheses at the `refuted` edges.
+    pub(crate) fn of(
+        cx: &Cx,
+        mut analysis: Box<dyn Revisable>,
+        refuted: &[EdgeId],
+    ) -> Result<Self, Stop> {
+        let result = analysis.without(cx, refuted)?;
+        Ok(Self { fixpoint: Mutex::new(Some(analysis)), ..result })
     }
 
     /// The result without the hypotheses at the `refuted` edges. Other operations may get hypotheses
@@ -41,14 +54,7 @@ impl ConditionalResult {
     /// If the budget of `cx` is exhausted, the analysis gives up, or the fixpoint is gone.
     pub fn without(&self, cx: &Cx, refuted: &[EdgeId]) -> Result<Self, Stop> {
         let gone = || Stop::GaveUp("no fixpoint under hypotheses is left".into());
-        let mut fixpoint = self.take_fixpoint().ok_or_else(gone)?;
-        let (analyser, solver) = fixpoint.parts();
-        analyser.continue_under_hypotheses(cx, solver, &Request::default(), refuted)?;
-        if !analyser.domain.is_valid() {
-            return Err(gone());
-        }
-        let result = analyser.conditional_result(solver);
-        Ok(Self { fixpoint: Mutex::new(Some(fixpoint)), ..result })
+        Self::of(cx, self.take_fixpoint().ok_or_else(gone)?, refuted)
     }
 
     /// Frees the memory that only [`Self::without`] needs.
@@ -56,7 +62,7 @@ impl ConditionalResult {
         self.take_fixpoint();
     }
 
-    fn take_fixpoint(&self) -> Option<Box<dyn Fixpoint>> {
+    fn take_fixpoint(&self) -> Option<Box<dyn Revisable>> {
         self.fixpoint.lock().ok()?.take()
     }
 }
@@ -67,19 +73,25 @@ impl fmt::Debug for ConditionalResult {
     }
 }
 
-/// An analyser with its solver, whose domain can be moved to another thread.
-pub(crate) trait Fixpoint: Send {
-    fn parts(&mut self) -> (&mut Analyser<dyn AnyDomain>, &mut Solver);
+/// An analysis under hypotheses, which can be moved to another thread.
+pub(crate) trait Revisable: Send {
+    /// Its result without hypotheses at the `refuted` edges, or at those of earlier calls.
+    fn without(&mut self, cx: &Cx, refuted: &[EdgeId]) -> Result<ConditionalResult, Stop>;
 }
 
-impl<D: Interpretable + Send> Fixpoint for (Analyser<D>, Solver) {
-    fn parts(&mut self) -> (&mut Analyser<dyn AnyDomain>, &mut Solver) {
-        (self.0.erased(), &mut self.1)
+impl<D: Interpretable + Send> Revisable for (Analyser<D>, Solver) {
+    fn without(&mut self, cx: &Cx, refuted: &[EdgeId]) -> Result<ConditionalResult, Stop> {
+        let (analyser, solver) = (self.0.erased(), &mut self.1);
+        analyser.continue_under_hypotheses(cx, solver, &Request::default(), refuted)?;
+        if !analyser.domain.is_valid() {
+            return Err(Stop::GaveUp("an assumption of the domain fails".into()));
+        }
+        Ok(analyser.conditional_result(solver))
     }
 }
 
 /// Copies an analyser and its solver. Not all domains can be copied.
-pub(crate) type CopyFixpoint = fn(&Analyser<dyn AnyDomain>, &Solver) -> Box<dyn Fixpoint>;
+pub(crate) type CopyFixpoint = fn(&Analyser<dyn AnyDomain>, &Solver) -> Box<dyn Revisable>;
 
 impl<D: Interpretable + Clone + Send> Analyser<D> {
     /// Lets the domain state hypotheses, if results under them are [wanted](crate::Wanted).
@@ -139,10 +151,8 @@ impl Analyser<dyn AnyDomain> {
     /// What the fixpoint of `solver` adds to the findings under its hypotheses.
     fn conditional_result(&mut self, solver: &mut Solver) -> ConditionalResult {
         let mut findings = self.findings.clone();
-        findings.add(&self.functions, &self.domain, &solver.log());
-        ConditionalResult {
-            hypotheses: solver.units.unknowns(&mut self.domain).hypotheses(),
-            ..ConditionalResult::without_hypotheses(findings.reachable(&self.functions))
-        }
+        findings.add(&self.functions, |fault| self.domain.decides(fault), &solver.log());
+        let hypotheses = solver.units.unknowns(&mut self.domain).hypotheses();
+        ConditionalResult::new(hypotheses, findings.reachable(&self.functions))
     }
 }

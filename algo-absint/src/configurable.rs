@@ -200,7 +200,7 @@ impl ModuleCpa {
             return Ok(None);
         }
         let (functions, mut findings) = (&this.skeleton.functions, this.findings.clone());
-        findings.add(functions, &*this.domain, &this.log);
+        findings.add(functions, |fault| this.domain.decides(fault), &this.log);
         Ok(Some(findings.feasible(&this.program, functions)))
     }
 

@@ -14,6 +14,7 @@ use steps::Cost;
 use crate::analyser::Request;
 use crate::conditional::ConditionalResult;
 use crate::erased::AnyDomain;
+use crate::floor::{ConditionalFloor, Floor};
 use crate::lines::{LineStates, Lines};
 use crate::{Alarm, Analyser, Extent, PRECISIONS, Precision, Reachable};
 
@@ -24,13 +25,17 @@ pub const INVARIANT_PASS: usize = 3;
 /// The name, in statistics, of the part of a pass that follows its result under hypotheses.
 const RETRACTION: &str = "without hypotheses";
 
+/// The names of the floor in statistics, without and with hypotheses.
+const FLOOR: &str = "points-to";
+const CONDITIONAL_FLOOR: &str = "points-to with hypotheses";
+
 /// The combined results of all passes up to a given pass. [`AbstractInterpreter`] publishes one in
 /// its [`Facts`] after each pass.
 #[derive(Debug)]
 pub struct PassResult {
     /// The name of the domain.
     pub domain: &'static str,
-    /// The number of the pass in [`PRECISIONS`], from 1.
+    /// The number of the pass in [`PRECISIONS`], from 1, or 0 for the [`Floor`].
     pub passes: usize,
     /// The points that are not proved unreachable.
     pub reachable: Reachable,
@@ -104,6 +109,8 @@ pub struct AbstractInterpreter {
     report: Option<Report>,
     /// Whether the domain allows for all that threads do.
     covers_threads: bool,
+    /// The analysis that precedes the first pass, until it has run.
+    floor: Option<Arc<dyn Floor>>,
 }
 
 impl AbstractInterpreter {
@@ -117,6 +124,7 @@ impl AbstractInterpreter {
             next: first,
             report: None,
             covers_threads: false,
+            floor: None,
             wanted,
         }
     }
@@ -133,6 +141,12 @@ impl AbstractInterpreter {
         Self { report: Some(report), covers_threads: true, ..self }
     }
 
+    /// Lets `floor` analyse the module before the first pass.
+    #[must_use]
+    pub fn with_floor(self, floor: Option<Arc<dyn Floor>>) -> Self {
+        Self { floor, ..self }
+    }
+
     /// Makes the engine a prover for `targets` in `program`, which must be the analysed program or
     /// a program of the analysed module.
     #[must_use]
@@ -147,6 +161,12 @@ impl AbstractInterpreter {
     }
 
     fn prove(&mut self, cx: &mut Cx) -> Result<Verdict, Stop> {
+        if let Some(floor) = self.floor.take().filter(|_| self.next == 0) {
+            match self.run_floor(cx, floor) {
+                Ok(()) | Err(Stop::GaveUp(_)) => {}
+                Err(stop) => return Err(stop),
+            }
+        }
         while let Some(&precision) = PRECISIONS.get(self.next) {
             match self.run_pass(cx, precision) {
                 // A coarse pass may be slow because it has lost a pointer that the next one keeps.
@@ -163,6 +183,26 @@ impl AbstractInterpreter {
         let Some(first) = goal.first_alarm(&self.facts) else { return Ok(Verdict::True) };
         let place = goal.program.place(first);
         Err(Stop::GaveUp(format!("the invariants do not exclude {place}")))
+    }
+
+    /// Publishes the proofs of `floor`, and then what it adds under hypotheses.
+    fn run_floor(&mut self, cx: &mut Cx, floor: Arc<dyn Floor>) -> Result<(), Stop> {
+        cx.report(&Progress::Interpreting { pass: FLOOR });
+        let functions = Arc::clone(&self.analyser.functions);
+        let mut findings = self.analyser.findings.clone();
+        let survey = floor.survey(cx, &functions, None)?;
+        let is_conditional = self.wanted.hypotheses && survey.could_suppose;
+        survey.add_to(&mut findings, &functions, &*floor);
+        self.analyser.adopt_floor(cx, findings.clone())?;
+        self.publish(cx, 0, Invariants::new(), LineStates::new());
+        if is_conditional {
+            cx.report(&Progress::Interpreting { pass: CONDITIONAL_FLOOR });
+            let analysis =
+                ConditionalFloor { floor, functions, findings, refuted: BTreeSet::new() };
+            self.facts.publish(Arc::new(ConditionalResult::of(cx, Box::new(analysis), &[])?));
+            cx.report(&Progress::Interpreted { passes: 0 });
+        }
+        Ok(())
     }
 
     fn run_pass(&mut self, cx: &mut Cx, precision: Precision) -> Result<(), Stop> {
@@ -208,7 +248,7 @@ impl AbstractInterpreter {
             cx.report(&Progress::Interpreted { passes: self.next });
             cx.report(&Progress::Interpreting { pass: RETRACTION });
         } else if self.facts.results::<ConditionalResult>().next().is_some() {
-            let result = ConditionalResult::without_hypotheses(self.analyser.reachable());
+            let result = ConditionalResult::new(Vec::new(), self.analyser.reachable());
             self.facts.publish(Arc::new(result));
         }
         Ok(())

@@ -15,7 +15,7 @@ use numeric::Interval;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::blocks::Functions;
-use crate::erased::{AnyDomain, State};
+use crate::erased::State;
 use crate::self_check::Induction;
 
 /// A check that is not proved.
@@ -76,10 +76,10 @@ impl Alarm {
 /// text and spans.
 #[derive(Clone, Copy)]
 pub(crate) struct Raised {
-    cause: Cause,
-    known: Known,
+    pub(crate) cause: Cause,
+    pub(crate) known: Known,
     /// The store from which an operand has its range.
-    store: Option<EdgeId>,
+    pub(crate) store: Option<EdgeId>,
 }
 
 impl Raised {
@@ -217,7 +217,7 @@ impl Log {
         *taken = edges.max(*taken);
     }
 
-    fn raise(&mut self, obligation: Obligation, new: Raised) {
+    pub(crate) fn raise(&mut self, obligation: Obligation, new: Raised) {
         self.alarms.entry(obligation).and_modify(|old| *old = old.join(new)).or_insert(new);
     }
 
@@ -394,7 +394,12 @@ impl Findings {
     }
 
     /// Adds the proofs of a pass: removes the nodes and alarms that its `log` excludes.
-    pub(crate) fn add(&mut self, functions: &Functions, domain: &dyn AnyDomain, log: &Log) {
+    pub(crate) fn add(
+        &mut self,
+        functions: &Functions,
+        decides: impl Fn(Fault) -> bool,
+        log: &Log,
+    ) {
         let (cfg, unanalysed) = (&functions.cfg, Self::unanalysed(functions, log));
         let mut reached = FixedBitSet::with_capacity(cfg.node_count());
         for (&block, &edges) in &log.blocks {
@@ -429,7 +434,7 @@ impl Findings {
                 continue;
             }
             let (func, user) = (module.graph.func(source), guard.user);
-            let is_known = domain.decides(obligation.fault)
+            let is_known = decides(obligation.fault)
                 && !unchecked.contains(&user)
                 && !within_models.contains(&func);
             let slot = self.obligations.get_mut(&obligation).expect("all obligations are listed");
@@ -439,6 +444,11 @@ impl Findings {
                 // An earlier pass that has said more about the pointer is of more use.
                 Some(Raised { cause: Cause::UnknownObject, .. })
                     if slot.as_ref().is_some_and(|earlier| !earlier.known.is_empty()) => {}
+                // The modular pass knows no pointer in memory, and so says less than a floor.
+                Some(Raised { cause: Cause::UnknownObject, known: Known::Nothing, .. })
+                    if slot.as_ref().is_some_and(|earlier| {
+                        matches!(earlier.cause, Cause::Range | Cause::Null | Cause::Lifetime)
+                    }) => {}
                 Some(raised) => {
                     let mut alarm = raised.alarm(ir);
                     let passes = self.reached.contains(ir.edge(guard.edge).dst.index());

@@ -14,15 +14,16 @@ use crate::iterator::Pass;
 
 /// A branch of which one side only calls a dispatcher, and then meets the other.
 #[derive(Debug)]
-pub(crate) struct OptionalCall {
+pub struct OptionalCall {
     /// The side of the branch that makes the call: 0 for false, 1 for true.
-    side: usize,
-    edge: EdgeId,
+    pub side: usize,
+    /// The edge of the call.
+    pub edge: EdgeId,
     dispatcher: FuncId,
     /// The blocks of that side: the call, and the jump after it.
-    blocks: [Position; 2],
+    pub blocks: [Position; 2],
     /// The block at which both sides meet. Nothing else leads there.
-    pub(crate) end: Position,
+    pub end: Position,
 }
 
 impl Functions {

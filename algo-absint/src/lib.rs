@@ -29,7 +29,7 @@
 //! | `orders` | operands that a compiler may evaluate before those to their left |
 //! | `conditional` | results under hypotheses |
 //! | `units`, `solver` | the entry states and summaries of functions; their fixpoint |
-//! | `modular`, `focus` | the first pass; more precision where checks are open |
+//! | `floor`, `modular`, `focus` | what precedes the passes; the first pass; more precision where checks are open |
 //! | `rounds`, `forks`, `saved` | rounds on several threads; their merge; fixpoints for later runs |
 //! | `precision`, `analyser`, `findings`, `reachable` | the passes; their results |
 //! | `erased` | any domain as a trait object, so that the other modules are compiled only once |
@@ -39,7 +39,7 @@
 //! | `skeleton`, `configurable`, `memoization` | [`ModuleCpa`], with which CPA++ or BAM takes the place of the iterator |
 
 mod analyser;
-mod blocks;
+pub mod blocks;
 mod calls;
 mod candidate;
 mod conditional;
@@ -48,6 +48,7 @@ mod engine;
 mod erased;
 mod findings;
 mod fixpoint;
+mod floor;
 mod focus;
 mod forks;
 mod inlining;
@@ -74,6 +75,7 @@ pub use configurable::{ModuleCpa, ModuleState};
 pub use cpa_core::domain::Cause;
 pub use engine::{AbstractInterpreter, INVARIANT_PASS, PassResult, Wanted};
 pub use findings::{Alarm, CallStatus, Visit};
+pub use floor::{Floor, Survey};
 pub use lines::{LineStates, Lines};
 pub use precision::{
     COARSE, Extent, INLINING, MODULAR, Nesting, OPEN_FUNCTIONS, PRECISE, PRECISIONS, Precision,

@@ -45,6 +45,7 @@ pub mod loops;
 pub mod lvalues;
 mod machine_model;
 mod marks;
+mod members;
 pub mod names;
 pub mod objects;
 mod path_program;
@@ -93,6 +94,7 @@ pub use machine_model::{
     MachineModel, Packing, ZeroedPadding,
 };
 pub use marks::{Mark, cut_edges};
+pub use members::{Member, Members};
 pub use numeric::{Congruence, floats};
 pub use objects::{Filling, Module, ObjectOp, PointerExpr, removed_by_passes};
 pub use program::{Allocation, MAX_ARGC, Options, Program, Source, UndefinedFunctions, Unwinding};

@@ -327,6 +327,8 @@ pub struct Module {
     pub has_kernel: bool,
     /// The expressions that occur with pointer type.
     pub pointers: FxHashSet<ExprId>,
+    /// The expressions that select members of structures.
+    pub members: crate::Members,
     /// The alignment in bytes that an allocation guarantees, by edge, unless it is `malloc`'s.
     pub alignments: FxHashMap<usize, u64>,
     /// The objects `*stdin`, `*stdout` and `*stderr`.

@@ -60,6 +60,23 @@ fn statement(kind: HypothesisKind, operation: &str, objects: &[String]) -> Strin
         HypothesisKind::ChangesKnownObjects => {
             format!("changes no object of the program but {known}, and none through {WILD_POINTER}")
         }
+        HypothesisKind::AccessesKnownObjects if objects.is_empty() => {
+            format!("reaches no object of the program through {WILD_POINTER}")
+        }
+        HypothesisKind::AccessesKnownObjects => {
+            format!(
+                "reaches no variable or allocation of the program but {known}, and none through {WILD_POINTER}"
+            )
+        }
+        HypothesisKind::CallsKnownFunction if objects.is_empty() => {
+            format!("calls a function of the program, and not through {WILD_POINTER}")
+        }
+        HypothesisKind::WithinStructure(member) => {
+            format!(
+                "accesses a member of a whole structure, of at least {} bytes",
+                member.structure_size
+            )
+        }
         HypothesisKind::SparesPointers => "writes no byte of a pointer".to_owned(),
         HypothesisKind::CallsKnownFunction => {
             format!("calls {}, and not through {WILD_POINTER}", known.replace("object `", "`"))

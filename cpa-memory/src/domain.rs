@@ -65,6 +65,11 @@ impl MemoryDomain {
         self.heap.shared_objects()
     }
 
+    /// The static properties of the module.
+    pub fn tables(&self) -> &Arc<Tables> {
+        &self.heap.tables
+    }
+
     /// Restricts the following passes to some `layers`.
     #[must_use]
     pub fn with_layers(self, layers: Layers) -> Self {

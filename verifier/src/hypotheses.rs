@@ -92,9 +92,13 @@ impl Run<'_> {
         let blockers = Vec::from_iter(open.into_iter().filter(|check| !is_contained(check)));
         let blocked = self.blocked_under(reachable, &holding, &blockers);
         holding.retain(|check| !blocked.contains(&check.id));
-        let is_dead = |check: &&&Check| !check.tests.iter().any(|&test| reachable.reaches(test));
         let executed = reachable.executed_spans(checked);
-        let dead = holding.iter().filter(is_dead).filter(|check| !executed.contains(&check.span));
+        let is_dead = |check: &Check| {
+            !check.tests.iter().any(|&test| reachable.reaches(test))
+                && !executed.contains(&check.span)
+        };
+        holding.retain(|check| result.covers_dead_code || !is_dead(check));
+        let dead = holding.iter().filter(|check| is_dead(check));
         // Then some hypothesis is false, though no test has told which.
         let is_violated = |check: &&Check| {
             matches!(self.decisions.outcomes[&check.id].verdict(), Verdict::False(_))

@@ -222,7 +222,7 @@ impl Run<'_> {
         self.outlook.passes.0 = result.passes;
         // The first pass sees no whole program, so what it proves says nothing about the others.
         self.outlook.are_passes_gaining = result.passes < self.outlook.passes.1
-            && (result.passes == 1 || proved.len() * 100 >= GAIN * (open.len() + proved.len()));
+            && (result.passes <= 1 || proved.len() * 100 >= GAIN * (open.len() + proved.len()));
         if result.domain == MemoryDomain::NAME {
             // A later pass may remove the doubt about an access.
             let all = [&self.passes.proved[..], &proved].concat();
@@ -275,7 +275,7 @@ impl Run<'_> {
         let checked = self.decisions.checked;
         let is_modular = |result: &Arc<PassResult>| {
             result.domain == MemoryDomain::NAME
-                && PRECISIONS[result.passes - 1].extent == Extent::Modular
+                && PRECISIONS[..result.passes].last().is_some_and(|it| it.extent == Extent::Modular)
         };
         let modular = self.facts.results().find(is_modular);
         let mut found = Vec::new();

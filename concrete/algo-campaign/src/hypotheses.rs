@@ -30,13 +30,22 @@ impl Conjecture {
     /// Whether the instruction of `step`, which belongs to the operation, shows the conjecture to be
     /// false.
     fn is_refuted_by(&self, step: &Step<'_>) -> bool {
+        let has_list = self.reaches_allocated || !self.names.is_empty();
         match (self.kind, *step.instruction) {
+            (HypothesisKind::AccessesKnownObjects | HypothesisKind::CallsKnownFunction, _)
+                if !has_list =>
+            {
+                false
+            }
+            // The first argument may be a string literal, which no list has.
+            (HypothesisKind::AccessesKnownObjects, Instruction::CallLibrary { .. }) => false,
             (HypothesisKind::HoldsPointer, Instruction::Load64 { place, .. }) => {
                 let bytes = step.memory.stored(step.address(place)).first_chunk();
                 let value = bytes.map_or(0, |&bytes| u64::from_le_bytes(bytes));
                 value != 0 && !step.memory.has_object(value)
             }
-            (HypothesisKind::ChangesKnownObjects, _) => {
+            (HypothesisKind::WithinStructure(member), _) => lacks_structure(step, member),
+            (HypothesisKind::ChangesKnownObjects | HypothesisKind::AccessesKnownObjects, _) => {
                 destination(step).is_some_and(|pointer| !self.may_reach(step, pointer))
             }
             (HypothesisKind::SparesPointers, _) => writes_pointer(step),
@@ -59,6 +68,24 @@ impl Conjecture {
             _ => true,
         }
     }
+}
+
+/// Whether the instruction of `step` accesses `member` in an object that is too small for its structure.
+fn lacks_structure(step: &Step<'_>, member: cfa::Member) -> bool {
+    let (Instruction::Load8 { place, .. }
+    | Instruction::Load16 { place, .. }
+    | Instruction::Load32 { place, .. }
+    | Instruction::Load64 { place, .. }
+    | Instruction::Store8 { place, .. }
+    | Instruction::Store16 { place, .. }
+    | Instruction::Store32 { place, .. }
+    | Instruction::Store64 { place, .. }) = *step.instruction
+    else {
+        return false;
+    };
+    let Some((object, size, _)) = step.memory.extent(step.pointer(place)) else { return false };
+    let start = step.address(place).wrapping_sub(object).wrapping_sub(member.offset.into());
+    start.saturating_add(member.structure_size.into()) > size
 }
 
 /// Whether the instruction of `step` is a store within a word that is a pointer to a live object

@@ -35,6 +35,11 @@ pub enum HypothesisKind {
     /// The write or release through a pointer changes no object of the program other than the known
     /// ones.
     ChangesKnownObjects,
+    /// Each pointer that the operation uses is derived from the address of a known object or of a
+    /// string literal, without having been a number.
+    AccessesKnownObjects,
+    /// The object of the member that the operation accesses has room for the whole structure.
+    WithinStructure(cfa::Member),
     /// The write with an unbounded offset or length, as into a member array, changes no byte of a
     /// pointer.
     SparesPointers,

@@ -36,7 +36,21 @@ impl InitialContents {
     }
 }
 
+/// What a load from a static object gives at the start of the program.
+#[derive(Clone, Copy, Debug)]
+pub enum Element {
+    /// This number, modulo the width of the load.
+    Number(i128),
+    /// A pointer to an object, at an offset in bytes.
+    Address(ObjectId, i64),
+    /// Numbers and parts of addresses.
+    Fragments,
+    /// Bytes that no initialiser sets.
+    Unknown,
+}
+
 /// Gives access to the contents of all static objects at the start of the program.
+#[derive(Clone, Copy)]
 pub struct Initialisers<'a> {
     /// The module that declares the objects.
     pub module: &'a Module,
@@ -99,29 +113,73 @@ impl Initialisers<'_> {
         }
     }
 
-    fn element(&self, object: ObjectId, offset: i64, bytes: i64, sets: &mut TargetSets) -> Values {
+    /// The objects whose addresses `object` holds.
+    pub fn addresses(self, object: ObjectId) -> impl Iterator<Item = ObjectId> {
+        let scalars = self.contents.get(&object).into_iter().flat_map(|it| it.scalars.values());
+        scalars.filter_map(|&(_, scalar)| match scalar {
+            Scalar::Address(to, _) => Some(to),
+            Scalar::Number(_) => None,
+        })
+    }
+
+    /// The elements of `bytes` bytes at the ascending `offsets` in `object`. Of the equal elements
+    /// after the last initialiser, only the first is listed.
+    pub fn elements(
+        self,
+        object: ObjectId,
+        offsets: impl Iterator<Item = i64>,
+        bytes: i64,
+    ) -> impl Iterator<Item = Element> {
+        let declared = &self.module.objects[object.index()];
+        let last = self.contents.get(&object).and_then(|it| it.scalars.last_key_value());
+        let end = if declared.table.is_some() {
+            i64::MAX
+        } else {
+            last.map_or(0, |(at, (bytes, _))| at + bytes)
+        };
+        let mut previous = -1;
+        offsets
+            .take_while(move |&offset| {
+                offset + bytes <= declared.size as i64
+                    && std::mem::replace(&mut previous, offset) < end
+            })
+            .map(move |offset| self.element(object, offset, bytes))
+    }
+
+    fn element(&self, object: ObjectId, offset: i64, bytes: i64) -> Element {
         let signed = IntTy { bits: 8 * bytes as u32, signed: true };
         if let Some(table) = &self.module.objects[object.index()].table {
             let scalar = table.scalars(offset as u64..(offset + bytes) as u64).next();
             if let Some((_, _, value)) = scalar.filter(|scalar| scalar.1.bits == signed.bits) {
-                return Values::constant(value);
+                return Element::Number(value);
             }
         }
+        let contents = self.contents.get(&object);
+        match contents.and_then(|contents| contents.scalars.get(&offset)) {
+            Some(&(length, Scalar::Number(value))) if length == bytes => Element::Number(value),
+            Some(&(length, Scalar::Address(to, at))) if length == bytes => Element::Address(to, at),
+            _ => match self.number(object, offset, bytes) {
+                Some(value) => Element::Number(signed.wrap(value)),
+                None if contents.is_some_and(|contents| contents.is_zeroed) => Element::Fragments,
+                None => Element::Unknown,
+            },
+        }
+    }
+
+    fn values_at(
+        &self,
+        object: ObjectId,
+        offset: i64,
+        bytes: i64,
+        sets: &mut TargetSets,
+    ) -> Values {
+        let mut values = match self.element(object, offset, bytes) {
+            Element::Number(value) => return Values::constant(value),
+            Element::Address(to, at) => return self.address(to, at, sets),
+            Element::Fragments => Values::only(Flags::NUMBER),
+            Element::Unknown => Values::only(Flags::WILD),
+        };
         let scalars = self.contents.get(&object).map(|contents| &contents.scalars);
-        match scalars.and_then(|scalars| scalars.get(&offset)) {
-            Some(&(length, Scalar::Number(value))) if length == bytes => {
-                return Values::constant(value);
-            }
-            Some(&(length, Scalar::Address(to, at))) if length == bytes => {
-                return self.address(to, at, sets);
-            }
-            _ => {}
-        }
-        if let Some(value) = self.number(object, offset, bytes) {
-            return Values::constant(signed.wrap(value));
-        }
-        let is_complete = self.contents.get(&object).is_some_and(|contents| contents.is_zeroed);
-        let mut values = Values::only(if is_complete { Flags::NUMBER } else { Flags::WILD });
         for (_, (_, scalar)) in
             scalars.into_iter().flat_map(|it| it.range(offset - 7..offset + bytes))
         {
@@ -149,7 +207,7 @@ impl Initialisers<'_> {
         }
         let is_inside = |&offset: &i64| offset + place.bytes <= declared.size as i64;
         for offset in (Place { last, ..place }).elements().take_while(is_inside) {
-            let element = self.element(object, offset, place.bytes, sets);
+            let element = self.values_at(object, offset, place.bytes, sets);
             values = values.join(&element, sets);
         }
         values

@@ -22,6 +22,10 @@ impl Cost {
     pub const TRANSFER: Self = Self(2_300);
     /// Publishing the result of a pass, for each node.
     pub const PUBLISHED_NODE: Self = Self(320);
+    /// An operation of the points-to analysis.
+    pub const POINTS_TO_OPERATION: Self = Self(200);
+    /// A visit of a target or a field by the points-to analysis.
+    pub const POINTS_TO_TARGET: Self = Self(60);
     /// A transfer of the memory domain, for each object and cell of the state.
     pub const HEAP_STATE: Self = Self(52);
     /// A join of the memory domain, for each object and cell.

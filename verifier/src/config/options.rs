@@ -127,6 +127,9 @@ options! {
     /// The first precision of abstract interpretation; 0 is that of the modular pass.
     "absint.precision" in AbstractInterpretation,
     absint_precision: u32 = "0";
+    /// The number of operations from which a points-to analysis precedes the passes.
+    "absint.floorFrom" in MemoryPasses,
+    absint_floor_from: u32 = "20000";
     /// A round of a pass with n * n times so many steps is divided into n groups of functions, which run
     /// on all cores.
     "absint.groupSteps" in MemoryPasses,

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use algo_absint::{AbstractInterpreter, Analyser};
+use algo_pointsto::PointsTo;
 use cpa_core::Engine;
 use cpa_core::domain::Domain;
 use cpa_memory::{Layers, MemoryDomain};
@@ -38,6 +39,9 @@ pub(crate) fn interpreter(mut task: ModuleTask) -> AbstractInterpreter {
             .interpreter(analyser.with_hypotheses().compared_with_runs())
             .covering_threads(MemoryDomain::shared_objects);
     }
+    // In a small program, the passes over the whole program end too, and prove more.
+    let is_large = task.checked.flow.size() >= task.config.absint_floor_from as usize;
+    let floor = PointsTo::new(&task.checked, Arc::clone(domain.tables())).filter(|_| is_large);
     let incremental = task.incremental.as_deref();
     let expectations = incremental.and_then(|incremental| incremental.expectations.as_ref());
     let analyser = Analyser::with_domain(domain)
@@ -45,6 +49,7 @@ pub(crate) fn interpreter(mut task: ModuleTask) -> AbstractInterpreter {
         .with_forks(task.config.absint_group_steps.into(), task.workers.clone())
         .ignoring(expectations.map(|it| it.ignored.clone()).unwrap_or_default());
     task.interpreter(analyser.with_hypotheses().compared_with_runs())
+        .with_floor(floor.map(|floor| Arc::new(floor) as _))
 }
 
 crate::config::value!(

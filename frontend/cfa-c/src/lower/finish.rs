@@ -61,6 +61,7 @@ impl Lower<'_> {
             library: self.library,
             has_kernel: self.options.firmware.kernel.is_some(),
             pointers: memory.pointers,
+            members: memory.members,
             alignments: memory.alignments,
             standard_streams: memory.standard_streams,
             stream_allocator: memory.stream_allocator,

@@ -27,6 +27,9 @@ use cfa::threads::AccessKind;
 
 use super::{Binding, Lower, Val};
 
+/// The size in bytes from which the members of a structure are not noted in the module.
+const MAX_STRUCTURE_SIZE: u64 = 1 << 28;
+
 const VOLATILE: HavocOrigin = HavocOrigin::External(cfa::firmware::External::Volatile);
 
 #[derive(Clone, Debug)]
@@ -172,6 +175,7 @@ impl<'a> Lower<'a> {
                 match self.member_of(&record, field) {
                     Some(member) => {
                         self.forget_member_of_stream(&record, field, &member, range);
+                        self.note_member(&record, field, &member, range);
                         member
                     }
                     None => {
@@ -252,6 +256,44 @@ impl<'a> Lower<'a> {
                     Lvalue::unmodelled("no variable", Type::int(self.machine))
                 }
             },
+        }
+    }
+
+    /// Notes that the expression at `range` selects `member`, which has a `name` in `record`.
+    fn note_member(&mut self, record: &Lvalue, name: &str, member: &Lvalue, range: Range) {
+        let (&Place::Memory(start), &Place::Memory(address), &Type::Record(index), None) =
+            (&record.place, &member.place, &record.ty, member.bits)
+        else {
+            return;
+        };
+        let Some((bit, _)) = crate::layout::find_member(self.records, index, name) else { return };
+        let span = self.span(range);
+        let outer = self
+            .memory
+            .members
+            .at(start, span)
+            .unwrap_or(cfa::Member { offset: 0, structure_size: 0 });
+        let [offset, end] = [bit / 8, self.size_of_fixed_part(&record.ty)]
+            .map(|bytes| u64::from(outer.offset) + bytes);
+        if self.exprs.as_address(address).is_none() && offset.max(end) < MAX_STRUCTURE_SIZE {
+            let structure_size = outer.structure_size.max(end as u32);
+            self.memory.members.add(
+                address,
+                span,
+                cfa::Member { offset: offset as u32, structure_size },
+            );
+        }
+    }
+
+    /// The size in bytes of `ty` without the array or union in which it ends, and without padding.
+    fn size_of_fixed_part(&self, ty: &Type) -> u64 {
+        match *ty {
+            Type::Record(index) if !self.records[index].union => {
+                let last =
+                    self.records[index].members.iter().flatten().rfind(|it| it.width.is_none());
+                last.map_or(0, |last| last.bit / 8 + self.size_of_fixed_part(&last.ty))
+            }
+            _ => ty.storage(self.machine).map_or(0, |storage| (storage.bits / 8).into()),
         }
     }
 

@@ -48,6 +48,8 @@ pub(super) struct Memory {
     pub(super) objects: Vec<Object>,
     pub(super) pointers: FxHashSet<ExprId>,
     pub(super) alignments: FxHashMap<usize, u64>,
+    /// See [`cfa::Module::members`].
+    pub(super) members: cfa::Members,
     pub(super) standard_streams: Vec<ObjectId>,
     pub(super) stream_allocator: Option<FuncId>,
     /// The objects of which each thread has its own copy. See [`cfa::Module::thread_locals`].

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The *floor*: a cheap analysis of the whole program that precedes all passes.
+//!
+//! A pass over the whole program proves nothing unless it ends. The floor always ends, and the passes
+//! only add to its proofs. They also skip the code that it has found to be dead.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use cfa::{EdgeId, Fault, FuncId, NodeId, Span};
+use cpa_core::domain::{Cause, Hypothesis, Known};
+use cpa_core::{Cx, Stop};
+use rustc_hash::FxHashMap;
+
+use crate::blocks::Functions;
+use crate::conditional::{ConditionalResult, Revisable};
+use crate::findings::{Findings, Log, Obligation, Raised};
+
+/// An analysis of a module that needs neither the iterator nor a domain.
+pub trait Floor: Send + Sync {
+    /// Analyses the `functions`. If `refuted` is given, the analysis may state hypotheses at all
+    /// other operations.
+    ///
+    /// # Errors
+    /// If the budget of `cx` is exhausted, or the analysis does not cover the program.
+    fn survey(
+        &self,
+        cx: &Cx,
+        functions: &Functions,
+        refuted: Option<&BTreeSet<Span>>,
+    ) -> Result<Survey, Stop>;
+
+    /// Whether the analysis raises an alarm wherever `fault` may occur.
+    fn decides(&self, fault: Fault) -> bool;
+}
+
+/// An edge, with the user's call if the edge lies in a library model.
+type Operation = (EdgeId, Option<EdgeId>);
+
+/// Where executions may get and fail, according to a [`Floor`].
+#[derive(Default)]
+pub struct Survey {
+    log: Log,
+    alarms: FxHashMap<Operation, Vec<(Fault, Cause)>>,
+    /// What the analysis has supposed.
+    pub hypotheses: Vec<Hypothesis>,
+    /// Whether the analysis has met a pointer or a call that a hypothesis would confine.
+    pub could_suppose: bool,
+}
+
+impl Survey {
+    /// Notes that an execution may reach the block that starts at `node`, and pass so many `edges`.
+    pub fn reach(&mut self, node: NodeId, edges: usize) {
+        self.log.reach(node, edges);
+    }
+
+    /// Notes that the effect of a call of the library model `func`, in which no check can fail, has
+    /// been computed without its body.
+    pub fn replace(&mut self, func: FuncId) {
+        self.log.replaced.insert(func);
+    }
+
+    /// Notes that the `faults` may occur at `edge`. If that lies in a library model, `call` is the
+    /// call in the user's code.
+    pub fn raise(&mut self, edge: EdgeId, call: Option<EdgeId>, faults: &[Fault], cause: Cause) {
+        let known = self.alarms.entry((edge, call)).or_default();
+        for &fault in faults {
+            match known.iter_mut().find(|alarm| alarm.0 == fault) {
+                Some(alarm) => alarm.1 = alarm.1.max(cause),
+                None => known.push((fault, cause)),
+            }
+        }
+    }
+
+    /// The edges with an alarm. That of a library model is listed as the call in the user's code.
+    pub fn alarms(&self) -> BTreeSet<EdgeId> {
+        self.alarms.keys().map(|&(edge, call)| call.unwrap_or(edge)).collect()
+    }
+
+    /// Adds the proofs of this survey by `floor` to `findings`. Returns its hypotheses.
+    pub(crate) fn add_to(
+        mut self,
+        findings: &mut Findings,
+        functions: &Functions,
+        floor: &dyn Floor,
+    ) -> Vec<Hypothesis> {
+        for ((edge, call), alarms) in self.alarms {
+            let call = call.map(|call| functions.cfg.edge(call).span);
+            for (fault, cause) in alarms {
+                let raised = Raised { cause, known: Known::Nothing, store: None };
+                self.log.raise(Obligation { edge, fault, call }, raised);
+            }
+        }
+        findings.add(functions, |fault| floor.decides(fault), &self.log);
+        self.hypotheses
+    }
+}
+
+/// What it takes to compute the result of a floor under hypotheses.
+pub(crate) struct ConditionalFloor {
+    pub(crate) floor: Arc<dyn Floor>,
+    pub(crate) functions: Arc<Functions>,
+    /// What is proved without hypotheses.
+    pub(crate) findings: Findings,
+    pub(crate) refuted: BTreeSet<Span>,
+}
+
+impl Revisable for ConditionalFloor {
+    fn without(&mut self, cx: &Cx, refuted: &[EdgeId]) -> Result<ConditionalResult, Stop> {
+        self.refuted.extend(refuted.iter().map(|&edge| self.functions.cfg.edge(edge).span));
+        let survey = self.floor.survey(cx, &self.functions, Some(&self.refuted))?;
+        let mut findings = self.findings.clone();
+        let hypotheses = survey.add_to(&mut findings, &self.functions, &*self.floor);
+        let mut result = ConditionalResult::new(hypotheses, findings.reachable(&self.functions));
+        result.covers_dead_code = false;
+        Ok(result)
+    }
+}

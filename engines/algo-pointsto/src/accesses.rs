@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Loads and stores, of objects and of global variables.
+//!
+//! Each store extends the memory at once, so a fact about a load may be dropped at any time. It must
+//! be dropped when other code may write to the same bytes.
+
+use cfa::{ExprId, ExprKind, IntTy, PointerExpr, Scope, VarId};
+
+use crate::classes::Traits;
+use crate::effects::{Effect, Question};
+use crate::expressions::typed;
+use crate::memory::{Place, size_of};
+use crate::offsets::{Bytes, Offsets};
+use crate::solver::{Infeasible, Path, Solver};
+use crate::state::{Operator, Slot, Term};
+use crate::targets::TargetSet;
+use crate::values::{Flags, Value};
+
+/// The largest constant that is kept apart from the pointer of an [`Address`].
+const MAX_OFFSET: i64 = 1 << 28;
+
+/// A pointer plus a constant, as in `p->next`.
+#[derive(Clone, Copy)]
+pub(crate) struct Address {
+    pub(crate) base: Slot,
+    pub(crate) offset: Bytes,
+}
+
+impl From<Slot> for Address {
+    fn from(base: Slot) -> Self {
+        Self { base, offset: 0 }
+    }
+}
+
+/// The bytes that a fact about a load or a global variable depends on.
+#[derive(Clone, Copy)]
+pub(crate) struct Cell {
+    /// The pointer; `None` for a global variable.
+    base: Option<Slot>,
+    pub(crate) targets: TargetSet,
+    pub(crate) is_wild: bool,
+    pub(crate) place: Place,
+}
+
+impl Solver<'_> {
+    pub(crate) fn address(&mut self, path: &mut Path, id: ExprId) -> Result<Address, Infeasible> {
+        let is_small = |bytes: &i64| (-MAX_OFFSET..MAX_OFFSET).contains(bytes);
+        let (base, offset) = match self.exprs.get(self.tables.unplaced[id.index()]).kind {
+            ExprKind::Pointer(PointerExpr::Address(object, offset)) if is_small(&offset) => {
+                (self.start_of(path, object), offset)
+            }
+            ExprKind::Pointer(PointerExpr::Offset { base, index, scale })
+                if let Some(bytes) = self.constant_distance(index, scale).filter(is_small) =>
+            {
+                (self.evaluate(path, base)?, bytes)
+            }
+            _ => (self.evaluate(path, id)?, 0),
+        };
+        Ok(Address { base, offset: offset as Bytes })
+    }
+
+    pub(crate) fn read_global(&mut self, path: &mut Path, var: VarId) -> Slot {
+        if Some(var) == self.syntax.jump {
+            let mut value = Value::NULL;
+            if path.state.is_jumping {
+                value = Value::any_number(self.checked.var(var).ty);
+                value.exclude_zero();
+            }
+            return path.state.add(value);
+        }
+        let term = Term::leaf(Operator::Global(var));
+        if let Some(known) = path.state.find(term) {
+            return known;
+        }
+        let (targets, place) = self.memory.variable(var);
+        let mut value = self.fetch(path, &Value::pointer(targets, 0), place);
+        let number = self.syntax.null_pointers.get(&var);
+        if value.is_empty() || number.is_some_and(|&it| !path.state.assigned.contains(it)) {
+            let initial = if number.is_some() { Value::NULL } else { Value::INDETERMINATE };
+            value = value.join(&initial, &mut self.memory.sets);
+        }
+        path.state.define(term, value)
+    }
+
+    pub(crate) fn assign(&mut self, path: &mut Path, var: VarId, slot: Slot) {
+        if self.checked.var(var).scope != Scope::Global {
+            return path.state.set_local(var, slot);
+        }
+        if Some(var) == self.syntax.jump {
+            path.state.is_jumping = path.state[slot].truth() == Some(true);
+            return;
+        }
+        let term = Term::leaf(Operator::Global(var));
+        self.share(&mut path.state, slot);
+        let is_initialiser = self.tables.startup.contains(path.edge.index());
+        path.state.facts.retain(|fact| fact.term != term);
+        if let Some(&number) = self.syntax.null_pointers.get(&var) {
+            if is_initialiser && !path.state.assigned.contains(number) {
+                return;
+            }
+            path.state.assigned.insert(number);
+        }
+        let (targets, place) = self.memory.variable(var);
+        let access = self.memory.access(targets, place);
+        self.memory.store(access, path.state[slot]);
+        if !is_initialiser {
+            path.effects.push(Effect::Write(access, targets));
+            path.state.equate(term, slot);
+        }
+    }
+
+    /// What the memory may hold at `place`, relative to a valid `pointer`.
+    pub(crate) fn fetch(&mut self, path: &Path, pointer: &Value, place: Place) -> Value {
+        let access = self.memory.access(pointer.targets, place);
+        let (loaded, readers) = self.memory.load(access);
+        readers.add(path.root);
+        let mut value = loaded.stored;
+        let Offsets { low, high, .. } = place.offsets;
+        let is_written = !pointer.flags.contains(Flags::UNWRITTEN)
+            || low == high && pointer.written.cover(low, low + size_of(place.ty));
+        if !is_written {
+            value = value.join(&loaded.initial, &mut self.memory.sets);
+        }
+        if pointer.is_wild() {
+            let unknown = Value::unknown(pointer.flags & Flags::WILD, place.ty);
+            value = value.join(&unknown, &mut self.memory.sets);
+            self.memory.simplify(&mut value);
+        }
+        if place.ty.bits != self.memory.word.bits && !value.is_number() {
+            self.memory.expose_value(&value);
+            return Value::any_number(place.ty);
+        }
+        if value.is_wild() || self.may_be_released(path, value.targets) {
+            value.flags |= Flags::DANGLING;
+        }
+        value
+    }
+
+    /// Reads a value of type `ty` at an `address` that has been checked.
+    pub(crate) fn load(
+        &mut self,
+        path: &mut Path,
+        address: Address,
+        ty: IntTy,
+    ) -> Result<Slot, Infeasible> {
+        let term = Term::unary(Operator::Load(address.offset, ty), address.base);
+        let slot = path.state.find(term).unwrap_or_else(|| {
+            let place = Place { offsets: Offsets::constant(address.offset.into()), ty };
+            let value = self.fetch(path, &path.state[address.base], place);
+            path.state.define(term, value)
+        });
+        typed(&mut path.state, slot, ty)
+    }
+
+    /// Writes `slot`, of type `ty`, at an `address` that has been checked.
+    pub(crate) fn store(&mut self, path: &mut Path, address: Address, slot: Slot, ty: IntTy) {
+        let Address { base, offset } = address;
+        self.share(&mut path.state, slot);
+        path.state[base].written.add(offset, offset + size_of(ty));
+        let place = Place { offsets: Offsets::constant(offset.into()), ty };
+        self.write(path, base, place, path.state[slot]);
+        path.state.equate(Term::unary(Operator::Load(offset, ty), base), slot);
+    }
+
+    /// Writes `value` to some of the elements of `place`, relative to the valid pointer `base`.
+    pub(crate) fn write(&mut self, path: &mut Path, base: Slot, place: Place, value: Value) {
+        let pointer = path.state[base].as_pointer(self.memory.word);
+        if !pointer.targets.is_empty() {
+            let access = self.memory.access(pointer.targets, place);
+            self.memory.store(access, value);
+            path.effects.push(Effect::Write(access, pointer.targets));
+        }
+        if pointer.is_wild() {
+            self.memory.escape_reach(pointer.flags);
+            self.memory.escape_value(&value);
+            path.effects.push(Effect::WildWrite);
+        }
+        let is_addressable = pointer.is_wild()
+            || self.memory.sets.digest(pointer.targets).traits.contains(Traits::ADDRESSABLE);
+        self.forget_loads(path, |this, path, cell| match cell.base {
+            None => false,
+            Some(same) if same == base => cell.place.elements().overlaps(place.elements()),
+            Some(_) => {
+                let accesses =
+                    [(cell.targets, cell.place.elements()), (pointer.targets, place.elements())];
+                cell.is_wild && is_addressable
+                    || this.memory.sets.overlap(accesses)
+                    || pointer.is_wild() && this.ask(path, Question::HasEscaped(cell.targets))
+            }
+        });
+    }
+
+    /// Drops the facts about the cells for which `may_change` holds.
+    pub(crate) fn forget_loads(
+        &mut self,
+        path: &mut Path,
+        mut may_change: impl FnMut(&mut Self, &Path, Cell) -> bool,
+    ) {
+        let mut facts = std::mem::take(&mut path.state.facts);
+        facts.retain(|fact| {
+            let cell = match fact.term {
+                Term { operator: Operator::Global(var), .. } => {
+                    let (targets, place) = self.memory.variable(var);
+                    Cell { base: None, targets, is_wild: false, place }
+                }
+                Term { operator: Operator::Load(offset, ty), operands: [base, _] } => {
+                    let pointer = path.state[base].as_pointer(self.memory.word);
+                    let place = Place { offsets: Offsets::constant(offset.into()), ty };
+                    Cell {
+                        base: Some(base),
+                        targets: pointer.targets,
+                        is_wild: pointer.is_wild(),
+                        place,
+                    }
+                }
+                _ => return true,
+            };
+            !may_change(self, path, cell)
+        });
+        path.state.facts = facts;
+    }
+}

@@ -1,0 +1,249 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Run-time checks. One that may fail raises an alarm, and the path goes on as if it had held.
+
+use cfa::objects::Check;
+use cfa::{BinOp, ExprId, ExprKind, Fault, Operands};
+use cpa_core::domain::{Cause, HypothesisKind};
+use numeric::Interval;
+
+use crate::accesses::Address;
+use crate::classes::Traits;
+use crate::conditions::origin;
+use crate::offsets::{Bytes, Offsets, at_least};
+use crate::solver::{Infeasible, Path, Solver};
+use crate::state::{Operator, Slot, Term};
+use crate::targets::Operation;
+use crate::values::{Flags, Value};
+
+/// The faults of a pointer without an object. The program's guards tell them apart by its value.
+const NO_OBJECT: [Fault; 3] =
+    [Fault::NullDereference, Fault::InvalidPointer, Fault::UnknownPointer];
+
+impl Solver<'_> {
+    fn raise(&mut self, path: &Path, faults: &[Fault], cause: Cause) {
+        let call = self.units[path.unit].users_call.map(|(_, edge)| edge);
+        self.survey.raise(path.edge, call, faults, cause);
+    }
+
+    /// Raises alarms about `pointer`. If that is wild, their true cause is that its object is unknown.
+    fn raise_about(&mut self, path: &Path, pointer: &Value, faults: &[Fault], cause: Cause) {
+        self.raise(path, faults, if pointer.is_wild() { Cause::UnknownObject } else { cause });
+    }
+
+    /// The value of `slot` as a pointer, with the best bounds that are known.
+    fn pointer(&self, path: &Path, slot: Slot) -> Value {
+        let mut pointer = path.state[slot].as_pointer(self.memory.word);
+        pointer.tighten(&self.memory.sets);
+        pointer
+    }
+
+    /// Checks an access of some `bytes` at `address`. Returns whether it has raised an alarm.
+    pub(crate) fn check_access(
+        &mut self,
+        path: &mut Path,
+        address: Address,
+        bytes: Interval,
+        is_write: bool,
+    ) -> Result<bool, Infeasible> {
+        let Address { base, offset: start } = address;
+        let pointer = self.pointer(path, base);
+        let traits = self.memory.sets.digest(pointer.targets).traits;
+        let may_have = |wanted| pointer.is_wild() || traits.intersects(wanted);
+        let dangles = pointer.flags.contains(Flags::DANGLING);
+        let is_constant = is_write
+            && (pointer.flags.contains(Flags::READ_ONLY) || traits.contains(Traits::READ_ONLY));
+        let is_outside = pointer.may_have_object()
+            && (pointer.before < -start
+                || i128::from(pointer.room) < i128::from(start) + bytes.high);
+        let bounds = if is_write { Fault::OutOfBoundsWrite } else { Fault::OutOfBoundsRead };
+        let alarms: [(bool, &[Fault], Cause); 5] = [
+            (!pointer.has_object(), &NO_OBJECT, Cause::Null),
+            (dangles && may_have(Traits::ALLOCATED), &[Fault::UseAfterFree], Cause::Lifetime),
+            (dangles && may_have(Traits::STACK), &[Fault::UseAfterScope], Cause::Lifetime),
+            (is_constant, &[Fault::WriteToConstant], Cause::SeveralObjects),
+            (is_outside, &[bounds], Cause::Range),
+        ];
+        for &(_, faults, cause) in alarms.iter().filter(|alarm| alarm.0) {
+            self.raise_about(path, &pointer, faults, cause);
+        }
+        let mut valid = self.confine(path, base, HypothesisKind::AccessesKnownObjects);
+        valid.assume_object();
+        valid.flags -= Flags::DANGLING;
+        if is_write || !valid.is_wild() {
+            valid.flags -= Flags::READ_ONLY;
+        }
+        if is_outside || is_constant {
+            valid = self.fitting(valid, start, at_least(i128::from(start) + bytes.low), is_write);
+        }
+        self.refine(&mut path.state, base, valid)?;
+        Ok(alarms.iter().any(|alarm| alarm.0))
+    }
+
+    /// The part of `pointer` through which the bytes from `start` to `end` can be accessed.
+    pub(crate) fn fitting(
+        &mut self,
+        mut pointer: Value,
+        start: Bytes,
+        end: Bytes,
+        is_write: bool,
+    ) -> Value {
+        pointer.targets =
+            self.memory.sets.apply(pointer.targets, Operation::Access { start, end, is_write });
+        pointer.before = pointer.before.max(-start);
+        pointer.room = pointer.room.max(end);
+        pointer.tighten(&self.memory.sets);
+        pointer
+    }
+
+    /// Checks the argument of `free`, and returns its valid part.
+    pub(crate) fn check_free(&mut self, path: &mut Path, id: ExprId) -> Result<Value, Infeasible> {
+        let slot = self.evaluate(path, id)?;
+        let pointer = self.pointer(path, slot);
+        let digest = *self.memory.sets.digest(pointer.targets);
+        if pointer.flags.contains(Flags::STRAY) {
+            self.raise_about(
+                path,
+                &pointer,
+                &[Fault::UnknownPointer, Fault::InvalidFree],
+                Cause::Null,
+            );
+        }
+        if pointer.flags.contains(Flags::DANGLING) {
+            self.raise_about(path, &pointer, &[Fault::DoubleFree], Cause::Lifetime);
+        }
+        if pointer.is_wild()
+            || !digest.traits.is_only(Traits::HEAP)
+            || digest.offsets != Offsets::ZERO
+        {
+            self.raise_about(path, &pointer, &[Fault::InvalidFree], Cause::SeveralObjects);
+        }
+        let mut valid = self.confine(path, slot, HypothesisKind::AccessesKnownObjects);
+        valid.flags -= Flags::STRAY | Flags::DANGLING;
+        valid.targets = self.memory.sets.apply(valid.targets, Operation::Freeable);
+        self.refine(&mut path.state, slot, valid)?;
+        Ok(valid)
+    }
+
+    /// Raises an alarm if `check` may fail. Checks for initialisation and leaks are ignored.
+    pub(crate) fn check(&mut self, path: &mut Path, check: Check) -> Result<(), Infeasible> {
+        match check {
+            Check::Guard { fault, cond, operands, is_fatal, .. } => {
+                self.guard(path, fault, (cond, operands), is_fatal)?;
+            }
+            Check::Access { pointer, bytes, write } => {
+                let (start, length) = (self.evaluate(path, pointer)?, self.number(path, bytes)?);
+                self.check_access(path, start.into(), path.state[length].numbers, write)?;
+                if self.tables.outputs.contains(&path.edge) {
+                    self.expose_contents(path, start, length);
+                }
+            }
+            Check::Freeable(pointer) => _ = self.check_free(path, pointer)?,
+            Check::Disjoint { pointers: [left, right], .. } => {
+                let [left, right] =
+                    self.operands(path, left, right)?.0.map(|it| self.pointer(path, it));
+                if left.is_wild()
+                    || right.is_wild()
+                    || self.memory.sets.intersect(left.targets, right.targets)
+                {
+                    self.raise(path, &[Fault::OverlappingCopy], Cause::Range);
+                }
+            }
+            Check::SameObject([left, right]) => {
+                let (operands, _) = self.operands(path, left, right)?;
+                self.check_relation(path, operands);
+            }
+            Check::Stream(id) | Check::NoWrap(id) | Check::InBounds(id) => {
+                let slot = self.evaluate(path, id)?;
+                self.check_pointer(path, check, &self.pointer(path, slot));
+            }
+            Check::Initialised(_) | Check::NoLeaks(_) => {}
+        }
+        Ok(())
+    }
+
+    fn check_pointer(&mut self, path: &Path, check: Check, pointer: &Value) {
+        let is_stream = !pointer.flags.intersects(Flags::WILD | Flags::DANGLING)
+            && self.memory.sets.digest(pointer.targets).traits.is_only(Traits::STREAM);
+        let is_inside =
+            !pointer.flags.contains(Flags::STRAY) && pointer.before.min(pointer.room) >= 0;
+        let (faults, cause): (&[Fault], _) = match check {
+            Check::Stream(_) if !is_stream => (&[Fault::Precondition], Cause::SeveralObjects),
+            Check::NoWrap(_) if !pointer.is_near() => (&[Fault::PointerWraparound], Cause::Range),
+            Check::InBounds(_) if !is_inside => {
+                (&[Fault::PointerLeavesObject, Fault::UnknownPointer], Cause::Range)
+            }
+            _ => return,
+        };
+        self.raise_about(path, pointer, faults, cause);
+    }
+
+    /// Checks that two pointers have the same object, or are both null.
+    fn check_relation(&mut self, path: &mut Path, operands: [Slot; 2]) {
+        if operands.iter().any(|&slot| self.pointer(path, slot).flags.contains(Flags::STRAY)) {
+            self.raise(
+                path,
+                &[Fault::UnknownPointer, Fault::UnrelatedPointers],
+                Cause::UnknownObject,
+            );
+        }
+        if !self.have_same_object(&path.state, operands) {
+            self.raise(path, &[Fault::UnrelatedPointers], Cause::SeveralObjects);
+            if self.checked.options.faults.contains(&Fault::UnrelatedPointers) {
+                let operands = operands.map(|slot| origin(&path.state, slot));
+                path.state.equate(Term { operator: Operator::CommonObject, operands }, operands[0]);
+            }
+        }
+    }
+
+    fn guard(
+        &mut self,
+        path: &mut Path,
+        fault: Fault,
+        (cond, operands): (ExprId, Operands),
+        is_fatal: bool,
+    ) -> Result<(), Infeasible> {
+        match (fault, operands) {
+            (Fault::UncheckedOutput, Operands::Value(value)) => _ = self.number(path, value)?,
+            (Fault::SignedOverflow, Operands::Binary(op @ ("+" | "-"), left, right)) => {
+                let op = if op == "+" { BinOp::Add } else { BinOp::Sub };
+                return self.check_sum(path, op, [left, right], is_fatal);
+            }
+            _ => {}
+        }
+        // The parts of a conjunction may contradict each other.
+        let is_conjunction = matches!(self.exprs.get(cond).kind, ExprKind::And(..));
+        if self.truth(path, cond)? != Some(false)
+            && (!is_conjunction || self.assume(&mut path.clone(), cond, true).is_ok())
+        {
+            let cause = if operands == Operands::None { Cause::Reachable } else { Cause::Range };
+            self.raise(path, &[fault], cause);
+        }
+        if is_fatal { self.assume(path, cond, false) } else { Ok(()) }
+    }
+
+    /// Checks a signed sum or difference for overflow, by its mathematical result.
+    fn check_sum(
+        &mut self,
+        path: &mut Path,
+        op: BinOp,
+        [left, right]: [ExprId; 2],
+        is_fatal: bool,
+    ) -> Result<(), Infeasible> {
+        let (ty, first, second) =
+            (self.exprs.ty(left), self.number(path, left)?, self.number(path, right)?);
+        let signed = |range: Interval| if op == BinOp::Add { range } else { -range };
+        let (x, y) = (path.state[first].numbers, signed(path.state[second].numbers));
+        if (x + y).fits(ty) {
+            return Ok(());
+        }
+        self.raise(path, &[Fault::SignedOverflow], Cause::Range);
+        if is_fatal {
+            let limits = Interval::of_type(ty);
+            self.restrict(&mut path.state, first, limits - y)?;
+            self.restrict(&mut path.state, second, signed(limits - x))?;
+            let result = self.binary(path, op, left, right, ty)?;
+            self.restrict(&mut path.state, result, x + y)?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,408 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The flow-insensitive memory: one value for each field of each class.
+//!
+//! A store of `p->next` extends the field at that offset in each target of `p`. Many operations use
+//! the same targets and offset, so they share an *access*, which remembers the join of its fields.
+
+mod escapes;
+mod objects;
+
+use std::rc::Rc;
+
+use cfa::{IntTy, Module};
+use mem_tables::Tables;
+use numeric::Interval;
+use rustc_hash::FxHashMap;
+use smallvec::SmallVec;
+use steps::Cost;
+
+use self::escapes::Escapes;
+pub(crate) use self::objects::Site;
+use crate::classes::{Class, Source};
+use crate::offsets::{Bytes, Elements, Offsets};
+use crate::solver::Readers;
+use crate::targets::{TargetSet, TargetSets};
+use crate::values::{Flags, Trend, Value, Widening};
+
+/// How often computed values enlarge a field before they are widened.
+const WIDENING_DELAY: u32 = 2;
+
+/// How often any values enlarge a field before all are widened.
+const MAX_GROWTHS: u32 = 48;
+
+cfa::entity!(/** The elements of one type at some offsets in all objects of a class. */ FieldId, "f");
+
+cfa::entity!(/** An index into the accesses of a [`Memory`]. */ AccessId, "a");
+
+/// The size of a value of type `ty`.
+pub(crate) fn size_of(ty: IntTy) -> Bytes {
+    ty.bits.div_ceil(8) as Bytes
+}
+
+/// Values of one type at some offsets.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) struct Place {
+    pub(crate) offsets: Offsets,
+    pub(crate) ty: IntTy,
+}
+
+impl Place {
+    pub(crate) fn elements(self) -> Elements {
+        Elements { starts: self.offsets, bytes: size_of(self.ty) }
+    }
+}
+
+/// What a load may give.
+#[derive(Clone, Copy)]
+pub(crate) struct Loaded {
+    /// The values that the program has stored.
+    pub(crate) stored: Value,
+    /// The values before the first store.
+    pub(crate) initial: Value,
+}
+
+struct Field {
+    class: Class,
+    place: Place,
+    /// The values of the stores to exactly this place.
+    written: Value,
+    /// The values in this place from all overlapping stores; `None` until the field is read.
+    loaded: Option<Loaded>,
+    /// The fields that share bytes with this one, including itself.
+    overlapping: SmallVec<[FieldId; 4]>,
+    /// The accesses that have the current value of `loaded`.
+    subscribers: Vec<AccessId>,
+    growths: u32,
+    computed_growths: u32,
+}
+
+/// The loads and stores at one place relative to one set of targets.
+struct Access {
+    fields: Rc<[FieldId]>,
+    /// Values that all fields are known to include.
+    written: Value,
+    loaded: Loaded,
+    /// The fields that `loaded` may not include.
+    pending: Vec<FieldId>,
+    readers: Readers,
+}
+
+/// What the analysis has found about a class.
+#[derive(Default)]
+struct ClassState {
+    fields: Vec<FieldId>,
+    /// The classes into which `realloc` copies the objects.
+    successors: Vec<Class>,
+    /// Whether all bytes of an object may be set to 0 at once.
+    is_cleared: bool,
+    is_exposed: bool,
+    has_escaped: bool,
+}
+
+/// The contents of all objects and global variables, at any time.
+pub(crate) struct Memory<'m> {
+    module: &'m Module,
+    tables: &'m Tables,
+    /// The type of pointers and sizes.
+    pub(crate) word: IntTy,
+    pub(crate) sets: TargetSets,
+    classes: Vec<ClassState>,
+    /// The starts of the declared objects and of the global variables.
+    declared: FxHashMap<Source, TargetSet>,
+    sites: FxHashMap<Site, SmallVec<[Class; 2]>>,
+    startup: objects::Startup,
+    fields: Vec<Field>,
+    field_ids: FxHashMap<(Class, Place), FieldId>,
+    accesses: Vec<Access>,
+    access_ids: FxHashMap<(TargetSet, Place), AccessId>,
+    /// The accesses that have got pending fields since the last [`Self::propagate`].
+    outdated: Vec<AccessId>,
+    escapes: Escapes,
+    /// The number of visits of fields so far.
+    work: usize,
+    /// The readers of values that have grown since.
+    woken: Readers,
+}
+
+impl<'m> Memory<'m> {
+    pub(crate) fn new(module: &'m Module, tables: &'m Tables) -> Self {
+        Self {
+            module,
+            tables,
+            word: module.machine.size_type(),
+            sets: TargetSets::new(),
+            classes: Vec::new(),
+            declared: FxHashMap::default(),
+            sites: FxHashMap::default(),
+            startup: objects::Startup::new(module, tables),
+            fields: Vec::new(),
+            field_ids: FxHashMap::default(),
+            accesses: Vec::new(),
+            access_ids: FxHashMap::default(),
+            outdated: Vec::new(),
+            escapes: Escapes::default(),
+            work: 0,
+            woken: Readers::default(),
+        }
+    }
+
+    /// Accounts for the visits of so many `fields`.
+    fn charge(&mut self, fields: usize) {
+        self.work += fields;
+        steps::charge(Cost::POINTS_TO_TARGET, fields);
+    }
+
+    /// The access to `place`, relative to a pointer with `targets`. It covers only valid offsets.
+    pub(crate) fn access(&mut self, targets: TargetSet, place: Place) -> AccessId {
+        if let Some(&known) = self.access_ids.get(&(targets, place)) {
+            return known;
+        }
+        self.limit_work();
+        let mut fields = Vec::new();
+        for target in Rc::clone(self.sets.get(targets)).iter() {
+            let offsets = target.offsets.plus(place.offsets);
+            fields.extend(self.field(target.class, Place { offsets, ..place }));
+        }
+        let id = AccessId::new(self.accesses.len());
+        self.accesses.push(Access {
+            fields: fields[..].into(),
+            written: Value::NONE,
+            loaded: Loaded { stored: Value::NONE, initial: Value::NONE },
+            pending: fields,
+            readers: Readers::default(),
+        });
+        self.access_ids.insert((targets, place), id);
+        id
+    }
+
+    /// The field for the part of `place` that lies within the objects of `class`, if there is any.
+    fn field(&mut self, class: Class, mut place: Place) -> Option<FieldId> {
+        self.charge(1);
+        let last = self.sets.class(class).size.last_start(size_of(place.ty));
+        place.offsets = place.offsets.within(0, last)?;
+        if self.has_unknown_contents(class) {
+            place.offsets = Offsets::ALL.within(0, last)?;
+        }
+        let id = FieldId::new(self.fields.len());
+        let known = *self.field_ids.entry((class, place)).or_insert(id);
+        if known != id {
+            return Some(known);
+        }
+        self.charge(self.classes[class.index()].fields.len() / 2);
+        let mut overlapping = SmallVec::from_slice(&[id]);
+        for &other in &self.classes[class.index()].fields {
+            let data = &mut self.fields[other.index()];
+            if data.place.elements().overlaps(place.elements()) {
+                data.overlapping.push(id);
+                overlapping.push(other);
+            }
+        }
+        self.classes[class.index()].fields.push(id);
+        self.fields.push(Field {
+            class,
+            place,
+            written: Value::NONE,
+            loaded: None,
+            overlapping,
+            subscribers: Vec::new(),
+            growths: 0,
+            computed_growths: 0,
+        });
+        Some(id)
+    }
+
+    pub(crate) fn fields(&self, access: AccessId) -> &[FieldId] {
+        &self.accesses[access.index()].fields
+    }
+
+    /// The fields whose stores may change what `access` reads.
+    pub(crate) fn fields_over(&self, access: AccessId) -> impl Iterator<Item = FieldId> {
+        self.fields(access).iter().flat_map(|it| &self.fields[it.index()].overlapping).copied()
+    }
+
+    /// What a load through `access` may give, and the list of those who depend on that.
+    pub(crate) fn load(&mut self, access: AccessId) -> (Loaded, &mut Readers) {
+        self.refresh(access);
+        let data = &mut self.accesses[access.index()];
+        (data.loaded, &mut data.readers)
+    }
+
+    /// Brings the accesses that have readers up to date, and returns the readers of all values that
+    /// have grown since the last call.
+    pub(crate) fn propagate(&mut self) -> Readers {
+        self.limit_work();
+        while let Some(access) = self.outdated.pop() {
+            if !self.accesses[access.index()].readers.is_empty() {
+                self.refresh(access);
+            }
+        }
+        std::mem::take(&mut self.woken)
+    }
+
+    fn refresh(&mut self, access: AccessId) {
+        if self.accesses[access.index()].pending.is_empty() {
+            return;
+        }
+        let old = self.accesses[access.index()].loaded;
+        let mut new = old;
+        while let Some(field) = self.accesses[access.index()].pending.pop() {
+            self.charge(1);
+            let own = self.read(field);
+            self.fields[field.index()].subscribers.push(access);
+            new.stored = new.stored.join(&own.stored, &mut self.sets);
+            new.initial = new.initial.join(&own.initial, &mut self.sets);
+            self.simplify(&mut new.stored);
+        }
+        let data = &mut self.accesses[access.index()];
+        data.loaded = new;
+        if new.stored != old.stored {
+            self.woken.append(&mut data.readers);
+        }
+    }
+
+    fn read(&mut self, field: FieldId) -> Loaded {
+        let Field { class, place, loaded, .. } = self.fields[field.index()];
+        if let Some(known) = loaded {
+            return known;
+        }
+        let initial = self.initial_value(class, place);
+        let stored = if self.classes[class.index()].is_cleared { Value::NULL } else { Value::NONE };
+        self.fields[field.index()].loaded = Some(Loaded { stored, initial });
+        if self.has_unknown_contents(class) {
+            self.clobber(field);
+        } else {
+            for source in self.fields[field.index()].overlapping.clone() {
+                self.transmit(source, field);
+            }
+        }
+        self.read(field)
+    }
+
+    /// Adds `value` to the fields of `access`.
+    pub(crate) fn store(&mut self, access: AccessId, mut value: Value) {
+        // A load finds out anew whether the object may have been released.
+        value.flags -= Flags::DANGLING;
+        let data = &mut self.accesses[access.index()];
+        let joined = data.written.join(&value, &mut self.sets);
+        if std::mem::replace(&mut data.written, joined) != joined {
+            for &field in Rc::clone(&data.fields).iter() {
+                self.write(field, &Value { trend: value.trend, ..joined });
+            }
+        }
+    }
+
+    fn write(&mut self, field: FieldId, value: &Value) {
+        self.charge(1);
+        let Field { class, place, written: old, growths, computed_growths, .. } =
+            self.fields[field.index()];
+        if self.classes[class.index()].has_escaped {
+            self.escape_value(value);
+        }
+        if self.has_unknown_contents(class) {
+            return;
+        }
+        let widening = if growths >= MAX_GROWTHS {
+            Widening::All
+        } else if computed_growths >= WIDENING_DELAY {
+            Widening::Computed
+        } else {
+            Widening::None
+        };
+        let mut new = Value { trend: Trend::NONE, ..old.widen(value, widening, &mut self.sets) };
+        new.restrict(Interval::of_type(place.ty));
+        self.simplify(&mut new);
+        if new == old {
+            return;
+        }
+        let data = &mut self.fields[field.index()];
+        data.written = new;
+        data.growths += 1;
+        data.computed_growths += u32::from(value.trend.is_computed);
+        for target in data.overlapping.clone() {
+            self.transmit(field, target);
+        }
+        for successor in self.classes[class.index()].successors.clone() {
+            self.copy_field(field, successor);
+        }
+    }
+
+    /// Lets the loads of the field `target` see the stores to `source`, which overlaps it.
+    fn transmit(&mut self, source: FieldId, target: FieldId) {
+        self.charge(1);
+        let (from, to) = (&self.fields[source.index()], &self.fields[target.index()]);
+        if to.loaded.is_none() || from.written.is_empty() {
+            return;
+        }
+        let (value, ty) = (from.written, to.place.ty);
+        let is_nested = to.place.elements().is_nested_in(from.place.elements());
+        let has_uniform_bytes = value == Value::NULL || value == Value::INDETERMINATE;
+        let has_same_width = ty.bits == from.place.ty.bits;
+        let seen = if is_nested && (has_same_width || has_uniform_bytes) {
+            value.reinterpreted(ty)
+        } else {
+            self.expose_value(&value);
+            // The two may still coincide, and then a pointer keeps its targets.
+            let whole = if has_same_width { value.reinterpreted(ty) } else { Value::NONE };
+            whole.join(&Value::any_number(ty), &mut self.sets)
+        };
+        self.extend_loaded(target, &seen);
+    }
+
+    fn extend_loaded(&mut self, field: FieldId, value: &Value) {
+        let data = &mut self.fields[field.index()];
+        let Some(loaded) = &mut data.loaded else { return };
+        let joined = loaded.stored.join(value, &mut self.sets);
+        if std::mem::replace(&mut loaded.stored, joined) == joined {
+            return;
+        }
+        for access in data.subscribers.drain(..) {
+            let pending = &mut self.accesses[access.index()].pending;
+            if pending.is_empty() {
+                self.outdated.push(access);
+            }
+            pending.push(field);
+        }
+    }
+
+    /// Sets all bytes of one of the `targets` to 0.
+    pub(crate) fn clear(&mut self, targets: TargetSet) {
+        self.sets.classes(targets).for_each(|class| self.clear_class(class));
+    }
+
+    fn clear_class(&mut self, class: Class) {
+        let data = &mut self.classes[class.index()];
+        if !std::mem::replace(&mut data.is_cleared, true) {
+            let (fields, successors) = (data.fields.clone(), data.successors.clone());
+            fields.into_iter().for_each(|field| self.extend_loaded(field, &Value::NULL));
+            successors.into_iter().for_each(|successor| self.clear_class(successor));
+        }
+    }
+
+    /// Lets the objects of the class `new` start with the contents of those of `old`, as after
+    /// `realloc`.
+    pub(crate) fn inherit(&mut self, new: Class, old: Class) {
+        let data = &mut self.classes[old.index()];
+        if new == old || data.successors.contains(&new) {
+            return;
+        }
+        data.successors.push(new);
+        if data.has_escaped {
+            return self.escape_classes(vec![new]);
+        }
+        for field in data.fields.clone() {
+            self.copy_field(field, new);
+        }
+        if self.classes[old.index()].is_cleared {
+            self.clear_class(new);
+        }
+    }
+
+    fn copy_field(&mut self, field: FieldId, class: Class) {
+        let Field { place, written, .. } = self.fields[field.index()];
+        if !written.is_empty()
+            && let Some(copy) = self.field(class, place)
+        {
+            self.write(copy, &written);
+        }
+    }
+}

@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The objects that wild pointers may reach.
+//!
+//! An object is *exposed* once its address may have become a number (the model PNVI-ae of ISO/IEC TS
+//! 6010). It *escapes* once a wild pointer may be used to change it. An escaped object may hold
+//! anything, and all that is stored in it escapes too. So a wild access costs as much as any other,
+//! and says nothing about the objects that have not escaped.
+
+use cfa_analysis::Damage;
+use cpa_core::domain::Origin;
+use fixedbitset::FixedBitSet;
+use rustc_hash::FxHashMap;
+
+use super::{FieldId, Memory};
+use crate::classes::{Class, Source, Traits};
+use crate::targets::TargetSet;
+use crate::values::{Flags, Value};
+
+/// The objects of a points-to set escape if it has more targets than this.
+const MAX_TARGETS: usize = 1000;
+
+/// After so many visits of fields, all allocated objects escape. From then on, the cost of the
+/// analysis is about linear in the size of the program.
+const MAX_WORK: usize = 20_000_000;
+
+#[derive(Default)]
+pub(super) struct Escapes {
+    /// The sets whose classes are known to be exposed.
+    exposed_sets: FixedBitSet,
+    /// The sets whose classes are known to have escaped.
+    escaped_sets: FixedBitSet,
+    /// The targets of each set that have not escaped, as far as they were asked for.
+    remainders: FxHashMap<TargetSet, TargetSet>,
+    /// Whether a number may be the address of any object.
+    is_all_exposed: bool,
+    /// Whether a forged pointer is used for a write or a call, so that exposed objects escape.
+    has_forgeries: bool,
+    /// Whether all allocated objects escape, since [`MAX_WORK`] is exceeded.
+    is_saturated: bool,
+    /// The most that code which is not analysed may change. All of that has escaped.
+    damage: Damage,
+}
+
+impl Memory<'_> {
+    /// Whether the objects of `class` may hold anything.
+    pub(super) fn has_unknown_contents(&self, class: Class) -> bool {
+        self.has_escaped(class) && !self.sets.class(class).traits.contains(Traits::READ_ONLY)
+    }
+
+    pub(crate) fn has_escaped(&self, class: Class) -> bool {
+        self.classes[class.index()].has_escaped
+    }
+
+    /// The classes that have escaped and have one of the `traits`.
+    pub(crate) fn escaped(&self, traits: Traits) -> impl Iterator<Item = Class> {
+        let has_trait = move |class| self.sets.class(class).traits.intersects(traits);
+        self.all_classes().filter(move |&class| self.has_escaped(class) && has_trait(class))
+    }
+
+    fn all_classes(&self) -> impl Iterator<Item = Class> + use<> {
+        (0..self.classes.len()).map(Class::new)
+    }
+
+    /// Notes that the bits of `value` are used as a number.
+    pub(crate) fn expose_value(&mut self, value: &Value) {
+        if value.flags.contains(Flags::FOREIGN) {
+            self.expose_all();
+        }
+        if self.escapes.has_forgeries {
+            self.escape(value.targets);
+        } else if !self.escapes.exposed_sets.contains(value.targets.index()) {
+            self.escapes.exposed_sets.grow_and_insert(value.targets.index());
+            for class in self.sets.classes(value.targets) {
+                self.classes[class.index()].is_exposed = true;
+            }
+        }
+    }
+
+    pub(crate) fn expose_all(&mut self) {
+        if !std::mem::replace(&mut self.escapes.is_all_exposed, true) && self.escapes.has_forgeries
+        {
+            self.suffer(Damage::Pointer);
+        }
+    }
+
+    /// Lets all objects escape that a pointer with `flags` may reach besides its targets.
+    pub(crate) fn escape_reach(&mut self, flags: Flags) {
+        if flags.contains(Flags::FOREIGN) {
+            self.expose_all();
+        }
+        if !flags.intersects(Flags::FORGED | Flags::FOREIGN) || self.escapes.has_forgeries {
+            return;
+        }
+        self.escapes.has_forgeries = true;
+        if self.escapes.is_all_exposed {
+            self.suffer(Damage::Pointer);
+        }
+        let exposed = self.all_classes().filter(|class| self.classes[class.index()].is_exposed);
+        self.escape_classes(exposed.collect());
+    }
+
+    /// Notes that `value` is stored in an escaped object.
+    pub(crate) fn escape_value(&mut self, value: &Value) {
+        if value.flags.contains(Flags::FOREIGN) {
+            self.expose_all();
+        }
+        self.escape(value.targets);
+    }
+
+    pub(crate) fn escape(&mut self, set: TargetSet) {
+        let mut classes = Vec::new();
+        self.list_escaping(set, &mut classes);
+        self.escape_classes(classes);
+    }
+
+    /// Adds the classes of `set` to those that are about to escape, unless it has escaped before.
+    fn list_escaping(&mut self, set: TargetSet, classes: &mut Vec<Class>) {
+        if !self.escapes.escaped_sets.contains(set.index()) {
+            self.escapes.escaped_sets.grow_and_insert(set.index());
+            classes.extend(self.sets.classes(set));
+        }
+    }
+
+    /// Lets the `classes` escape, with all that they point to.
+    pub(super) fn escape_classes(&mut self, mut classes: Vec<Class>) {
+        let mut flags = Flags::empty();
+        while let Some(class) = classes.pop() {
+            let data = &mut self.classes[class.index()];
+            if std::mem::replace(&mut data.has_escaped, true) {
+                continue;
+            }
+            self.escapes.remainders = FxHashMap::default();
+            classes.extend(&data.successors);
+            let fields = data.fields.clone();
+            let mut contents = vec![self.initial_pointers(class)];
+            for field in fields {
+                contents.push(self.fields[field.index()].written);
+                if self.has_unknown_contents(class) {
+                    self.clobber(field);
+                }
+            }
+            for value in contents {
+                flags |= value.flags;
+                self.list_escaping(value.targets, &mut classes);
+            }
+        }
+        if flags.contains(Flags::FOREIGN) {
+            self.expose_all();
+        }
+    }
+
+    /// Lets a field of an escaped object hold anything.
+    pub(super) fn clobber(&mut self, field: FieldId) {
+        let ty = self.fields[field.index()].place.ty;
+        self.extend_loaded(field, &Value::unknown(Flags::ESCAPED, ty));
+    }
+
+    /// Lets all that code with the effects `damage` may change escape, also in the future.
+    pub(crate) fn suffer(&mut self, damage: Damage) {
+        if damage > self.escapes.damage {
+            self.escapes.damage = damage;
+            self.escape_reach(Flags::FOREIGN);
+            self.escape_classes(self.all_classes().filter(|&it| self.must_escape(it)).collect());
+        }
+    }
+
+    /// Lets all allocated objects escape if their fields have taken too much work.
+    pub(super) fn limit_work(&mut self) {
+        if self.work > MAX_WORK && !std::mem::replace(&mut self.escapes.is_saturated, true) {
+            self.escape_classes(self.all_classes().filter(|&it| self.must_escape(it)).collect());
+        }
+    }
+
+    /// Whether `class` escapes whatever the program does with its objects.
+    pub(super) fn must_escape(&self, class: Class) -> bool {
+        let (damage, known) = (self.escapes.damage, &self.tables.interference);
+        let description = self.sets.class(class);
+        match description.source {
+            Source::Object(Origin::Allocated(_)) if self.escapes.is_saturated => true,
+            _ if damage == Damage::None => false,
+            Source::Variable(var) => known.changes_variable(damage, var),
+            // An object without bytes is a function, which anyone may call.
+            Source::Object(Origin::Declared(object)) => {
+                description.size.least == 0 || known.changes_object(damage, object)
+            }
+            Source::Object(Origin::Allocated(_)) | Source::Literals | Source::Outside => true,
+        }
+    }
+
+    /// Keeps the points-to set of `value` small, by letting [`Flags::ESCAPED`] stand for targets.
+    #[inline]
+    pub(crate) fn simplify(&mut self, value: &mut Value) {
+        if value.targets.is_empty() {
+            return;
+        }
+        if self.sets.get(value.targets).len() > MAX_TARGETS {
+            self.escape(value.targets);
+            value.flags |= Flags::ESCAPED;
+        }
+        if value.flags.contains(Flags::ESCAPED) {
+            if self.sets.digest(value.targets).traits.contains(Traits::READ_ONLY) {
+                value.flags |= Flags::READ_ONLY;
+            }
+            value.targets = self.remainder(value.targets);
+        }
+    }
+
+    /// The targets of `set` that have not escaped.
+    fn remainder(&mut self, set: TargetSet) -> TargetSet {
+        if let Some(&known) = self.escapes.remainders.get(&set) {
+            return known;
+        }
+        let kept = self.sets.get(set).iter().filter(|target| !self.has_escaped(target.class));
+        let remainder = self.sets.of(kept.copied().collect());
+        self.escapes.remainders.insert(set, remainder);
+        remainder
+    }
+}

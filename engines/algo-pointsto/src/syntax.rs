@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The variables that the analysis treats specially, found from the text of the module.
+
+use cfa::{Module, Op, Scope, VarId};
+use mem_tables::Tables;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::state::Globals;
+
+pub(crate) struct Syntax {
+    /// The variable that is not 0 while a `longjmp` is in progress. Only constants are assigned to it.
+    pub(crate) jump: Option<VarId>,
+    /// The numbers in [`Globals`] of some global pointers that start as null.
+    pub(crate) null_pointers: FxHashMap<VarId, usize>,
+    /// The local variables of each function.
+    pub(crate) locals: Vec<Vec<VarId>>,
+}
+
+impl Syntax {
+    pub(crate) fn new(module: &Module, tables: &Tables) -> Self {
+        let constant = |op: &Op| match *op {
+            Op::Assign { value, .. } => module.exprs.as_const(value),
+            _ => None,
+        };
+        // The variables whose only write before the entry function assigns 0.
+        let (mut zeroed, mut others) = (Vec::new(), FxHashSet::default());
+        for op in tables.startup.ones().map(|at| &module.graph.edges[at].op) {
+            if constant(op) == Some(0) {
+                zeroed.extend(op.written());
+            } else {
+                others.extend(op.written());
+            }
+        }
+        zeroed
+            .retain(|var| module.vars[var.index()].scope == Scope::Global && !others.contains(var));
+        let has_only_constants = |var| {
+            let mut writes = module.graph.edges.iter().filter(|it| it.op.written() == Some(var));
+            writes.all(|edge| constant(&edge.op).is_some())
+        };
+        let mut statuses = tables.statuses.iter().copied();
+        let jump = statuses.find(|&var| zeroed.contains(&var) && has_only_constants(var));
+        let pointers = zeroed.into_iter().filter(|var| tables.is_pointer[var.index()]);
+        let mut locals = vec![Vec::new(); module.funcs.len()];
+        for (index, var) in module.vars.iter().enumerate() {
+            if let Scope::Local(func) = var.scope {
+                locals[func.index()].push(VarId::new(index));
+            }
+        }
+        Self { jump, null_pointers: pointers.zip(0..Globals::CAPACITY).collect(), locals }
+    }
+}

@@ -1,0 +1,260 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The effect of an edge other than a call.
+
+use cfa::objects::{CopyShape, Query};
+use cfa::{Choice, Construct, ExprId, Filling, HavocOrigin, IntTy, ObjectOp, Op, VarId};
+use cfa_analysis::Damage;
+use cfa_analysis::stack_slots::slot_of;
+use cpa_core::Stop;
+use cpa_core::domain::HypothesisKind;
+use numeric::Interval;
+
+use crate::accesses::Address;
+use crate::classes::{Size, Traits};
+use crate::effects::Effect;
+use crate::memory::size_of;
+use crate::offsets::Bytes;
+use crate::solver::{Infeasible, Path, Solver};
+use crate::state::Slot;
+use crate::values::{Flags, Value, Widening};
+
+impl Solver<'_> {
+    pub(crate) fn transfer(&mut self, path: &mut Path, op: &Op) -> Result<(), Infeasible> {
+        match *op {
+            Op::Skip => {}
+            _ if self.tables.redundant.contains(path.edge.index()) => {}
+            Op::Assume { cond, truth } => self.assume(path, cond, truth)?,
+            Op::Assign { var, value } => {
+                let slot = self.evaluate(path, value)?;
+                let slot =
+                    self.convert(path, slot, self.exprs.ty(value), self.checked.var(var).ty)?;
+                self.assign(path, var, slot);
+            }
+            Op::Havoc { var, ref origin } => {
+                let slot = path.state.add(self.arbitrary(path.edge, var, origin));
+                self.assign(path, var, slot);
+            }
+            Op::Load { var, addr, .. } => {
+                let ty = self.checked.var(var).ty;
+                let address = self.valid_address(path, addr, ty, false)?;
+                let slot = self.load(path, address, ty)?;
+                self.assign(path, var, slot);
+            }
+            Op::Store { addr, value, .. } => {
+                let (slot, ty) = (self.evaluate(path, value)?, self.exprs.ty(value));
+                // An initialiser may write to a constant.
+                let is_write = !self.tables.startup.contains(path.edge.index());
+                let address = self.valid_address(path, addr, ty, is_write)?;
+                self.store(path, address, slot, ty);
+            }
+            Op::Zero { addr, size, .. } => {
+                let (to, length) = (self.evaluate(path, addr)?, self.number(path, size)?);
+                self.fill_with_byte(path, to, Value::NULL, length)?;
+            }
+            Op::Alloc { var, size, kind, .. } => {
+                let slot = self.allocate(path, size, kind)?;
+                self.assign(path, var, slot);
+            }
+            Op::Free { addr } => {
+                let pointer = self.check_free(path, addr)?;
+                self.release(path, pointer, Traits::HEAP);
+            }
+            Op::Unsupported { ref construct } => self.pass_construct(path, construct)?,
+            Op::Object(ref op) => self.object_operation(path, op)?,
+            Op::Call { .. } => unreachable!("a call ends its block"),
+        }
+        Ok(())
+    }
+
+    /// Evaluates and checks the address `id` of a load or store of type `ty`.
+    fn valid_address(
+        &mut self,
+        path: &mut Path,
+        id: ExprId,
+        ty: IntTy,
+        is_write: bool,
+    ) -> Result<Address, Infeasible> {
+        let address = self.address(path, id)?;
+        if self.check_access(path, address, Interval::constant(size_of(ty).into()), is_write)? {
+            self.suppose_structure(path, id, address)?;
+        }
+        Ok(address)
+    }
+
+    /// The value that `var` gets from a havoc at `edge`.
+    fn arbitrary(&mut self, edge: cfa::EdgeId, var: VarId, origin: &HavocOrigin) -> Value {
+        let (data, is_startup) =
+            (self.checked.var(var), self.tables.startup.contains(edge.index()));
+        let is_word = data.ty.bits == self.memory.word.bits;
+        let is_wide = data.ty.bits >= self.memory.word.bits && data.float.is_none();
+        let may_be_address = match origin {
+            HavocOrigin::Uninitialised | HavocOrigin::Padding if !is_startup => {
+                return if is_word { Value::INDETERMINATE } else { Value::any_number(data.ty) };
+            }
+            // Code without a body may write an address byte by byte.
+            HavocOrigin::Output { .. } => true,
+            HavocOrigin::Nondet { function } => {
+                is_wide
+                    && !function.starts_with("__VERIFIER_nondet")
+                    && Choice::of(function).is_none()
+            }
+            HavocOrigin::Uninitialised => is_wide && !data.temporary,
+            _ => false,
+        };
+        if self.tables.is_pointer[var.index()] || may_be_address && is_word && is_startup {
+            return Value::unknown(Flags::FOREIGN, data.ty);
+        }
+        if may_be_address {
+            self.memory.expose_all();
+        }
+        Value::any_number(data.ty)
+    }
+
+    fn pass_construct(&mut self, path: &mut Path, construct: &Construct) -> Result<(), Infeasible> {
+        if construct.may_interfere() {
+            self.stop = Some(Stop::GaveUp("code that is not analysed may run at any time".into()));
+            return Err(Infeasible);
+        }
+        if let Some(&pointer) = self.tables.callees.get(&path.edge) {
+            if !self.may_be_foreign_code(path, pointer)? {
+                return Err(Infeasible);
+            }
+        } else if construct.is_call()
+            && *construct != Construct::InvalidCallee
+            && self.suppose(path, HypothesisKind::KeepsToArguments)
+        {
+            // The edges that follow such a call write to its arguments.
+            return Ok(());
+        }
+        self.memory.suffer(Damage::of(construct));
+        self.forget_loads(path, |_, _, _| true);
+        path.effects.push(Effect::WildWrite);
+        let unknown = Value::unknown(Flags::ESCAPED, self.memory.word);
+        self.release(path, unknown, Traits::ALLOCATED);
+        if !construct.is_call() {
+            for &var in &self.syntax.locals[self.units[path.unit].body.func.index()] {
+                let slot = path.state.add(Value::unknown(Flags::ESCAPED, self.checked.var(var).ty));
+                path.state.set_local(var, slot);
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether a call through the pointer `id`, which equals no suitable function of the program,
+    /// may reach other code. Otherwise the call is undefined.
+    fn may_be_foreign_code(&mut self, path: &mut Path, id: ExprId) -> Result<bool, Infeasible> {
+        let slot = self.evaluate(path, id)?;
+        let pointer = self.confine(path, slot, HypothesisKind::CallsKnownFunction);
+        let is_data = |class| self.memory.sets.class(class).size != Size::of(Interval::constant(0));
+        let may_be_data =
+            pointer.is_wild() || self.memory.sets.classes(pointer.targets).any(is_data);
+        Ok(pointer.flags.intersects(Flags::FORGED | Flags::FOREIGN)
+            || may_be_data
+                && self.tables.may_execute_data
+                && !self.suppose(path, HypothesisKind::CallsKnownFunction))
+    }
+
+    fn object_operation(&mut self, path: &mut Path, op: &ObjectOp) -> Result<(), Infeasible> {
+        match *op {
+            ObjectOp::Check(check) => self.check(path, check)?,
+            ObjectOp::Copy { to, from, size, ref shape } => {
+                let (pointers, length) =
+                    (self.operands(path, to, from)?.0, self.number(path, size)?);
+                match *shape {
+                    CopyShape::Units(unit) => self.copy(path, pointers, length, unit as Bytes)?,
+                    CopyShape::Prefix(_) => self.inherit(path, pointers),
+                }
+            }
+            ObjectOp::Fill { to, ref value, size } => {
+                let (to, length) = (self.evaluate(path, to)?, self.number(path, size)?);
+                match *value {
+                    Filling::Byte(byte) => {
+                        let byte = self.evaluate(path, byte)?;
+                        self.fill_with_byte(path, to, path.state[byte], length)?;
+                    }
+                    Filling::Unmodelled { has_pointers: true, unit, .. } => {
+                        let foreign = |ty| Value::unknown(Flags::FOREIGN, ty);
+                        self.fill(path, to, length, unit as Bytes, foreign)?;
+                    }
+                    Filling::Unmodelled { .. } => {
+                        self.fill(path, to, length, 1, Value::any_number)?
+                    }
+                }
+            }
+            ObjectOp::Query { var, pointer, query } => {
+                let pointer = self.evaluate(path, pointer)?;
+                let answer = self.answer(path, pointer, query).wrap(self.checked.var(var).ty);
+                let slot = path.state.add(Value::range(answer));
+                self.assign(path, var, slot);
+            }
+            ObjectOp::StorageLive(object) => self.declare(path, object),
+            ObjectOp::StorageDead(address) => {
+                if let Some(variable) = slot_of(&self.checked.module, address) {
+                    self.end_scope(path, variable);
+                }
+            }
+            ObjectOp::Close(pointer) => {
+                let slot = self.evaluate(path, pointer)?;
+                let pointer = self.confine(path, slot, HypothesisKind::AccessesKnownObjects);
+                self.release(path, pointer, Traits::ALLOCATED);
+            }
+            ObjectOp::When(cond, ref inner) => match self.truth(path, cond)? {
+                Some(true) => self.transfer(path, inner)?,
+                Some(false) => {}
+                None => self.perhaps(path, Some(cond), inner),
+            },
+            ObjectOp::UnlessSameObject([left, right], ref inner) => {
+                let (operands, _) = self.operands(path, left, right)?;
+                let are_numbers = operands.iter().all(|&it| path.state[it].as_constant().is_some());
+                let is_stray = |&slot: &Slot| {
+                    path.state[slot].as_pointer(self.memory.word).flags.contains(Flags::STRAY)
+                };
+                if !are_numbers
+                    && (operands.iter().any(is_stray)
+                        || !self.have_same_object(&path.state, operands))
+                {
+                    self.perhaps(path, None, inner);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Joins `path` with its successor under `op`, which is executed only if `cond` holds.
+    fn perhaps(&mut self, path: &mut Path, cond: Option<ExprId>, op: &Op) {
+        if let Op::Havoc { var, origin: HavocOrigin::Unmodelled { .. } } = *op
+            && self.read(path, var).is_ok_and(|old| path.state[old].is_number())
+        {
+            // The havoc covers the other case too.
+            _ = self.transfer(path, op);
+            return;
+        }
+        let mut taken = path.clone();
+        if cond.is_none_or(|cond| self.assume(&mut taken, cond, true).is_ok())
+            && self.transfer(&mut taken, op).is_ok()
+        {
+            let variables = Vec::from_iter(taken.state.frame.variables.iter().map(|entry| entry.0));
+            path.state.keep_variables(&variables);
+            path.state = path.state.compacted(usize::MAX);
+            path.state.absorb(&taken.state, Widening::None, &mut self.memory);
+            path.effects = taken.effects;
+        }
+    }
+
+    /// The bounds of the answer to a `query` about the pointer `slot`.
+    fn answer(&mut self, path: &Path, slot: Slot, query: Query) -> Interval {
+        let pointer = path.state[slot].as_pointer(self.memory.word);
+        match query {
+            Query::IsUnknown if pointer.has_object() && !pointer.is_wild() => Interval::constant(0),
+            Query::IsUnknown | Query::IsDevice { .. } | Query::SameObject { .. } => Interval::BOOL,
+            Query::Object => {
+                // That number is the address of the object.
+                self.memory.expose_value(&pointer);
+                Interval::TOP
+            }
+            Query::Offset | Query::Size | Query::DynamicSize | Query::Accessible { .. } => {
+                Interval::TOP
+            }
+        }
+    }
+}

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Tests of the points-to analysis alone.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::Arc;
+
+use algo_absint::Floor;
+use algo_absint::blocks::Functions;
+use algo_pointsto::PointsTo;
+use cfa::{Category, MachineModel, Options, Property, Source};
+use cpa_core::Cx;
+use cpa_core::domain::Cfg;
+use mem_tables::Tables;
+
+/// The declarations that precede each test program, all on one line.
+const PRELUDE: &str = "typedef unsigned long size_t, uintptr_t; int nondet_int(void); \
+    void *malloc(size_t), *calloc(size_t, size_t), *realloc(void *, size_t), free(void *), exit(int), \
+    *memset(void *, int, size_t), *memcpy(void *, const void *, size_t), \
+    *memmove(void *, const void *, size_t); size_t strlen(const char *); \
+    char *strcpy(char *, const char *);";
+
+/// The lines of `text` with an alarm, without and with hypotheses. `None` if the analysis does not
+/// cover the program.
+fn alarms(text: &str) -> Option<[BTreeSet<u32>; 2]> {
+    let faults = Property::of(&Category::DEFAULT).faults;
+    let options = Options { machine: MachineModel::LP64, faults, ..Options::default() };
+    let source = Source { name: "t.c".into(), text: format!("{PRELUDE}{text}") };
+    let loaded = cfa_c::load_module(&[source], &options).unwrap();
+    let checked = loaded.checked();
+    let floor = PointsTo::new(checked, Arc::new(Tables::new(checked)))?;
+    let functions = Functions::new(Cfg::Module(Arc::clone(checked)));
+    let lines = |refuted| {
+        let edges = floor.survey(&Cx::unlimited(), &functions, refuted).ok()?.alarms();
+        Some(edges.into_iter().map(|edge| checked.location(checked.edge(edge).span).line).collect())
+    };
+    let none = BTreeSet::new();
+    Some([lines(None)?, lines(Some(&none))?])
+}
+
+/// The names and texts of the programs in a `folder`, relative to this crate.
+fn programs(folder: &str) -> impl Iterator<Item = (String, String)> {
+    let entries = std::fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join(folder)).unwrap();
+    entries.map(|entry| {
+        let path = entry.unwrap().path();
+        (path.display().to_string(), std::fs::read_to_string(path).unwrap())
+    })
+}
+
+fn lines_ending_with(text: &str, mark: &str) -> BTreeSet<u32> {
+    (1..).zip(text.lines()).filter(|(_, line)| line.ends_with(mark)).map(|it| it.0).collect()
+}
+
+/// Exactly the lines marked `ALARM` or `CONDITIONAL` have an alarm, and only the former under
+/// hypotheses.
+#[test]
+fn alarms_are_at_the_marked_lines() {
+    let mut failures = Vec::new();
+    for (name, text) in programs("tests/it/programs") {
+        let open = lines_ending_with(&text, "// ALARM");
+        let expected = [&open | &lines_ending_with(&text, "// CONDITIONAL"), open];
+        let found = alarms(&text).unwrap();
+        if found != expected {
+            failures.push(format!("{name}: {found:?} instead of {expected:?}"));
+        }
+    }
+    assert!(failures.is_empty(), "{failures:#?}");
+}
+
+/// The programs that were written against the shortcuts of the memory domain fail at their lines
+/// marked `FAULT`.
+#[test]
+fn faults_of_the_memory_domain_have_alarms() {
+    let is_missed = |(_, text): &(String, String)| {
+        alarms(text)
+            .is_some_and(|[found, _]| !lines_ending_with(text, "// FAULT").is_subset(&found))
+    };
+    let missed = programs("../../cpa-memory/tests/it/faults").filter(is_missed);
+    assert_eq!(Vec::from_iter(missed.map(|(name, _)| name)), [""; 0]);
+}

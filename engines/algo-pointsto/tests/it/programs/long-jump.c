@@ -1,0 +1,20 @@
+// The way out by `longjmp` adds neither its result nor its effects to the ordinary return.
+typedef long jmp_buf[25];
+int _setjmp(jmp_buf);
+void longjmp(jmp_buf, int);
+jmp_buf recovery;
+int position, table[4];
+static int *find(void) {
+  if (nondet_int()) { position = 7; longjmp(recovery, 1); }
+  return table;
+}
+int main(void) {
+  position = 1;
+  if (_setjmp(recovery))
+    return table[position]; // ALARM
+  position = 2;
+  // It is not known whether the jump finds its target.
+  int *found = find(); // ALARM
+  *found = 0;
+  return table[position];
+}

@@ -1,0 +1,15 @@
+// A store through what may be a number reaches only exposed objects, and none under a hypothesis.
+struct cell { long tag, value; };
+union { long number; struct cell *cell; } slots[8];
+int exposed[1], hidden[1], table[4];
+uintptr_t hash;
+int main(void) {
+  hash = (uintptr_t)exposed % 101;
+  slots[nondet_int() & 7].cell = malloc(sizeof(struct cell));
+  slots[nondet_int() & 7].number = nondet_int();
+  struct cell *cell = slots[nondet_int() & 7].cell;
+  cell->tag = 9; // ALARM
+  cell->value = 9; // CONDITIONAL
+  table[hidden[0]] = 1;
+  return table[exposed[0]]; // CONDITIONAL
+}
