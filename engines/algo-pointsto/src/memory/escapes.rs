@@ -21,7 +21,7 @@ const MAX_TARGETS: usize = 1000;
 
 /// After so many visits of fields, all allocated objects escape. From then on, the cost of the
 /// analysis is about linear in the size of the program.
-const MAX_WORK: usize = 20_000_000;
+const MAX_WORK: usize = 5_000_000;
 
 #[derive(Default)]
 pub(super) struct Escapes {
