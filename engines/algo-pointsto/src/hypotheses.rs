@@ -157,6 +157,10 @@ impl Solver<'_> {
         if pointer.before >= -start && pointer.room >= end {
             return Ok(());
         }
+        // Whether a new object is large enough is just what the checks of its first accesses ask.
+        if self.exprs.vars(id).iter().any(|var| self.syntax.new_objects.contains(var)) {
+            return Ok(());
+        }
         let whole = self.fitting(pointer, start, end, false);
         if whole.may_have_object() && self.suppose(path, HypothesisKind::WithinStructure(member)) {
             self.refine(&mut path.state, address.base, whole)?;

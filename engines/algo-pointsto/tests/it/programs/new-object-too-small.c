@@ -1,0 +1,12 @@
+// No hypothesis says that a new object is large enough. One may say so of an object from elsewhere.
+struct pair { long first, second; } *pairs[2];
+static void *allocate(size_t size) { void *p = malloc(size); if (!p) exit(1); return p; }
+int main(void) {
+  struct pair *new = allocate(nondet_int() & 31);
+  pairs[nondet_int() & 1] = new;
+  new->first = 1; // ALARM
+  new->second = 2; // ALARM
+  struct pair *old = pairs[nondet_int() & 1];
+  old->first = 3; // ALARM
+  old->second = 4; // CONDITIONAL
+}
