@@ -56,8 +56,10 @@ impl Solver<'_> {
             && (pointer.before < -start
                 || i128::from(pointer.room) < i128::from(start) + bytes.high);
         let bounds = if is_write { Fault::OutOfBoundsWrite } else { Fault::OutOfBoundsRead };
-        let alarms: [(bool, &[Fault], Cause); 5] = [
+        let alarms: [(bool, &[Fault], Cause); 6] = [
             (!pointer.has_object(), &NO_OBJECT, Cause::Null),
+            // Memory that no object describes may have been unmapped or protected meanwhile.
+            (dangles && pointer.is_wild(), &[Fault::UnknownPointer], Cause::Lifetime),
             (dangles && may_have(Traits::ALLOCATED), &[Fault::UseAfterFree], Cause::Lifetime),
             (dangles && may_have(Traits::STACK), &[Fault::UseAfterScope], Cause::Lifetime),
             (is_constant, &[Fault::WriteToConstant], Cause::SeveralObjects),
