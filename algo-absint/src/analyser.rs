@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use cfa::{NodeId, PointId, Program};
 use cfa_replay::Concretisation;
-use cpa_core::domain::{Cfg, Forkable, Interpretable, Persistent};
+use cpa_core::domain::{Cfg, Detail, Forkable, Interpretable, Persistent};
 use cpa_core::{Cx, Invariants, Stop, Workers};
 
 use rustc_hash::FxHashSet;
@@ -327,6 +327,9 @@ impl Analyser<dyn AnyDomain> {
         precision: Precision,
         request: &Request,
     ) -> Result<Exports, Stop> {
+        if !self.domain.benefits_from(precision.detail) {
+            return Ok(Exports::nothing());
+        }
         if let (Extent::OpenResumed, Some(resume), Some(fixpoint)) =
             (precision.extent, self.resume, self.fixpoint.take())
         {
@@ -373,7 +376,10 @@ impl Analyser<dyn AnyDomain> {
     ) -> Result<Exports, Stop> {
         let is_modular = precision.extent == Extent::Modular;
         let result = self.run_solver(cx, &mut solver, precision, request);
-        if !self.domain.is_valid() {
+        // A program with too many shapes is left to the other passes.
+        let has_many_shapes =
+            precision.detail == Detail::Shapes && matches!(result, Err(Stop::GaveUp(_)));
+        if !self.domain.is_valid() || has_many_shapes {
             return cx.check().map(|()| Exports::nothing());
         }
         if !is_modular {

@@ -8,6 +8,7 @@ use cpa_core::domain::Cfg;
 
 use crate::Extent;
 use crate::erased::State;
+use crate::findings::SummaryAlarms;
 use crate::iterator::Pass;
 
 /// The maximum depth of the call stack at which a call is still followed into its callee.
@@ -53,7 +54,16 @@ impl Pass<'_> {
     /// active call must be that on `edge`.
     fn exits(&mut self, edge: EdgeId, func: FuncId, mut caller: State) -> Result<Vec<State>, Stop> {
         let is_model = self.cfg.is_model(func);
-        if is_model && let Some(exits) = self.domain.apply_model(func, &caller) {
+        let mut alarms = SummaryAlarms::default();
+        if is_model && let Some(exits) = self.domain.apply_model(func, &caller, &mut alarms) {
+            if !alarms.0.is_empty() {
+                for replaced in self.functions.calls.reachable([func]) {
+                    if self.cfg.is_model(replaced) {
+                        self.raise_within(&self.functions.body(replaced).blocks, &alarms);
+                    }
+                }
+            }
+
             self.log.replaced.insert(func);
             return Ok(exits);
         }

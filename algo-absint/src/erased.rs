@@ -11,7 +11,7 @@ use std::any::Any;
 use cfa::{EdgeId, ExprId, Exprs, Fault, FuncId, NodeId, Span, Step, VarId};
 use cpa_core::PartitionKey;
 use cpa_core::domain::{
-    Call, Calls, Detail, Domain, Env, Interpretable, Level, Passes, Unit, Unknowns,
+    Alarms, Call, Calls, Detail, Domain, Env, Interpretable, Level, Passes, Unit, Unknowns,
 };
 
 pub(crate) use self::values::{Context, State, Summary};
@@ -39,11 +39,17 @@ pub(crate) trait AnyDomain: Any {
     fn begin_pass(&mut self, is_modular: bool);
     fn set_detail(&mut self, detail: Detail);
     fn unknowns(&mut self) -> Option<&mut dyn Unknowns>;
-    fn apply_loop(&mut self, head: NodeId, entry: &State) -> Option<Vec<State>>;
+    fn apply_loop(
+        &mut self,
+        head: NodeId,
+        entry: &State,
+        alarms: &mut dyn Alarms,
+    ) -> Option<Vec<State>>;
     fn collect_garbage(&mut self, state: &mut State, is_forced: bool);
     fn may_subsume(&mut self, general: &State, specific: &State) -> bool;
     fn work(&self) -> u64;
     fn is_valid(&self) -> bool;
+    fn benefits_from(&self, detail: Detail) -> bool;
     fn decides(&self, fault: Fault) -> bool;
     fn conditions(&self, state: &State, func: FuncId, exprs: &mut Exprs) -> Vec<ExprId>;
     fn describe(&mut self, states: &[&State], place: Span) -> Vec<String>;
@@ -72,7 +78,12 @@ pub(crate) trait AnyDomain: Any {
     fn expand(&mut self, call: Call, caller: State, entry: &State, summary: &Summary)
     -> Vec<State>;
     fn skip(&mut self, func: FuncId, caller: &mut State);
-    fn apply_model(&mut self, func: FuncId, caller: &State) -> Option<Vec<State>>;
+    fn apply_model(
+        &mut self,
+        func: FuncId,
+        caller: &State,
+        alarms: &mut dyn Alarms,
+    ) -> Option<Vec<State>>;
     fn is_allocator(&self, func: FuncId) -> bool;
     fn entered_from_outside(&self) -> Vec<FuncId>;
 }
@@ -149,8 +160,13 @@ impl<D: Interpretable> AnyDomain for D {
         Passes::unknowns(self)
     }
 
-    fn apply_loop(&mut self, head: NodeId, entry: &State) -> Option<Vec<State>> {
-        Passes::apply_loop(self, head, entry.get::<D>()).map(State::new_all::<D>)
+    fn apply_loop(
+        &mut self,
+        head: NodeId,
+        entry: &State,
+        alarms: &mut dyn Alarms,
+    ) -> Option<Vec<State>> {
+        Passes::apply_loop(self, head, entry.get::<D>(), alarms).map(State::new_all::<D>)
     }
 
     fn collect_garbage(&mut self, state: &mut State, is_forced: bool) {
@@ -163,6 +179,10 @@ impl<D: Interpretable> AnyDomain for D {
 
     fn work(&self) -> u64 {
         Passes::work(self)
+    }
+
+    fn benefits_from(&self, detail: Detail) -> bool {
+        Passes::benefits_from(self, detail)
     }
 
     fn is_valid(&self) -> bool {
@@ -262,8 +282,13 @@ impl<D: Interpretable> AnyDomain for D {
         Calls::skip(self, func, caller.get_mut::<D>());
     }
 
-    fn apply_model(&mut self, func: FuncId, caller: &State) -> Option<Vec<State>> {
-        Calls::apply_model(self, func, caller.get::<D>()).map(State::new_all::<D>)
+    fn apply_model(
+        &mut self,
+        func: FuncId,
+        caller: &State,
+        alarms: &mut dyn Alarms,
+    ) -> Option<Vec<State>> {
+        Calls::apply_model(self, func, caller.get::<D>(), alarms).map(State::new_all::<D>)
     }
 
     fn is_allocator(&self, func: FuncId) -> bool {

@@ -8,7 +8,7 @@ use cfa::{
     Span, Subject,
 };
 use cfa_analysis::Interference;
-use cpa_core::domain::{Alarms, Cause, Cfg, Known, Loss};
+use cpa_core::domain::{Alarms, Cause, Cfg, Known, Loss, Origin};
 use fixedbitset::FixedBitSet;
 use itertools::Itertools;
 use numeric::Interval;
@@ -133,6 +133,12 @@ fn describe(known: Known, checked: &CheckedModule) -> String {
                 Loss::Uninitialised => "may be uninitialised or derived from null",
                 Loss::Released => "may dangle",
                 Loss::Unknown => "is not known",
+                Loss::Leaked => {
+                    return format!(
+                        "the {} may be lost",
+                        Origin::Allocated(edge).describe(checked)
+                    );
+                }
             };
             let place = checked.location(checked.edge(edge).span);
             format!("the pointer {what} since {place}")
@@ -260,6 +266,20 @@ impl Log {
         let failing_first = calls.iter().map(status).sorted_by_key(|call| call.is_proved);
         let distinct = failing_first.unique_by(|call| call.span);
         distinct.sorted_by_key(|call| (call.span.file, call.span.start)).collect()
+    }
+}
+
+/// The alarms that the summary of a loop or of a library model raises. They belong to no single edge.
+#[derive(Default)]
+pub(crate) struct SummaryAlarms(pub(crate) Vec<(Fault, Cause, Known)>);
+
+impl Alarms for SummaryAlarms {
+    fn is_guarded(&self, _: Fault) -> bool {
+        false
+    }
+
+    fn raise(&mut self, fault: Fault, cause: Cause, known: Known) {
+        self.0.push((fault, cause, known));
     }
 }
 

@@ -342,6 +342,7 @@ impl Fixpoint<'_, '_> {
                 states = pass.without_leaving_states(body, &self.blocks, states, &mut exits)?;
                 bypasses_head = states.len() < count;
             }
+            pass.abstract_shapes(&mut states);
             let joined = pass.join_by_key(states, Level::Modes);
             arrivals.extend(joined.into_iter().map(|state| Arrival {
                 head,

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Which functions are small enough to be analysed in the states of their callers.
 
-use cfa::{EdgeId, FuncId, FunctionRole, Op};
+use cfa::objects::Check;
+use cfa::{EdgeId, FuncId, FunctionRole, ObjectOp, Op};
 use rustc_hash::FxHashMap;
 
 use crate::iterator::Pass;
@@ -24,6 +25,12 @@ const SMALL_MODEL: u64 = 60;
 /// The estimated steps of functions with their inlined callees, for each
 /// [limit on inlining](crate::Precision::inlined).
 pub(crate) type Costs = FxHashMap<(FuncId, u64), u64>;
+
+/// Whether `op` adds to the estimate. A check of initialisation does not, so that it changes no other
+/// proof.
+fn is_counted(op: &Op) -> bool {
+    *op != Op::Skip && !matches!(op.as_object(), Some(ObjectOp::Check(Check::Initialised(_))))
+}
 
 impl Pass<'_> {
     /// Whether the call of `func` on `edge`, which is the innermost active call, is inlined.
@@ -83,7 +90,7 @@ impl Pass<'_> {
             let depth =
                 std::iter::successors(block.parent, |&head| body.blocks[head].parent).count();
             let mut own =
-                1 + block.edges.iter().filter(|&&at| cfg.edge(at).op != Op::Skip).count() as u64;
+                1 + block.edges.iter().filter(|&&at| is_counted(&cfg.edge(at).op)).count() as u64;
             if let Some(&Op::Call { callee, .. }) = block.edges.last().map(|&at| &cfg.edge(at).op) {
                 own += self.cost_of_call(callee);
             }

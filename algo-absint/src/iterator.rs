@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use cfa::{EdgeId, NodeId, Op, Step};
-use cpa_core::domain::{Cfg, Env, Level};
+use cpa_core::domain::{Cfg, Detail, Env, Level};
 use cpa_core::{Cx, PartitionKey, Stop};
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashSet};
@@ -16,7 +16,7 @@ use crate::Precision;
 use crate::blocks::{Block, Body, Functions, Position};
 use crate::calls::user_call;
 use crate::erased::{AnyDomain, State};
-use crate::findings::{Findings, Log, Recorder, Visit};
+use crate::findings::{Findings, Log, Recorder, SummaryAlarms, Visit};
 use crate::solver::Solver;
 
 /// The pseudo-position under which a frontier collects the states that return from the function.
@@ -109,6 +109,15 @@ impl<'p> Pass<'p> {
         work(self.domain, &mut Env { calls: &self.calls, alarms: recorder });
     }
 
+    /// Raises the `alarms` of a summary at each edge of the `blocks` that it replaces.
+    pub(crate) fn raise_within(&mut self, blocks: &[Block], alarms: &SummaryAlarms) {
+        for &(fault, cause, known) in &alarms.0 {
+            for &edge in blocks.iter().flat_map(|block| &block.edges) {
+                self.at(edge, |_, env| env.alarms.raise(fault, cause, known));
+            }
+        }
+    }
+
     /// Moves states along a step, and appends their successors to `next`.
     pub(crate) fn post(
         &mut self,
@@ -131,6 +140,14 @@ impl<'p> Pass<'p> {
             groups.entry(self.domain.key(&state, level)).or_default().push(state);
         }
         groups.into_values().filter_map(|group| self.join_all(group)).collect()
+    }
+
+    /// Lets the domain abstract the heaps of `states` at the head of a loop, if their shapes are among
+    /// their keys. Otherwise each iteration might have a new key.
+    pub(crate) fn abstract_shapes(&mut self, states: &mut [State]) {
+        if self.precision.detail == Detail::Shapes {
+            states.iter_mut().for_each(|state| self.domain.collect_garbage(state, true));
+        }
     }
 
     /// Joins states with equal keys, at ever coarser levels until few enough are left.
@@ -352,11 +369,16 @@ impl<'p> Pass<'p> {
             return states;
         }
         let mut exits = Vec::new();
+        let mut alarms = SummaryAlarms::default();
         let count = states.len();
         states.retain(|state| {
-            self.domain.apply_loop(own[0].node, state).map(|it| exits.extend(it)).is_none()
+            self.domain
+                .apply_loop(own[0].node, state, &mut alarms)
+                .map(|it| exits.extend(it))
+                .is_none()
         });
         if states.len() < count {
+            self.raise_within(own, &alarms);
             self.log.summarised.extend(own.iter().map(|block| block.node));
             own.iter().for_each(|block| self.log.reach(block.node, block.edges.len()));
             let mut successors = own.iter().flat_map(|block| &block.successors);
@@ -390,7 +412,8 @@ impl<'p> Pass<'p> {
         // Jumps may enter it anywhere.
         self.sweep(body, blocks.start + 1..blocks.end, frontier)?;
         let states = frontier.remove(&blocks.start).unwrap_or_default();
-        let states = self.summarise_loop(body, &blocks, states, frontier);
+        let mut states = self.summarise_loop(body, &blocks, states, frontier);
+        self.abstract_shapes(&mut states);
         let mut states = self.merge(states);
         let Precision { peeled, unrolled, unrolling_steps, .. } =
             self.precision_of_loop(&body.blocks[blocks.clone()]);

@@ -130,6 +130,21 @@ const MODES: Precision = Precision {
     ..PRECISE
 };
 
+/// All calls inlined, and an invariant for each shape of the heap. Only a small program stays within
+/// its steps.
+const SHAPES: Precision = Precision {
+    name: "shapes",
+    inlined: u64::MAX,
+    inlining_depth: usize::MAX,
+    paths: 2,
+    detail: Detail::Shapes,
+    nesting: Nesting::Nested,
+    delay: 1,
+    reused_loop: u64::MAX,
+    max_steps: 1_000_000,
+    ..MODES
+};
+
 /// Unrolled loops, and paths that are not joined.
 const PATHS: Precision = Precision {
     name: "paths",
@@ -148,7 +163,8 @@ const PATHS: Precision = Precision {
 };
 
 /// Precisions of increasing cost. A later one does not always prove what an earlier one does.
-pub const PRECISIONS: [Precision; 6] = [MODULAR, COARSE, PRECISE, OPEN_FUNCTIONS, MODES, PATHS];
+pub const PRECISIONS: [Precision; 7] =
+    [MODULAR, COARSE, PRECISE, OPEN_FUNCTIONS, SHAPES, MODES, PATHS];
 
 /// A precision for small programs, which inlines each function that is not recursive.
 pub const INLINING: Precision = Precision {

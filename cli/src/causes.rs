@@ -65,6 +65,14 @@ causes! {
         "compare the range with what the code relies on. Test the bound in the code, or assert it \
          where it is established, which leaves one line to review. --unwind N searches \
          the short executions for a counterexample.";
+    UNINITIALISED: "uninitialised", "a value may not have been written",
+        "review the paths from the declaration or allocation to the use. An initialiser, or calloc \
+         in place of malloc, settles it.";
+    LEAK: "leak", "an object on the heap may be lost",
+        "review the paths from the allocation that --list-open names. If allocations cannot fail, \
+         pass --no-malloc-may-fail.";
+    ALIGNMENT: "alignment", "an address may not be aligned for its type",
+        "review the cast that yields the pointer. memcpy reads and writes at any address.";
     REACHABLE: "reachable", "an assertion or error call is not excluded",
         "verify its function alone with --function NAME, or assert the precondition that it \
          relies on in its callers.";
@@ -175,6 +183,9 @@ pub(crate) fn of_alarm(alarm: AlarmCause) -> Option<&'static Cause> {
         AlarmCause::Range => Some(&RANGE),
         AlarmCause::Null => Some(&NULL),
         AlarmCause::Lifetime => Some(&LIFETIME),
+        AlarmCause::Uninitialised => Some(&UNINITIALISED),
+        AlarmCause::Leak => Some(&LEAK),
+        AlarmCause::Alignment => Some(&ALIGNMENT),
         AlarmCause::SeveralObjects => Some(&SEVERAL_OBJECTS),
         AlarmCause::UnknownObject => Some(&UNKNOWN_OBJECT),
         AlarmCause::Reachable => Some(&REACHABLE),

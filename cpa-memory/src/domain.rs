@@ -8,7 +8,7 @@ use cfa::{
 };
 use cfa_analysis::Damage;
 use cpa_core::PartitionKey;
-use cpa_core::domain::{Cfg, Detail, Domain, Env, Level, Passes, Unknowns};
+use cpa_core::domain::{Alarms, Cfg, Detail, Domain, Env, Level, Passes, Unknowns};
 use mem_numbers::form::Form;
 use mem_numbers::generalisation::Purpose;
 use mem_numbers::numbers::Infeasible;
@@ -120,10 +120,9 @@ impl MemoryDomain {
     ) -> Result<State, Infeasible> {
         let mut frame = Frame::with_capacity(args.len());
         for (&param, &arg) in self.cfg.func(func).params.iter().zip(args) {
-            frame.push((
-                param,
-                Value { ty: self.cfg.var(param).ty, ..state.evaluate(&mut self.heap, arg)? },
-            ));
+            let is_initialised = state.is_initialised(&mut self.heap, arg)?;
+            let value = state.evaluate(&mut self.heap, arg)?;
+            frame.push((param, Value { ty: self.cfg.var(param).ty, is_initialised, ..value }));
         }
         frame.sort_unstable_by_key(|entry| entry.0);
         state.frames.push(frame);
@@ -317,6 +316,7 @@ impl Domain for MemoryDomain {
         PartitionKey::of((
             self.outcome(state, is_void),
             state.modes(heap, level),
+            state.shape(heap),
             features,
             has_read_zero,
             has_stored_null,
@@ -326,7 +326,11 @@ impl Domain for MemoryDomain {
     }
 
     fn forget_dead(&self, state: &mut State, _: FuncId, live: &[VarId]) {
-        state.frame_mut().retain(|entry| live.binary_search(&entry.0).is_ok());
+        if self.heap.tracks_shapes() {
+            state.forget_dead_but_roots(&self.heap, live);
+        } else {
+            state.frame_mut().retain(|entry| live.binary_search(&entry.0).is_ok());
+        }
     }
 }
 
@@ -337,6 +341,9 @@ impl Passes for MemoryDomain {
 
     fn collect_garbage(&mut self, state: &mut State, is_forced: bool) {
         if is_forced {
+            if self.heap.tracks_shapes() {
+                state.fold(&mut self.heap);
+            }
             state.evict_library_cells(&mut self.heap);
             state.remove_vacuous_cells();
             // Otherwise what a widening adds to such a cell would count as written.
@@ -387,16 +394,31 @@ impl Passes for MemoryDomain {
                 _ => cfa::threads::is_checked(fault),
             };
         }
-        !fault.is_leak() && fault != Fault::UninitializedRead
+        match fault {
+            Fault::UninitializedRead => self.heap.tables.checks_initialisation,
+            _ if fault.is_leak() => self.heap.tables.checks_leaks && self.heap.has_fields(),
+            _ => true,
+        }
+    }
+
+    fn benefits_from(&self, detail: Detail) -> bool {
+        detail < Detail::Shapes
+            || self.layers.contains(Layers::FIELDS | Layers::OWNERSHIP)
+                && crate::shapes::suit(&self.heap)
     }
 
     fn unknowns(&mut self) -> Option<&mut dyn Unknowns> {
         Some(&mut self.heap)
     }
 
-    fn apply_loop(&mut self, head: NodeId, entry: &State) -> Option<Vec<State>> {
+    fn apply_loop(
+        &mut self,
+        head: NodeId,
+        entry: &State,
+        alarms: &mut dyn Alarms,
+    ) -> Option<Vec<State>> {
         let &scan = self.heap.tables.scans.get(&head)?;
-        self.exits_of_scan(scan, entry)
+        self.exits_of_scan(scan, entry, alarms)
     }
 
     fn conditions(&self, state: &State, func: FuncId, exprs: &mut Exprs) -> Vec<ExprId> {

@@ -27,6 +27,7 @@ impl State {
         };
         for object in &mut view.objects {
             (object.sharing, object.pending) = (Sharing::Shared, None);
+            object.must_be_freed = false;
         }
         if heap.tables.interference.at_worst() != Damage::None {
             // Other code may have changed memory since the last step.

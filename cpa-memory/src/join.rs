@@ -7,6 +7,8 @@
 //! another one if their join is equal to it.
 
 mod guesses;
+mod prefixes;
+mod shapes;
 
 use cfa::BinOp;
 use cpa_core::domain::Detail;
@@ -19,7 +21,9 @@ use mem_values::targets::Class;
 use numeric::Interval;
 use steps::Cost;
 
+use self::shapes::MatchedRange;
 use crate::cells::joined_segments;
+
 use crate::concurrency::Ghost;
 use crate::state::{Cell, Frame, Object, ObjectIndex, Operation, Pending, Sharing, State, Value};
 
@@ -70,6 +74,7 @@ struct Join<'a> {
     pairs: Vec<[Side; 2]>,
     objects: Vec<Object>,
     matches: Vec<Match>,
+    ranges: Vec<MatchedRange>,
 }
 
 impl State {
@@ -77,8 +82,12 @@ impl State {
     /// the operands.
     pub(crate) fn join(heap: &mut Heap, mut sides: [&mut Self; 2], purpose: Purpose) -> Self {
         steps::charge(Cost::HEAP_JOIN, 1 + sides[0].objects.len() + sides[0].cells.len());
+        let [first, second] = &mut sides;
+        if !purpose.is_interface() {
+            first.adopt_arrays(heap, second);
+            second.adopt_arrays(heap, first);
+        }
         if heap.detail >= Detail::Modes && heap.has_fields() && !purpose.is_interface() {
-            let [first, second] = &mut sides;
             second.adopt_cells(heap, first);
             if matches!(purpose, Purpose::Merge | Purpose::Widen(..LAST_NEW_CELL)) {
                 first.adopt_cells(heap, second);
@@ -98,19 +107,22 @@ impl State {
             pairs: Vec::with_capacity(a.objects.len() + 4),
             objects: Vec::with_capacity(a.objects.len() + 4),
             matches: Vec::with_capacity(a.cells.len()),
+            ranges: Vec::new(),
         };
         let frames: Vec<Frame> = (0..a.frames.len()).map(|depth| join.frame(depth)).collect();
         let ghosts = join.ghosts();
         join.cells();
         let segments = joined_segments([a, b], purpose, &mut join.forms);
         let operations = join.operations();
-        let guesses = join.guesses(&frames, &segments);
-        let Join { forms, pairs, objects, mut matches, .. } = join;
+        let prefixes = join.prefixes();
+        let guesses = join.guesses(&frames, &segments, &prefixes);
+        let Join { forms, pairs, objects, mut matches, ranges, .. } = join;
         let mut result = Self {
             unit: a.unit,
             frames,
             objects,
             segments,
+            prefixes,
             operations,
             numbers: forms.finish(&guesses),
             ..Self::empty(0)
@@ -119,7 +131,15 @@ impl State {
             acquire_alike(heap, &mut sides, &pairs);
         }
         let earlier = [0, 1].map(|side| sides[side].segments.clone());
+        if heap.tracks_shapes() {
+            result.shapes = shapes::reconcile(heap, &mut sides, &ranges);
+        }
         reconcile(heap, &mut sides, &pairs, &matches);
+        for (side, state) in sides.iter_mut().enumerate() {
+            state.lose_objects_but(heap, |index| {
+                pairs.iter().any(|pair| pair[side].index() == Some(index))
+            });
+        }
         for (side, earlier) in sides.iter().zip(earlier) {
             result.weaken_segments_like(&earlier, &side.segments);
         }
@@ -212,6 +232,7 @@ pub(crate) fn effort(heap: &Heap) -> Effort {
         Detail::Coarse => Effort::LOW,
         Detail::Full => Effort::MEDIUM,
         Detail::Modes | Detail::Conditions => Effort::HIGH,
+        Detail::Shapes => Effort::GROWING,
     }
 }
 
@@ -407,13 +428,17 @@ impl Join<'_> {
     /// value that is missing in one operand.
     fn value(&mut self, values: [Option<Value>; 2], otherwise: Side) -> Value {
         let ty = values[0].or(values[1]).expect("one side has a value").ty;
+        let is_initialised = values
+            .iter()
+            .all(|value| value.map_or(otherwise == Side::Absent, |it| it.is_initialised));
         let is_number = values.iter().flatten().all(|value| value.object.is_none());
         if is_number && (otherwise == Side::Absent || !values.contains(&None)) {
             // A cell may have been written with the other signedness.
             let types = values.map(|value| value.map_or(ty, |value| value.ty));
             let limits = Interval::of_type(types[0]).join(Interval::of_type(types[1]));
             let forms = values.map(|value| value.map(|value| value.form));
-            return Value::number(self.forms.form(forms, limits, Witness::Least), ty);
+            let form = self.forms.form(forms, limits, Witness::Least);
+            return Value { is_initialised, ..Value::number(form, ty) };
         }
         let index = self.pair(values, otherwise);
         let pair = self.pairs[index.index()];
@@ -430,7 +455,7 @@ impl Join<'_> {
             [a, b] => self.forms.offset([a.flatten(), b.flatten()]),
         };
         let is_displaced = values.iter().flatten().any(|value| value.is_displaced);
-        Value { is_displaced, ..Value::pointer(index, form, ty) }
+        Value { is_displaced, is_initialised, ..Value::pointer(index, form, ty) }
     }
 
     /// Whether the anchor of `object` may point into an object in operand `side` of the join.
@@ -452,6 +477,9 @@ impl Join<'_> {
         let is_moved = match objects {
             [Some(a), Some(b)] if a.declared.is_some() && a.declared == b.declared => {
                 self.purpose.is_interface() && deltas[0] != deltas[1]
+            }
+            [Some(a), Some(b)] if self.heap.tracks_shapes() && a.is_private() && b.is_private() => {
+                false
             }
             [Some(a), Some(b)] => {
                 let classes = [a, b].map(|object| self.heap.sets.only_class(object.targets));
@@ -539,6 +567,7 @@ impl Join<'_> {
                     result.provenance.field = result.provenance.field.or(object.provenance.field);
                     result.provenance.cause = result.provenance.cause.or(object.provenance.cause);
                     result.is_conditional |= object.is_conditional;
+                    result.must_be_freed |= object.must_be_freed;
                     classes[side] = object.declared;
                     if !object.targets.is_empty() {
                         targets[side] = if shift == Form::ZERO {
@@ -602,7 +631,13 @@ impl Join<'_> {
                     && (b.find_cell(other, &cell.offset, cell.value.bytes()).is_some()
                         || !self.purpose.is_interface() && cell.offset.as_constant().is_none())
             };
-            if (is_string || a.cells.iter().any(is_shared))
+            let has_element =
+                |cell: &Cell| cell.object == index && a.element_stride(self.heap, cell).is_some();
+            let has_array = a.ranges_of(index).next().is_some()
+                || a.cells.iter().any(has_element)
+                || a.prefixes.iter().any(|it| it.object == index)
+                || self.takes_new_prefixes() && b.prefixes.iter().any(|it| it.object == other);
+            if (is_string || has_array || a.cells.iter().any(is_shared))
                 && !self.objects.iter().any(|known| known.declared == object.declared)
             {
                 self.add_pair(
@@ -617,6 +652,9 @@ impl Join<'_> {
             let is_constant = constant < self.pairs.len();
             let done = if is_constant { &mut constant } else { &mut variable };
             self.match_cells(ObjectIndex(*done as u32), is_constant);
+            if is_constant {
+                self.match_shapes(ObjectIndex(*done as u32));
+            }
             *done += 1;
         }
         if matches!(self.purpose, Purpose::Merge | Purpose::Widen(0)) {
@@ -741,7 +779,10 @@ impl Join<'_> {
                     .iter()
                     .any(|it| it.cell.object == object && it.positions[side] == Some(at))
             };
-            if is_constant && offset.as_constant().is_none() || !is_constant && is_matched() {
+            if is_constant && offset.as_constant().is_none()
+                || !is_constant && is_matched()
+                || state.element_stride(self.heap, cell).is_some()
+            {
                 continue;
             }
             let (mut positions, mut values) = ([None; 2], [None; 2]);
@@ -763,7 +804,10 @@ impl Join<'_> {
                     offset = general;
                     Some(found)
                 });
-                let Some(found) = found else { continue };
+                let is_element = |&at: &usize| {
+                    self.sides[1].element_stride(self.heap, &self.sides[1].cells[at]).is_some()
+                };
+                let Some(found) = found.filter(|at| !is_element(at)) else { continue };
                 (positions[1], values[1]) = (Some(found), Some(self.sides[1].cells[found].value));
             }
             let value = self.value(values, Side::Absent);

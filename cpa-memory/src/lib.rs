@@ -44,6 +44,9 @@
 //! | `scalars` | numbers and pointers: the evaluator, conditions and the checks |
 //! | `cells` | loads and stores; copies and fills; the written prefixes of arrays; the ends of strings |
 //! | `fields` | invariants of fields and between two fields; tags; ownership; lifetimes; arenas |
+//! | `initialisation` | which values, fields and parts of arrays have been written |
+//! | `leaks` | the objects that must still be freed |
+//! | `shapes` | arrays, lists and trees that own their elements |
 //! | `concurrency` | threads, tasks and handlers |
 //!
 //! | Other modules | Contents |
@@ -64,12 +67,15 @@ mod export;
 mod fields;
 mod forks;
 mod hypotheses;
+mod initialisation;
 mod join;
 mod keys;
+mod leaks;
 mod membership;
 mod modes;
 mod saved;
 mod scalars;
+mod shapes;
 mod state;
 mod transfer;
 mod unanalysed;

@@ -20,6 +20,7 @@ use mem_values::templates::{Bound, Compared, Relation};
 use numeric::Interval;
 
 use crate::MemoryDomain;
+use crate::shapes::Shapes;
 use crate::state::{Cell, Frame, Object, ObjectIndex, State, Value};
 
 /// The maximum number of elements of a concrete array that the self-check compares with the
@@ -71,7 +72,12 @@ impl Concretisation for MemoryDomain {
         membership.cells()?;
         membership.terminators()?;
         membership.segments()?;
-        if self.heap.has_fields() { membership.fields() } else { Ok(()) }
+        // The fields describe neither the ranges nor the pointers of folded objects.
+        if self.heap.has_fields() && state.shapes == Shapes::default() {
+            membership.fields()
+        } else {
+            Ok(())
+        }
     }
 
     fn size(&self, state: &State) -> usize {

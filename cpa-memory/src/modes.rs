@@ -10,6 +10,7 @@
 
 use cfa::VarId;
 use cpa_core::domain::{Detail, Level};
+use mem_numbers::form::Form;
 use mem_tables::Role;
 use mem_unknowns::Heap;
 use mem_values::flags::Flags;
@@ -60,7 +61,7 @@ impl State {
                 modes.push((selector, constant));
             }
         }
-        if heap.detail >= Detail::Conditions {
+        if heap.detail == Detail::Conditions {
             modes.extend(self.known_truths(heap));
         }
         modes.sort_unstable();
@@ -90,7 +91,7 @@ impl State {
         let known = match (heap.tables.roles[var.index()], self.only_value(value)) {
             (Role::Subject | Role::Selector, Some(_)) => &mut heap.selectors,
             (Role::Condition, None)
-                if heap.detail >= Detail::Conditions
+                if heap.detail == Detail::Conditions
                     && self.pointer_flags(&value).contains(Flags::ZERO) =>
             {
                 &mut heap.conditions
@@ -138,7 +139,7 @@ impl State {
         let with_value = |constant| {
             let mut state = self.clone();
             state.numbers.assume_within(&value.form, Interval::constant(constant)).ok()?;
-            state.set_local(var, Value::constant(constant, value.ty));
+            state.set_local(var, Value { form: Form::constant(constant), ..value });
             Some(state)
         };
         (1..MAX_STRIDES)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The layer of scalars: numbers and pointers, the one evaluator of expressions, and the checks.
 
+mod alignment;
 mod anonymous;
 mod checks;
 mod conditions;

@@ -3,6 +3,7 @@
 
 use cfa::{BinOp, EdgeId, IntTy, MARGIN, VarId};
 use cpa_core::domain::Unit;
+use itertools::Itertools;
 use mem_numbers::form::Form;
 use mem_numbers::numbers::{FAR, HUGE, Infeasible, Numbers, Range};
 use mem_unknowns::{Heap, Kind};
@@ -15,6 +16,8 @@ use serde::{Deserialize, Serialize};
 use crate::cells::Segment;
 use crate::concurrency::ThreadState;
 use crate::fields::Claim;
+use crate::initialisation::Prefix;
+use crate::shapes::Shapes;
 
 /// An index into the objects of one state.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -36,11 +39,14 @@ pub(crate) struct Value {
     /// Whether an offset was added while the pointer may have had no object. A null anchor then
     /// does not imply that the value is null.
     pub(crate) is_displaced: bool,
+    /// Whether all bits of the value have certainly been written. An operation that makes a value
+    /// must set this, and does so only if initialisation is checked.
+    pub(crate) is_initialised: bool,
 }
 
 impl Value {
     pub(crate) fn number(form: Form, ty: IntTy) -> Self {
-        Self { object: None, form, ty, is_displaced: false }
+        Self { object: None, form, ty, is_displaced: false, is_initialised: false }
     }
 
     pub(crate) fn constant(value: i128, ty: IntTy) -> Self {
@@ -53,6 +59,11 @@ impl Value {
 
     pub(crate) fn as_constant(&self) -> Option<i128> {
         self.form.as_constant().filter(|_| self.object.is_none()).map(|value| self.ty.wrap(value))
+    }
+
+    /// Whether both values are the same number or pointer, initialised or not.
+    pub(crate) fn is_same(&self, other: &Self) -> bool {
+        *self == Self { is_initialised: self.is_initialised, ..*other }
     }
 
     pub(crate) fn bytes(&self) -> i64 {
@@ -103,6 +114,9 @@ pub(crate) struct Object {
     pub(crate) sharing: Sharing,
     /// For a heap object, whether no owning field points to it; see the module `ownership`.
     pub(crate) is_unowned: bool,
+    /// Whether the object may be a live one on the heap that nothing else accounts for; see the module
+    /// `leaks`.
+    pub(crate) must_be_freed: bool,
     /// Whether the object is known only from a cell of another object that may not exist. The
     /// object and its cells then say nothing about executions in which the other object is missing.
     pub(crate) is_conditional: bool,
@@ -140,6 +154,7 @@ impl Object {
             declared: None,
             sharing: Sharing::Shared,
             is_unowned: false,
+            must_be_freed: false,
             is_conditional: false,
             pending: None,
             provenance: Provenance { field: None, cause },
@@ -210,6 +225,11 @@ pub struct State {
     /// The prefixes of arrays that have been written. Entry and exit states have none.
     #[serde(skip)]
     pub(crate) segments: Vec<Segment>,
+    /// The parts of objects that are initialised.
+    pub(crate) prefixes: Vec<Prefix>,
+    /// The objects that are folded. Entry and exit states have none.
+    #[serde(skip)]
+    pub(crate) shapes: Shapes,
     pub(crate) numbers: Numbers,
     #[serde(skip)]
     pub(crate) operations: Vec<Operation>,
@@ -231,6 +251,8 @@ impl State {
             objects: Vec::new(),
             cells: Vec::new(),
             segments: Vec::new(),
+            prefixes: Vec::new(),
+            shapes: Shapes::default(),
             numbers: Numbers::default(),
             operations: Vec::new(),
             changes: Changes::default(),
@@ -292,6 +314,22 @@ impl State {
         ObjectIndex(self.objects.len() as u32 - 1)
     }
 
+    /// Whether the anchor at `index` certainly points into a live object.
+    pub(crate) fn is_live(&self, index: ObjectIndex) -> bool {
+        let object = self.object(index);
+        object.flags.is_empty() && !object.is_conditional && !object.targets.is_empty()
+    }
+
+    /// The classes that the object at `index` may belong to.
+    pub(crate) fn classes_of(&self, heap: &Heap, index: ObjectIndex) -> Vec<Class> {
+        heap.sets
+            .get(self.object(index).targets)
+            .iter()
+            .map(|target| target.class)
+            .dedup()
+            .collect()
+    }
+
     pub(crate) fn find_declared(&self, class: Class) -> Option<ObjectIndex> {
         self.indices().find(|&index| self.object(index).declared == Some(class))
     }
@@ -327,6 +365,7 @@ impl State {
         if self.object(last).declared.is_some()
             && self.object(last).room == Form::ZERO
             && self.claim.is_none()
+            && self.prefixes.iter().all(|prefix| prefix.object != last)
             && self.cells.iter().all(|cell| cell.object != last)
             && self.values_mut().all(|value| value.object != Some(last))
         {
@@ -380,7 +419,7 @@ impl State {
             Some(Object { flags: Flags::ZERO, targets: TargetSet::EMPTY, .. })
                 if !value.is_displaced =>
             {
-                Value::constant(0, value.ty)
+                Value { is_initialised: value.is_initialised, ..Value::constant(0, value.ty) }
             }
             _ => value,
         }
@@ -460,7 +499,7 @@ impl State {
         if !flags.contains(Flags::VALUE) {
             hull = Hull::EMPTY;
         }
-        flags -= Flags::VALUE;
+        flags -= Flags::VALUE | Flags::UNINITIALISED;
         if hull.targets.is_empty() {
             flags -= Flags::DANGLING | Flags::UNTERMINATED | Flags::SUPERSEDED;
             if flags.is_empty() && hull.numbers.is_none() {

@@ -11,13 +11,14 @@ use cfa_analysis::{Damage, Interference};
 use cpa_core::domain::{Alarms, Detail, Env, HypothesisKind};
 use mem_numbers::form::Form;
 use mem_numbers::numbers::{Infeasible, Range};
-use mem_unknowns::{Heap, Release, Site};
+use mem_unknowns::{Heap, Kind, Release, Site};
 use mem_values::flags::Flags;
 use mem_values::hull::Values;
 use numeric::Interval;
 use steps::Cost;
 
 use crate::cells::{Block, Location};
+use crate::initialisation::uninitialised;
 use crate::state::{State, Value};
 
 /// The number of cases at which conditions within an expression stop splitting the state.
@@ -132,9 +133,20 @@ impl Transfer<'_, '_> {
             && let Some(other) =
                 op.operands().into_iter().find_map(|id| state.split_within(self.heap, id))
         {
-            _ = self.apply(op, other);
+            _ = self.apply_to_shapes(op, other);
         }
-        self.apply(op, state)
+        self.apply_to_shapes(op, state)
+    }
+
+    /// Applies `op` to each case of `state` in which the objects that it accesses are unfolded.
+    fn apply_to_shapes(&mut self, op: &Op, state: State) -> Result<(), Infeasible> {
+        if !self.heap.tracks_shapes() {
+            return self.apply(op, state);
+        }
+        for case in state.cases_for(self.heap, op) {
+            _ = self.apply(op, case);
+        }
+        Ok(())
     }
 
     fn apply(&mut self, op: &Op, mut state: State) -> Result<(), Infeasible> {
@@ -152,21 +164,26 @@ impl Transfer<'_, '_> {
             Op::Skip => {}
             Op::Assume { cond, truth } => state.assume(heap, cond, truth)?,
             Op::Assign { value, .. } | Op::Store { value, .. } if has_cases(heap, value) => {
+                let is_initialised = state.is_initialised(heap, value)?;
                 let mut cases = Vec::new();
                 state.cases(heap, value, &mut cases);
                 for (mut state, value) in cases {
-                    if self.put(op, &mut state, value).is_ok() {
+                    if self.put(op, &mut state, Value { is_initialised, ..value }).is_ok() {
                         self.next.push(state);
                     }
                 }
                 return Ok(());
             }
             Op::Assign { value, .. } | Op::Store { value, .. } => {
+                let is_initialised = state.is_initialised(heap, value)?;
                 let value = state.evaluate(heap, value)?;
-                self.put(op, &mut state, value)?;
+                self.put(op, &mut state, Value { is_initialised, ..value })?;
             }
             Op::Havoc { var, ref origin } => {
-                let value = self.arbitrary(&mut state, var, origin);
+                let mut value = self.arbitrary(&mut state, var, origin);
+                if !is_indeterminate(self.heap, origin) {
+                    value = value.initialised(self.heap);
+                }
                 state.assign(self.heap, var, value)?;
             }
             Op::Load { var, addr, .. } => {
@@ -190,7 +207,7 @@ impl Transfer<'_, '_> {
                     && let Some((address, mut null)) = state.split_by_device(heap, location)
                 {
                     value = address;
-                    if null.assign(heap, var, Value::constant(0, ty)).is_ok() {
+                    if null.assign(heap, var, Value::constant(0, ty).initialised(heap)).is_ok() {
                         self.next.push(null);
                     }
                 }
@@ -212,6 +229,7 @@ impl Transfer<'_, '_> {
                 let pointer = state.evaluate(heap, addr)?;
                 if let Some(object) = state.check_free(heap, pointer, self.env.alarms)? {
                     state.release(heap, object, Release::Heap);
+                    state.object_mut(object).must_be_freed = false;
                 }
             }
             Op::Unsupported { construct: Construct::Spawn } if heap.threads.are_analysed => {}
@@ -253,6 +271,7 @@ impl Transfer<'_, '_> {
 
     fn allocate(&mut self, state: &mut State, size: Form, kind: AllocKind) -> Value {
         let heap = &mut *self.heap;
+        let may_leak = heap.tables.checks_leaks && kind == AllocKind::Heap;
         let kind = if creates_vector(heap) { AllocKind::Arguments } else { kind };
         let site = match kind {
             AllocKind::Stack | AllocKind::VariableLength => Site::of(heap.edge, kind),
@@ -264,9 +283,12 @@ impl Transfer<'_, '_> {
             AllocKind::Arguments => Flags::empty(),
             AllocKind::Stack if heap.tables.startup.contains(heap.edge.index()) => Flags::WILD,
             _ if kind.is_supplied() => Flags::NUMBER,
-            _ => Flags::UNDEFINED,
+            _ => heap.indeterminate(),
         };
-        state.allocate(heap, class, size, flags)
+        let pointer = state.allocate(heap, class, size, flags);
+        let object = state.object_mut(pointer.object.expect("it has been allocated"));
+        object.must_be_freed = may_leak && heap.class(class).kind != Kind::Stream;
+        pointer.initialised(heap)
     }
 
     /// A fresh value for a havoc of `var`. Depending on `origin` and the type, the value is
@@ -276,9 +298,7 @@ impl Transfer<'_, '_> {
         let ty = heap.module().vars[var.index()].ty;
         let is_word = ty.bits >= heap.word.bits && heap.module().vars[var.index()].float.is_none();
         let may_be_address = match origin {
-            HavocOrigin::Uninitialised | HavocOrigin::Padding
-                if !heap.tables.startup.contains(heap.edge.index()) =>
-            {
+            _ if is_indeterminate(heap, origin) => {
                 if heap.tables.is_stored.contains(var.index()) {
                     return state.stray_pointer(heap, Flags::UNDEFINED, ty);
                 }
@@ -370,6 +390,7 @@ impl Transfer<'_, '_> {
                 state.expose_contents(heap, block);
                 return state.check(heap, check, self.env.alarms, self.next);
             }
+            ObjectOp::Check(Check::NoLeaks(roots)) => state.check_leaks(heap, roots, self.env),
             ObjectOp::Check(check) => return state.check(heap, check, self.env.alarms, self.next),
             ObjectOp::Copy { to, from, size, ref shape } => {
                 let length = state.exact_value(heap, size)?;
@@ -382,7 +403,7 @@ impl Transfer<'_, '_> {
             ObjectOp::Fill { to, ref value, size } => {
                 let length = state.exact_value(heap, size)?;
                 let block = state.block(heap, to, length)?;
-                let byte = match *value {
+                let mut byte = match *value {
                     Filling::Unmodelled { has_pointers: true, .. } => Values::only(Flags::WILD),
                     Filling::Unmodelled { .. } => Values::only(Flags::NUMBER),
                     Filling::Byte(byte) => {
@@ -392,6 +413,13 @@ impl Transfer<'_, '_> {
                         if is_byte { Values::numbers(range) } else { Values::only(Flags::NUMBER) }
                     }
                 };
+                let is_initialised = match *value {
+                    Filling::Unmodelled { is_partial, .. } => !is_partial,
+                    Filling::Byte(byte) => state.is_initialised(heap, byte)?,
+                };
+                if !is_initialised {
+                    byte.flags |= uninitialised(heap);
+                }
                 state.fill(heap, block, byte);
             }
             ObjectOp::Query { var, pointer, query } => {
@@ -402,7 +430,7 @@ impl Transfer<'_, '_> {
                     && pointer.object.is_some()
                 {
                     let mut null = state.clone();
-                    let zero = Value::constant(0, heap.word);
+                    let zero = Value::constant(0, heap.word).initialised(heap);
                     if null.assume_null(pointer).and_then(|()| null.assign(heap, var, zero)).is_ok()
                     {
                         self.next.push(null);
@@ -410,7 +438,7 @@ impl Transfer<'_, '_> {
                     state.assume_not_null(pointer)?;
                 }
                 let answer = state.answer(heap, pointer, query)?;
-                state.assign(heap, var, answer)?;
+                state.assign(heap, var, answer.initialised(heap))?;
             }
             ObjectOp::StorageLive(object) => state.declare(heap, object),
             ObjectOp::StorageDead(address) => {
@@ -464,4 +492,10 @@ fn creates_vector(heap: &Heap) -> bool {
     heap.has_fields()
         && module.is_model(func)
         && *module.funcs[func.index()].name == *"__new_vector"
+}
+
+/// Whether a havoc with `origin` at the current edge stands for a value that was never written.
+fn is_indeterminate(heap: &Heap, origin: &HavocOrigin) -> bool {
+    matches!(origin, HavocOrigin::Uninitialised | HavocOrigin::Padding)
+        && !heap.tables.startup.contains(heap.edge.index())
 }

@@ -55,6 +55,7 @@ pub(crate) fn background_flags(heap: &Heap, field: FieldId) -> Flags {
     );
     if is_written {
         flags |= if place.bytes == 0 { Flags::CLOBBERED } else { Flags::NUMBER | Flags::ZERO };
+        flags |= crate::initialisation::uninitialised(heap);
     }
     flags
 }
@@ -95,7 +96,7 @@ impl State {
         self.segments.retain(|segment| !heap.is_changed_by(effect.objects, segment.elements.class));
         for index in self.indices() {
             if self.is_changed_by(heap, effect.objects, index) {
-                self.object_mut(index).terminator = None;
+                self.forget_contents(index);
             }
             let may_end = effect.releases
                 && self.has_class(heap, index, |class| match class.kind {

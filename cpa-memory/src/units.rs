@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use cfa::{FuncId, FunctionRole, Scope, VarId};
-use cpa_core::domain::{Call, Calls, Domain, Unit};
+use cpa_core::domain::{Alarms, Call, Calls, Domain, Unit};
 use mem_numbers::form::{Form, Symbol};
 use mem_numbers::generalisation::Purpose;
 use mem_numbers::numbers::Infeasible;
@@ -16,7 +16,9 @@ use numeric::Interval;
 use serde::{Deserialize, Serialize};
 
 use crate::MemoryDomain;
+use crate::cells::Block;
 use crate::concurrency::needs_inlining;
+use crate::initialisation::Prefix;
 use crate::keys::{Context, Passed};
 use crate::state::{Cell, Frame, Object, ObjectIndex, Sharing, State, Value};
 
@@ -176,6 +178,7 @@ impl State {
             frames: vec![self.frame().clone()],
             objects: self.objects.clone(),
             cells,
+            prefixes: self.prefixes.clone(),
             numbers: self.numbers.clone(),
             thread: self.thread.exported(),
             ..Self::empty(0)
@@ -183,6 +186,7 @@ impl State {
         entry.keep_latest_cells(heap);
         for (index, object) in self.indices().zip(&mut entry.objects) {
             (object.sharing, object.pending) = (Sharing::Shared, None);
+            object.must_be_freed = false;
             object.is_unowned &= self.frame().iter().any(|entry| entry.1.object == Some(index));
         }
         entry
@@ -242,6 +246,9 @@ impl State {
                 }
             }
             self.disturb_terminator(index, all);
+            if all.contains(Flags::SPOILED) {
+                self.prefixes.retain(|prefix| prefix.object != index);
+            }
         }
     }
 }
@@ -403,9 +410,9 @@ impl Import<'_> {
         let form = self.form(&value.form);
         let Some(index) = value.object else { return Value { form, ..value } };
         let (object, shift) = self.object(index);
-        let is_displaced = value.is_displaced;
         Value {
-            is_displaced,
+            is_displaced: value.is_displaced,
+            is_initialised: value.is_initialised,
             ..self.caller.displaced(Value::pointer(object, shift, value.ty), form)
         }
     }
@@ -465,12 +472,39 @@ impl Import<'_> {
                 Some(_) => {}
             }
         }
+        let initialised = self.initialised_blocks();
+        self.adopt_obligations();
         for relation in &exit.numbers.relations {
             if let Some(relation) = relation.substituted(|symbol| self.symbols[symbol.index()]) {
                 self.caller.numbers.assume(&relation)?;
             }
         }
+        initialised.into_iter().for_each(|block| self.caller.note_initialised(self.heap, block));
         Ok(())
+    }
+
+    /// The prefixes of the exit state, as blocks of the caller.
+    fn initialised_blocks(&mut self) -> Vec<Block> {
+        let exit = self.exit;
+        let imported = |prefix: &Prefix| {
+            let (object, shift) = self.object(prefix.object);
+            Block {
+                object,
+                offset: shift.shifted(prefix.start),
+                length: self.form(&prefix.block().length),
+            }
+        };
+        exit.prefixes.iter().map(imported).collect()
+    }
+
+    /// Lets the caller account for the objects that the callee has not freed.
+    fn adopt_obligations(&mut self) {
+        for index in self.exit.indices() {
+            if self.exit.object(index).must_be_freed {
+                let (object, _) = self.object(index);
+                self.caller.object_mut(object).must_be_freed = true;
+            }
+        }
     }
 }
 
@@ -511,6 +545,8 @@ impl Calls for MemoryDomain {
     fn reduce(&mut self, call: Call, caller: &mut State, summary: Option<&Summary>) -> State {
         let heap = &mut self.heap;
         heap.edge = call.edge;
+        // A summary says nothing about folded objects.
+        heap.has_given_up |= heap.tracks_shapes();
         if crate::concurrency::starts_thread(heap, call.func) {
             heap.threads.note_first_call(call.unit, call.edge);
         }
@@ -525,7 +561,8 @@ impl Calls for MemoryDomain {
         }
         let cells = caller.export(heap, summary.map(|summary| &summary.uses));
         caller.prepare_call_in_thread(heap, call.func);
-        heap.note_call(call.unit, &caller.changes);
+        let changes = caller.changes_for_callee(heap);
+        heap.note_call(call.unit, &changes);
         caller.exported(heap, cells)
     }
 
@@ -563,6 +600,7 @@ impl Calls for MemoryDomain {
         heap.flags[unit.index()].read = FlagVector::default();
         heap.flags[unit.index()].first_new_relation = heap.next_relation();
         let Some(mut state) = entry.cloned() else { return self.initial() };
+        heap.has_given_up |= heap.tracks_shapes();
         state.unit = unit;
         let is_parameter =
             |entry: &(VarId, Value)| heap.module().vars[entry.0.index()].scope != Scope::Global;
@@ -659,8 +697,13 @@ impl Calls for MemoryDomain {
         caller.skip_call(&mut self.heap, func);
     }
 
-    fn apply_model(&mut self, func: FuncId, caller: &State) -> Option<Vec<State>> {
-        let mut exits = self.exits_of_model(func, caller)?;
+    fn apply_model(
+        &mut self,
+        func: FuncId,
+        caller: &State,
+        alarms: &mut dyn Alarms,
+    ) -> Option<Vec<State>> {
+        let mut exits = self.exits_of_model(func, caller, alarms)?;
         exits.iter_mut().for_each(|exit| exit.let_threads_run(&mut self.heap));
         Some(exits)
     }

@@ -42,6 +42,12 @@ pub enum Cause {
     Null,
     /// The object may be freed or out of scope.
     Lifetime,
+    /// A value may not have been written.
+    Uninitialised,
+    /// The last pointer to a live object on the heap may have been lost.
+    Leak,
+    /// An address is not known to be a multiple of the alignment of its type.
+    Alignment,
     /// The pointer, or the two pointers, may have different objects.
     SeveralObjects,
     /// The object of the pointer is not known.
@@ -89,6 +95,8 @@ pub enum Loss {
     /// The edge may have replaced the pointer by a number, or by a pointer from outside of the
     /// program.
     Unknown,
+    /// The edge has allocated an object that is not shown to be freed or reachable.
+    Leaked,
 }
 
 /// What the analysis knows about the operands of a check that may fail, such as the ranges of an

@@ -18,7 +18,7 @@ use std::hash::Hash;
 use cfa::{EdgeId, FuncId};
 use serde::{Deserialize, Serialize};
 
-use super::Domain;
+use super::{Alarms, Domain};
 
 /// Identifies an analysis unit: a function in one calling context.
 #[derive(
@@ -132,8 +132,13 @@ pub trait Calls: Domain {
     fn skip(&mut self, func: FuncId, caller: &mut Self::State);
 
     /// Over-approximates the exit states of the library model `func`. Returns `None` unless the
-    /// domain knows the effect of the model and none of the model's checks can fail.
-    fn apply_model(&mut self, _func: FuncId, _caller: &Self::State) -> Option<Vec<Self::State>> {
+    /// domain knows the effect of the model. An alarm concerns all checks of its fault in the model.
+    fn apply_model(
+        &mut self,
+        _func: FuncId,
+        _caller: &Self::State,
+        _alarms: &mut dyn Alarms,
+    ) -> Option<Vec<Self::State>> {
         None
     }
 

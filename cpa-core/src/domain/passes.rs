@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use cfa::{ExprId, Exprs, Fault, FuncId, NodeId, Program, Span};
 
-use super::{Calls, Cfg, Domain, Unknowns};
+use super::{Alarms, Calls, Cfg, Domain, Unknowns};
 
 /// A domain that `algo-absint` can run.
 pub trait Interpretable: Passes + Calls + 'static {}
@@ -24,6 +24,8 @@ pub enum Detail {
     Modes,
     /// States are also kept apart by the outcomes of conditions that the program tests again.
     Conditions,
+    /// States are kept apart by the shapes of their heaps, which are abstracted at the heads of loops.
+    Shapes,
 }
 
 /// The life cycle of a domain in the abstract interpreter: its creation, the start of each pass
@@ -37,6 +39,11 @@ pub trait Passes: Domain + Sized {
     /// functions out, so the domain must not rely on [`Unknowns`] in it.
     fn begin_pass(&mut self, _is_modular: bool) {}
 
+    /// Whether a pass with `detail` may prove more about this program than one with less.
+    fn benefits_from(&self, detail: Detail) -> bool {
+        detail < Detail::Shapes
+    }
+
     /// Says how precisely the code that follows is to be analysed.
     fn set_detail(&mut self, _detail: Detail) {}
 
@@ -46,9 +53,14 @@ pub trait Passes: Domain + Sized {
     }
 
     /// Over-approximates the states in which the loop at `head` is left. Returns `None` unless the
-    /// domain has a summary of the loop and none of the loop's checks can fail from `entry`. A
-    /// summarised loop has one exit.
-    fn apply_loop(&mut self, _head: NodeId, _entry: &Self::State) -> Option<Vec<Self::State>> {
+    /// domain has a summary of the loop that applies to `entry`. A summarised loop has one exit. An
+    /// alarm concerns all checks of its fault in the loop.
+    fn apply_loop(
+        &mut self,
+        _head: NodeId,
+        _entry: &Self::State,
+        _alarms: &mut dyn Alarms,
+    ) -> Option<Vec<Self::State>> {
         None
     }
 

@@ -25,6 +25,13 @@ pub(crate) struct Block {
     pub(crate) length: Form,
 }
 
+impl Block {
+    /// The distance from the anchor to the end of the block, if a form can express it.
+    pub(crate) fn end(&self) -> Option<Form> {
+        self.offset.plus(1, &self.length)
+    }
+}
+
 /// What is known about the length of a block.
 #[derive(Clone, Copy)]
 struct Length {
@@ -33,6 +40,14 @@ struct Length {
     unit: i128,
     /// Whether the block certainly extends to the end of its object.
     reaches_end: bool,
+}
+
+/// What is known about the bytes of a copy.
+#[derive(Clone, Copy)]
+struct Copied {
+    /// Whether they become the prefix of a new object.
+    is_prefix: bool,
+    may_be_uninitialised: bool,
 }
 
 /// How a block covers the elements of a field.
@@ -101,6 +116,28 @@ fn is_spared(heap: &mut Heap, start: Target, length: Length, field: FieldId) -> 
 }
 
 impl State {
+    /// Whether `part` certainly lies within `whole`.
+    pub(crate) fn contains(&self, whole: &Block, part: &Block) -> bool {
+        whole.object == part.object
+            && self.numbers.is_at_most(&whole.offset, &part.offset)
+            && part
+                .end()
+                .zip(whole.end())
+                .is_some_and(|(end, limit)| self.numbers.is_at_most(&end, &limit))
+    }
+
+    /// Whether two blocks may share a byte.
+    pub(crate) fn may_intersect(&self, heap: &Heap, one: &Block, other: &Block) -> bool {
+        if one.object != other.object {
+            return self.may_alias(heap, one.object, other.object);
+        }
+        let precedes = |first: &Block, second: &Block| {
+            first.end().is_some_and(|end| self.numbers.is_at_most(&end, &second.offset))
+                || self.numbers.entails(&first.length)
+        };
+        !precedes(one, other) && !precedes(other, one)
+    }
+
     fn length_of(&self, block: &Block, unit: i128) -> Length {
         let end = block.offset.plus(1, &block.length);
         Length {
@@ -136,6 +173,7 @@ impl State {
     fn clear(&mut self, heap: &mut Heap, block: &Block, extents: &Places, effect: Flags) {
         let written = if effect.is_empty() { Written::Zeros } else { Written::Anything };
         self.announce_write(heap, Some(*block), extents, written);
+        self.evict_ranges(heap, *block);
         let Block { object, offset, length } = *block;
         let numbers = &self.numbers;
         self.cells.retain(|cell| {
@@ -166,7 +204,7 @@ impl State {
 
     /// Prepares a write to the fields of `object`, which may have pending contents. If the write
     /// covers the whole object (`is_whole`), nothing is left of the pending contents.
-    fn spill(&mut self, heap: &mut Heap, object: ObjectIndex, is_whole: bool) {
+    pub(crate) fn spill(&mut self, heap: &mut Heap, object: ObjectIndex, is_whole: bool) {
         if let Some(pending) = self.object_mut(object).pending.as_mut().filter(|_| is_whole) {
             pending.flags = Flags::empty();
         }
@@ -178,8 +216,12 @@ impl State {
 
     /// Exposes the objects whose addresses a block may hold, as reading its bytes does.
     pub(crate) fn expose_contents(&mut self, heap: &mut Heap, block: Block) {
-        self.indices().for_each(|index| self.publish(heap, index));
+        if !heap.tracks_shapes() || self.may_hold_pointer(heap, block.object) {
+            self.indices().for_each(|index| self.publish(heap, index));
+            heap.has_given_up |= heap.tracks_shapes();
+        }
         // The block may be empty or invalid, so nothing is learnt from this load.
+
         let mut reader = self.clone();
         let last = reader.numbers.bounds(&block.length).high.clamp(1, END.into()) - 1;
         let distance = reader.numbers.any_in(Interval::new(0, last));
@@ -201,6 +243,14 @@ impl State {
         let (starts, extents) = self.extents(heap, &block, length);
         self.note_change(heap, block.object);
         self.clear(heap, &block, &extents, if is_zero { Flags::empty() } else { Flags::CLOBBERED });
+        if byte.flags.contains(Flags::UNINITIALISED) {
+            self.note_uninitialised(heap, block);
+        } else if object.declared.is_none() || !self.is_whole(&block, length) {
+            self.note_initialised(heap, block);
+        }
+        if is_zero {
+            self.note_cleared(heap, block);
+        }
         if is_zero && length.bounds.low > 0 {
             let last = block.offset.plus(1, &block.length).map(|end| end.shifted(-1));
             last.into_iter().for_each(|last| self.found_terminator(heap, block.object, last));
@@ -244,7 +294,7 @@ impl State {
             if byte.flags.contains(Flags::FOREIGN) {
                 heap.expose_all();
             }
-            self.clobber_beyond_targets(heap, block.object, Flags::empty());
+            self.clobber_beyond_targets(heap, block.object, byte.flags & Flags::UNINITIALISED);
         }
     }
 
@@ -262,6 +312,27 @@ impl State {
         if length.bounds.is_empty() || length.bounds.high == 0 {
             return;
         }
+        let may_be_uninitialised = self.may_be_uninitialised(heap, from);
+        let initialised =
+            if may_be_uninitialised { self.copied_prefixes(to, from) } else { vec![to] };
+        let moved = self.begin_move(heap, to, from);
+        self.evict_ranges(heap, from);
+        if may_be_uninitialised {
+            self.note_uninitialised(heap, to);
+        }
+        self.copy_fields(heap, [to, from], length, Copied { is_prefix, may_be_uninitialised });
+        self.finish_move(heap, to, moved);
+        initialised.into_iter().for_each(|part| self.note_initialised(heap, part));
+    }
+
+    /// Gives the fields of the block `to` the values of the fields of `from`.
+    fn copy_fields(
+        &mut self,
+        heap: &mut Heap,
+        [to, from]: [Block; 2],
+        length: Length,
+        Copied { is_prefix, may_be_uninitialised }: Copied,
+    ) {
         let (target, source) = (*self.object(to.object), *self.object(from.object));
         let (sources, read) = self.extents(heap, &from, length);
         let wild = source.flags & Flags::WILD;
@@ -306,6 +377,9 @@ impl State {
                     }
                     values = values.join(&own, &mut heap.sets);
                 }
+                if !may_be_uninitialised || !wild.is_empty() {
+                    values.flags.set(Flags::UNINITIALISED, may_be_uninitialised);
+                }
                 writes.push((field, values, coverage == Coverage::All));
             }
         }
@@ -342,7 +416,9 @@ impl State {
                 let bytes = self.bytes_within(heap, read);
                 heap.expose(bytes.hull.fragments);
             }
-            self.clobber_beyond_targets(heap, to.object, wild);
+            let mut source = wild;
+            source.set(Flags::UNINITIALISED, may_be_uninitialised);
+            self.clobber_beyond_targets(heap, to.object, source);
         } else if let Some(end) = terminator.and_then(|end| end.plus(1, &to.offset)) {
             self.set_terminator(heap, to.object, end);
         }

@@ -21,6 +21,7 @@ use smallvec::SmallVec;
 use super::segments::array_at;
 use crate::cells::Block;
 use crate::concurrency::Written;
+use crate::initialisation::uninitialised;
 use crate::state::{Cell, Object, ObjectIndex, Provenance, Sharing, State, Value, worst};
 
 /// The maximum number of memory cells that a state caches.
@@ -39,6 +40,16 @@ pub(crate) struct Location {
     pub(crate) object: ObjectIndex,
     pub(crate) offset: Form,
     pub(crate) bytes: i64,
+}
+
+impl Location {
+    pub(crate) fn block(&self) -> Block {
+        Block {
+            object: self.object,
+            offset: self.offset,
+            length: Form::constant(self.bytes.into()),
+        }
+    }
 }
 
 impl Cell {
@@ -315,7 +326,7 @@ impl State {
                     if !self.flags_of(heap, field).contains(Flags::ZERO) {
                         return;
                     }
-                    Flags::all() - Flags::ZERO
+                    Flags::all() - Flags::ZERO - Flags::UNINITIALISED
                 } else if range.excludes_zero {
                     Flags::ZERO
                 } else {
@@ -345,7 +356,7 @@ impl State {
             return (heap.fixed_values(place), None);
         }
         if !heap.has_fields() {
-            return (Values::only(Flags::NUMBER | Flags::ZERO), None);
+            return (Values::only(Flags::NUMBER | Flags::ZERO | uninitialised(heap)), None);
         }
         let field = heap.field_at(place);
         let mut flags = self.flags_of(heap, field);
@@ -357,6 +368,24 @@ impl State {
             flags -= Flags::ZERO;
         }
         (Values { flags, hull: heap.hull(field) }, Some(field))
+    }
+
+    /// The flags of the `bytes` bytes at `offset` in `object`, unless a dirty cell or a range covers them.
+    pub(crate) fn flags_without_cells(
+        &self,
+        heap: &mut Heap,
+        object: ObjectIndex,
+        offset: &Form,
+        bytes: i64,
+    ) -> Flags {
+        let pending = self.object(object).pending;
+        let mut flags = pending.map_or(Flags::empty(), |pending| pending.flags);
+        if pending.is_none_or(|pending| pending.has_spilled) {
+            for place in self.places(heap, object, offset, bytes) {
+                flags |= self.values_at(heap, place).0.flags;
+            }
+        }
+        flags
     }
 
     /// The values that the flags and the invariants allow for a cell.
@@ -399,7 +428,8 @@ impl State {
             self.unpack(heap, location)?;
         }
         if let Some(at) = self.find_cell(object, &offset, bytes) {
-            let value = self.cells[at].value;
+            let mut value = self.cells[at].value;
+            value.is_initialised = value.is_initialised || self.is_in_prefix(&location.block());
             if let Some(loaded) = value.object {
                 self.object_mut(loaded).is_conditional = false;
             }
@@ -506,6 +536,7 @@ impl State {
         }
         let places = self.places(heap, object, &offset, bytes);
         let extent = Form::constant(bytes.into());
+        self.evict_ranges(heap, location.block());
         self.commit_cells(heap, |state, heap, cell| {
             !wild.is_empty() || state.overlaps(heap, cell, object, (&offset, &extent), &places)
         });
@@ -538,10 +569,15 @@ impl State {
             }
         }
         self.restrict_to_segment(heap, location, &mut values);
+        let is_initialised = heap.tables.checks_initialisation
+            && wild.is_empty()
+            && (!values.flags.contains(Flags::UNINITIALISED)
+                || self.is_in_prefix(&location.block()));
         if let Some(value) = self.part_of_cell(location, ty) {
+            let value = Value { is_initialised, ..value };
             return Ok(Cell { object, offset, value, is_dirty: false, provenance });
         }
-        let value = self.instance(heap, values, ty, is_pointer)?;
+        let value = Value { is_initialised, ..self.instance(heap, values, ty, is_pointer)? };
         if let Some(loaded) = value.object.filter(|&loaded| self.object(loaded).declared.is_none())
         {
             self.object_mut(loaded).provenance = provenance;
@@ -569,11 +605,13 @@ impl State {
     /// Loads the cells that `other` has at fixed places of single objects and this state lacks, so that
     /// a join of both keeps them. A counter in a structure that `memset` has cleared needs this.
     pub(crate) fn adopt_cells(&mut self, heap: &mut Heap, other: &Self) {
+        self.adopt_members(heap, other);
         for cell in &other.cells {
             let Some(place) = other.only_place(heap, cell.location()) else { continue };
             if !cell.is_dirty && cell.value.bytes() == 1 && cell.value.as_constant().is_none()
                 || self.cells.len() >= MAX_DETAILED_CELLS
                 || heap.class(place.class).is_fixed
+                || other.element_stride(heap, cell).is_some()
             {
                 continue;
             }
@@ -582,6 +620,7 @@ impl State {
             };
             let Location { object, offset, bytes } = location;
             if self.cell_at(location).is_some()
+                || self.has_range_at(heap, location)
                 || !self.is_inside(heap, object, &offset, &Form::constant(bytes.into()))
             {
                 continue;
@@ -612,6 +651,7 @@ impl State {
         };
         let own = self.object(object);
         let offset = Form::constant(i128::from(place.first) - own.before.as_constant()?);
+
         (own.flags.is_empty() && !own.is_conditional && heap.is_single(place.class))
             .then_some(Location { object, offset, bytes: place.bytes })
     }
@@ -655,6 +695,10 @@ impl State {
             Written::Scalar(value),
         );
         let old = self.find_cell(object, &offset, bytes);
+        if old.is_none() {
+            self.evict_ranges(heap, location.block());
+        }
+        self.note_stored(heap, location, &value);
         let claim = self.move_cursor(
             heap,
             (location, &places),
@@ -690,7 +734,7 @@ impl State {
         }
         let wild = self.object(object).flags & Flags::WILD;
         // A copy of a field's own value cannot make its invariant grow for ever.
-        let source = self.cells.iter().find(|cell| cell.value == value && !cell.is_dirty);
+        let source = self.cells.iter().find(|cell| cell.value.is_same(&value) && !cell.is_dirty);
         let field = source.and_then(|cell| cell.provenance.field);
         let provenance = Provenance { field, cause: Some(heap.users_edge) };
         self.add_cell(heap, Cell { object, offset, value, is_dirty: true, provenance });
@@ -711,6 +755,8 @@ impl State {
             // As a flag it is forgotten after the next store, whereas a join would make it any number.
             self.commit(heap, last);
             self.cells.remove(last);
+        } else if !is_fixed && self.element_stride(heap, &self.cells[last]).is_some() {
+            // It stays dirty, so that its object stays private.
         } else if offset.as_constant().is_none()
             || !wild.is_empty()
             || is_fixed
@@ -724,7 +770,7 @@ impl State {
         if !wild.is_empty() {
             self.as_number(heap, value);
             self.cells.retain(|cell| cell.object != object);
-            self.clobber_beyond_targets(heap, object, Flags::empty());
+            self.clobber_beyond_targets(heap, object, value.initialisation_flag(heap));
         } else if is_zero && bytes == 1 && !is_split {
             self.found_terminator(heap, object, offset);
             let data = self.object_mut(object);
@@ -738,7 +784,7 @@ impl State {
     /// committed, so that the entries of callees do not get the old flags.
     fn update_flags(&mut self, heap: &mut Heap, place: Place, value: &Value) {
         let field = heap.field_at(place);
-        let flags = self.abstracted(heap, value).flags;
+        let flags = self.stored_values(heap, value).flags;
         heap.note_use(field);
         self.changes.assign(field, flags);
     }

@@ -3,11 +3,13 @@
 //!
 //! A summary applies only in a state in which no check of the model can fail, as when `strlen` gets a
 //! terminated string. In any other state the model itself is analysed, and raises the alarms.
-//! The same holds if other code may run between its accesses.
+//! The same holds if other code may run between its accesses. Only the alarm about an uninitialised
+//! character comes from the summary, since the execution goes on after that fault.
 
 use std::sync::Arc;
 
 use cfa::{FuncId, IntTy};
+use cpa_core::domain::Alarms;
 use mem_numbers::form::Form;
 use mem_tables::{Effect, Scan};
 use mem_unknowns::Heap;
@@ -17,6 +19,7 @@ use numeric::Interval;
 
 use crate::MemoryDomain;
 use crate::cells::Block;
+use crate::initialisation::raise_alarm;
 use crate::state::{Cell, Provenance, State, Value};
 use crate::unanalysed::background;
 
@@ -30,7 +33,12 @@ type Exit = (State, Value);
 
 impl MemoryDomain {
     /// The states at the exit of a library model, if it has a summary that applies to an entry state.
-    pub(crate) fn exits_of_model(&mut self, func: FuncId, entry: &State) -> Option<Vec<State>> {
+    pub(crate) fn exits_of_model(
+        &mut self,
+        func: FuncId,
+        entry: &State,
+        alarms: &mut dyn Alarms,
+    ) -> Option<Vec<State>> {
         let name = cfa::plain_name(&self.cfg.func(func).name);
         if FILTERS_OF_COUNTEREXAMPLES.contains(&name) {
             return Some(vec![entry.clone()]);
@@ -38,12 +46,17 @@ impl MemoryDomain {
         if self.cfg.func(func).meets_devices || self.heap.background != Effect::default() {
             return None;
         }
-        entry.after_model(&mut self.heap, func)
+        entry.after_model(&mut self.heap, func, alarms)
     }
 
     /// The states after `scan`, a loop that looks for the end of a string. `None` if the summary of
     /// such loops does not apply to `entry`.
-    pub(crate) fn exits_of_scan(&mut self, scan: Scan, entry: &State) -> Option<Vec<State>> {
+    pub(crate) fn exits_of_scan(
+        &mut self,
+        scan: Scan,
+        entry: &State,
+        alarms: &mut dyn Alarms,
+    ) -> Option<Vec<State>> {
         if background(&self.heap, &[], scan.load) != Effect::default() {
             return None;
         }
@@ -54,14 +67,21 @@ impl MemoryDomain {
         if !state.is_undisturbed(&mut self.heap, dispatcher, &[start], None) {
             return None;
         }
-        Some(vec![state.after_scan(&mut self.heap, scan, start)?])
+        let exit = state.clone().after_scan(&mut self.heap, scan, start)?;
+        state.check_characters(&mut self.heap, &[start], alarms);
+        Some(vec![exit])
     }
 }
 
 impl State {
     /// The states at the exit of a library model, if it has a summary that applies to this entry state,
     /// and nothing disturbs it.
-    fn after_model(&self, heap: &mut Heap, func: FuncId) -> Option<Vec<Self>> {
+    fn after_model(
+        &self,
+        heap: &mut Heap,
+        func: FuncId,
+        alarms: &mut dyn Alarms,
+    ) -> Option<Vec<Self>> {
         let ir = Arc::clone(&heap.ir);
         let function = &ir.module.funcs[func.index()];
         let summary: fn(Self, &mut Heap, &[Value]) -> Option<Vec<Exit>> =
@@ -94,12 +114,34 @@ impl State {
             return None;
         }
         let exits = summary(self.clone(), heap, &arguments)?;
+        if !name.starts_with("mem") {
+            self.check_characters(heap, &arguments[usize::from(written.is_some())..], alarms);
+        }
         let with_result = |(mut state, value): Exit| {
-            let typed = |ret: cfa::VarId| Value { ty: ir.module.vars[ret.index()].ty, ..value };
+            let typed = |ret: cfa::VarId| Value {
+                ty: ir.module.vars[ret.index()].ty,
+                ..value.initialised(heap)
+            };
             *state.frame_mut() = Vec::from_iter(function.ret.map(|ret| (ret, typed(ret))));
             state
         };
         Some(exits.into_iter().map(with_result).collect())
+    }
+
+    /// Raises an alarm if one of `arguments` is a string whose characters may be uninitialised.
+    fn check_characters(&self, heap: &mut Heap, arguments: &[Value], alarms: &mut dyn Alarms) {
+        if !heap.tables.checks_initialisation {
+            return;
+        }
+        let mut reader = self.clone();
+        for &pointer in arguments.iter().filter(|it| it.object.is_some()) {
+            let text = reader.read_string(heap, pointer);
+            if text.is_none_or(|text| {
+                reader.may_be_uninitialised(heap, Block { length: text.length.shifted(1), ..text })
+            }) {
+                raise_alarm(alarms);
+            }
+        }
     }
 
     /// The state after a loop that looks for the end of a string, if there certainly is one.
@@ -107,8 +149,8 @@ impl State {
         let text = self.read_string(heap, start)?;
         let index = self.local(scan.index).filter(|index| index.object.is_none())?;
         let end = self.displaced(index, text.length);
-        self.assign(heap, scan.index, end).ok()?;
-        self.assign(heap, scan.character, Value::constant(0, index.ty)).ok()?;
+        self.assign(heap, scan.index, end.initialised(heap)).ok()?;
+        self.assign(heap, scan.character, Value::constant(0, index.ty).initialised(heap)).ok()?;
         Some(self)
     }
 
@@ -145,8 +187,13 @@ impl State {
             self.note_access(heap, object);
             Block { object, offset: pointer.form, length }
         });
-        self.copy(heap, blocks, 1, false);
-        Some(vec![(self, to)])
+        let mut cases = if heap.tracks_shapes() {
+            self.cases_for_blocks(heap, &[blocks[1], blocks[0]])
+        } else {
+            vec![self]
+        };
+        cases.iter_mut().for_each(|case| case.copy(heap, blocks, 1, false));
+        Some(cases.into_iter().map(|case| (case, to)).collect())
     }
 
     /// The summary of `memset` for the byte 0. Its call has already checked the block.
@@ -232,6 +279,10 @@ impl State {
             let found = self.displaced(text, index);
             let (offset, provenance) = (found.form, Provenance::default());
             if self.find_cell(object, &offset, 1).is_none() {
+                let character = Block { object, offset, length: Form::constant(1) };
+                let is_initialised = heap.tables.checks_initialisation
+                    && !self.may_be_uninitialised(heap, character);
+                let wanted = Value { is_initialised, ..wanted };
                 self.add_cell(
                     heap,
                     Cell { object, offset, value: wanted, is_dirty: false, provenance },
@@ -257,7 +308,15 @@ impl State {
                 self.writable(heap, text, end).or_else(|| self.writable(heap, text, size))?;
             let length = self.any_up_to(&block.length)?;
             self.numbers.assume_at_most(&length, &size).ok()?;
+            // The fill only bounds what may change, and so says nothing about what is initialised.
+            let prefixes = self.prefixes.clone();
             self.fill(heap, Block { length, ..block }, Values::only(Flags::NUMBER));
+            self.prefixes = prefixes;
+            if self.numbers.is_at_most(&end.shifted(1), &size)
+                && let Some(offset) = block.offset.plus(1, &at)
+            {
+                self.note_initialised(heap, Block { offset, length: count, ..block });
+            }
         }
         let end = self.simplified(end, heap.word);
         Some(vec![(self, Value::number(end, heap.word))])

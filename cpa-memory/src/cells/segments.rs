@@ -27,7 +27,7 @@ const MAX_SEGMENTS: usize = 8;
 /// The number of widenings after which a loop invariant gets no further segments.
 const LAST_NEW_SEGMENT: u32 = 3;
 /// The flags with which an element may hold any value, so that a segment would say nothing.
-const ARBITRARY: Flags = Flags::UNDEFINED.union(Flags::WILD);
+const ARBITRARY: Flags = Flags::INDETERMINATE.union(Flags::WILD);
 
 /// A prefix of an array in the latest object of a single class.
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -241,6 +241,7 @@ impl State {
     /// Moves what each segment says into the flags of the fields that it covers entirely, where callers
     /// and callees see it too.
     pub(crate) fn promote_segments(&mut self, heap: &mut Heap) {
+        self.promote_prefixes(heap);
         for segment in self.segments.clone() {
             let covers_object = self.indices().any(|index| {
                 let size = self.object(index).before.plus(1, &self.object(index).room);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The way of a value from a dirty cell, or from the contents of a new object, into the invariants of fields.
 
-use itertools::Itertools;
 use mem_numbers::form::Form;
 use mem_unknowns::{Heap, Source};
 use mem_values::flags::{FieldId, Flags};
@@ -50,7 +49,7 @@ impl State {
         if let Some(object) = cell.value.object {
             self.publish(heap, object);
         }
-        let mut values = self.abstracted(heap, &cell.value);
+        let mut values = self.stored_values(heap, &cell.value);
         self.cells[at].is_dirty = false;
         if let Some(pending) = &mut self.object_mut(cell.object).pending {
             pending.has_spilled = true;
@@ -132,7 +131,7 @@ impl State {
             let parts = if is_zero && (is_covered || own.bytes == 1) {
                 *values
             } else if is_zero
-                && (Flags::ZERO | Flags::UNDEFINED).contains(self.flags_of(heap, field))
+                && (Flags::ZERO | Flags::INDETERMINATE).contains(self.flags_of(heap, field))
             {
                 // It stays indeterminate until its last byte is written.
                 *values
@@ -171,6 +170,7 @@ impl State {
     pub(crate) fn publish(&mut self, heap: &mut Heap, object: ObjectIndex) {
         if self.object(object).is_private() {
             self.settle(heap, object);
+            self.promote_prefixes(heap);
             self.object_mut(object).sharing = Sharing::Young;
         }
     }
@@ -178,7 +178,10 @@ impl State {
     /// Adds the pending initial contents of the new `object` to the flags of its fields, so that it
     /// is no longer pending.
     pub(crate) fn settle(&mut self, heap: &mut Heap, object: ObjectIndex) {
-        let Some(pending) = self.object_mut(object).pending.take() else { return };
+        let Some(mut pending) = self.object_mut(object).pending.take() else { return };
+        if self.is_fully_initialised(object) {
+            pending.flags -= Flags::UNINITIALISED;
+        }
         let data = *self.object(object);
         // A dirty cell hides the pending contents, even if it has been committed before.
         for at in 0..self.cells.len() {
@@ -190,9 +193,11 @@ impl State {
         let offset = |cell: &Cell| {
             Some((data.before.plus(1, &cell.offset)?.as_constant()?, cell.value.bytes()))
         };
-        let covered = Vec::from_iter(own.filter_map(offset));
-        let classes = heap.sets.get(data.targets).iter().map(|target| target.class).dedup();
-        for class in Vec::from_iter(classes) {
+        let mut covered = Vec::from_iter(own.filter_map(offset));
+        covered.extend(self.ranges_of(object).filter_map(|range| {
+            Some((data.before.as_constant()? + range.as_member()?, heap.word_bytes() as i64))
+        }));
+        for class in self.classes_of(heap, object) {
             self.reset_cursors(heap, Some(object), class);
             let is_single = heap.is_single(class);
             if is_single {

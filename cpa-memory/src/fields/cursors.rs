@@ -133,7 +133,8 @@ impl State {
             _ => Interval::new(-(-limit).div_euclid(stride), FAR),
         };
         let Some(form) = partner.form.plus(stride, &self.numbers.any_in(steps)) else { return };
-        self.cells[at].value = Value { form, ..partner };
+        self.cells[at].value =
+            Value { form, is_initialised: self.cells[at].value.is_initialised, ..partner };
         // The room of a pointer without an object must be able to satisfy it.
         if self.numbers.interval(&data.room).high > HUGE / 2 {
             let least = self.numbers.interval(&own.room).low;

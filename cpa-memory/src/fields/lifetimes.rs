@@ -6,18 +6,19 @@
 
 use std::sync::Arc;
 
-use cfa::{FuncId, ObjectId, Op, VarId};
+use cfa::{Fault, FuncId, ObjectId, Op, VarId};
 use cfa_analysis::Damage;
 use mem_numbers::form::Form;
 use mem_tables::Effect;
 use mem_unknowns::{Footprint, Heap, Kind, Reach, Release, Site, WildAccess};
 use mem_values::flags::{Changes, FieldId, Flags};
 use mem_values::hull::Values;
-use mem_values::targets::Class;
+use mem_values::targets::{Class, TargetSet};
 use numeric::Interval;
 
 use crate::concurrency::Written;
 use crate::fields::Write;
+use crate::initialisation::uninitialised;
 use crate::state::{Object, ObjectIndex, Pending, Sharing, State, Value};
 
 /// The flag in the status field of [`Class::GLOBALS`] that tells callers that a function has
@@ -126,20 +127,28 @@ impl State {
         for index in self.indices() {
             if self.object(index).declared == Some(class) {
                 self.cells.retain(|cell| cell.object != index);
+                self.discard_ranges_of(heap, index);
             } else if heap.sets.has_class(self.object(index).targets, class) {
+                heap.has_given_up |= self.ranges_of(index).next().is_some();
                 self.evict_cells(heap, |_, _, cell| cell.object == index);
             } else {
                 continue;
             }
-            self.object_mut(index).terminator = None;
+            self.forget_contents(index);
         }
         let status = heap.status(class);
-        self.add_flags(heap, status, Flags::CLOBBERED);
+        self.add_flags(heap, status, Flags::CLOBBERED | uninitialised(heap));
         for holder in heap.holders(class) {
             self.taint_holder(heap, holder, Flags::UNTERMINATED, Sharing::Shared);
         }
         self.reset_cursors(heap, None, class);
-        self.reset(heap, class, Flags::UNDEFINED);
+        self.reset(heap, class, heap.indeterminate());
+    }
+
+    /// Forgets where the string in the object at `index` ends, and which of its parts are initialised.
+    pub(crate) fn forget_contents(&mut self, index: ObjectIndex) {
+        self.object_mut(index).terminator = None;
+        self.prefixes.retain(|prefix| prefix.object != index);
     }
 
     /// Adds `flag`, such as `DANGLING`, to `field` if the field may currently point to the affected
@@ -214,8 +223,7 @@ impl State {
         self.abandon_parts(heap, index);
         self.announce_access(heap, index);
         let (object, wild) = (*self.object(index), self.wild_reach(heap, index));
-        let mut classes = Vec::from_iter(heap.sets.get(object.targets).iter().map(|it| it.class));
-        classes.dedup();
+        let mut classes = self.classes_of(heap, index);
         let is_certain = !object.flags.intersects(Flags::WILD | Flags::DANGLING)
             && classes.iter().all(|&class| heap.is_released_by(release, class));
         let others = self.acquire(heap, index).then(|| {
@@ -236,9 +244,14 @@ impl State {
                 self.release_blocks(heap, classes[0]);
             }
             self.cells.retain(|cell| cell.object != index);
+            self.prefixes.retain(|prefix| prefix.object != index);
+            self.discard_ranges_of(heap, index);
+            // Only an execution that survives a use after `free` can read the contents.
+            let is_unread =
+                heap.tracks_shapes() && heap.ir.options.faults.contains(&Fault::UseAfterFree);
+            let flags = if is_unread { Flags::empty() } else { heap.indeterminate() };
             let data = self.object_mut(index);
-            data.pending =
-                data.pending.map(|_| Pending { flags: Flags::UNDEFINED, has_spilled: true });
+            data.pending = data.pending.map(|_| Pending { flags, has_spilled: true });
         }
         if !wild.is_empty() {
             let reach = heap.reach_of(wild);
@@ -323,7 +336,7 @@ impl State {
 
     /// Applies a write through the anchor of `object`, which may be a number or foreign: all objects
     /// that such a pointer may reach get arbitrary contents. `source` has the [`Flags::WILD`] flags
-    /// of the pointer from which the bytes are copied, if any.
+    /// of the pointer from which the bytes are copied, if any, and says whether they may be uninitialised.
     pub(crate) fn clobber_beyond_targets(
         &mut self,
         heap: &mut Heap,
@@ -339,6 +352,7 @@ impl State {
             return self.forget(heap, Effect { objects: Damage::Pointer, ..Effect::default() });
         }
         let flags = if wild.contains(Flags::FOREIGN) { Flags::WILD } else { Flags::NUMBER };
+        let flags = flags | source & Flags::UNINITIALISED;
         if wild.contains(Flags::FOREIGN) {
             heap.expose_all();
         }
@@ -347,14 +361,14 @@ impl State {
         if wild.contains(Flags::FOREIGN) {
             let status = heap.status(Class::GLOBALS);
             self.add_flags(heap, status, FOREIGN_WRITE);
-            self.indices().for_each(|index| self.clobber_pending(index));
+            self.indices().for_each(|index| self.clobber_pending(heap, index));
         }
     }
 
     /// Lets the pending contents of an object be anything, if it has such contents.
-    fn clobber_pending(&mut self, index: ObjectIndex) {
+    fn clobber_pending(&mut self, heap: &Heap, index: ObjectIndex) {
         if let Some(pending) = &mut self.object_mut(index).pending {
-            pending.flags |= Flags::WILD;
+            pending.flags |= Flags::WILD | uninitialised(heap);
         }
     }
 
@@ -372,8 +386,8 @@ impl State {
         for &index in hidden {
             if accesses.contains(FOREIGN_WRITE) {
                 self.cells.retain(|cell| cell.object != index);
-                self.object_mut(index).terminator = None;
-                self.clobber_pending(index);
+                self.forget_contents(index);
+                self.clobber_pending(heap, index);
             }
             let mut targets = heap.sets.get(self.object(index).targets).iter();
             if accesses.contains(FOREIGN_RELEASE)
@@ -395,7 +409,8 @@ impl State {
         }
         self.indices().for_each(|index| self.publish(heap, index));
         heap.expose_all();
-        self.clobber(heap, Reach::Damaged(damage), Flags::WILD);
+        self.note_leak(heap, TargetSet::EMPTY);
+        self.clobber(heap, Reach::Damaged(damage), Flags::WILD | uninitialised(heap));
         let release =
             if closes_streams { Release::Allocated } else { Release::AllocatedButStandardStreams };
         self.release_wildly(heap, Reach::Damaged(damage), release);
@@ -404,6 +419,8 @@ impl State {
     /// Adds the wild `flags` to the fields of all objects within `reach`, so that they may hold
     /// anything. Drops the cells and terminators of those objects.
     fn clobber(&mut self, heap: &mut Heap, reach: Reach, flags: Flags) {
+        // It may reach the folded objects.
+        heap.has_given_up |= heap.tracks_shapes();
         let access = WildAccess::Write(flags);
         let before = heap.access_wildly(reach, access);
         let is_hit =
@@ -411,7 +428,7 @@ impl State {
         self.evict_cells(heap, |state, heap, cell| is_hit(state, heap, cell.object));
         for index in self.indices() {
             if is_hit(self, heap, index) {
-                self.object_mut(index).terminator = None;
+                self.forget_contents(index);
             }
         }
         // The commits of those cells may have added fields.
@@ -432,6 +449,7 @@ impl State {
     /// Marks as dangling everything that may refer to an object within `reach` that `release` accepts,
     /// except for the private objects.
     fn release_wildly(&mut self, heap: &mut Heap, reach: Reach, release: Release) {
+        heap.has_given_up |= heap.tracks_shapes();
         let footprint = heap.access_wildly(reach, WildAccess::Release(release));
         if heap.threads.are_analysed {
             footprint.classes().for_each(|class| self.announce_release(heap, class));

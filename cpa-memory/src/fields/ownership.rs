@@ -94,7 +94,7 @@ impl State {
         let mut pairs =
             itertools::iproduct!(&own, places).filter(|(a, b)| a.overlaps(**b)).peekable();
         if pairs.peek().is_some() {
-            return (source.value == *value && pairs.all(|(a, b)| a.is_aligned_with(*b)))
+            return (source.value.is_same(value) && pairs.all(|(a, b)| a.is_aligned_with(*b)))
                 .then_some(at);
         }
         overwritten.filter(|old| old.value.object == Some(source.object)).map(|_| at)

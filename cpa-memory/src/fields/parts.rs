@@ -176,7 +176,9 @@ impl State {
         (cursor, places): (Location, &[Place]),
         (old, new): (Option<Value>, Value),
     ) -> Option<Claim> {
-        let is_bump = heap.has_fields() && heap.tables.bump_allocators.bumps.contains(&heap.edge);
+        let is_bump = heap.has_fields()
+            && !heap.tracks_shapes()
+            && heap.tables.bump_allocators.bumps.contains(&heap.edge);
         if !is_bump && heap.divisions.of.is_empty() {
             return None;
         }
@@ -215,7 +217,10 @@ impl State {
             {
                 self.claim = None;
                 let equal = self.frame_mut().iter_mut().filter(|entry| entry.1 == pointer);
-                return equal.for_each(|entry| entry.1 = Value { ty: pointer.ty, ..block });
+                return equal.for_each(|entry| {
+                    entry.1 =
+                        Value { ty: pointer.ty, is_initialised: pointer.is_initialised, ..block }
+                });
             }
         }
     }
@@ -230,8 +235,7 @@ impl State {
         calls: &[EdgeId],
     ) -> Option<Value> {
         let object = self.live_object(heap, pointer)?;
-        let targets = heap.sets.get(self.object(object).targets);
-        let wholes = Vec::from_iter(targets.iter().map(|target| target.class).dedup());
+        let wholes = self.classes_of(heap, object);
         let offset = self.object(object).before.plus(1, &pointer.form)?;
         // The start of the block, in the terms of the cursor.
         let (start, base) = match (old.object, heap.divisions.of.get(&wholes[0])) {
@@ -273,7 +277,7 @@ impl State {
             contents |= self.values_at(heap, bytes).0.flags;
             arenas.push(Some(arena).filter(|_| !bytes.overlaps(place))?);
         }
-        if !(Flags::ZERO | Flags::UNDEFINED).contains(contents) {
+        if !(Flags::ZERO | Flags::INDETERMINATE).contains(contents) {
             // It is rather a buffer that is read piece by piece.
             return None;
         }

@@ -391,6 +391,7 @@ impl State {
     /// Proposes the relations that seem to hold between a cell that is being committed and other cells.
     pub(super) fn guess_relations(&mut self, heap: &mut Heap, cell: &Cell, places: &Places) {
         if !heap.layers.contains(Layers::RELATIONS)
+            || heap.tracks_shapes()
             || places.len() > MAX_GUESSED_PLACES
             || !places.iter().all(|place| place.is_scalar())
         {

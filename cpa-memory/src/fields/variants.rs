@@ -108,7 +108,7 @@ impl State {
     /// can restrict only such values. A clean cell may use another representation, for example if a
     /// number was loaded as a pointer.
     fn values_for_variant(&mut self, heap: &mut Heap, cell: Cell, place: Place) -> Values {
-        let own = self.abstracted(heap, &cell.value);
+        let own = self.stored_values(heap, &cell.value);
         if cell.is_dirty {
             return own;
         }
@@ -149,6 +149,7 @@ impl State {
     pub(super) fn guess_tag(&self, heap: &mut Heap, cell: &Cell, places: &Places, values: &Values) {
         let is_pointer = !values.hull.targets.is_empty();
         if !heap.layers.contains(Layers::TAGS)
+            || heap.tracks_shapes()
             || values.flags == Flags::ZERO
             || !is_pointer && values.hull.numbers.is_none()
         {

@@ -11,6 +11,7 @@ use mem_numbers::generalisation::{Guesses, Purpose};
 
 use super::{Join, Side};
 use crate::cells::Segment;
+use crate::initialisation::Prefix;
 use crate::state::{Cell, Frame, Value};
 
 /// The most distances between pointers for which a join looks for bounds.
@@ -23,11 +24,16 @@ const LOOKAHEAD: i128 = 2;
 
 impl Join<'_> {
     /// The guesses about the `frames`, `segments` and cells of the joined state.
-    pub(super) fn guesses(&self, frames: &[Frame], segments: &[Segment]) -> Guesses {
+    pub(super) fn guesses(
+        &self,
+        frames: &[Frame],
+        segments: &[Segment],
+        prefixes: &[Prefix],
+    ) -> Guesses {
         Guesses {
             inequalities: self.bounds_of_cursors(frames),
             differences: self.distances(),
-            thresholds: self.thresholds(frames, segments),
+            thresholds: self.thresholds(frames, segments, prefixes),
         }
     }
 
@@ -71,7 +77,7 @@ impl Join<'_> {
 
     /// Orders between the values of the result, of the form `lesser - greater`, that the join tries to keep.
     /// With high effort, pointers lie within their objects and strings, and indices below sizes.
-    fn thresholds(&self, frames: &[Frame], segments: &[Segment]) -> Vec<Form> {
+    fn thresholds(&self, frames: &[Frame], segments: &[Segment], prefixes: &[Prefix]) -> Vec<Form> {
         let mut thresholds = Vec::new();
         if matches!(self.purpose, Purpose::Inclusion(_)) {
             return thresholds;
@@ -79,11 +85,17 @@ impl Join<'_> {
         let cells = self.matches.iter().map(|found| found.cell.value);
         let values = frames.iter().flatten().map(|entry| entry.1).chain(cells);
         thresholds.extend(values.clone().filter_map(|value| self.excess_of_element(value)));
+        thresholds
+            .extend(prefixes.iter().flat_map(|prefix| self.reaches_of(prefix, values.clone())));
         if self.heap.detail < Detail::Modes {
             return thresholds;
         }
+        if self.heap.tracks_shapes() && self.purpose != Purpose::Merge {
+            thresholds.extend(self.limits_of_sizes(values.clone()));
+        }
         let values = values.filter(|value| value.ty.bits > 8 || self.purpose != Purpose::Merge);
-        let ends = segments.iter().filter_map(|segment| Some((None, segment.length()?)));
+        let ends = segments.iter().filter_map(Segment::length).chain(self.indices_of_ranges());
+        let ends = ends.map(|end| (None, end));
         let values =
             Vec::from_iter(values.map(|value| (value.object, value.form)).chain(ends).unique());
         let is_merge = self.purpose == Purpose::Merge;

@@ -13,6 +13,7 @@ use mem_values::flags::Flags;
 use mem_values::targets::Target;
 use numeric::Interval;
 
+use super::alignment::tested_alignment;
 use super::anonymous::OfUnknownObject;
 use crate::state::{Object, ObjectIndex, State, Value, worst};
 
@@ -55,7 +56,7 @@ impl State {
 
     /// Whether `pointer` provably lies within its object or just past its end, supposing that its
     /// anchor points into an object. `false` for a plain number.
-    pub(super) fn is_within_object(&self, pointer: &Value) -> bool {
+    pub(crate) fn is_within_object(&self, pointer: &Value) -> bool {
         pointer.object.is_some_and(|object| {
             self.starts_within(object, &pointer.form) && self.ends_within(object, &pointer.form)
         })
@@ -396,7 +397,7 @@ impl State {
     }
 
     /// Raises an alarm if `check` may fail, and appends the states in which execution continues to
-    /// `next`. Checks for initialisation and leaks are ignored.
+    /// `next`.
     pub(crate) fn check(
         mut self,
         heap: &mut Heap,
@@ -407,6 +408,11 @@ impl State {
         let is_about_threads = self.check_in_thread(heap, check, alarms)?;
         match check {
             _ if is_about_threads => {}
+            Check::Guard { fault: Fault::MisalignedAccess, cond, .. }
+                if let Some((pointer, alignment)) = tested_alignment(heap, cond) =>
+            {
+                self.check_alignment(heap, pointer, alignment, alarms)?;
+            }
             Check::Guard { fault, cond, operands, is_fatal, .. } => {
                 self.guard(heap, fault, (cond, operands), is_fatal, alarms)?;
             }
@@ -448,7 +454,8 @@ impl State {
                     alarms.raise(Fault::UnknownPointer, Cause::UnknownObject, Known::Nothing);
                 }
             }
-            Check::Initialised(_) | Check::NoLeaks(_) => {}
+            Check::Initialised(value) => self.check_initialised(heap, value, alarms)?,
+            Check::NoLeaks(_) => unreachable!("that check needs the active calls"),
         }
         next.push(self);
         Ok(())

@@ -246,7 +246,8 @@ impl State {
                 (CmpOp::Eq, Some(0)) => self.assume_null(pointer),
                 (CmpOp::Ne, Some(0)) => {
                     self.assume_not_null(pointer)?;
-                    let cell = self.cells.iter().rfind(|cell| cell.value == pointer).copied();
+                    let cell =
+                        self.cells.iter().rfind(|cell| cell.value.is_same(&pointer)).copied();
                     cell.map_or(Ok(()), |cell| self.locate_nonzero(heap, &cell))
                 }
                 _ => Ok(()),
@@ -491,7 +492,11 @@ impl State {
         else {
             return;
         };
-        if a.is_private() || b.is_private() || b.declared.is_some() {
+        if a.is_private()
+            || b.is_private()
+            || b.declared.is_some()
+            || self.ranges_of(other).next().is_some()
+        {
             return;
         }
         let fits = |form: &Form| form.plus(1, &distance).is_some();
@@ -503,7 +508,8 @@ impl State {
         }
         let moved = |form: &Form| form.plus(1, &distance).expect("it fits");
         for value in self.values_mut().filter(|value| value.object == Some(other)) {
-            *value = Value::pointer(kept, moved(&value.form), value.ty);
+            (value.object, value.form, value.is_displaced) =
+                (Some(kept), moved(&value.form), false);
         }
         for cell in self.cells.iter_mut().filter(|cell| cell.object == other) {
             (cell.object, cell.offset) = (kept, moved(&cell.offset));

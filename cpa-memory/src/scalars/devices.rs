@@ -44,7 +44,8 @@ impl State {
         }
         let mut null = self.clone();
         null.cells.remove(at);
-        self.cells[at].value = Value::number(self.numbers.any(addresses), cell.value.ty);
+        self.cells[at].value =
+            Value::number(self.numbers.any(addresses), cell.value.ty).initialised(heap);
         Some((self.cells[at].value, null))
     }
 }

@@ -255,7 +255,11 @@ impl State {
                 Value::pointer(object, Form::constant(offset.into()), ty)
             }
             PointerExpr::Offset { base, index, scale } => {
+                let is_subscript = scale > 0 && heap.module().exprs.as_const(index).is_none();
                 let (base, index) = (self.evaluate(heap, base)?, self.number(heap, index)?);
+                if is_subscript {
+                    self.note_subscript(heap, base, scale.into());
+                }
                 let index = self.exact(index, heap.signed_word());
                 self.wrapping_add(heap, base, index, scale)
             }

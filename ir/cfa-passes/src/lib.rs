@@ -20,6 +20,7 @@ mod assertions;
 mod byte_order;
 mod callbacks;
 mod copies;
+mod definite_assignment;
 mod executable;
 mod firmware;
 mod floats;

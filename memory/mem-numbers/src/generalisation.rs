@@ -38,6 +38,11 @@ pub struct Effort {
     relations: usize,
     /// The number of widenings after which landmarks, the thresholds from comparisons, are ignored.
     last_landmarks: u32,
+    /// The number of widenings after which a landmark is ignored unless it is far ahead. A near one often
+    /// comes from a variable that grows too, as the capacity of an array does.
+    last_near_landmarks: u32,
+    /// Whether the caller supplies thresholds for the orders between all values.
+    has_thresholds: bool,
     /// The number of widenings after which inequalities are given up.
     pub last_relations: u32,
 }
@@ -52,11 +57,21 @@ impl Effort {
         compared_in_calls: 16,
         relations: 32,
         last_landmarks: 4,
+        last_near_landmarks: 4,
+        has_thresholds: false,
         last_relations: 12,
     };
     /// For loops whose variables begin to change one after the other, as in a state machine.
-    pub const HIGH: Self =
-        Self { relations: 40, last_landmarks: 20, last_relations: 30, ..Self::MEDIUM };
+    pub const HIGH: Self = Self {
+        relations: 40,
+        last_landmarks: 20,
+        last_near_landmarks: 20,
+        has_thresholds: true,
+        last_relations: 30,
+        ..Self::MEDIUM
+    };
+    /// For loops in which the sizes of objects grow.
+    pub const GROWING: Self = Self { last_near_landmarks: 1, ..Self::HIGH };
 }
 
 /// What a join is for.
@@ -287,7 +302,7 @@ impl<'a> Generalisation<'a> {
                 // The states of a state machine arrive one by one. And a value that has been constant
                 // so far has not been compared, and so has no landmarks yet.
                 Some(earlier)
-                    if self.effort == Effort::HIGH
+                    if self.effort.has_thresholds
                         && earlier < self.effort.last_landmarks
                         && symbol.instances.iter().any(|it| it.as_constant().is_some()) =>
                 {
@@ -295,6 +310,11 @@ impl<'a> Generalisation<'a> {
                 }
                 // A symbol that has had no meaning so far has not grown.
                 Some(earlier) if symbol.witnessed != Some(0) => {
+                    let b = if earlier < self.effort.last_near_landmarks {
+                        b
+                    } else {
+                        b.without_near_landmarks()
+                    };
                     a.widen(&b, limits, earlier < self.effort.last_landmarks)
                 }
                 _ => a.join(&b),
@@ -305,7 +325,7 @@ impl<'a> Generalisation<'a> {
             // What a loop does not change keeps its landmarks for an enclosing loop.
             if !matches!(self.purpose, Purpose::Merge | Purpose::Interface(_))
                 && a.interval != range.interval
-                && self.effort != Effort::HIGH
+                && !self.effort.has_thresholds
             {
                 range.landmarks = Interval::TOP;
             }
@@ -424,7 +444,7 @@ impl<'a> Generalisation<'a> {
         }
         // With high effort, the thresholds supply the candidates of later widenings.
         let has_thresholds =
-            self.effort == Effort::HIGH && matches!(self.purpose, Purpose::Widen(1..));
+            self.effort.has_thresholds && matches!(self.purpose, Purpose::Widen(1..));
         if !only_keeps && self.purpose != Purpose::Merge && !has_thresholds {
             let is_real =
                 |at: &&usize| self.purpose.is_interface() || self.symbols[**at].witnessed.is_none();
@@ -438,7 +458,7 @@ impl<'a> Generalisation<'a> {
             for (position, &one) in compared.iter().enumerate() {
                 for &other in &compared[..position] {
                     self.compare(numbers, [one, other], &tried);
-                    if self.effort == Effort::HIGH && self.purpose == Purpose::Widen(0) {
+                    if self.effort.has_thresholds && self.purpose == Purpose::Widen(0) {
                         self.compare_growth(numbers, one, other);
                         self.compare_growth(numbers, other, one);
                     }

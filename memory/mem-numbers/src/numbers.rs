@@ -129,6 +129,18 @@ impl Range {
         result
     }
 
+    /// This range with only those landmarks that are several times as far from 0 as its bounds.
+    pub(crate) fn without_near_landmarks(mut self) -> Self {
+        let far = self.interval.abs().high.saturating_mul(4);
+        if (1..far).contains(&self.landmarks.high) {
+            self.landmarks.high = Interval::TOP.high;
+        }
+        if (-far..-1).contains(&self.landmarks.low) {
+            self.landmarks.low = Interval::TOP.low;
+        }
+        self
+    }
+
     /// The range of the elements after wrapping around into `ty`.
     pub fn wrapped(&self, ty: IntTy) -> Self {
         if self.interval.fits(ty) {
@@ -317,6 +329,11 @@ impl Numbers {
     /// Whether `less <= greater` is certain.
     pub fn is_at_most(&self, less: &Form, greater: &Form) -> bool {
         less.minus(greater).is_some_and(|difference| self.entails(&difference))
+    }
+
+    /// Whether two forms are certainly equal.
+    pub fn are_equal(&self, one: &Form, other: &Form) -> bool {
+        self.is_at_most(one, other) && self.is_at_most(other, one)
     }
 
     /// The bounds of a form by the ranges and the inequalities.

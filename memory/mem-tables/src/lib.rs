@@ -136,6 +136,10 @@ pub struct Tables {
     pub checks_overlap: bool,
     /// Whether an execution ends at an access outside of its object.
     pub checks_bounds: bool,
+    /// Whether the domain decides that values are initialised where they are used.
+    pub checks_initialisation: bool,
+    /// Whether the domain decides the checks for leaks, which must all lie at the ends of executions.
+    pub checks_leaks: bool,
     /// Whether bytes may leave the program at edges that are not among the `outputs`.
     pub has_unchecked_output: bool,
     /// The edges that check a buffer whose bytes leave the program.
@@ -322,6 +326,9 @@ impl Tables {
                 .collect(),
             may_execute_data: checked.calls.iter().any(|(name, ..)| maps_memory(name)),
             checks_overlap: checked.options.faults.contains(&Fault::OverlappingCopy),
+            checks_initialisation: checked.options.faults.contains(&Fault::UninitializedRead)
+                && !module.has_threads(),
+            checks_leaks: checks_leaks(checked),
             checks_bounds,
             has_unchecked_output: !checks_bounds
                 && checked.calls.iter().any(|(name, ..)| sends_bytes(name)),
@@ -572,4 +579,18 @@ fn restored_globals(
         restored.insert(func, globals.unique().take(MAX_RESTORED).collect());
     }
     restored
+}
+
+/// Whether a program without threads and handlers is checked for leaks, and only where its
+/// executions end.
+fn checks_leaks(checked: &CheckedModule) -> bool {
+    let mut guards = checked.guards.iter().filter(|guard| guard.fault.is_leak()).peekable();
+    let is_at_end = |guard: &cfa::ListedGuard| {
+        matches!(checked.edge(guard.edge).op.as_object(), Some(ObjectOp::Check(Check::NoLeaks(_))))
+    };
+    let has_handlers = checked.module.funcs.iter().any(|it| it.role == FunctionRole::Dispatcher);
+    !checked.module.has_threads()
+        && !has_handlers
+        && guards.peek().is_some()
+        && guards.all(is_at_end)
 }

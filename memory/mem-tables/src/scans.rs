@@ -6,7 +6,8 @@
 //! while ((character = text[index]) != 0) index++;
 //! ```
 
-use cfa::{BinOp, EdgeId, ExprId, ExprKind, Module, NodeId, Op, PointerExpr, VarId};
+use cfa::objects::Check;
+use cfa::{BinOp, EdgeId, ExprId, ExprKind, Module, NodeId, ObjectOp, Op, PointerExpr, VarId};
 use rustc_hash::FxHashMap;
 
 use crate::{Interrupt, tested_variable};
@@ -44,7 +45,7 @@ pub(crate) fn scans(module: &Module, edges: &[usize]) -> FxHashMap<NodeId, Scan>
         while nodes.len() < MAX_SKIPS {
             nodes.push(node);
             node = match next(node) {
-                Some(at) if module.graph.edges[at].op != Op::Skip => {
+                Some(at) if !is_passed_over(&module.graph.edges[at].op) => {
                     return Some((at, nodes, interrupt));
                 }
                 Some(at) => module.graph.edges[at].dst,
@@ -87,6 +88,11 @@ pub(crate) fn scans(module: &Module, edges: &[usize]) -> FxHashMap<NodeId, Scan>
         }
     }
     found
+}
+
+/// Whether `op` may occur anywhere in a scan.
+fn is_passed_over(op: &Op) -> bool {
+    *op == Op::Skip || matches!(op.as_object(), Some(ObjectOp::Check(Check::Initialised(_))))
 }
 
 /// The temporary to which an edge adds 1.

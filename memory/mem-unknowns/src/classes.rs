@@ -88,6 +88,18 @@ pub struct ClassData {
     /// The member that determines what the other members hold, if the class seems to be a tagged
     /// union.
     pub tag: Option<Tag>,
+    /// The arrays that the objects of the class seem to have. They only guide heuristics.
+    #[serde(skip)]
+    pub arrays: Vec<Array>,
+}
+
+/// An array within an object, as a subscript shows it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Array {
+    /// The offset of the first element, in bytes.
+    pub first: i128,
+    /// The size of an element, in bytes.
+    pub stride: i128,
 }
 
 /// An allocation edge in its calling context. Each site has its own class of objects.
@@ -137,6 +149,7 @@ impl ClassData {
             is_exposed: false,
             has_relations: false,
             tag: None,
+            arrays: Vec::new(),
         }
     }
 
@@ -198,6 +211,8 @@ const MAX_WRAPPERS: usize = 6;
 /// The number of updates that a non-constant allocation size counts as for widening, since such a
 /// size is likely to grow again.
 const VARIABLE_SIZE_WEIGHT: u32 = 3;
+/// The maximum number of arrays that are noted for a class.
+const MAX_ARRAYS: usize = 8;
 const NO_SIZE: Interval = Interval::new(1, 0);
 
 impl Heap {
@@ -320,6 +335,7 @@ impl Heap {
             alignment: if kind == Kind::Heap { (self.word.bits / 8).into() } else { 1 },
             is_read_only,
             is_vector: how == AllocKind::Arguments,
+            is_many: kind == Kind::Heap && self.tracks_shapes(),
             ..ClassData::new(kind, Some(origin), NO_SIZE)
         })
     }
@@ -374,6 +390,14 @@ impl Heap {
         let data = &mut self.classes[class.index()];
         if !std::mem::replace(&mut data.is_renewed, true) {
             self.schedule.wake(&mut data.readers);
+        }
+    }
+
+    /// Notes that the objects of `class` seem to have `array`.
+    pub fn note_array(&mut self, class: Class, array: Array) {
+        let known = &mut self.classes[class.index()].arrays;
+        if known.len() < MAX_ARRAYS && !known.contains(&array) {
+            known.push(array);
         }
     }
 

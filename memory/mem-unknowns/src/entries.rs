@@ -46,8 +46,8 @@ pub(crate) struct NewFields {
 }
 
 impl NewFields {
-    pub(crate) fn add(&mut self, field: FieldId) {
-        self.of_this_round.set(field, Flags::UNDEFINED);
+    pub(crate) fn add(&mut self, field: FieldId, flags: Flags) {
+        self.of_this_round.set(field, flags);
     }
 }
 

@@ -108,7 +108,7 @@ pub struct Field {
     #[serde(skip)]
     pub(crate) read_at: Option<Span>,
     /// For each flag, the first edge that has set it.
-    pub(crate) causes: [Option<EdgeId>; 8],
+    pub(crate) causes: [Option<EdgeId>; Flags::COUNT],
 }
 
 impl Field {
@@ -229,10 +229,21 @@ impl Heap {
         self.detail == Detail::Coarse
     }
 
+    /// Whether states keep the objects on the heap apart, and describe which of them own others.
+    pub fn tracks_shapes(&self) -> bool {
+        self.detail == Detail::Shapes
+    }
+
     /// The code that is analysed.
     #[inline]
     pub fn module(&self) -> &Module {
         &self.ir.module
+    }
+
+    /// The size of a pointer in bytes.
+    #[inline]
+    pub fn word_bytes(&self) -> i128 {
+        (self.word.bits / 8).into()
     }
 
     /// The type of differences of pointers.
@@ -320,7 +331,7 @@ impl Heap {
             variants: Vec::new(),
             ownership_readers: Readers::default(),
             read_at: None,
-            causes: [None; 8],
+            causes: [None; Flags::COUNT],
         });
         FieldId(self.fields.len() as u32 - 1)
     }
@@ -489,16 +500,23 @@ impl Heap {
             {
                 Some(self.initial_values(object, place))
             }
-            _ => Some(Values::only(Flags::UNDEFINED)),
+            // The start-up code assigns to each global variable.
+            None => Some(Values::only(Flags::UNDEFINED)),
+            Some(Origin::Declared(_)) => Some(Values::only(self.indeterminate())),
         }
+    }
+
+    /// The flags of memory that has never been written.
+    pub fn indeterminate(&self) -> Flags {
+        if self.tables.checks_initialisation { Flags::INDETERMINATE } else { Flags::UNDEFINED }
     }
 
     fn initialise(&mut self, field: FieldId) {
         let Some(values) = self.first_values(field) else { return };
         self.extend(field, &values.hull, Source::Constant, self.edge);
         self.initialise_variants(field);
-        if values.flags == Flags::UNDEFINED {
-            return self.new_fields.add(field);
+        if values.flags.is_indeterminate() {
+            return self.new_fields.add(field, values.flags);
         }
         self.add_initial_flags(field, values.flags);
     }

@@ -57,7 +57,7 @@ mod variants;
 mod wild_accesses;
 
 pub use absorption::{Conflict, Renaming};
-pub use classes::{ClassData, Kind, Site};
+pub use classes::{Array, ClassData, Kind, Site};
 pub use divisions::{Arena, Division, Divisions};
 pub use entries::UnitFlags;
 pub use heap::{Field, Heap, Source};

@@ -63,7 +63,7 @@ impl Heap {
             return;
         };
         let tags =
-            match self.class(place.class).declared().filter(|_| values.flags != Flags::UNDEFINED) {
+            match self.class(place.class).declared().filter(|_| !values.flags.is_indeterminate()) {
                 Some(object) => tag.range_of(&self.initial_values(object, tag.place)),
                 None => None,
             };

@@ -46,7 +46,8 @@ pub enum Release {
 pub enum WildAccess {
     /// It reads any of their bytes.
     Read,
-    /// It overwrites any of their bytes with values that have these [`Flags::WILD`] flags.
+    /// It overwrites any of their bytes with values that have these [`Flags::WILD`] flags, and that
+    /// may be [uninitialised](Flags::UNINITIALISED).
     Write(Flags),
     /// It ends the lifetimes of some of them.
     Release(Release),
@@ -162,7 +163,7 @@ impl Heap {
             self.note_variant(field, &Values::only(flags), None);
             self.add_to_footprint(field, flags, footprint);
         }
-        footprint.flags.add(self.status(class), Flags::CLOBBERED);
+        footprint.flags.add(self.status(class), Flags::CLOBBERED | flags & Flags::SPOILED);
         for holder in self.class(class).holders.clone() {
             self.add_to_footprint(holder, Flags::UNTERMINATED, footprint);
         }

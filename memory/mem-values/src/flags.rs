@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The flow-sensitive part of the heap: eight flags for each field, as bit vectors.
+//! The flow-sensitive part of the heap: a few flags for each field, as bit vectors.
 //!
 //! A state records how the flags have changed since the entry of its function. That is a transfer
 //! function of a bit-vector problem, so a call composes it exactly with that of its caller.
@@ -13,7 +13,7 @@ pub use self::vector::FlagVector;
 bitflags::bitflags! {
     /// What a field or a pointer may hold.
     #[derive(Clone, Copy, PartialEq, Eq, Hash, Default, Debug, Serialize, Deserialize)]
-    pub struct Flags: u8 {
+    pub struct Flags: u16 {
         /// Zero, or a null pointer.
         const ZERO = 1;
         /// For a field, one of the nonzero values that its invariant lists.
@@ -31,6 +31,14 @@ bitflags::bitflags! {
         /// A pointer to an older object of a class for which the analysis assumes that only the
         /// latest object is accessed.
         const SUPERSEDED = 1 << 7;
+        /// For a field, a value of which some bits have never been written. The other flags say
+        /// what the value may be. Unless initialisation is checked, no field has this flag.
+        const UNINITIALISED = 1 << 8;
+        /// Only in the status of the global variables: a live object on the heap may have been lost.
+        const LEAKED = 1 << 9;
+
+        /// What a new object holds if nothing initialises it.
+        const INDETERMINATE = Self::UNDEFINED.bits() | Self::UNINITIALISED.bits();
 
         /// A pointer whose objects the invariant does not list.
         const WILD = Self::NUMBER.bits() | Self::FOREIGN.bits();
@@ -38,6 +46,16 @@ bitflags::bitflags! {
         const NO_OBJECT = Self::ZERO.bits() | Self::UNDEFINED.bits() | Self::WILD.bits();
         /// The flags of which every write sets at least one.
         const WRITTEN = Self::NO_OBJECT.bits() | Self::VALUE.bits();
+    }
+}
+
+impl Flags {
+    /// The number of distinct flags.
+    pub const COUNT: usize = Self::all().bits().count_ones() as usize;
+
+    /// Whether the flags allow only an indeterminate value.
+    pub fn is_indeterminate(self) -> bool {
+        self - Self::UNINITIALISED == Self::UNDEFINED
     }
 }
 
@@ -61,6 +79,8 @@ impl Flags {
     pub const EXTENDED: Self = Self::FOREIGN;
     /// The class is a declared array of characters that may have no zero byte.
     pub const NO_TERMINATOR: Self = Self::UNDEFINED;
+    /// Initialised bytes in an object of the class may have become uninitialised.
+    pub const SPOILED: Self = Self::UNINITIALISED;
     /// The effect of a write that may overwrite any zero byte.
     pub const CLOBBERED: Self = Self::OVERWRITTEN.union(Self::NO_TERMINATOR);
 }

@@ -115,10 +115,10 @@ impl Values {
 
     /// What a field may hold after some of its bytes have been overwritten by these values.
     pub fn fragmented(&self, sets: &mut TargetSets) -> Self {
-        let flags = if Flags::UNDEFINED.contains(self.flags) {
+        let flags = if self.flags.is_empty() || self.flags.is_indeterminate() {
             self.flags
         } else {
-            Flags::NUMBER | self.flags & Flags::FOREIGN
+            Flags::NUMBER | self.flags & (Flags::FOREIGN | Flags::UNINITIALISED)
         };
         Self { flags, hull: self.hull.fragmented(sets) }
     }

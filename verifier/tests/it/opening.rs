@@ -103,7 +103,7 @@ fn a_pass_that_ends_within_a_search_proves_its_checks() {
 
 #[test]
 fn repeated_turns_grow_until_the_passes_have_ended() {
-    let turns = "{ passes = 1 }], repeated = [{ passes = 6, steps = '1k' }";
+    let turns = "{ passes = 1 }], repeated = [{ passes = 7, steps = '1k' }";
     assert_eq!(run(BITS, &schedule("repeated", turns)).1, [1, 2, 3, 4, 5, 6]);
 }
 

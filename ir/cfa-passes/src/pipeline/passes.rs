@@ -10,9 +10,9 @@ use super::Property::*;
 use super::{Pass, PassResult, Results, State};
 use crate::firmware::Host;
 use crate::{
-    arguments, assertions, byte_order, callbacks, copies, floats, frames, fuzz_input, lifetimes,
-    linker_symbols, literals, long_jumps, orders, overflows, placement, poisoning, regions,
-    sections, stubs, tail_recursion, threads, unmapping,
+    arguments, assertions, byte_order, callbacks, copies, definite_assignment, floats, frames,
+    fuzz_input, lifetimes, linker_symbols, literals, long_jumps, orders, overflows, placement,
+    poisoning, regions, sections, stubs, tail_recursion, threads, unmapping,
 };
 
 /// Defines a `Pass` that runs the given function and is named after it.
@@ -92,6 +92,7 @@ pub(super) const PASSES: &[Pass] = &[
     pass!(literals).needs(&[Regions, ExpandedPrefixes]).gives(&[OverlappingLiterals]),
     pass!(linker_symbols).needs(&[Regions, ExpandedPrefixes]).gives(&[LinkerSymbolGuards]),
     pass!(nans).needs(&[Regions, ExpandedPrefixes]).gives(&[ArbitraryNans]),
+    pass!(definite_assignment).needs(&[EvaluationOrders, StubBodies]).gives(&[DefiniteAssignment]),
 ];
 
 fn frames(State { module, annotations, sites, .. }: &mut State<'_>) -> PassResult {
@@ -417,5 +418,12 @@ fn linker_symbols(State { module, annotations, results, .. }: &mut State<'_>) ->
 
 fn nans(State { module, results, .. }: &mut State<'_>) -> PassResult {
     floats::nans::havoc_observed(module, &results.partition.regions);
+    Ok(())
+}
+
+fn definite_assignment(State { module, options, .. }: &mut State<'_>) -> PassResult {
+    if options.faults.contains(&Fault::UninitializedRead) {
+        definite_assignment::remove_needless_checks(module);
+    }
     Ok(())
 }

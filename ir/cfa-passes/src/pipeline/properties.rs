@@ -101,6 +101,8 @@ pub(super) enum Property {
     LinkerSymbolGuards,
     /// The sign and the payload of a NaN are arbitrary where they can be observed.
     ArbitraryNans,
+    /// Variables that are certainly initialised are not checked for it.
+    DefiniteAssignment,
 }
 
 /// The properties that hold at a point of the pipeline.

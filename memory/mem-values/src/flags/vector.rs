@@ -11,14 +11,14 @@ use serde::{Deserialize, Serialize};
 use super::{FieldId, Flags};
 
 /// The number of fields in a chunk.
-const CHUNK: usize = 512;
+const CHUNK: usize = 256;
 
-/// The flags of consecutive fields, one byte for each; `None` if no field has any.
-type Chunk = Option<Arc<[u8; CHUNK]>>;
+/// The flags of consecutive fields, one word for each; `None` if no field has any.
+type Chunk = Option<Arc<[u16; CHUNK]>>;
 
 /// A map from fields to their flags, which is copied on write. The last chunk is not empty.
 #[derive(Clone, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
-#[serde(from = "Vec<Vec<u8>>", into = "Vec<Vec<u8>>")]
+#[serde(from = "Vec<Vec<u16>>", into = "Vec<Vec<u16>>")]
 pub struct FlagVector(Arc<Vec<Chunk>>);
 
 /// Whether a field has a flag in the chunk `ours` that it lacks in `theirs`.
@@ -34,17 +34,17 @@ fn exceeds(ours: &Chunk, theirs: &Chunk) -> bool {
 }
 
 /// Applies a bitwise `operator`, which maps two zeros to zero, to the flags of each field of two chunks.
-fn combined(ours: &Chunk, theirs: &Chunk, operator: impl Fn(u8, u8) -> u8) -> Chunk {
-    let kept_if = |chunk: &Chunk, bit: u8| if bit == 1 { chunk.clone() } else { None };
+fn combined(ours: &Chunk, theirs: &Chunk, operator: impl Fn(u16, u16) -> u16) -> Chunk {
+    let kept_if = |chunk: &Chunk, bit: u16| if bit == 1 { chunk.clone() } else { None };
     match (ours, theirs) {
         (_, None) => kept_if(ours, operator(1, 0)),
         (None, _) => kept_if(theirs, operator(0, 1)),
         (Some(a), Some(b)) if Arc::ptr_eq(a, b) => kept_if(ours, operator(1, 1)),
         (Some(a), Some(b)) => {
-            let mut bytes = **a;
-            bytes.iter_mut().zip(b.iter()).for_each(|(own, &other)| *own = operator(*own, other));
-            let known = [a, b].into_iter().find(|known| ***known == bytes).cloned();
-            known.or_else(|| (bytes != [0; CHUNK]).then(|| Arc::new(bytes)))
+            let mut words = **a;
+            words.iter_mut().zip(b.iter()).for_each(|(own, &other)| *own = operator(*own, other));
+            let known = [a, b].into_iter().find(|known| ***known == words).cloned();
+            known.or_else(|| (words != [0; CHUNK]).then(|| Arc::new(words)))
         }
     }
 }
@@ -66,7 +66,7 @@ impl FlagVector {
     }
 
     /// Applies a bitwise `operator` to the flags of each field in this vector and in `other`.
-    fn combined(&self, other: &Self, operator: impl Fn(u8, u8) -> u8) -> Self {
+    fn combined(&self, other: &Self, operator: impl Fn(u16, u16) -> u16) -> Self {
         let indices = 0..self.0.len().max(other.0.len());
         let mut chunks =
             Vec::from_iter(indices.map(|at| combined(self.chunk(at), other.chunk(at), &operator)));
@@ -84,7 +84,7 @@ impl FlagVector {
     #[inline]
     pub fn get(&self, field: FieldId) -> Flags {
         let chunk = self.chunk(field.index() / CHUNK).as_ref();
-        Flags::from_bits_retain(chunk.map_or(0, |bytes| bytes[field.index() % CHUNK]))
+        Flags::from_bits_retain(chunk.map_or(0, |words| words[field.index() % CHUNK]))
     }
 
     /// The fields that have a flag, in ascending order, each with its flags.
@@ -94,10 +94,10 @@ impl FlagVector {
             .iter()
             .enumerate()
             .filter_map(|(at, chunk)| Some((at * CHUNK, chunk.as_deref()?)));
-        let bytes = chunks.flat_map(|(first, bytes)| (first as u32..).zip(bytes));
-        bytes
-            .filter(|&(_, &byte)| byte != 0)
-            .map(|(index, &byte)| (FieldId(index), Flags::from_bits_retain(byte)))
+        let words = chunks.flat_map(|(first, words)| (first as u32..).zip(words));
+        words
+            .filter(|&(_, &word)| word != 0)
+            .map(|(index, &word)| (FieldId(index), Flags::from_bits_retain(word)))
     }
 
     /// Replaces the flags of a field.
@@ -107,9 +107,9 @@ impl FlagVector {
         }
         let (chunks, at) = (Arc::make_mut(&mut self.0), field.index() / CHUNK);
         chunks.resize(chunks.len().max(at + 1), None);
-        let bytes = Arc::make_mut(chunks[at].get_or_insert_with(|| Arc::new([0; CHUNK])));
-        bytes[field.index() % CHUNK] = flags.bits();
-        if flags.is_empty() && *bytes == [0; CHUNK] {
+        let words = Arc::make_mut(chunks[at].get_or_insert_with(|| Arc::new([0; CHUNK])));
+        words[field.index() % CHUNK] = flags.bits();
+        if flags.is_empty() && *words == [0; CHUNK] {
             chunks[at] = None;
             trim(chunks);
         }
@@ -172,22 +172,22 @@ impl FromIterator<(FieldId, Flags)> for FlagVector {
     }
 }
 
-/// Lists the bytes of each chunk, without the zeros at its end.
-impl From<FlagVector> for Vec<Vec<u8>> {
+/// Lists the words of each chunk, without the zeros at its end.
+impl From<FlagVector> for Vec<Vec<u16>> {
     fn from(vector: FlagVector) -> Self {
         let significant = |chunk: &Chunk| {
-            let bytes = chunk.as_deref()?;
-            Some(bytes[..=bytes.iter().rposition(|&byte| byte != 0)?].to_vec())
+            let words = chunk.as_deref()?;
+            Some(words[..=words.iter().rposition(|&word| word != 0)?].to_vec())
         };
         vector.0.iter().map(|chunk| significant(chunk).unwrap_or_default()).collect()
     }
 }
 
-impl From<Vec<Vec<u8>>> for FlagVector {
-    fn from(chunks: Vec<Vec<u8>>) -> Self {
-        let bytes =
-            (0..).step_by(CHUNK).zip(chunks).flat_map(|(first, bytes)| (first..).zip(bytes));
-        bytes.map(|(index, byte)| (FieldId(index), Flags::from_bits_retain(byte))).collect()
+impl From<Vec<Vec<u16>>> for FlagVector {
+    fn from(chunks: Vec<Vec<u16>>) -> Self {
+        let words =
+            (0..).step_by(CHUNK).zip(chunks).flat_map(|(first, words)| (first..).zip(words));
+        words.map(|(index, word)| (FieldId(index), Flags::from_bits_retain(word))).collect()
     }
 }
 
@@ -196,10 +196,10 @@ mod tests {
     use super::*;
 
     /// Two fields of the first chunk, and one after an empty chunk.
-    const FIELDS: [FieldId; 3] = [FieldId(0), FieldId(511), FieldId(1024)];
+    const FIELDS: [FieldId; 3] = [FieldId(0), FieldId(255), FieldId(1024)];
 
     /// The vector in which each of the `FIELDS` has two of the low `bits`.
-    fn vector(bits: u8) -> FlagVector {
+    fn vector(bits: u16) -> FlagVector {
         FIELDS
             .into_iter()
             .zip([0, 2, 4].map(|shift| Flags::from_bits_retain(bits >> shift & 3)))

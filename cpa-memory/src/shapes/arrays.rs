@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Which cells are elements of arrays, and how the ranges of an array are kept few.
+//!
+//! Neighbouring ranges are merged unless the program *names* the bound between them, as `count` and `i`
+//! do. All choices here are heuristics: each one is sound.
+
+use mem_numbers::form::Form;
+use mem_unknowns::{Array, Heap};
+use mem_values::flags::Flags;
+
+use super::{OwningPointers, OwningRange};
+use crate::cells::Block;
+use crate::state::{Cell, ObjectIndex, State, Value};
+
+impl State {
+    /// Notes that the program subscripts `base` with a variable, for elements of `stride` bytes.
+    pub(crate) fn note_subscript(&self, heap: &mut Heap, base: Value, stride: i128) {
+        if (heap.tracks_shapes() || heap.tables.checks_initialisation && heap.has_fields())
+            && let Some(object) = base.object
+            && let Some(offset) = self.object(object).before.plus(1, &base.form)
+            && let Some(first) = offset.as_constant()
+        {
+            for class in self.classes_of(heap, object) {
+                heap.note_array(class, Array { first, stride });
+            }
+        }
+    }
+
+    /// The array that seems to have the byte at `offset` from the anchor of `object`.
+    pub(crate) fn array_around(
+        &self,
+        heap: &Heap,
+        object: ObjectIndex,
+        offset: &Form,
+    ) -> Option<Array> {
+        let data = self.object(object);
+        let before = data.before.as_constant()?;
+        let least = self.numbers.interval(offset).low.max(-before);
+        let targets = heap.sets.get(data.targets).iter();
+        let arrays = targets.flat_map(|target| &heap.class(target.class).arrays);
+        let arrays = arrays.map(|array| Array { first: array.first - before, ..*array });
+        arrays.filter(|array| array.first <= least).max_by_key(|array| array.first)
+    }
+
+    /// If `cell` is an *element*, the distance to the next one. An element is a dirty cell in an array
+    /// that is null or points to a private object.
+    pub(crate) fn element_stride(&self, heap: &Heap, cell: &Cell) -> Option<i128> {
+        if !heap.tracks_shapes() || !cell.is_dirty || cell.value.ty.bits != heap.word.bits {
+            return None;
+        }
+        let value = self.resolved(cell.value);
+        if value.as_constant() != Some(0) && !self.object(value.object?).is_private() {
+            return None;
+        }
+        let array = self.array_around(heap, cell.object, &cell.offset);
+        let stride = array.map_or(cell.offset.content(), |array| array.stride);
+        (stride >= heap.word_bytes() && self.is_live(cell.object)).then_some(stride)
+    }
+
+    /// Notes that `block`, which has no cell and no range, has been filled with zeros.
+    pub(crate) fn note_cleared(&mut self, heap: &Heap, block: Block) {
+        let stride = heap.word_bytes();
+        if heap.tracks_shapes()
+            && self.is_live(block.object)
+            && self
+                .array_around(heap, block.object, &block.offset)
+                .is_some_and(|it| it.stride == stride)
+            && block.length.divided(stride).is_some()
+            && let Some(end) = block.end()
+        {
+            let first =
+                OwningRange::single(block.object, block.offset, stride, OwningPointers::NULL);
+            self.add_range(OwningRange { end, ..first });
+        }
+    }
+
+    /// Merges and drops ranges, so that each array has few.
+    pub(super) fn simplify_ranges(&mut self, heap: &mut Heap) {
+        self.take_ranges(|state, range| state.is_empty(range));
+        for range in self.shapes.ranges.clone() {
+            if !range.is_null() && self.is_in_array(heap, &range) {
+                self.cover_zeros_around(heap, &range);
+            }
+        }
+        while let Some([left, right]) = self.mergeable_ranges(heap) {
+            let (later, earlier) = (self.shapes.ranges[right], &mut self.shapes.ranges[left]);
+            earlier.end = later.end;
+            earlier.pointers = earlier.pointers.join(heap, later.pointers);
+            self.shapes.ranges.remove(right);
+        }
+        let is_useless = |state: &Self, range: &OwningRange| {
+            range.is_null()
+                && [range.start, range.end]
+                    .iter()
+                    .any(|it| state.name_of(heap, range, it).is_none())
+        };
+        for range in self.take_ranges(is_useless) {
+            self.uncover(heap, &range);
+        }
+        // A join keeps that two equal forms are equal.
+        for at in 0..self.shapes.ranges.len() {
+            let range = self.shapes.ranges[at];
+            if self.is_in_array(heap, &range) {
+                let [start, end] = [range.start, range.end]
+                    .map(|it| self.name_of(heap, &range, &it).unwrap_or(it));
+                self.shapes.ranges[at] = OwningRange { start, end, ..range };
+            }
+        }
+    }
+
+    /// Whether `range` may be merged with its neighbours.
+    pub(super) fn is_in_array(&self, heap: &Heap, range: &OwningRange) -> bool {
+        let array = self.array_around(heap, range.holder, &range.start);
+        range.hole.is_none()
+            && (range.as_member().is_none() || array.is_some_and(|it| it.stride == range.stride))
+    }
+
+    /// The offset of the first pointer of the array that `range` is a part of.
+    pub(crate) fn origin_of(&self, heap: &Heap, range: &OwningRange) -> i128 {
+        let first = self.array_around(heap, range.holder, &range.start).map_or(0, |it| it.first);
+        first + (range.start.constant - first).rem_euclid(range.stride)
+    }
+
+    /// The end that `range` would have if it extended to the end of its holder.
+    fn limit_of(&self, heap: &Heap, range: &OwningRange) -> Option<Form> {
+        let last = self.object(range.holder).room.shifted(-heap.word_bytes());
+        Some(last.shifted(range.stride - range.phase_of(&last)?))
+    }
+
+    /// A form that equals `bound`, a bound of `range`, and that comes from the value of a variable or a
+    /// member, or is an end of the array.
+    fn name_of(&self, heap: &Heap, range: &OwningRange, bound: &Form) -> Option<Form> {
+        let origin = Form::constant(self.origin_of(heap, range));
+        let position = |value: &Value| match value.object {
+            None => origin.plus(range.stride, &value.form),
+            Some(object) if object == range.holder => {
+                Some(value.form.shifted((-range.phase_of(&value.form)?).rem_euclid(range.stride)))
+            }
+            Some(_) => None,
+        };
+        let members = self.cells.iter().filter(|cell| cell.offset.as_constant().is_some());
+        let variables = self.frames.iter().flatten().map(|(_, value)| value);
+        let values = members.map(|cell| &cell.value).chain(variables);
+        let names = values.filter_map(position).chain([origin]).chain(self.limit_of(heap, range));
+        let names = Vec::from_iter(names);
+        if names.contains(bound) {
+            return Some(*bound);
+        }
+        names.into_iter().find(|name| self.numbers.are_equal(name, bound))
+    }
+
+    /// The indices of two ranges of which the second begins where the first ends, and whose
+    /// difference is not worth keeping.
+    fn mergeable_ranges(&self, heap: &Heap) -> Option<[usize; 2]> {
+        let ranges = &self.shapes.ranges;
+        let pairs = itertools::iproduct!(0..ranges.len(), 0..ranges.len());
+        pairs.map(<[usize; 2]>::from).find(|&[one, other]| {
+            let (left, right) = (&ranges[one], &ranges[other]);
+            one != other
+                && (left.holder, left.stride) == (right.holder, right.stride)
+                && self.is_in_array(heap, left)
+                && self.is_in_array(heap, right)
+                && self.numbers.are_equal(&left.end, &right.start)
+                && (left.is_null() == right.is_null()
+                    || self.name_of(heap, left, &left.end).is_none())
+        })
+    }
+
+    /// Adds ranges for the null pointers before and after `range`, as in a table from `calloc`.
+    fn cover_zeros_around(&mut self, heap: &mut Heap, range: &OwningRange) {
+        let neighbours = Vec::from_iter(self.ranges_of(range.holder).copied());
+        let gap = OwningRange { pointers: OwningPointers::NULL, ..*range };
+        let origin = Form::constant(self.origin_of(heap, range));
+        for start in std::iter::once(origin).chain(neighbours.iter().map(|it| it.end)) {
+            self.cover_zeros(heap, OwningRange { start, end: range.start, ..gap });
+        }
+        let farthest = Form::constant(self.numbers.interval(&range.end).high);
+        let ends =
+            self.limit_of(heap, range).into_iter().chain(neighbours.iter().map(|it| it.start));
+        for end in ends.chain([farthest]) {
+            self.cover_zeros(heap, OwningRange { start: range.end, end, ..gap });
+        }
+    }
+
+    /// Adds the range `gap` of null pointers, if the fields say that it holds.
+    fn cover_zeros(&mut self, heap: &mut Heap, gap: OwningRange) -> Option<()> {
+        let block = gap.block(heap)?;
+        let is_well_formed = gap.phase_of(&gap.end) == Some(0)
+            && self.numbers.is_at_most(&gap.start, &gap.end)
+            && self.is_inside(heap, gap.holder, &block.offset, &block.length);
+        let offset = is_well_formed.then(|| self.any_offset_in(&gap))??;
+        let flags = self.flags_without_cells(heap, gap.holder, &offset, heap.word_bytes() as i64);
+        let meets_cell =
+            |cell: &Cell| cell.is_dirty && self.may_touch(heap, &gap, &cell.location().block());
+        let meets_range = |other: &OwningRange| {
+            let bytes = heap.word_bytes();
+            let is_interleaved = (other.holder, other.stride) == (gap.holder, gap.stride)
+                && gap
+                    .phase_of(&other.start)
+                    .is_some_and(|it| (bytes..=gap.stride - bytes).contains(&it));
+            !is_interleaved && self.may_touch(heap, other, &block)
+        };
+        if flags != Flags::ZERO
+            || self.cells.iter().any(meets_cell)
+            || self.shapes.ranges.iter().any(meets_range)
+        {
+            return None;
+        }
+        self.evict_cells(heap, |state, heap, cell| {
+            state.may_touch(heap, &gap, &cell.location().block())
+        });
+        self.add_range(gap);
+        Some(())
+    }
+}

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The *shape* of a state: the graph of its private objects, without any numbers.
+//!
+//! The join of two states with the same shape pairs their objects one to one, and keeps them private.
+
+use cfa::VarId;
+use itertools::Itertools;
+use mem_unknowns::Heap;
+use mem_values::flags::Flags;
+use mem_values::targets::Class;
+
+use crate::cells::Location;
+use crate::state::{Cell, ObjectIndex, State};
+
+/// A private object by its position in the traversal of the state, with its flags.
+#[derive(Hash, PartialEq, Eq, Debug)]
+pub(crate) struct Visited(usize, Flags);
+
+/// One item in the description of a shape.
+#[derive(Hash, PartialEq, Eq, Debug)]
+pub(crate) enum Link {
+    Variable(VarId, Visited),
+    /// The preceding members, elements and ranges belong to this declared object, or to the next private one.
+    EndOfObject(Option<Class>),
+    Member(Option<i128>, Visited),
+    Element(Option<Visited>),
+    Range {
+        member: Option<i128>,
+        is_null: bool,
+        hole: Option<Visited>,
+    },
+}
+
+struct Traversal<'a> {
+    heap: &'a Heap,
+    state: &'a State,
+    objects: Vec<ObjectIndex>,
+    links: Vec<Link>,
+}
+
+impl State {
+    /// A description that is equal for states of the same shape. Empty unless shapes are tracked.
+    pub(crate) fn shape(&self, heap: &Heap) -> Vec<Link> {
+        if !heap.tracks_shapes() {
+            return Vec::new();
+        }
+        self.traverse(heap).links
+    }
+
+    /// Loads the numbers that `other` has in members of private objects and this state lacks, so that a
+    /// join of both keeps them. A counter in an object from `calloc` needs this.
+    pub(crate) fn adopt_members(&mut self, heap: &mut Heap, other: &Self) {
+        if !heap.tracks_shapes() {
+            return;
+        }
+        let (ours, theirs) = (self.traverse(heap).objects, other.traverse(heap).objects);
+        for (object, partner) in ours.into_iter().zip(theirs) {
+            let is_member = |cell: &&Cell| {
+                cell.object == partner
+                    && cell.is_dirty
+                    && cell.value.object.is_none()
+                    && cell.offset.as_constant().is_some()
+            };
+            for cell in other.cells.iter().filter(is_member) {
+                let location = Location { object, ..cell.location() };
+                if self.is_unloaded_zero(heap, location)
+                    && let Ok(own) = self.fetch(heap, location, cell.value.ty, false)
+                {
+                    self.cells.push(own);
+                }
+            }
+        }
+    }
+
+    /// Whether `location` is valid, has no cell and no range, and holds zero.
+    fn is_unloaded_zero(&self, heap: &mut Heap, location: Location) -> bool {
+        let (Location { object, offset, bytes }, block) = (location, location.block());
+        self.is_live(object)
+            && self
+                .cells
+                .iter()
+                .all(|cell| !self.may_intersect(heap, &cell.location().block(), &block))
+            && !self.has_range_at(heap, location)
+            && self.is_inside(heap, object, &offset, &block.length)
+            && self.flags_without_cells(heap, object, &offset, bytes) == Flags::ZERO
+    }
+
+    fn traverse<'a>(&'a self, heap: &'a Heap) -> Traversal<'a> {
+        let mut traversal = Traversal { heap, state: self, objects: Vec::new(), links: Vec::new() };
+        for &(var, value) in self.frames.iter().flatten() {
+            if let Some(target) = traversal.visit(value.object) {
+                traversal.links.push(Link::Variable(var, target));
+            }
+        }
+        let declared = self.indices().filter(|&it| self.object(it).declared.is_some());
+        for holder in declared.sorted_by_key(|&it| self.object(it).declared) {
+            traversal.describe(holder);
+        }
+        let mut done = 0;
+        while let Some(&holder) = traversal.objects.get(done) {
+            traversal.describe(holder);
+            done += 1;
+        }
+        traversal
+    }
+}
+
+impl Traversal<'_> {
+    fn visit(&mut self, object: Option<ObjectIndex>) -> Option<Visited> {
+        let object = object.filter(|&it| self.state.object(it).is_private())?;
+        if !self.objects.contains(&object) {
+            self.objects.push(object);
+        }
+        let position = self.objects.iter().position(|&known| known == object)?;
+        Some(Visited(position, self.state.object(object).flags))
+    }
+
+    fn describe(&mut self, holder: ObjectIndex) {
+        let (heap, state, earlier) = (self.heap, self.state, self.links.len());
+        let cells = state.cells.iter().filter(|cell| cell.object == holder);
+        let (elements, members): (Vec<&Cell>, Vec<_>) =
+            cells.partition(|cell| state.element_stride(heap, cell).is_some());
+        for cell in members.into_iter().sorted_by_key(|cell| cell.offset.as_constant()) {
+            if let Some(target) = self.visit(cell.value.object) {
+                self.links.push(Link::Member(cell.offset.as_constant(), target));
+            }
+        }
+        for cell in elements {
+            let target = self.visit(cell.value.object);
+            self.links.push(Link::Element(target));
+        }
+        for range in state.ranges_of(holder) {
+            let member = range
+                .as_member()
+                .filter(|_| state.array_around(heap, holder, &range.start).is_none());
+            let hole = self.visit(range.hole);
+            self.links.push(Link::Range { member, is_null: range.is_null(), hole });
+        }
+        let declared = state.object(holder).declared;
+        if declared.is_none() || self.links.len() > earlier {
+            self.links.push(Link::EndOfObject(declared));
+        }
+    }
+}
