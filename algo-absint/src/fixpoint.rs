@@ -173,8 +173,8 @@ impl Fixpoint<'_, '_> {
             arrival.partition =
                 Some(self.partitions.get_index_of(&place).unwrap_or(self.partitions.len()));
             let Some(partition) = self.partitions.get_mut(&place) else {
-                // The entry states have no garbage.
-                if source.is_some() {
+                // The entry states have no garbage, nor do states whose shapes have been abstracted.
+                if source.is_some() && self.pass.precision.detail != Detail::Shapes {
                     self.pass.domain.collect_garbage(&mut arrival.state, true);
                 }
                 let (domain, seed) = (&mut *self.pass.domain, self.seeds.remove(&place));

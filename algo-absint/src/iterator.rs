@@ -142,8 +142,8 @@ impl<'p> Pass<'p> {
         groups.into_values().filter_map(|group| self.join_all(group)).collect()
     }
 
-    /// Lets the domain abstract the heaps of `states` at the head of a loop, if their shapes are among
-    /// their keys. Otherwise each iteration might have a new key.
+    /// Lets the domain abstract the heaps of `states` that are to be joined, if their shapes are among
+    /// their keys. Otherwise each iteration of a loop might have a new key.
     pub(crate) fn abstract_shapes(&mut self, states: &mut [State]) {
         if self.precision.detail == Detail::Shapes {
             states.iter_mut().for_each(|state| self.domain.collect_garbage(state, true));
@@ -151,10 +151,11 @@ impl<'p> Pass<'p> {
     }
 
     /// Joins states with equal keys, at ever coarser levels until few enough are left.
-    pub(crate) fn merge(&mut self, states: Vec<State>) -> Vec<State> {
+    pub(crate) fn merge(&mut self, mut states: Vec<State>) -> Vec<State> {
         if states.len() <= self.precision.paths {
             return states;
         }
+        self.abstract_shapes(&mut states);
         let count = |level| {
             FxHashSet::from_iter(states.iter().map(|state| self.domain.key(state, level))).len()
         };
@@ -413,7 +414,10 @@ impl<'p> Pass<'p> {
         self.sweep(body, blocks.start + 1..blocks.end, frontier)?;
         let states = frontier.remove(&blocks.start).unwrap_or_default();
         let mut states = self.summarise_loop(body, &blocks, states, frontier);
-        self.abstract_shapes(&mut states);
+        if self.precision.detail == Detail::Shapes {
+            self.abstract_shapes(&mut states);
+            states = self.join_by_key(states, Level::Flags);
+        }
         let mut states = self.merge(states);
         let Precision { peeled, unrolled, unrolling_steps, .. } =
             self.precision_of_loop(&body.blocks[blocks.clone()]);

@@ -136,11 +136,11 @@ const SHAPES: Precision = Precision {
     name: "shapes",
     inlined: u64::MAX,
     inlining_depth: usize::MAX,
-    paths: 2,
+    paths: 8,
+    partitions: 32,
     detail: Detail::Shapes,
     nesting: Nesting::Nested,
     delay: 1,
-    reused_loop: u64::MAX,
     max_steps: 1_000_000,
     ..MODES
 };

@@ -232,7 +232,7 @@ pub(crate) fn effort(heap: &Heap) -> Effort {
         Detail::Coarse => Effort::LOW,
         Detail::Full => Effort::MEDIUM,
         Detail::Modes | Detail::Conditions => Effort::HIGH,
-        Detail::Shapes => Effort::GROWING,
+        Detail::Shapes => Effort::THOROUGH,
     }
 }
 

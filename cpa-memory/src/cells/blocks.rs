@@ -321,7 +321,7 @@ impl State {
             self.note_uninitialised(heap, to);
         }
         self.copy_fields(heap, [to, from], length, Copied { is_prefix, may_be_uninitialised });
-        self.finish_move(heap, to, moved);
+        self.finish_move(heap, moved);
         initialised.into_iter().for_each(|part| self.note_initialised(heap, part));
     }
 
@@ -455,7 +455,10 @@ impl State {
         {
             None => (Values::NONE, None),
             // Copies within one class would otherwise make each new field the source of another.
-            Some(source) if source.first != place.first && heap.is_crowded(source) => {
+            Some(source)
+                if source.first != place.first
+                    && (heap.is_crowded(source) || heap.tracks_shapes()) =>
+            {
                 let all =
                     Offsets::new(Interval::new(0, last), source.bytes.into(), source.first.into());
                 match all.and_then(|all| Place::at(origin.class, all, place.bytes)) {

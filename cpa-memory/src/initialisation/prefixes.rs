@@ -102,6 +102,7 @@ impl State {
             start,
             end: block.length.shifted(start),
         });
+        self.merge_prefixes(block.object);
     }
 
     /// Extends the prefixes that reach the initialised `block`. Returns whether there are any.
@@ -119,7 +120,28 @@ impl State {
                 }
             }
         }
+        if is_found {
+            self.merge_prefixes(block.object);
+        }
         is_found
+    }
+
+    /// Merges two prefixes of `object` of which the first ends within the second.
+    fn merge_prefixes(&mut self, object: ObjectIndex) {
+        let own = Vec::from_iter(
+            (0..self.prefixes.len()).filter(|&at| self.prefixes[at].object == object),
+        );
+        let meet = |&(&one, &other): &(&usize, &usize)| {
+            let (first, second) = (&self.prefixes[one], &self.prefixes[other]);
+            first.start < second.start
+                && self.numbers.is_at_most(&Form::constant(second.start), &first.end)
+                && self.numbers.is_at_most(&first.end, &second.end)
+        };
+        if let Some((&first, &second)) = itertools::iproduct!(&own, &own).find(meet) {
+            self.prefixes[first].end = self.prefixes[second].end;
+            self.prefixes.remove(second);
+            self.merge_prefixes(object);
+        }
     }
 
     /// Notes that bytes of `block` may have become uninitialised.

@@ -93,7 +93,8 @@ impl Join<'_> {
         if self.heap.tracks_shapes() && self.purpose != Purpose::Merge {
             thresholds.extend(self.limits_of_sizes(values.clone()));
         }
-        let values = values.filter(|value| value.ty.bits > 8 || self.purpose != Purpose::Merge);
+        let takes_bytes = self.purpose != Purpose::Merge || self.heap.tracks_shapes();
+        let values = values.filter(|value| value.ty.bits > 8 || takes_bytes);
         let ends = segments.iter().filter_map(Segment::length).chain(self.indices_of_ranges());
         let ends = ends.map(|end| (None, end));
         let values =

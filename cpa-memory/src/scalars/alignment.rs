@@ -17,9 +17,28 @@ pub(super) fn tested_alignment(heap: &Heap, cond: ExprId) -> Option<(ExprId, i12
     let exprs = &heap.module().exprs;
     let original = |id: ExprId| &exprs.get(heap.tables.unplaced[id.index()]).kind;
     let &ExprKind::Binary(BinOp::BitAnd, address, mask) = original(cond) else { return None };
-    let &ExprKind::Pointer(PointerExpr::Expose(pointer)) = original(address) else { return None };
+    let &ExprKind::Pointer(PointerExpr::Expose(pointer)) =
+        original(without_placement(heap, address))
+    else {
+        return None;
+    };
     let alignment = exprs.as_const(mask)? + 1;
     (alignment.count_ones() == 1).then_some((pointer, alignment))
+}
+
+/// The address of which `id` is the value in any placement of the objects. The passes over the module
+/// write that value as `address ^ placement`, for all addresses or under a condition.
+fn without_placement(heap: &Heap, id: ExprId) -> ExprId {
+    let exprs = &heap.module().exprs;
+    let is_placement = |bits| {
+        let vars = exprs.vars(bits);
+        !vars.is_empty() && vars.iter().all(|var| heap.tables.placements.contains(var))
+    };
+    match exprs.get(id).kind {
+        ExprKind::Binary(BinOp::BitXor, address, bits) if is_placement(bits) => address,
+        ExprKind::Ite(_, address, placed) if without_placement(heap, placed) == address => address,
+        _ => id,
+    }
 }
 
 impl State {

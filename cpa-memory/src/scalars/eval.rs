@@ -434,8 +434,15 @@ impl State {
         let reduced = self.reduced(form, ty);
         if !reduced.has_same_terms(&form) {
             // What is learnt about the new symbol then also holds for the variables.
+            let (range, is_multiple) = (self.numbers.interval(&form), form.content() > 1);
             for value in self.values_mut() {
-                if value.object.is_none() && value.ty.bits == ty.bits && value.form == form {
+                // The new symbol would hide that a value is a multiple of another.
+                let is_better = is_multiple && range.fits(value.ty);
+                if value.object.is_none()
+                    && value.ty.bits == ty.bits
+                    && value.form == form
+                    && !is_better
+                {
                     value.form = reduced;
                 }
             }

@@ -8,6 +8,7 @@ use mem_numbers::form::Form;
 use mem_unknowns::{Array, Heap};
 use mem_values::flags::Flags;
 
+use super::unfolding::Part;
 use super::{OwningPointers, OwningRange};
 use crate::cells::Block;
 use crate::state::{Cell, ObjectIndex, State, Value};
@@ -76,6 +77,7 @@ impl State {
 
     /// Merges and drops ranges, so that each array has few.
     pub(super) fn simplify_ranges(&mut self, heap: &mut Heap) {
+        (0..self.shapes.ranges.len()).for_each(|at| self.trim_zeros(heap, at));
         self.take_ranges(|state, range| state.is_empty(range));
         for range in self.shapes.ranges.clone() {
             if !range.is_null() && self.is_in_array(heap, &range) {
@@ -88,22 +90,67 @@ impl State {
             earlier.pointers = earlier.pointers.join(heap, later.pointers);
             self.shapes.ranges.remove(right);
         }
-        let is_useless = |state: &Self, range: &OwningRange| {
-            range.is_null()
-                && [range.start, range.end]
-                    .iter()
-                    .any(|it| state.name_of(heap, range, it).is_none())
-        };
-        for range in self.take_ranges(is_useless) {
+        for range in self.take_ranges(|state, range| state.is_useless(heap, range)) {
             self.uncover(heap, &range);
         }
-        // A join keeps that two equal forms are equal.
-        for at in 0..self.shapes.ranges.len() {
-            let range = self.shapes.ranges[at];
-            if self.is_in_array(heap, &range) {
-                let [start, end] = [range.start, range.end]
-                    .map(|it| self.name_of(heap, &range, &it).unwrap_or(it));
-                self.shapes.ranges[at] = OwningRange { start, end, ..range };
+        self.unify_bounds(heap);
+    }
+
+    /// Shortens the range with the index `at` to the count of its array, if it has only null pointers and
+    /// nothing else says where it ends.
+    fn trim_zeros(&mut self, heap: &mut Heap, at: usize) {
+        let range = self.shapes.ranges[at];
+        if !range.is_null() || self.has_known_end(heap, &range) {
+            return;
+        }
+        let is_within = |name: &Form| {
+            self.numbers.is_at_most(&range.start, name)
+                && self.numbers.is_at_most(name, &range.end)
+                && range.phase_of(name) == Some(0)
+        };
+        let count = self.lasting_names(heap, &range).find(is_within);
+        if let Some(count) = count {
+            self.shapes.ranges[at].end = count;
+            self.uncover(heap, &OwningRange { start: count, ..range });
+        }
+    }
+
+    /// Whether the program names the end of `range`, or another range or an element starts there.
+    fn has_known_end(&self, heap: &Heap, range: &OwningRange) -> bool {
+        let follows = |(_, part): &(Part, OwningRange)| {
+            part != range && self.numbers.are_equal(&part.start, &range.end)
+        };
+        self.is_named_bound(heap, range, &range.end)
+            || self.parts_of(heap, range.holder).iter().any(follows)
+    }
+
+    /// Gives equal bounds the same form, that of a name if they have one. A join then keeps them equal.
+    fn unify_bounds(&mut self, heap: &Heap) {
+        let mut known = Vec::new();
+        for holder in self.indices() {
+            for (part, range) in self.parts_of(heap, holder) {
+                let names = self.names(heap, &range);
+                let unified = |bound: Form| {
+                    let bound = self.numbers.folded(&bound);
+                    if bound.as_constant().is_some() {
+                        return bound;
+                    }
+                    self.equal_form(&names, &bound)
+                        .or_else(|| self.equal_form(&known, &bound))
+                        .unwrap_or(bound)
+                };
+                let (start, mut end) = (unified(range.start), unified(range.end));
+                if range.hole.is_some() {
+                    end = start.shifted(range.stride);
+                }
+                match part {
+                    Part::Element(at) => {
+                        self.cells[at].offset = start;
+                        end = start.shifted(range.stride);
+                    }
+                    Part::Range(at) => self.shapes.ranges[at] = OwningRange { start, end, ..range },
+                }
+                known.extend([start, end]);
             }
         }
     }
@@ -130,23 +177,71 @@ impl State {
     /// A form that equals `bound`, a bound of `range`, and that comes from the value of a variable or a
     /// member, or is an end of the array.
     fn name_of(&self, heap: &Heap, range: &OwningRange, bound: &Form) -> Option<Form> {
+        self.equal_form(&self.names(heap, range), bound)
+    }
+
+    /// The first of `forms` that equals `wanted`.
+    fn equal_form(&self, forms: &[Form], wanted: &Form) -> Option<Form> {
+        forms.iter().copied().find(|form| self.numbers.are_equal(form, wanted))
+    }
+
+    /// The offsets in the array of `range` that the program names, and the ends of that array. The
+    /// members come before the variables, which they outlive.
+    fn names(&self, heap: &Heap, range: &OwningRange) -> Vec<Form> {
         let origin = Form::constant(self.origin_of(heap, range));
-        let position = |value: &Value| match value.object {
-            None => origin.plus(range.stride, &value.form),
+        let variables = self
+            .frames
+            .iter()
+            .flatten()
+            .filter_map(|(_, value)| self.position_of(heap, range, value));
+        std::iter::once(origin).chain(self.lasting_names(heap, range)).chain(variables).collect()
+    }
+
+    /// The offsets in the array of `range` that a member or a global variable names, and its end.
+    pub(super) fn lasting_names(
+        &self,
+        heap: &Heap,
+        range: &OwningRange,
+    ) -> impl Iterator<Item = Form> {
+        let members = self.cells.iter().filter(|cell| cell.offset.as_constant().is_some());
+        members
+            .filter_map(|cell| self.position_of(heap, range, &cell.value))
+            .chain(self.limit_of(heap, range))
+    }
+
+    /// Whether the program names the element that follows `bound`, or the one that precedes it.
+    fn is_named_bound(&self, heap: &Heap, range: &OwningRange, bound: &Form) -> bool {
+        let previous = bound.shifted(-range.stride);
+        self.name_of(heap, range, bound).is_some()
+            || self
+                .frames
+                .iter()
+                .flatten()
+                .filter_map(|(_, value)| self.position_of(heap, range, value))
+                .any(|it| self.numbers.are_equal(&it, &previous))
+    }
+
+    /// The offset of the pointer that `value` selects in the array of `range`, as an index or a cursor.
+    fn position_of(&self, heap: &Heap, range: &OwningRange, value: &Value) -> Option<Form> {
+        match value.object {
+            None => Form::constant(self.origin_of(heap, range)).plus(range.stride, &value.form),
             Some(object) if object == range.holder => {
                 Some(value.form.shifted((-range.phase_of(&value.form)?).rem_euclid(range.stride)))
             }
             Some(_) => None,
-        };
-        let members = self.cells.iter().filter(|cell| cell.offset.as_constant().is_some());
-        let variables = self.frames.iter().flatten().map(|(_, value)| value);
-        let values = members.map(|cell| &cell.value).chain(variables);
-        let names = values.filter_map(position).chain([origin]).chain(self.limit_of(heap, range));
-        let names = Vec::from_iter(names);
-        if names.contains(bound) {
-            return Some(*bound);
         }
-        names.into_iter().find(|name| self.numbers.are_equal(name, bound))
+    }
+
+    /// Whether `range` has only null pointers, which the program is unlikely to find again.
+    fn is_useless(&self, heap: &Heap, range: &OwningRange) -> bool {
+        let precedes = |(_, part): &(Part, OwningRange)| {
+            part != range && self.numbers.are_equal(&part.end, &range.start)
+        };
+        let has_known_start = || {
+            self.is_named_bound(heap, range, &range.start)
+                || self.parts_of(heap, range.holder).iter().any(precedes)
+        };
+        range.is_null() && !(has_known_start() && self.has_known_end(heap, range))
     }
 
     /// The indices of two ranges of which the second begins where the first ends, and whose
@@ -162,7 +257,7 @@ impl State {
                 && self.is_in_array(heap, right)
                 && self.numbers.are_equal(&left.end, &right.start)
                 && (left.is_null() == right.is_null()
-                    || self.name_of(heap, left, &left.end).is_none())
+                    || !self.is_named_bound(heap, left, &left.end))
         })
     }
 

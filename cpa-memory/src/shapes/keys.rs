@@ -10,7 +10,12 @@ use mem_values::flags::Flags;
 use mem_values::targets::Class;
 
 use crate::cells::Location;
-use crate::state::{Cell, ObjectIndex, State};
+use crate::state::{Cell, ObjectIndex, State, Value};
+
+/// The most bytes before a pointer that count as its header.
+const MAX_HEADER: i128 = 32;
+/// The greatest offset of a pointer that is a part of a shape.
+const MAX_MEMBER_OFFSET: i128 = 256;
 
 /// A private object by its position in the traversal of the state, with its flags.
 #[derive(Hash, PartialEq, Eq, Debug)]
@@ -20,10 +25,18 @@ pub(crate) struct Visited(usize, Flags);
 #[derive(Hash, PartialEq, Eq, Debug)]
 pub(crate) enum Link {
     Variable(VarId, Visited),
+    /// The preceding variable has this offset in its object.
+    Offset(i128),
     /// The preceding members, elements and ranges belong to this declared object, or to the next private one.
     EndOfObject(Option<Class>),
     Member(Option<i128>, Visited),
     Element(Option<Visited>),
+    /// For an element or a range: which other one ends at its start, and whether a member says
+    /// where it ends.
+    Position {
+        follows: Option<usize>,
+        has_named_end: bool,
+    },
     Range {
         member: Option<i128>,
         is_null: bool,
@@ -85,11 +98,29 @@ impl State {
             && self.flags_without_cells(heap, object, &offset, bytes) == Flags::ZERO
     }
 
+    /// The offset of `pointer`, if that seems to select a member, as `&node->left` does, or to follow a
+    /// header, which may have several layouts.
+    fn fixed_offset(&self, heap: &Heap, pointer: &Value) -> Option<i128> {
+        let is_last = |cell: &Cell| {
+            Some(cell.object) == pointer.object
+                && cell.location().block().end() == Some(pointer.form)
+        };
+        let offset = pointer.form.as_constant()?;
+        let is_member = offset % heap.word_bytes() == 0
+            && self.array_around(heap, pointer.object?, &pointer.form).is_none();
+        let follows_header = offset <= MAX_HEADER && self.cells.iter().any(is_last);
+        ((1..=MAX_MEMBER_OFFSET).contains(&offset) && (is_member || follows_header))
+            .then_some(offset)
+    }
+
     fn traverse<'a>(&'a self, heap: &'a Heap) -> Traversal<'a> {
         let mut traversal = Traversal { heap, state: self, objects: Vec::new(), links: Vec::new() };
         for &(var, value) in self.frames.iter().flatten() {
             if let Some(target) = traversal.visit(value.object) {
                 traversal.links.push(Link::Variable(var, target));
+                if !heap.tables.cursors.contains(&var) {
+                    traversal.links.extend(self.fixed_offset(heap, &value).map(Link::Offset));
+                }
             }
         }
         let declared = self.indices().filter(|&it| self.object(it).declared.is_some());
@@ -135,6 +166,13 @@ impl Traversal<'_> {
                 .filter(|_| state.array_around(heap, holder, &range.start).is_none());
             let hole = self.visit(range.hole);
             self.links.push(Link::Range { member, is_null: range.is_null(), hole });
+        }
+        let parts = state.parts_of(heap, holder);
+        for (_, part) in &parts {
+            let follows = parts.iter().position(|(_, other)| other.end == part.start);
+            let has_named_end =
+                state.lasting_names(heap, part).any(|name| state.numbers.folded(&name) == part.end);
+            self.links.push(Link::Position { follows, has_named_end });
         }
         let declared = state.object(holder).declared;
         if declared.is_none() || self.links.len() > earlier {

@@ -13,19 +13,23 @@ use crate::state::{Cell, State};
 /// The cells and ranges of the source of a copy, each followed by its image in the destination.
 #[derive(Default)]
 pub(crate) struct Moved {
-    numbers: Vec<[Cell; 2]>,
-    pointers: Vec<[Cell; 2]>,
+    /// The cells that the source keeps.
+    copied: Vec<[Cell; 2]>,
+    /// The pointers that the copy may overwrite in the source.
+    shifted: Vec<[Cell; 2]>,
     ranges: Vec<[OwningRange; 2]>,
 }
 
 impl State {
-    /// Takes the private pointers and the ranges out of the block `from`, so that a copy of its fields to
+    /// Takes the members, the private pointers and the ranges out of the block `from`, so that a copy of its fields to
     /// `to` commits none of them. [`Self::finish_move`] must follow that copy.
-    pub(crate) fn begin_move(&mut self, heap: &Heap, to: Block, from: Block) -> Moved {
+    pub(crate) fn begin_move(&mut self, heap: &mut Heap, to: Block, from: Block) -> Moved {
         let mut moved = Moved::default();
         if !heap.tracks_shapes() || !self.is_live(to.object) || !self.is_live(from.object) {
             return moved;
         }
+        // The cells still hide the first contents of the source.
+        self.settle(heap, from.object);
         let image = |offset: Form| offset.minus(&from.offset)?.plus(1, &to.offset);
         for cell in std::mem::take(&mut self.cells) {
             let offset =
@@ -33,21 +37,18 @@ impl State {
             let pair = offset
                 .map(|offset| [cell, Cell { object: to.object, offset, is_dirty: true, ..cell }]);
             let is_private = cell.value.object.is_some_and(|it| self.object(it).is_private());
-            let is_moved = (is_private || self.element_stride(heap, &cell).is_some())
-                && cell.value.initialisation_flag(heap).is_empty();
-            match pair {
-                Some(pair) if is_moved => {
-                    moved.pointers.push(pair);
-                    continue;
+            let is_pointer = is_private || self.element_stride(heap, &cell).is_some();
+            let is_member =
+                cell.value.object.is_none() && offset.is_some_and(|it| it.as_constant().is_some());
+            match pair.filter(|_| is_pointer || is_member) {
+                Some(pair) if !self.may_intersect(heap, &cell.location().block(), &to) => {
+                    moved.copied.push(pair)
                 }
-                Some(pair)
-                    if cell.value.object.is_none() && pair[1].offset.as_constant().is_some() =>
-                {
-                    moved.numbers.push(pair)
+                Some(pair) if is_pointer && cell.value.initialisation_flag(heap).is_empty() => {
+                    moved.shifted.push(pair)
                 }
-                _ => {}
+                _ => self.cells.push(cell),
             }
-            self.cells.push(cell);
         }
         for range in std::mem::take(&mut self.shapes.ranges) {
             let is_inside = range.block(heap).is_some_and(|block| self.contains(&from, &block));
@@ -61,17 +62,13 @@ impl State {
         moved
     }
 
-    /// Puts what has been `moved` into the block `to`.
-    pub(crate) fn finish_move(&mut self, heap: &mut Heap, to: Block, moved: Moved) {
-        for [old, new] in moved.pointers {
-            if self.may_intersect(heap, &old.location().block(), &to) {
-                self.uncover_cell(heap, &old);
-            } else {
-                self.cells.push(old);
-            }
+    /// Puts what has been `moved` into the destination.
+    pub(crate) fn finish_move(&mut self, heap: &mut Heap, moved: Moved) {
+        self.cells.extend(moved.copied.into_iter().flatten());
+        for [old, new] in moved.shifted {
+            self.uncover_cell(heap, &old);
             self.cells.push(new);
         }
-        self.cells.extend(moved.numbers.into_iter().map(|[_, new]| new));
         for [old, new] in moved.ranges {
             self.uncover(heap, &old);
             self.add_range(new);

@@ -94,7 +94,7 @@ impl State {
     }
 
     /// The ranges and the elements of `holder`, each with its position as a range.
-    fn parts_of(&self, heap: &Heap, holder: ObjectIndex) -> Vec<(Part, OwningRange)> {
+    pub(super) fn parts_of(&self, heap: &Heap, holder: ObjectIndex) -> Vec<(Part, OwningRange)> {
         let ranges =
             self.shapes.ranges.iter().enumerate().map(|(at, &range)| (Part::Range(at), range));
         let elements = self.cells.iter().enumerate().filter_map(|(at, cell)| {
@@ -104,18 +104,18 @@ impl State {
                 OwningRange::single(cell.object, cell.offset, stride, self.pointers_of(cell)),
             ))
         });
-        ranges.chain(elements).filter(|(_, range)| range.holder == holder).collect()
+        elements.chain(ranges).filter(|(_, range)| range.holder == holder).collect()
     }
 
-    /// The cases in which each range, element and prefix ends within or outside the first of `blocks`,
-    /// and likewise for the other blocks, as far as they lie in other objects.
+    /// The cases in which each range and element lies within one of `blocks`, or outside all of them. Two
+    /// blocks are the source and the destination of a copy.
     pub(crate) fn cases_for_blocks(self, heap: &Heap, blocks: &[Block]) -> Vec<Self> {
         let mut cases = vec![self];
-        for block in itertools::Itertools::unique_by(blocks.iter(), |block| block.object) {
+        for (index, block) in blocks.iter().enumerate() {
             for bound in [Some(block.offset), block.end()].into_iter().flatten() {
                 cases = cases
                     .into_iter()
-                    .flat_map(|case| case.cut(heap, block.object, bound))
+                    .flat_map(|case| case.cut(heap, block.object, bound, &blocks[..index]))
                     .collect();
             }
         }
@@ -141,9 +141,13 @@ impl State {
         }
     }
 
-    /// The cases in which each range and element of `holder` lies before or after `bound`.
-    fn cut(self, heap: &Heap, holder: ObjectIndex, bound: Form) -> Vec<Self> {
-        let parts = self.parts_of(heap, holder);
+    /// The cases in which each range and element of `holder` lies before or after `bound`, unless it lies
+    /// in one of the blocks `spared`.
+    fn cut(self, heap: &Heap, holder: ObjectIndex, bound: Form, spared: &[Block]) -> Vec<Self> {
+        let mut parts = self.parts_of(heap, holder);
+        parts.retain(|(_, part)| {
+            !part.block(heap).is_some_and(|own| spared.iter().any(|it| self.contains(it, &own)))
+        });
         let mut cases = vec![self];
         // A range that is split leaves the indices of the earlier ones as they are.
         for (part, range) in parts.into_iter().rev() {
@@ -280,7 +284,7 @@ impl State {
 
 /// A range or an element of a state, by its index among the ranges or the cells.
 #[derive(Clone, Copy)]
-enum Part {
+pub(super) enum Part {
     Range(usize),
     Element(usize),
 }

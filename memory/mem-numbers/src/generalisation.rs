@@ -70,8 +70,9 @@ impl Effort {
         last_relations: 30,
         ..Self::MEDIUM
     };
-    /// For loops in which the sizes of objects grow.
-    pub const GROWING: Self = Self { last_near_landmarks: 1, ..Self::HIGH };
+    /// For loops in which the sizes of objects grow, and in which the bounds of parts of arrays must
+    /// stay exact. The result bounds its forms by linear programming.
+    pub const THOROUGH: Self = Self { last_near_landmarks: 1, ..Self::HIGH };
 }
 
 /// What a join is for.
@@ -200,7 +201,9 @@ impl<'a> Generalisation<'a> {
                     scale = -scale;
                 }
                 // Unrelated constants would share a symbol, and then lose their bounds together.
-                let is_step = scale.abs() <= 1 << 8 || first.as_constant().is_none();
+                let is_step = scale.abs() <= 1 << 8
+                    || first.as_constant().is_none()
+                    || self.effort == Effort::THOROUGH;
                 let (scale, constant) = if is_step && scale.abs() <= MAX_COEFFICIENT {
                     (scale, first.constant)
                 } else {
@@ -288,6 +291,7 @@ impl<'a> Generalisation<'a> {
         let mut numbers = Numbers {
             ranges: Vec::with_capacity(self.symbols.len() + 16),
             relations: Vec::with_capacity(16),
+            is_thorough: self.effort == Effort::THOROUGH,
         };
         let mut changed = Vec::with_capacity(self.symbols.len());
         // The inequalities may be about symbols that the join drops. A state that must be reproduced or
@@ -402,7 +406,11 @@ impl<'a> Generalisation<'a> {
             Some(symbol) => {
                 let mut own = numbers.ranges[symbol.index()];
                 if let Some(bounds) = tightened.and_then(|all| all[symbol.index()].non_empty()) {
-                    own.interval = bounds;
+                    own.interval = if numbers.is_thorough {
+                        numbers.bounds(form).meet(bounds).non_empty().unwrap_or(bounds)
+                    } else {
+                        bounds
+                    };
                 }
                 Range {
                     excludes_zero: own.excludes_zero || !own.interval.contains(0),
@@ -410,7 +418,9 @@ impl<'a> Generalisation<'a> {
                     ..own
                 }
             }
-            None if form.terms().len() > 1 => numbers.range(form),
+            None if form.terms().len() > 1 || numbers.is_thorough && tightened.is_some() => {
+                numbers.range(form)
+            }
             None => numbers.range_with(form, numbers.interval(form)),
         }
     }
@@ -600,7 +610,7 @@ impl<'a> Generalisation<'a> {
         for side in (0..2).filter(|&side| Some(side) != origin) {
             let Some(instance) = self.instance(side, &form) else { return };
             let mut bound = self.sides[side].upper(&instance, 1, enough);
-            if bound > enough.max(0) {
+            if bound > enough.max(0) && !self.sides[side].is_thorough {
                 bound = self.sides[side].upper(&instance, 2, enough);
             }
             excess = excess.max(bound);

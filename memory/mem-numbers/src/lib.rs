@@ -17,3 +17,4 @@
 pub mod form;
 pub mod generalisation;
 pub mod numbers;
+mod simplex;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What a state knows about its symbols: a range for each, and a few linear inequalities.
 //!
-//! A form is bounded by up to two Fourier-Motzkin steps. There is no closure.
+//! A form is bounded by up to two Fourier-Motzkin steps, or in a *thorough* state by linear
+//! programming. There is no closure.
 
 use cfa::{EdgeId, IntTy};
 use itertools::Itertools;
@@ -11,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use steps::Cost;
 
 use crate::form::{Form, Symbol};
+use crate::simplex;
 
 /// The most inequalities of a state.
 pub(crate) const MAX_RELATIONS: usize = 64;
@@ -155,6 +157,7 @@ impl Range {
             result = Self::new(within.non_empty().unwrap_or(result.interval));
             result.mask &= mask;
         }
+        result.mask &= self.mask | !low_bits;
         (result.store, result.is_assumed) = (self.store, self.is_assumed);
         let most = (1 << ty.bits) - 1;
         result.excludes_zero |= self.excludes_zero && self.interval.leq(Interval::new(-most, most));
@@ -169,6 +172,8 @@ pub struct Numbers {
     pub ranges: Vec<Range>,
     /// The inequalities, each meaning `form <= 0`. The latest comes last.
     pub relations: Vec<Form>,
+    /// Whether bounds follow from all inequalities together, and not only from a few.
+    pub(crate) is_thorough: bool,
 }
 
 impl Numbers {
@@ -221,6 +226,20 @@ impl Numbers {
             return best;
         }
         let signature = form.signature();
+        if self.is_thorough && best > enough {
+            let is_limited = self.relations.iter().any(|it| signature & it.signature() != 0);
+            let is_hopeless = enough > i128::MIN && self.interval(form).low > enough;
+            let stated = self
+                .relations
+                .iter()
+                .find(|it| it.has_same_terms(form))
+                .map(|it| form.constant - it.constant);
+            return match stated {
+                Some(bound) if bound <= enough => bound,
+                _ if is_limited && !is_hopeless => simplex::upper_bound(self, form, enough),
+                _ => best,
+            };
+        }
         for relation in self.relations.iter().rev() {
             if best <= enough {
                 break;
@@ -323,7 +342,7 @@ impl Numbers {
 
     /// Whether a form is certainly at most 0.
     pub fn entails(&self, form: &Form) -> bool {
-        self.upper(form, 1, 0) <= 0 || self.upper(form, 2, 0) <= 0
+        self.upper(form, 1, 0) <= 0 || !self.is_thorough && self.upper(form, 2, 0) <= 0
     }
 
     /// Whether `less <= greater` is certain.
@@ -333,7 +352,8 @@ impl Numbers {
 
     /// Whether two forms are certainly equal.
     pub fn are_equal(&self, one: &Form, other: &Form) -> bool {
-        self.is_at_most(one, other) && self.is_at_most(other, one)
+        let may_be_equal = one.minus(other).is_some_and(|it| self.interval(&it).contains(0));
+        may_be_equal && self.is_at_most(one, other) && self.is_at_most(other, one)
     }
 
     /// The bounds of a form by the ranges and the inequalities.

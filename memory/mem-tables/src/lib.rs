@@ -77,6 +77,8 @@ pub struct Tables {
     pub roles: Vec<Role>,
     /// The assignments that multiply by the step of a loop, each with the variable for that step.
     pub strides: FxHashMap<EdgeId, VarId>,
+    /// The variables that move through an object, as by `p++`.
+    pub cursors: FxHashSet<VarId>,
     /// Whether each expression is free of operators on pointers.
     pub is_arithmetic: Vec<bool>,
     /// For each expression, its smaller original from before the rewriting for all placements of
@@ -282,6 +284,7 @@ impl Tables {
             is_users,
             roles,
             strides,
+            cursors: roles::cursors(module, &edges),
             is_arithmetic: arithmetic_expressions(module),
             is_pointer,
             is_stored,

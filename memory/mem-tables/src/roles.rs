@@ -77,6 +77,19 @@ pub(crate) fn roles(module: &Module, edges: &[usize]) -> Vec<Role> {
     (0..module.vars.len()).map(role).collect()
 }
 
+/// The variables that one of the `edges` moves within their objects.
+pub(crate) fn cursors(module: &Module, edges: &[usize]) -> FxHashSet<VarId> {
+    let advanced = |&at: &usize| {
+        let Op::Assign { var, value } = module.graph.edges[at].op else { return None };
+        let ExprKind::Pointer(PointerExpr::Offset { base, .. }) = module.exprs.get(value).kind
+        else {
+            return None;
+        };
+        module.exprs.converted_var(base).filter(|&old| old == var)
+    };
+    edges.iter().filter_map(advanced).collect()
+}
+
 /// The assignments that multiply a variable by a *stride*. A stride is a variable that is added to
 /// other variables but is never advanced itself, such as the bytes per pixel of an image.
 pub(crate) fn strides(module: &Module, edges: &[usize]) -> FxHashMap<EdgeId, VarId> {
