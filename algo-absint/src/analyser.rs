@@ -277,8 +277,10 @@ impl Analyser<dyn AnyDomain> {
             }
         }
         let mut analysed = request.described.clone();
-        analysed
-            .retain(|_, (nodes, _)| nodes.iter().all(|&it| !unanalysed.contains(&cfg.func_of(it))));
+        let has_all_states = |node: &NodeId| {
+            !unanalysed.contains(&cfg.func_of(*node)) && !log.summarised.contains(node)
+        };
+        analysed.retain(|_, (nodes, _)| nodes.iter().all(has_all_states));
         let described = crate::lines::describe(&mut self.domain, analysed, &log.states);
         let mut findings = self.findings.clone();
         findings.add(&self.functions, |fault| self.domain.decides(fault), &log);

@@ -78,7 +78,8 @@ pub use findings::{Alarm, CallStatus, Visit};
 pub use floor::{Floor, Survey};
 pub use lines::{LineStates, Lines};
 pub use precision::{
-    COARSE, Extent, INLINING, MODULAR, Nesting, OPEN_FUNCTIONS, PRECISE, PRECISIONS, Precision,
+    COARSE, Extent, INLINING, MODES, MODULAR, Nesting, OPEN_FUNCTIONS, PRECISE, PRECISIONS,
+    Precision,
 };
 pub use reachable::{Feasible, Reachable};
 pub use saved::{FixpointStore, SavedFixpoint};

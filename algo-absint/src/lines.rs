@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Describes the abstract states at lines of the source.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::path::{Path, PathBuf};
 
-use cfa::{NodeId, Span};
+use cfa::{Edge, NodeId, Span};
+use cpa_core::domain::Cfg;
 use itertools::Itertools;
-use rustc_hash::FxHashSet;
 
 use crate::Analyser;
 use crate::erased::{AnyDomain, State};
@@ -35,19 +35,12 @@ impl Analyser<dyn AnyDomain> {
     /// The nodes that represent lines: the heads of the loops on a line, or else the line's start.
     pub(crate) fn nodes_at(&self, lines: &Lines) -> LineNodes {
         let cfg = &self.functions.cfg;
-        // The initialisers of static objects lead to the entry function, and so are not in its body.
-        let main = self.functions.body(cfg.main()).blocks.iter();
-        let in_main: FxHashSet<NodeId> = main
-            .flat_map(|block| self.functions.straight_line(block.node).take(block.edges.len() + 1))
-            .collect();
-        let mut edges =
-            Vec::from_iter(cfg.reachable_edges().into_iter().map(|edge| cfg.edge(edge)));
+        let mut edges = edges_breadth_first(cfg);
         edges.sort_by_cached_key(|edge| !self.is_loop_head(edge.src));
         let mut found = LineNodes::new();
         for edge in edges {
             let (at, func) = (cfg.checked().location(edge.span), cfg.func_of(edge.src));
             if cfg.checked().is_users(edge.span)
-                && (func != cfg.main() || in_main.contains(&edge.src))
                 && lines.number.is_none_or(|number| number == at.line)
                 && lines.files.iter().any(|file| Path::new(&at.file).ends_with(file))
             {
@@ -61,6 +54,22 @@ impl Analyser<dyn AnyDomain> {
         }
         found
     }
+}
+
+/// The edges of all function bodies, in an order in which the start of a statement precedes its
+/// branches. The initialisers of static objects lead to the entry function, and so are left out.
+fn edges_breadth_first(cfg: &Cfg) -> Vec<&Edge> {
+    let all = cfg.reachable_edges().into_iter().map(|edge| cfg.edge(edge));
+    let mut leaving = all.into_group_map_by(|edge| edge.src);
+    let mut waiting = VecDeque::from_iter(cfg.funcs().iter().filter_map(|it| Some(it.body?.entry)));
+    let mut edges = Vec::new();
+    while let Some(node) = waiting.pop_front() {
+        for edge in leaving.remove(&node).unwrap_or_default() {
+            waiting.push_back(edge.dst);
+            edges.push(edge);
+        }
+    }
+    edges
 }
 
 /// Describes the states at some lines. `visits` must include every visit of the lines' nodes.

@@ -121,7 +121,7 @@ pub const OPEN_FUNCTIONS: Precision = Precision {
 };
 
 /// More inlining, and an invariant for each state of a state machine.
-const MODES: Precision = Precision {
+pub const MODES: Precision = Precision {
     name: "modes",
     extent: Extent::OpenAfresh,
     inlined: 10_000,

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use c_contracts::Use;
 use c_sema::substitution::Selector;
@@ -229,9 +230,15 @@ pub(crate) struct Args {
     /// the runs of the fuzzer, and the witness of the verdict must pass validation.
     #[arg(long, help_heading = "Evidence")]
     pub(crate) self_check: bool,
-    /// If checks stay open, explain why each stage stopped and where the time went.
+    /// If checks stay open, explain why each stage stopped and where the time went, and suggest
+    /// invariants that would close them.
     #[arg(long, help_heading = "Diagnosis")]
     pub(crate) explain_unknown: bool,
+    /// The CPU time in which --explain-unknown tries candidate invariants, in addition to --timelimit.
+    /// By default, they get up to 20s of what that limit leaves.
+    #[arg(long, value_name = "TIME", value_parser = parse_time, requires = "explain_unknown")]
+    #[arg(help_heading = "Diagnosis")]
+    pub(crate) suggest_for: Option<Duration>,
     /// Write a self-contained HTML report with the error trace, invariants, graphs and statistics.
     #[arg(long, value_name = "FILE.html", help_heading = "Output")]
     pub(crate) report: Option<PathBuf>,
@@ -281,6 +288,13 @@ pub(crate) fn expand_preset(argument: String) -> String {
 
 fn replacement(text: &str) -> Result<(Selector, Selector), &'static str> {
     text.split_once('=').map(|(old, new)| (old.into(), new.into())).ok_or("expected OLD=NEW")
+}
+
+/// Reads a time in the notation of `--timelimit`.
+fn parse_time(text: &str) -> Result<Duration, String> {
+    let mut config = verifier::Config::default();
+    config.set("limits.time.cpu", text).map_err(|_| "expected a time such as 30s or 2min")?;
+    Ok(config.time_cpu.unwrap_or_default())
 }
 
 /// The argument of `--state-at`.

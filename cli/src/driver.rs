@@ -29,7 +29,7 @@ use crate::args::{Args, Dump, expand_preset};
 use crate::limits::Deadline;
 use crate::output::{print, print_json, style, write, write_json_file};
 use crate::session::{Reply, Session};
-use crate::{Failure, VERSION, help, input, limits, patience, since};
+use crate::{Failure, VERSION, help, input, limits, patience, since, suggestions};
 
 /// How long a cancelled analysis may take to return before the results are written without it.
 const GRACE: Duration = Duration::from_secs(2);
@@ -212,6 +212,9 @@ fn supervise(session: &Arc<Session>) -> Result<i32, Failure> {
     }
     if signal() != 0 {
         summary.unfinished.get_or_insert_with(|| "the run was interrupted".into());
+    }
+    if args.explain_unknown && signal() == 0 {
+        suggestions::add(session, &mut summary, || signal() != 0);
     }
     if let Some(revision) = args.since.as_ref().filter(|_| signal() == 0) {
         let findings = session.monitor.ledger().as_ref().map(|it| it.campaign.findings.clone());

@@ -14,6 +14,7 @@ use cfa_c::{Executable, Loaded};
 use cpa_core::{CancelToken, Check, Metric, Outcome, Reason, Statistics, Stop, Verdict};
 use report::summary::Summary;
 use report::verdict::VerdictLine;
+use verifier::debug_info::DebugInfo;
 use verifier::resources::memory_used;
 use verifier::schedule::Schedule;
 use verifier::{
@@ -22,6 +23,7 @@ use verifier::{
 };
 
 use crate::args::{Args, Dump, DumpFormat, SourceLine};
+use crate::debug_info::DeclaredTypes;
 use crate::entry::{Caller, Entry};
 use crate::input::{self, Input, Purpose};
 use crate::ledger::{Ledger, is_cancelled};
@@ -62,6 +64,8 @@ pub(crate) struct Session {
     /// The program lowered for concrete execution. Set during loading, if the program is run on
     /// test cases.
     executable: OnceLock<Arc<Executable>>,
+    /// Set during loading, if states are to be described.
+    debug_info: OnceLock<Arc<DebugInfo>>,
     /// The state of `--self-check`, if requested. Set once the program is loaded.
     self_check: OnceLock<Arc<SelfCheck>>,
     /// The state of the incremental analysis with `--cache`. Set once the program is loaded.
@@ -118,6 +122,7 @@ impl Session {
             caller: OnceLock::new(),
             executable: OnceLock::new(),
             substituted: OnceLock::new(),
+            debug_info: OnceLock::new(),
             self_check: OnceLock::new(),
             incremental: OnceLock::new(),
         })
@@ -201,7 +206,11 @@ impl Session {
             }
             let caller = entry.caller();
             let is_tested = self.samples.applies(args, entry.options(), caller)?;
+            let mut types = None;
             let lowered = entry.load(kept, is_tested, |linkable| {
+                if args.state_at.is_some() || !args.states_of.is_empty() {
+                    types = Some(DeclaredTypes::of(&linkable.linked));
+                }
                 std::mem::replace(&mut is_announced, true)
                     || description::announce(linkable, args, config, &self.samples)
             })?;
@@ -210,6 +219,9 @@ impl Session {
             let Some((loaded, executable)) = lowered else {
                 return Ok(ControlFlow::Break(String::new()));
             };
+            if let Some(types) = types {
+                self.debug_info.get_or_init(|| types.located_in(loaded.checked()).into());
+            }
             match executable {
                 Some(executable) => _ = self.executable.set(executable.into()),
                 None => self.samples.refuse("it starts threads")?,
@@ -234,12 +246,16 @@ impl Session {
         }
     }
 
+    pub(crate) fn debug_info(&self) -> Arc<DebugInfo> {
+        self.debug_info.get().cloned().unwrap_or_default()
+    }
+
     fn caller(&self) -> Caller {
         self.caller.get().copied().unwrap_or(Caller::Startup)
     }
 
     /// The plan of the search for test cases, if the program is run on any.
-    fn testing(&self) -> Option<Testing> {
+    pub(crate) fn testing(&self) -> Option<Testing> {
         let Self { args, input, .. } = self;
         let executable = Arc::clone(self.executable.get()?);
         let mut testing = self.samples.testing(executable, args, &input.options, self.caller());
@@ -258,7 +274,7 @@ impl Session {
         let wanted = verifier::Lines { files: vec![file.into()], number: Some(place.line) };
         let mut states = None;
         self.verifier()
-            .states_at(loaded, wanted, &self.cancel, &mut |found| {
+            .states_at(loaded, self.debug_info(), wanted, &self.cancel, &mut |found| {
                 states = found.values().cloned().reduce(|one, other| [one, other].concat());
             })
             .map_err(|stop| format!("nothing is known at {name}, since {stop}; raise the limit"))?;
@@ -278,7 +294,7 @@ impl Session {
         lines.push(if states.is_empty() {
             format!("No execution reaches {name} without failing a check.")
         } else {
-            "A variable that is not listed may have any value, or is not read again.".into()
+            "What is not listed may have any value, or is not read here.".into()
         });
         Ok(lines.join("\n"))
     }

@@ -171,6 +171,9 @@ impl EarlierRun<'_> {
                 command.arg(option).arg(scratch.path().join(option));
             }
         }
+        // Nobody reads the suggestions for the revision.
+        take_value("--suggest-for", &mut arguments);
+        arguments.retain(|argument| argument != "--explain-unknown");
         if let Some(file) = self.test_cases {
             command.arg("--first-test-cases").arg(file);
         }

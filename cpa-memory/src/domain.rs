@@ -19,6 +19,7 @@ use mem_values::flags::Flags;
 use mem_values::layers::Layers;
 
 use crate::concurrency::uses_memory;
+use crate::debug_info::DebugInfo;
 use crate::state::{Cell, Frame, State, Value};
 use crate::transfer::Transfer;
 use crate::unanalysed::background;
@@ -39,6 +40,7 @@ pub struct MemoryDomain {
     layers: Layers,
     /// Whether the passes over the whole program analyse its threads.
     with_threads: bool,
+    debug_info: Arc<DebugInfo>,
 }
 
 impl MemoryDomain {
@@ -50,6 +52,7 @@ impl MemoryDomain {
             heap,
             layers: Layers::all(),
             with_threads: false,
+            debug_info: Arc::default(),
         }
     }
 
@@ -58,6 +61,12 @@ impl MemoryDomain {
     #[must_use]
     pub fn with_threads(self) -> Self {
         Self { with_threads: self.heap.tables.threads.is_some(), ..self }
+    }
+
+    /// Supplies the names and types with which states are described.
+    #[must_use]
+    pub fn with_debug_info(self, debug_info: Arc<DebugInfo>) -> Self {
+        Self { debug_info, ..self }
     }
 
     /// The objects that the latest pass has found to be accessed by several threads.
@@ -426,8 +435,6 @@ impl Passes for MemoryDomain {
     }
 
     fn describe(&mut self, states: &[&State], place: Span) -> Vec<String> {
-        let views = Vec::from_iter(states.iter().map(|state| state.view(&self.heap)));
-        let joined = views.into_iter().reduce(|one, other| self.join(one, other));
-        joined.map(|state| state.describe(&self.heap, place)).unwrap_or_default()
+        crate::export::describe(states, &self.heap, &self.debug_info, place)
     }
 }

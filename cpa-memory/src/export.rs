@@ -2,8 +2,10 @@
 //! States in terms of the source: as text for a person, and as conditions for a witness.
 
 mod conditions;
+pub mod debug_info;
 mod description;
-mod differences;
+mod quantities;
+mod snapshot;
 
 use cfa::VarId;
 use cfa_analysis::Damage;
@@ -13,12 +15,13 @@ use mem_values::flags::{FieldId, Flags};
 use mem_values::targets::Class;
 use numeric::Interval;
 
+pub(crate) use self::description::describe;
 use crate::state::{Cell, Sharing, State, Value};
 
 impl State {
     /// What this state says about the innermost function, in a form that is independent of its unit
     /// and its callers: one frame has the local and the global variables, and no cell is dirty.
-    pub(crate) fn view(&self, heap: &Heap) -> Self {
+    fn view(&self, heap: &Heap) -> Self {
         let mut view = Self {
             frames: vec![self.frame().clone()],
             objects: self.objects.clone(),

@@ -82,6 +82,7 @@ mod unanalysed;
 mod units;
 
 pub use domain::MemoryDomain;
+pub use export::debug_info;
 pub use mem_tables::analyses_threads;
 pub use mem_unknowns::threads::SharedObject;
 pub use mem_values::layers::Layers;

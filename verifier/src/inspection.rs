@@ -9,6 +9,7 @@ use algo_exec::FuzzerOptions;
 use cfa::Program;
 use cfa_passes::Loaded;
 use cpa_core::{CancelToken, Cx, Facts, Stop};
+use cpa_memory::debug_info::DebugInfo;
 use steps::Steps;
 
 use crate::resources::Meter;
@@ -25,8 +26,10 @@ const RUN_LENGTH: u64 = 1 << 12;
 const FUZZING_STEPS: Steps = Steps::giga(1);
 /// The work for the executions with several threads against which the self-check tests a pass.
 const SCHEDULING_STEPS: Steps = Steps::mega(100);
-/// The numbers of the passes whose states `--state-at` shows: the coarse and the precise one.
-const DESCRIBING_PASSES: RangeInclusive<usize> = 2..=3;
+/// The numbers of the passes whose states `--state-at` shows, each with its budget: the coarse pass,
+/// the precise one and, in a small program, "modes".
+const DESCRIBING_PASSES: [(usize, Steps); 3] =
+    [(2, Steps::MAX), (3, Steps::MAX), (5, Steps::mega(500))];
 
 impl Verifier {
     /// Creates the value for [`Verifier::self_check`], by fuzzing `program` briefly to collect
@@ -66,6 +69,7 @@ impl Verifier {
     pub fn states_at(
         &self,
         loaded: &Loaded,
+        debug_info: Arc<DebugInfo>,
         lines: Lines,
         cancel: &CancelToken,
         report: &mut dyn FnMut(&LineStates),
@@ -74,10 +78,11 @@ impl Verifier {
         let internal = |error: Error| Stop::Internal(error.to_string());
         let mut run =
             Run::new(&silent, &meter, loaded, &[], &Facts::default()).map_err(internal)?;
+        run.facts.publish(debug_info);
         run.wanted.lines = Some(lines);
         let mut ended = Ok(());
-        for pass in DESCRIBING_PASSES {
-            ended = run.await_passes(&cx, pass..=pass);
+        for (pass, budget) in DESCRIBING_PASSES {
+            ended = run.await_passes(&cx.share(budget), pass..=pass);
             let latest = run.facts.results::<PassResult>().last();
             let Some(result) = latest.filter(|result| result.passes >= pass) else { break };
             report(&result.states);

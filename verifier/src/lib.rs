@@ -40,6 +40,7 @@
 //! | `threads` | the turns of the analyses of a program that starts threads |
 //! | `hypotheses` | the checks that hold under hypotheses; the tests of these |
 //! | `inspection` | its self-check, and its states at a line |
+//! | `trials` | quick analyses for candidate invariants |
 //! | `portfolio` | time slicing of stages, one thread each |
 //! | [`engines`] | builds the engine that a configuration describes |
 //! | [`domains`] | the registry of abstract domains for the CPA algorithm, CEGAR and BAM |
@@ -71,6 +72,7 @@ pub mod schedule;
 mod search;
 mod task;
 mod threads;
+mod trials;
 mod undefined;
 mod unsequenced;
 mod vacuity;
@@ -81,6 +83,7 @@ pub use algo_absint::{
 pub use campaign::{CampaignResults, Testing};
 pub use cfa_interp::{Need, PossibleViolation};
 pub use config::Config;
+pub use cpa_memory::debug_info;
 pub use error::Error;
 pub use hypotheses::Conditional;
 pub use incremental::{IncrementalRun, Record};

@@ -179,7 +179,7 @@ fn the_state_at_a_line_is_in_terms_of_the_source() {
         }";
     let folder = Folder::with_program(program);
     let printed = verify(&folder, &["--64", "--state-at", "5"]);
-    for fact in ["At p.c:5", "n is in 1..255", "i - n <= -1", "(size 4 * n) at offset 0"] {
+    for fact in ["At p.c:5", "1 <= n && n <= 255", "i < n", "4 * n <= cpa_bytes_left(a)"] {
         assert!(printed.contains(fact), "{printed}");
     }
     assert!(
@@ -199,7 +199,7 @@ fn the_state_at_a_line_covers_all_loop_heads_on_the_line() {
           return i;
         }";
     let printed = verify(&Folder::with_program(program), &["--64", "--state-at", "5"]);
-    assert!(printed.contains("..50"), "{printed}");
+    assert!(printed.contains("i <= 50"), "{printed}");
 }
 
 #[test]
@@ -210,7 +210,7 @@ fn a_pointer_without_an_object_is_not_printed_as_a_number() {
           return device == computed;
         }";
     let printed = verify(&Folder::with_program(program), &["--64", "--state-at", "4"]);
-    for fact in ["device is the address 0x4000", "computed may point anywhere"] {
+    for fact in ["device == (void *)0x4000", "computed may point anywhere"] {
         assert!(printed.contains(fact), "{printed}");
     }
 }

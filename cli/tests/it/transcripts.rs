@@ -106,6 +106,11 @@ fn the_guide_for_projects() {
 }
 
 #[test]
+fn states_in_c() {
+    check(include_str!("explanations.md"));
+}
+
+#[test]
 fn suites_of_cbmc_proofs() {
     check(include_str!("makefiles.md"));
 }

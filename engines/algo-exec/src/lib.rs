@@ -20,11 +20,14 @@
 //! | Module | Contents |
 //! |---|---|
 //! | `fuzzer` | [`Fuzzer`]: coverage-guided fuzzing; corpus, mutation, and solving for the frontier |
+//! | `coverage` | the source text that some runs execute |
 //! | `progress`, `verdicts` | reports about running and finished executions |
 
+mod coverage;
 mod fuzzer;
 mod progress;
 mod signals;
 mod verdicts;
 
+pub use coverage::covered_spans;
 pub use fuzzer::{Fuzzer, FuzzerCounters, FuzzerOptions, sample_runs};

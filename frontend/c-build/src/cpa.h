@@ -26,6 +26,14 @@ void __assert_fail(const char *, const char *, unsigned, const char *) __attribu
 #define cpa_assert(condition) ((condition) ? (void)0 : abort())
 #endif
 
+/* The bytes from a pointer to the end of its object. A normal build does not know them and takes
+   the greatest size, so use this only as an upper bound: cpa_assert(n <= cpa_bytes_left(p)). */
+#ifdef __CPA_VERIFY__
+#define cpa_bytes_left(pointer) (__CPROVER_OBJECT_SIZE(pointer) - __CPROVER_POINTER_OFFSET(pointer))
+#else
+#define cpa_bytes_left(pointer) ((void)(pointer), (size_t)-1)
+#endif
+
 /* Coverage goals and contracts. Any other compiler sees nothing of them. */
 #ifdef __CPA_VERIFY__
 #define cpa_cover(condition) __CPROVER_cover(!!(condition))

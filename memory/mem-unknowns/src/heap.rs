@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use cfa::{CheckedModule, EdgeId, IntTy, Module, ObjectId, Scope, Span, VarId};
+use cfa::{CheckedModule, EdgeId, IntTy, Module, ObjectId, Scope, VarId};
 use cpa_core::domain::{Detail, Origin, Readers, Schedule};
 use mem_tables::Tables;
 use mem_values::flags::{FieldId, FlagVector, Flags};
@@ -106,7 +106,7 @@ pub struct Field {
     pub variants: Vec<Variant>,
     /// An expression in the user's code that reads the field, if the field's class has relations.
     #[serde(skip)]
-    pub(crate) read_at: Option<Span>,
+    pub(crate) read_at: Option<EdgeId>,
     /// For each flag, the first edge that has set it.
     pub(crate) causes: [Option<EdgeId>; Flags::COUNT],
 }

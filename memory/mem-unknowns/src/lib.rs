@@ -33,6 +33,7 @@
 //! | `exposure`, `wild_accesses` | the objects that numbers may point to; what an access through one does |
 //! | `hypotheses` | what a pass supposes about such pointers, and about code that is not analysed |
 //! | `relations`, `variants`, `description` | invariants between two fields; tagged unions; their text |
+//! | [`comparisons`] | linear constraints as conditions in C |
 //! | `owners` | the fields that hold the only pointers to their objects |
 //! | `saturation` | the heap without fields |
 //! | `threads`, `handlers` | what threads and handlers do to each other |
@@ -41,6 +42,7 @@
 
 mod absorption;
 mod classes;
+pub mod comparisons;
 mod description;
 mod divisions;
 mod entries;

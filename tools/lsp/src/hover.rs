@@ -10,8 +10,8 @@ fn is_word(c: char) -> bool {
     c.is_alphanumeric() || c == '_'
 }
 
-/// The identifier at a byte of a line. For a member, as in `list->next->value`, returns the
-/// variable at the start of the chain.
+/// The variable or member at a byte of a line: on `next` in `list->next->value`, that is
+/// `list->next`.
 pub(crate) fn variable_at(line: &str, byte: usize) -> Option<&str> {
     let end = line[byte..].find(|c| !is_word(c)).map_or(line.len(), |length| byte + length);
     let mut rest = &line[..end];
@@ -23,25 +23,20 @@ pub(crate) fn variable_at(line: &str, byte: usize) -> Option<&str> {
         }
         match before.strip_suffix("->").or(before.strip_suffix('.')) {
             Some(holder) => rest = holder,
-            None => return Some(name),
+            None => return Some(&line[before.len()..end]),
         }
     }
 }
 
-/// The facts of a state that concern a variable, or an object that the variable points to.
+/// The facts of a state that concern a variable or member, or what it leads to.
 fn facts_about<'s>(variable: &str, state: &'s State) -> Vec<&'s str> {
-    let pointer = format!("{variable} points to ");
-    let objects = state.iter().filter_map(|fact| fact.strip_prefix(&pointer)?.split(" (").next());
-    let mut contents = Vec::from_iter(objects.map(|object| format!("in {object}:")));
-    contents.push(format!("in object `{variable}`:"));
     let is_relevant = |fact: &&str| {
-        if fact.starts_with("in ") && fact.contains(": ") {
-            return contents.iter().any(|start| fact.starts_with(start));
-        }
-        // Only the subject counts, since a word such as "size" may also be the name of a variable.
-        let verbs = [" points to ", " is ", " may "].into_iter().filter_map(|verb| fact.find(verb));
-        let subject = &fact[..verbs.min().unwrap_or(fact.len())];
-        subject.split(|c| !is_word(c)).any(|word| word == variable)
+        // Of a comment only the subject counts, since a word such as "size" may also be a variable.
+        let code = fact.strip_prefix("// ").and_then(|it| it.split(' ').next()).unwrap_or(fact);
+        code.match_indices(variable).any(|(start, _)| {
+            let (before, after) = (&code[..start], &code[start + variable.len()..]);
+            !before.ends_with(|c| is_word(c) || c == '.' || c == '>') && !after.starts_with(is_word)
+        })
     };
     state.iter().map(String::as_str).filter(is_relevant).collect()
 }
@@ -103,30 +98,27 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_member_stands_for_its_variable() {
+    fn a_member_comes_with_its_holders() {
         let line = "  sum += list->next->value + 12;";
         let at = |word| variable_at(line, line.find(word).unwrap() + 1);
-        assert_eq!([at("sum"), at("value"), at("12")], [Some("sum"), Some("list"), None]);
+        assert_eq!([at("sum"), at("next"), at("12")], [Some("sum"), Some("list->next"), None]);
     }
 
     #[test]
     fn a_pointer_comes_with_the_contents_of_its_object() {
-        let facts = [
-            "p points to object `pair` (size 8) at offset 0",
-            "size is in 0..7",
-            "in object `pair`: the 4-byte value at offset 0 is 1",
-        ];
+        let facts =
+            ["// p points to object `pair` (size 8) at offset 0", "size <= 7", "p->next < p->size"];
         let state = Vec::from(facts.map(String::from));
         assert_eq!(facts_about("p", &state), [facts[0], facts[2]]);
         assert_eq!(facts_about("size", &state), [facts[1]]);
-        assert_eq!(facts_about("pair", &state), [facts[2]]);
-        assert!(facts_about("in", &state).is_empty());
+        assert_eq!(facts_about("p->size", &state), [facts[2]]);
+        assert!(facts_about("next", &state).is_empty());
     }
 
     #[test]
     fn the_values_cover_all_cases() {
-        let states = ["i is 1", "i is 2", "i is 1", "n is 0"].map(|fact| vec![fact.to_owned()]);
-        let both = "At this line:\n  i is 1\nor:\n  i is 2";
+        let states = ["i == 1", "i == 2", "i == 1", "n == 0"].map(|fact| vec![fact.to_owned()]);
+        let both = "At this line:\n  i == 1\nor:\n  i == 2";
         assert_eq!(values("i", &states[..3]).unwrap(), both);
         assert_eq!(values("i", &states), None);
         assert!(values("i", &[]).unwrap().starts_with("No execution"));

@@ -28,7 +28,9 @@ pub(crate) fn is_selected(config: &Config) -> bool {
 /// Builds the abstract interpreter for `task`.
 pub(crate) fn interpreter(mut task: ModuleTask) -> AbstractInterpreter {
     let layers = !Layers::from_iter(task.config.absint_without_layers.iter().copied());
-    let domain = MemoryDomain::of(&task.checked).with_layers(layers);
+    let domain = MemoryDomain::of(&task.checked)
+        .with_layers(layers)
+        .with_debug_info(Arc::clone(&task.debug_info));
     if cpa_memory::analyses_threads(&task.checked) {
         if task.checked.module.has_kernel {
             // The modular pass cannot exclude what the model of a kernel does not support.

@@ -135,6 +135,7 @@ impl Worker {
         let checked = self.problem.loaded.checked();
         let engine = engine.insert(Box::new(memory::interpreter(ModuleTask {
             checked: Arc::clone(checked),
+            debug_info: self.problem.facts.results().next().unwrap_or_default(),
             config: self.stage.config.clone(),
             workers: self.spare_core(yielder).map(|core| core.workers),
             self_check: self.verifier.self_check.clone(),

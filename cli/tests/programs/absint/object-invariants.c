@@ -1,7 +1,7 @@
 // expect: TRUE
 // run: --64 --dump invariants
-// output: items ? 4 * capacity <= __builtin_dynamic_object_size(items, 0) : capacity <= 0
-// output: length <= capacity
+// output: vector->items ? 4 * vector->capacity <= cpa_bytes_left(vector->items) : vector->capacity <= 0
+// output: vector->length <= vector->capacity
 #include <stdio.h>
 #include <stdlib.h>
 struct vector { int *items; size_t length, capacity; };

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --explain-unknown
+// run: --explain-unknown --suggest-for 0
 // output: call of 'getcontext'
 // no-output: limit was reached
 // Nothing is left to search, although the loop has no bound.

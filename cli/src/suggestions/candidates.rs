@@ -1,0 +1,300 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Guesses invariants from templates, as Daikon does (Ernst, Cockrell, Griswold and Notkin, 2001).
+//!
+//! The *subjects* are the variables and members that a statement names. Each is compared with 0,
+//! with the lengths of the arrays there, and with comparable integers of the function. So
+//! `t->slots[i]` gives `0 <= i`, `i < t->size`, `t->slots != 0` and many false guesses.
+
+use c_sema::UnitModel;
+use c_sema::layout::size_align;
+use c_sema::model::{DeclarationId, DeclarationKind};
+use c_sema::types::Type;
+use c_syntax::ast::{Binary, Expr, ExprRef, Range, Stmt, StmtRef};
+use cfa::Span;
+use itertools::Itertools;
+
+use super::comparability::{Comparability, Entity};
+use super::sites::{Nest, Side, Site, children};
+
+/// The most integers, and the most pointers, that are subjects at one site.
+const MAX_SUBJECTS: usize = 6;
+/// The most integers with which a subject is compared.
+const MAX_BOUNDS: usize = 12;
+
+/// A condition that may hold at a site.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub(super) struct Candidate {
+    pub(super) site: Site,
+    /// The condition as the user would write it.
+    pub(super) text: String,
+    /// The pointers that must not be null if the condition is evaluated, outermost first.
+    pub(super) dereferenced: Vec<String>,
+    /// The operand of `cpa_bytes_left`, if the condition has one.
+    pub(super) measured: Option<String>,
+}
+
+impl Candidate {
+    /// The condition after preprocessing.
+    pub(super) fn code(&self) -> String {
+        let Some(pointer) = &self.measured else { return self.text.clone() };
+        self.text.replace(
+            &format!("cpa_bytes_left({pointer})"),
+            &format!("(__CPROVER_OBJECT_SIZE({pointer}) - __CPROVER_POINTER_OFFSET({pointer}))"),
+        )
+    }
+}
+
+/// Guesses the candidates in one translation unit.
+pub(super) struct Guesser<'a> {
+    unit: UnitModel<'a>,
+    comparability: Comparability<'a>,
+}
+
+impl<'a> Guesser<'a> {
+    pub(super) fn new(unit: UnitModel<'a>) -> Self {
+        Self { unit, comparability: Comparability::of(unit) }
+    }
+
+    /// The candidates for the open check at `operation`: before its statement, and before its loop.
+    pub(super) fn for_check(&self, operation: Span) -> Vec<Candidate> {
+        let Some(nest) = Nest::at(self.unit.ast(), operation.start) else { return Vec::new() };
+        let statements = nest.outer_loop.into_iter().chain([nest.statement]).dedup();
+        statements
+            .flat_map(|it| self.scope(operation.file, &nest, it, Side::Before).guess(&nest))
+            .collect()
+    }
+
+    /// The candidates after the store at `origin`.
+    pub(super) fn for_origin(&self, origin: Span) -> Vec<Candidate> {
+        match Nest::at(self.unit.ast(), origin.start) {
+            Some(nest) if matches!(self.unit.ast().stmt(nest.statement), Stmt::Expr(_)) => {
+                self.scope(origin.file, &nest, nest.statement, Side::After).guess(&nest)
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    fn scope(&self, file: u32, nest: &Nest, statement: StmtRef, side: Side) -> Scope<'_> {
+        let ast = self.unit.ast();
+        let (start, end) = ast.stmt_range(statement);
+        let is_declaration = matches!(ast.stmt(statement), Stmt::Decl(_));
+        let all = (0..ast.exprs.len() as u32).map(ExprRef);
+        Scope {
+            unit: self.unit,
+            comparability: &self.comparability,
+            site: Site { statement: Span { file, start, end }, side, is_declaration },
+            statement,
+            locals: self.unit.locals_at(start),
+            expressions: all.filter(|&it| contains(nest.body, ast.expr_range(it))).collect(),
+        }
+    }
+}
+
+/// A variable, a chain of members such as `p->queue.size`, or the sum or difference of two such.
+#[derive(Clone)]
+struct Term<'a> {
+    text: String,
+    ty: Type,
+    entity: Entity<'a>,
+    dereferenced: Vec<String>,
+}
+
+impl<'a> Term<'a> {
+    fn is_integer(&self) -> bool {
+        matches!(self.ty, Type::Int(_))
+    }
+
+    /// A member of the record that this term is or points to.
+    fn member(&self, name: &'a str, ty: Type) -> Self {
+        let mut dereferenced = self.dereferenced.clone();
+        let operator = if self.ty.is_pointer_like() { "->" } else { "." };
+        if let Type::Pointer(_) = self.ty {
+            dereferenced.push(self.text.clone());
+        }
+        Self {
+            text: format!("{}{operator}{name}", self.text),
+            ty,
+            entity: Entity::Member(name),
+            dereferenced,
+        }
+    }
+}
+
+/// What can be named at a site.
+struct Scope<'a> {
+    unit: UnitModel<'a>,
+    site: Site,
+    statement: StmtRef,
+    locals: Vec<DeclarationId>,
+    comparability: &'a Comparability<'a>,
+    /// All expressions of the function.
+    expressions: Vec<ExprRef>,
+}
+
+impl<'a> Scope<'a> {
+    /// All candidates about the innermost statement of `nest`. The weaker and simpler come first.
+    fn guess(&self, nest: &Nest) -> Vec<Candidate> {
+        let is_own = |&it: &ExprRef| {
+            self.is_part_of(it, nest.statement) || self.is_part_of(it, self.statement)
+        };
+        let own = self.terms(self.expressions.iter().copied().filter(is_own));
+        let subjects = own.iter().filter(|it| it.is_integer()).take(MAX_SUBJECTS);
+        let pointers = own.iter().filter(|it| matches!(it.ty, Type::Pointer(_))).take(MAX_SUBJECTS);
+        let integers = self.integers_near(&own);
+
+        let mut found = Vec::new();
+        for pointer in pointers.clone() {
+            found.push(self.candidate(format!("{} != 0", pointer.text), &[pointer]));
+        }
+        for subject in subjects.clone() {
+            found.extend(self.constant_bounds(subject, &own));
+        }
+        for (operator, subject) in ["<=", "<"].into_iter().cartesian_product(subjects) {
+            for bound in self.comparable(subject, &integers) {
+                let text = format!("{} {operator} {}", subject.text, bound.text);
+                found.push(self.candidate(text, &[subject, &bound]));
+            }
+        }
+        for pointer in pointers {
+            let counts = self.comparable(pointer, &integers);
+            found.extend(counts.iter().filter_map(|count| self.capacity(pointer, count)));
+        }
+        found
+    }
+
+    /// The first `terms` that are comparable with `subject`, and neither contain it nor are part of it.
+    fn comparable(&self, subject: &Term<'a>, terms: &[Term<'a>]) -> Vec<Term<'a>> {
+        let class = self.comparability.class_of(subject.entity);
+        let is_distinct = |it: &&Term<'a>| {
+            it.text.split(' ').all(|part| !subject.text.split(' ').contains(&part))
+        };
+        let found = terms.iter().filter(|it| class.contains(&it.entity)).filter(is_distinct);
+        found.take(MAX_BOUNDS).cloned().collect()
+    }
+
+    fn candidate(&self, text: String, terms: &[&Term<'a>]) -> Candidate {
+        let dereferenced = terms.iter().flat_map(|it| &it.dereferenced).unique().cloned().collect();
+        Candidate { site: self.site, text, dereferenced, measured: None }
+    }
+
+    /// The comparisons of `subject` with 0, and with the lengths of the arrays among `terms`.
+    fn constant_bounds(&self, subject: &Term<'a>, terms: &[Term<'a>]) -> Vec<Candidate> {
+        let (name, mut texts) = (&subject.text, Vec::new());
+        if subject.ty.is_signed() {
+            texts.push(format!("0 <= {name}"));
+        }
+        texts.extend([format!("0 < {name}"), format!("{name} == 0")]);
+        for term in terms {
+            if let Type::Array(_, Some(length)) = term.ty {
+                texts.extend([format!("{name} <= {length}"), format!("{name} < {length}")]);
+            }
+        }
+        texts.into_iter().map(|text| self.candidate(text, &[subject])).collect()
+    }
+
+    /// The candidate that `pointer` has room for `count` elements.
+    fn capacity(&self, pointer: &Term<'a>, count: &Term<'a>) -> Option<Candidate> {
+        let Type::Pointer(element) = &pointer.ty else { return None };
+        let size = match **element {
+            Type::Void => 1,
+            Type::Function(_) => return None,
+            _ => size_align(element, self.unit.records(), self.unit.machine())?.0,
+        };
+        let divisor = if size > 1 { format!(" / sizeof *{}", pointer.text) } else { String::new() };
+        let text = format!("{} <= cpa_bytes_left({}){divisor}", count.text, pointer.text);
+        Some(Candidate {
+            measured: Some(pointer.text.clone()),
+            ..self.candidate(text, &[count, pointer])
+        })
+    }
+
+    /// The integers among `own`, then the nearest ones in the function, and the members of the
+    /// structures that `own` names.
+    fn integers_near(&self, own: &[Term<'a>]) -> Vec<Term<'a>> {
+        let distance =
+            |&it: &ExprRef| self.unit.ast().expr_range(it).0.abs_diff(self.site.statement.start);
+        let near = self.terms(self.expressions.iter().copied().sorted_by_key(distance));
+        let members = own.iter().flat_map(|holder| self.members(holder));
+        let others =
+            near.into_iter().filter(Term::is_integer).interleave(members.filter(Term::is_integer));
+        let all = own.iter().filter(|it| it.is_integer()).cloned().chain(others);
+        all.unique_by(|it| it.text.clone()).collect()
+    }
+
+    fn members(&self, holder: &Term<'a>) -> Vec<Term<'a>> {
+        let target = if let Type::Pointer(target) = &holder.ty { target } else { &holder.ty };
+        let &Type::Record(index) = target else { return Vec::new() };
+        let members = self.unit.records()[index].members.iter().flatten();
+        members.filter_map(|it| Some(holder.member(it.name.as_ref()?, it.ty.clone()))).collect()
+    }
+
+    /// Whether an expression lies in `statement`, but in no statement within it.
+    fn is_part_of(&self, expression: ExprRef, statement: StmtRef) -> bool {
+        let ast = self.unit.ast();
+        let has_it = |it: StmtRef| contains(ast.stmt_range(it), ast.expr_range(expression));
+        has_it(statement) && !children(ast.stmt(statement)).into_iter().any(has_it)
+    }
+
+    /// The distinct terms among `chosen`.
+    fn terms(&self, chosen: impl Iterator<Item = ExprRef>) -> Vec<Term<'a>> {
+        let terms = chosen.filter_map(|it| self.path(it).or_else(|| self.sum(it)));
+        terms.unique_by(|it| it.text.clone()).collect()
+    }
+
+    fn sum(&self, at: ExprRef) -> Option<Term<'a>> {
+        let (operator, left, right) = match *self.unit.ast().expr(at) {
+            Expr::Binary(Binary::Add, left, right) => ('+', left, right),
+            Expr::Binary(Binary::Sub, left, right) => ('-', left, right),
+            _ => return None,
+        };
+        let (left, right) = (self.path(left)?, self.path(right)?);
+        let text = format!("{} {operator} {}", left.text, right.text);
+        let dereferenced = [left.dereferenced, right.dereferenced].concat();
+        Some(Term { text, ty: self.unit.type_of(at), entity: left.entity, dereferenced })
+            .filter(Term::is_integer)
+    }
+
+    /// The expression as a term, if it is a variable or member that means the same at the site.
+    fn path(&self, at: ExprRef) -> Option<Term<'a>> {
+        match *self.unit.ast().expr(at) {
+            Expr::Member { object, field, .. } => {
+                Some(self.path(object)?.member(field, self.unit.type_of(at)))
+            }
+            Expr::Ident(name) if self.is_usable(self.unit.resolve(at)?) => Some(Term {
+                text: name.into(),
+                ty: self.unit.type_of(at),
+                entity: Entity::Variable(self.unit.resolve(at)?.index()),
+                dereferenced: Vec::new(),
+            }),
+            _ => None,
+        }
+    }
+
+    /// Whether a declaration is of a variable that is in scope and seems to have a value.
+    fn is_usable(&self, id: DeclarationId) -> bool {
+        let (unit, declaration) = (self.unit, self.unit.declaration(id));
+        let Span { start, end, .. } = self.site.statement;
+        let offset = if self.site.side == Side::Before { start } else { end };
+        let is_earlier_use =
+            |&it: &ExprRef| unit.ast().expr_range(it).0 < offset && unit.resolve(it) == Some(id);
+        match declaration.kind {
+            DeclarationKind::Parameter => self.locals.contains(&id),
+            DeclarationKind::Object if declaration.has_file_scope() => {
+                self.locals.iter().all(|&it| unit.declaration(it).name != declaration.name)
+            }
+            DeclarationKind::Object => {
+                let has_value = declaration.initialiser.is_some()
+                    || matches!(declaration.ty, Type::Array(..))
+                    || self.expressions.iter().any(is_earlier_use);
+                has_value && self.locals.contains(&id)
+            }
+            DeclarationKind::Typedef
+            | DeclarationKind::Function
+            | DeclarationKind::Enumerator(_) => false,
+        }
+    }
+}
+
+fn contains(outer: Range, inner: Range) -> bool {
+    outer.0 <= inner.0 && inner.1 <= outer.1
+}
