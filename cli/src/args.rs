@@ -91,7 +91,8 @@ pub(crate) enum WitnessFormat {
 #[derive(Clone, Parser, Debug)]
 #[command(name = "cpa-verify", version, max_term_width = 100)]
 pub(crate) struct Args {
-    /// The C files of the program to verify, or a task definition (.yml).
+    /// The C files of the program to verify, or a task definition (.yml). Without `main`, they are a
+    /// library, and a header among them says which functions are public.
     #[arg(value_name = "PROGRAM.c")]
     #[arg(required_unless_present_any = [
         "compile_commands", "print_options", "print_presets", "print_header", "completions", "man", "lsp"
@@ -132,7 +133,8 @@ pub(crate) struct Args {
     #[command(flatten)]
     pub(crate) input: InputArgs,
     /// The greatest length of the input of a fuzz target in proofs, and of the arrays and strings that are
-    /// built for --function. By default any length that can be allocated.
+    /// built for --function. By default any length that can be allocated. For a library, also the greatest size
+    /// or index, by default 65535.
     #[arg(long, value_name = "N", help_heading = "What to check")]
     pub(crate) max_len: Option<u32>,
     /// The longest chain of structures that is built for --function. By default 3, or less if that
@@ -140,8 +142,8 @@ pub(crate) struct Args {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=64))]
     #[arg(help_heading = "What to check")]
     pub(crate) max_depth: Option<u32>,
-    /// Write the proof harness that builds the arguments of the entry function, for editing, and
-    /// exit.
+    /// Write the proof harness that builds the arguments of the entry function, or the driver of a
+    /// library, for editing, and exit.
     #[arg(long, value_name = "FILE.c", conflicts_with_all = ["json", "sarif"])]
     #[arg(help_heading = "What to check")]
     pub(crate) write_harness: Option<PathBuf>,

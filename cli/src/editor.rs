@@ -150,7 +150,7 @@ fn intermediate_results(session: &Session, ledger: &Ledger, baseline: Option<&Ba
 
 fn check(summary: &Summary, result: &CheckResult) -> Check {
     let origin = result.doubt().and_then(|doubt| doubt.origin.as_ref());
-    let reproducer = result.violation().and_then(|violation| violation.reproducer.as_ref());
+
     let mut message = result.message();
     // Space is scarce in an editor, and the known ranges say more than why the search has ended.
     if let Some(doubt) = result.doubt()
@@ -172,7 +172,7 @@ fn check(summary: &Summary, result: &CheckResult) -> Check {
         origin: origin
             .map(|at| Note { place: place(at), text: format!("origin: `{}`", at.text()) }),
         related: result.execution().map(related).unwrap_or_default(),
-        reproducer: reproducer.map(|reproducer| reproducer.lines()).unwrap_or_default(),
+        reproducer: result.violation().map(Violation::how_to_reproduce).unwrap_or_default(),
     }
 }
 

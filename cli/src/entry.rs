@@ -2,9 +2,9 @@
 //! Entry functions that need a harness: fuzz targets, and functions with pointers or preconditions.
 
 use std::borrow::Cow;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
-use c_build::REPLACES;
+use c_build::{REPLACES, Unit};
 use c_harness::{Bounds, FUZZ_TARGET, Harness, Trees};
 use c_sema::substitution::Decisions;
 use cfa::{Options, Program, Source};
@@ -16,7 +16,7 @@ use test_case::TestCase;
 
 use crate::args::Args;
 use crate::input::{Input, Parsed};
-use crate::{Failure, output};
+use crate::{Failure, library, output};
 
 /// The line marker that precedes a generated harness in the text of its unit.
 pub(crate) const MARKER: &str = "\n# 1 \"<harness>\"\n";
@@ -29,7 +29,8 @@ pub(crate) const HARNESS_FILE: &str = "<harness>";
 pub(crate) enum Caller {
     /// The program starts with the entry function, as with `main`.
     Startup,
-    /// A generated harness builds the arguments from the signature of the entry function.
+    /// A generated harness builds the arguments from the signature of the entry function, or a
+    /// generated driver calls the functions of a library.
     Harness,
     /// A generated harness calls the entry function as libFuzzer does.
     Fuzzer,
@@ -84,7 +85,7 @@ impl<'a> Entry<'a> {
         let (name, caller) = (self.parsed.options.entry.clone(), self.caller());
         let unused = [
             ("--max-len", args.max_len.is_some() && caller == Caller::Startup),
-            ("--max-depth", args.max_depth.is_some() && caller == Caller::Startup),
+            ("--max-depth", args.max_depth.is_some() && self.harness.is_none()),
             ("--write-harness", args.write_harness.is_some() && caller == Caller::Startup),
             ("--crash-file", args.crash_file.is_some() && caller != Caller::Fuzzer),
         ];
@@ -108,6 +109,7 @@ impl<'a> Entry<'a> {
 
     pub(crate) fn caller(&self) -> Caller {
         match self.harness {
+            None if self.input.driver.is_some() => Caller::Harness,
             None => Caller::Startup,
             Some(_) if self.parsed.options.entry == FUZZ_TARGET => Caller::Fuzzer,
             Some(_) => Caller::Harness,
@@ -159,25 +161,12 @@ impl<'a> Entry<'a> {
     /// Writes the generated proof harness to `path`, as a C file that includes the entry function's
     /// source file. Returns a message that tells the user how to verify that file.
     pub(crate) fn write(&self, path: &Path) -> Result<String, Failure> {
-        let harness = self.harness.as_ref().expect("`new` rejects --write-harness without one");
-        let locate = |path: &Path| {
-            path.canonicalize().map_err(|error| format!("cannot find {}: {error}", path.display()))
-        };
-        let is_input =
-            |own| self.input.units.iter().any(|unit| locate(&unit.path).as_ref() == Ok(&own));
-        if locate(path).is_ok_and(is_input) {
-            return Err(format!(
-                "{} is a file of the program; choose another name",
-                path.display()
-            )
-            .into());
+        if let Some(driver) = &self.input.driver {
+            return library::write(driver, &self.input.units, path);
         }
-        let directory = locate(&Path::new(".").join(path).with_file_name(""))?;
-        let unit = &self.input.units[harness.unit].path;
-        // A link to a source file finds the headers beside the link.
-        let folder = locate(&Path::new(".").join(unit).with_file_name(""))?;
-        let unit = folder.join(unit.file_name().unwrap_or_default());
-        let included = pathdiff::diff_paths(&unit, directory).unwrap_or(unit);
+        let harness = self.harness.as_ref().expect("`new` rejects --write-harness without one");
+        require_new_file(path, &self.input.units)?;
+        let included = include_path(&self.input.units[harness.unit].path, path)?;
 
         let Harness { text, entry, assumptions, .. } = harness;
         let name = &self.parsed.options.entry;
@@ -196,6 +185,27 @@ impl<'a> Entry<'a> {
         let path = path.display();
         Ok(format!("Wrote {path}. To verify it, add it to the files and pass --function {entry}."))
     }
+}
+
+/// Fails if writing to `path` would overwrite one of the `units`.
+pub(crate) fn require_new_file(path: &Path, units: &[Unit]) -> Result<(), String> {
+    let is_input =
+        |own: PathBuf| units.iter().any(|unit| unit.path.canonicalize().is_ok_and(|it| it == own));
+    if path.canonicalize().is_ok_and(is_input) {
+        return Err(format!("{} is a file of the program; choose another name", path.display()));
+    }
+    Ok(())
+}
+
+/// The path by which the file `harness` includes `file`.
+pub(crate) fn include_path(file: &Path, harness: &Path) -> Result<PathBuf, String> {
+    let folder_of = |path: &Path| {
+        let folder = Path::new(".").join(path).with_file_name("");
+        folder.canonicalize().map_err(|error| format!("cannot find {}: {error}", folder.display()))
+    };
+    // A link to a source file finds the headers beside the link.
+    let file = folder_of(file)?.join(file.file_name().unwrap_or_default());
+    Ok(pathdiff::diff_paths(&file, folder_of(harness)?).unwrap_or(file))
 }
 
 /// A program with its harness, before it is lowered.

@@ -16,6 +16,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
 use c_build::{Goal, Preprocessed, Remarks, Settings, Unit, read};
+use c_harness::library::Driver;
 use c_sema::substitution::{Decisions, Selector, Substitutions};
 use c_syntax::ast::Ast;
 use c_syntax::check_pragmas::CheckPragmas;
@@ -33,7 +34,7 @@ use report::verdict::VerdictLine;
 use verifier::Config;
 
 use crate::args::{InputArgs, Preprocess, Undefined};
-use crate::{Failure, VERSION};
+use crate::{Failure, VERSION, library};
 
 /// A verification task before parsing.
 pub(crate) struct Input {
@@ -46,6 +47,8 @@ pub(crate) struct Input {
     contract_notes: OnceLock<Vec<String>>,
     pub(crate) substitutions: Substitutions,
     pub(crate) remarks: Remarks,
+    /// The generated `main` of a library, which is a part of one of the sources.
+    pub(crate) driver: Option<Arc<Driver>>,
     /// The preprocessed text of each unit.
     pub(crate) sources: Vec<Source>,
     /// For each source, the parts that need not be parsed.
@@ -83,22 +86,26 @@ pub(crate) enum Purpose {
 
 impl Input {
     /// Reads the program in `paths`. Source locations follow the line markers of files that are
-    /// already preprocessed, except for an SV-COMP property or a witness.
+    /// already preprocessed, except for an SV-COMP property or a witness. With a `library`
+    /// request, a program without an entry function gets a driver.
     pub(crate) fn read(
         paths: &[PathBuf],
         args: &InputArgs,
         config: &Config,
         purpose: Purpose,
+        library: Option<&library::Request<'_>>,
     ) -> Result<Self, String> {
         let mut remarks = Remarks::default();
         let named_files = [paths, &args.stub].concat();
         let settings = build_settings(args, config);
+        let library = library.filter(|_| settings.entry == "main");
+        let files = [library.map_or(paths, |it| &it.files), &args.stub].concat();
         let Preprocessed { units, texts, target, entry, table } = match &args.compile_commands {
             Some(path) => {
-                let goal = build_goal(args, settings.entry, purpose);
-                c_build::read_build(path, &named_files, &settings, goal, &mut remarks)?
+                let goal = build_goal(args, settings.entry, purpose, library);
+                c_build::read_build(path, &files, &settings, goal, &mut remarks)?
             }
-            None => c_build::read_files(&named_files, &settings, &mut remarks)?,
+            None => c_build::read_files(&files, &settings, &mut remarks)?,
         };
         let wrapv = units[0].compiler.wrapv;
         if wrapv && args.spec.is_some() {
@@ -153,6 +160,14 @@ impl Input {
             sources.push(Source { name: unit.path.display().to_string(), text: read.text });
             // Rewriting may replace the text.
             trees.push(read.tree.filter(|_| purpose != Purpose::Rewriting));
+        }
+        let mut driver = None;
+        if let Some(library) = library {
+            driver = library.add_driver(&units, &mut sources, &options)?;
+            match &driver {
+                Some(driver) => (trees[driver.unit], options.line_markers) = (None, true),
+                None => remarks.notes.extend(library.unused_headers()),
+            }
         }
         let substitutions = Substitutions {
             removed: args.remove_function_body.clone(),
@@ -252,6 +267,7 @@ impl Input {
             named_files: args.compile_commands.is_none().then_some(named_files),
             contracts,
             contract_notes: OnceLock::new(),
+            driver: driver.map(Arc::new),
             substitutions,
             remarks,
             sources,
@@ -400,7 +416,8 @@ impl Input {
     pub(crate) fn with_assumptions(&self, loaded: Loaded) -> Loaded {
         let stated =
             crate::stated_assumptions::list(loaded.checked()).into_iter().map(|it| it.clause);
-        loaded.assuming(self.remarks.assumptions.iter().cloned().chain(stated))
+        let protocol = self.driver.iter().flat_map(|driver| &driver.assumptions);
+        loaded.assuming(protocol.chain(&self.remarks.assumptions).cloned().chain(stated))
     }
 
     /// What the user is told about how the input was read.
@@ -426,6 +443,7 @@ impl Input {
             property: checked.join(","),
             checked,
             notes: self.notes().into_iter().cloned().collect(),
+            warnings: self.driver.iter().flat_map(|it| library::warnings(&it.left_out)).collect(),
             data_model: Some(self.options.machine),
             dialect: self.is_measured.then_some(self.options.dialect),
             wraps: !self.property.faults.contains(&Fault::SignedOverflow),
@@ -491,7 +509,12 @@ fn build_settings<'a>(args: &'a InputArgs, config: &'a Config) -> Settings<'a> {
     }
 }
 
-fn build_goal(args: &InputArgs, entry: &str, purpose: Purpose) -> Goal {
+fn build_goal<'a>(
+    args: &InputArgs,
+    entry: &str,
+    purpose: Purpose,
+    library: Option<&'a library::Request<'_>>,
+) -> Goal<'a> {
     let is_rewritten = purpose == Purpose::Rewriting;
     let is_entry_named = args.entry_function.is_some();
     let concerns_contracts = !args.enforce_contract.is_empty() || args.list_contracts;
@@ -499,6 +522,8 @@ fn build_goal(args: &InputArgs, entry: &str, purpose: Purpose) -> Goal {
         needs_entry: is_entry_named || !(is_rewritten || concerns_contracts),
         accepts_fuzz_target: !is_entry_named && entry == "main" && !is_rewritten,
         is_rewritten,
+        accepts_library: library.is_some(),
+        headers: library.map_or(&[], |it| &it.headers),
     }
 }
 
@@ -594,7 +619,7 @@ mod tests {
         std::fs::write(&database, serde_json::to_string(&commands).unwrap()).unwrap();
         let args = Args::parse_from([Path::new("cpa-verify"), Path::new("-p"), &database]);
         let config = Config::preset("default").unwrap();
-        let input = Input::read(&[], &args.input, &config, Purpose::Verification).unwrap();
+        let input = Input::read(&[], &args.input, &config, Purpose::Verification, None).unwrap();
         assert_eq!(Vec::from_iter(input.unused.iter().map(Skipped::reuses_tree)), [true, true]);
     }
 }

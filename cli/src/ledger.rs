@@ -81,6 +81,8 @@ pub(crate) struct Ledger {
     pub(crate) campaign: CampaignResults,
     /// How the entry function gets its arguments.
     pub(crate) caller: Caller,
+    /// The generated driver, if the program is a library.
+    pub(crate) driver: Option<Arc<c_harness::library::Driver>>,
     pub(crate) reviews: Comments,
     pub(crate) outlook: Outlook,
     pub(crate) facts: Facts,
@@ -132,6 +134,7 @@ impl Ledger {
             settled: BTreeMap::new(),
             campaign: CampaignResults::default(),
             caller: Caller::Startup,
+            driver: None,
             reviews: Comments::default(),
             outlook: Outlook::default(),
             facts: Facts::default(),
@@ -348,9 +351,14 @@ impl Ledger {
                         ..self.doubt(sources, check, why)
                     })
                 }
-                Verdict::False(run) if explain => Status::Violated(
-                    Violation::new(self.loaded.program(), sources, check, run).into(),
-                ),
+                Verdict::False(run) if explain => {
+                    let program = self.loaded.program();
+                    let mut violation = Violation::new(program, sources, check, run);
+                    if let Some(driver) = &self.driver {
+                        crate::library::show_calls(driver, program, run, &mut violation);
+                    }
+                    Status::Violated(violation.into())
+                }
                 Verdict::False(_) => Status::Violated(Box::default()),
                 Verdict::Unknown(_) if self.conditional.checks.contains(&check.id) => {
                     let doubt = Doubt {

@@ -12,6 +12,7 @@
 //! | [`driver`], `args`, `help`, `limits`, `crash` | the process of `cpa-verify` and its watchdog |
 //! | `input` | sources, build flags, task definitions and the property |
 //! | `entry` | generated harnesses and the inputs of fuzz targets |
+//! | `library` | the generated driver of a program without an entry function |
 //! | `description`, `cache` | what a proof reaches and reads, for the cache of a project; what that keeps of one run |
 //! | `testing` | samples, reproducers and their confirmation |
 //! | `editor` | the events that a run sends to the language server |
@@ -46,6 +47,7 @@ mod help;
 mod hypotheses;
 mod input;
 mod ledger;
+mod library;
 mod limits;
 mod live;
 mod monitor;

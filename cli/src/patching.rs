@@ -329,7 +329,7 @@ impl<'a> Job<'a> {
             selection.checks.push([Category::Assertions].into());
         }
         let mut input =
-            Input::read(&args.programs, &selection, &config, input::Purpose::Rewriting)?;
+            Input::read(&args.programs, &selection, &config, input::Purpose::Rewriting, None)?;
         if input.options.firmware != Default::default() {
             Err("loops that devices or handlers affect cannot be abstracted; use cpa-verify"
                 .to_owned())?;

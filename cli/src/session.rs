@@ -34,7 +34,7 @@ use crate::results::Results;
 use crate::testing::Samples;
 use crate::timeline::{Phase, Timeline};
 use crate::validate::{self, Validator, Validity};
-use crate::{Failure, description, dump, explain, limits, output, vacuity};
+use crate::{Failure, description, dump, explain, library, limits, output, vacuity};
 
 /// How long cancelled stages get to report their statistics.
 const STATISTICS_GRACE: Duration = Duration::from_millis(500);
@@ -91,8 +91,10 @@ impl Session {
         let has_witness =
             args.witness.is_some() || args.validate_witness.is_some() || args.self_check;
         let purpose = if has_witness { Purpose::Witness } else { Purpose::Verification };
+        let library = library::Request::new(&args);
         let mut input =
-            Input::read(&args.programs, &args.input, &config, purpose).map_err(Failure::Input)?;
+            Input::read(&args.programs, &args.input, &config, purpose, library.as_ref())
+                .map_err(Failure::Input)?;
         if input.property.faults.contains(&cfa::Fault::NonTermination) {
             if args.validate_witness.is_some() || asks_for_witness {
                 let text = "there are no witnesses for termination; omit the option that needs one";
@@ -402,6 +404,7 @@ impl Session {
         let checked = loaded.checked();
         let mut ledger = Ledger::new(loaded, Check::all(checked, &input.property));
         ledger.caller = self.caller();
+        ledger.driver.clone_from(&input.driver);
         ledger.identifies_findings = args.sarif
             || args.write_sarif.is_some()
             || args.baseline.is_some()

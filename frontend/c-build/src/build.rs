@@ -16,8 +16,11 @@ mod linker;
 mod members;
 mod unlisted;
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use c_sema::symbols::Binding;
+use c_syntax::tokens::tokenize;
 use itertools::Itertools;
 
 use self::linker::{Linker, Request};
@@ -29,7 +32,7 @@ use crate::{Remarks, Settings, Unit, assembly, target};
 
 /// What kind of program is wanted from a build.
 #[derive(Clone, Copy, Debug)]
-pub struct Goal {
+pub struct Goal<'a> {
     /// Whether the program must define the entry function.
     pub needs_entry: bool,
     /// Whether a fuzz target may take the place of the entry function.
@@ -37,6 +40,10 @@ pub struct Goal {
     /// Whether the caller will rewrite the source files. If so, no further files of the build are
     /// added to those that the user names.
     pub is_rewritten: bool,
+    /// Whether the files may be a library, if they do not determine one entry function.
+    pub accepts_library: bool,
+    /// The public headers of the library that is wanted in place of the build's programs.
+    pub headers: &'a [PathBuf],
 }
 
 /// Reads the program that consists of the `named` files and of what they and the entry function
@@ -49,7 +56,7 @@ pub fn read_build(
     path: &Path,
     named: &[PathBuf],
     settings: &Settings<'_>,
-    goal: Goal,
+    goal: Goal<'_>,
     remarks: &mut Remarks,
 ) -> Result<Preprocessed, String> {
     let path = if path.is_dir() { path.join("compile_commands.json") } else { path.into() };
@@ -93,6 +100,9 @@ pub fn read_build(
     for member in &mut members {
         member.is_named = is_named(&member.command);
     }
+    for header in goal.headers {
+        name_implementation(header, &mut members, &database)?;
+    }
     let listed = members.len();
     for file in unlisted {
         let harness = unlisted::read(file, &members[..listed], &database, &mut reader, remarks)?;
@@ -103,7 +113,8 @@ pub fn read_build(
     let entry = linker.link(&Request {
         entry,
         accepts_fuzz_target: goal.accepts_fuzz_target,
-        needs_entry: goal.needs_entry,
+        needs_entry: goal.needs_entry && goal.headers.is_empty(),
+        accepts_library: goal.accepts_library,
         database: &database,
     })?;
     account::give(&linker, &database, remarks)?;
@@ -121,6 +132,38 @@ pub fn read_build(
     units::require_agreement(&units)?;
     let target = target::decide(&mut units, settings, true, &mut reader.measurements, remarks)?;
     Ok(Preprocessed { units, texts, target, entry, table })
+}
+
+/// Treats the files that define the functions of a public `header` as if the user had named them.
+fn name_implementation(
+    header: &Path,
+    members: &mut [Member],
+    database: &str,
+) -> Result<(), String> {
+    let text = crate::read(header)?;
+    let words = BTreeSet::from_iter(tokenize(&text).iter().map(|token| token.text));
+    let programs = members.iter().filter(|member| member.starts_a_program());
+    let programs = BTreeSet::from_iter(programs.flat_map(|it| it.command.products.iter().cloned()));
+    // A test may have a mock of a function, so the files of libraries come first.
+    let is_in_program = |member: &Member| member.command.products.is_subset(&programs);
+    let mut is_found = false;
+    for word in words {
+        let definers = members
+            .iter_mut()
+            .filter(|member| member.command.is_c && member.binding(word) > Some(Binding::Local));
+        let definers = definers.filter(|member| member.is_named || !member.starts_a_program());
+        if let Some(best) = definers.min_by_key(|member| (!member.is_named, is_in_program(member)))
+        {
+            (best.is_named, is_found) = (true, true);
+        }
+    }
+    if is_found || members.iter().any(|member| member.is_named) {
+        return Ok(());
+    }
+    Err(format!(
+        "no file in {database} defines a function of {}; name a file that includes it",
+        header.display()
+    ))
 }
 
 /// The files in assembly that may have the vector table: those that are `named`, or else those of a build for a Cortex-M. They are

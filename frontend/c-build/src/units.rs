@@ -8,8 +8,8 @@ use c_syntax::ParseTree;
 
 use crate::target::{self, Measurements, Target};
 use crate::{
-    Compiler, Preprocess, PreprocessorCache, Remarks, Settings, assembly, flags, line_directives,
-    read,
+    Compiler, Mode, Preprocess, PreprocessorCache, Remarks, Settings, assembly, flags,
+    line_directives, read,
 };
 
 /// The comment after `#include "FILE"` by which a harness takes the place of that file.
@@ -194,6 +194,17 @@ impl Unit {
             Preprocess::Never => false,
         };
         Ok(Text { text, is_preprocessed, tree: None })
+    }
+
+    /// The output of the preprocessor for the file followed by `appendix`.
+    ///
+    /// # Errors
+    ///
+    /// If the file cannot be read or preprocessed.
+    pub fn preprocess_with(&self, appendix: &str) -> Result<String, String> {
+        let text = [read(&self.path)?.trim_start_matches('\u{feff}'), appendix].join("\n");
+        let text = self.compiler.run(Mode::Preprocess, &self.path, Some(&text))?;
+        Ok(c_syntax::expand_embedded_data(line_directives::resolve_paths(text, &self.directory)))
     }
 
     /// The output of the preprocessor.

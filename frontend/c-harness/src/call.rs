@@ -179,7 +179,7 @@ impl<'u, 'a> Callee<'u, 'a> {
             (false, Kind::Void) => Vec::new(),
             _ => {
                 let names = Vec::from_iter(self.variables.keys().copied());
-                preconditions::find(self.unit, self.body, &names)
+                preconditions::find(self.unit, self.body, &names, &[])
             }
         };
         let roles = self.roles(&self.begin(bounds, 1).1)?;

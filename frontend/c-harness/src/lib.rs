@@ -25,11 +25,13 @@
 //! | `preconditions`, `purity` | the leading assertions; the functions that they may call |
 //! | `builder`, `place`, `code` | the statements that build the inputs, and their assumptions |
 //! | `call` | the harness function |
+//! | [`library`] | the driver of a whole library, which calls its functions in any order |
 
 mod builder;
 mod call;
 mod code;
 mod declared;
+pub mod library;
 mod names;
 mod place;
 mod preconditions;

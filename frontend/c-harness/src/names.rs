@@ -54,7 +54,13 @@ impl Name {
         Self(words)
     }
 
-    fn has(&self, list: &[&str]) -> bool {
+    /// Whether the last word is in the list.
+    pub(crate) fn ends_with(&self, list: &[&str]) -> bool {
+        self.0.last().is_some_and(|word| list.contains(&word.as_str()))
+    }
+
+    /// Whether some word is in the list.
+    pub(crate) fn has(&self, list: &[&str]) -> bool {
         self.0.iter().any(|word| list.contains(&word.as_str()))
     }
 

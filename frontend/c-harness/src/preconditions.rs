@@ -6,7 +6,7 @@
 //! have no side effects, and nothing with side effects may precede it.
 
 use c_sema::model::DeclarationKind;
-use c_syntax::ast::{Binary, Expr, ExprRef, Stmt, StmtRef, Unary};
+use c_syntax::ast::{Binary, Expr, ExprRef, Range, Stmt, StmtRef, Unary};
 use cfa::assertions::AssertionFunction;
 
 use crate::purity;
@@ -41,9 +41,17 @@ impl Precondition {
 /// Finds the assertions about `params` at the start of the function `body`, before any other side
 /// effect, which the harness assumes as preconditions. There are none unless the code after them
 /// uses a parameter: in a function that only asserts, the assertions are what is to be proved.
-pub(crate) fn find<'a>(unit: &Unit<'a>, body: StmtRef, params: &[&'a str]) -> Vec<Precondition> {
+///
+/// The local variables in `aliases` count as parameters; the caller replaces them by their values.
+pub(crate) fn find<'a>(
+    unit: &Unit<'a>,
+    body: StmtRef,
+    params: &[&'a str],
+    aliases: &[&'a str],
+) -> Vec<Precondition> {
+    let params = &[params, aliases].concat();
     let Stmt::Block(stmts) = unit.ast.stmt(body) else { return Vec::new() };
-    let mut scan = Scan { unit, params, found: Vec::new() };
+    let mut scan = Scan { unit, params, aliases, found: Vec::new() };
     let mut rest = unit.ast.stmt_range(body);
     for stmt in stmts {
         let known = scan.found.len();
@@ -58,9 +66,28 @@ pub(crate) fn find<'a>(unit: &Unit<'a>, body: StmtRef, params: &[&'a str]) -> Ve
     if unit.identifiers(rest).any(|name| params.contains(&name)) { scan.found } else { Vec::new() }
 }
 
+/// The source ranges of the conditions of all assertions among some statements and expressions.
+pub(crate) fn asserted(unit: &Unit<'_>, stmts: &[StmtRef], exprs: &[ExprRef]) -> Vec<Range> {
+    let scan = Scan { unit, params: &[], aliases: &[], found: Vec::new() };
+    let in_stmts = stmts.iter().filter_map(|&at| match unit.ast.stmt(at) {
+        Stmt::If(arms, otherwise) if let [(cond, then)] = arms[..] => {
+            scan.stmt_fails(otherwise.unwrap_or(then)).then_some(cond)
+        }
+        _ => None,
+    });
+    let in_exprs = exprs.iter().filter_map(|&at| match *unit.ast.expr(at) {
+        Expr::Cond(cond, _, failure) | Expr::Binary(Binary::Or | Binary::And, cond, failure) => {
+            scan.fails(failure).then_some(cond)
+        }
+        _ => None,
+    });
+    in_stmts.chain(in_exprs).map(|cond| unit.ast.expr_range(cond)).collect()
+}
+
 struct Scan<'s, 'a> {
     unit: &'s Unit<'a>,
     params: &'s [&'a str],
+    aliases: &'s [&'a str],
     found: Vec<Precondition>,
 }
 
@@ -131,7 +158,9 @@ impl Scan<'_, '_> {
         let names = || self.unit.identifiers((start, end));
         let mut locals = model.locals_at(start).into_iter().map(|id| model.declaration(id));
         let names_local = locals.any(|local| {
-            local.kind != DeclarationKind::Parameter && names().any(|name| name == local.name)
+            local.kind != DeclarationKind::Parameter
+                && !self.aliases.contains(&local.name)
+                && names().any(|name| name == local.name)
         });
         let is_pure = self.is_pure(expr);
         if is_pure && names().any(|name| self.params.contains(&name)) && !names_local {

@@ -228,10 +228,13 @@ pub(crate) fn add_needs(object: &mut Value, violation: &Violation) {
     }
 }
 
-/// Adds to an object the test case that shows a violation, if there is one.
+/// Adds to an object the test case or the program of calls that shows a violation, if there is one.
 pub(crate) fn add_reproducer(object: &mut Value, violation: &Violation) {
     if let Some(reproducer) = &violation.reproducer {
         object["reproducer"] = json!(reproducer);
+    }
+    if !violation.calls.is_empty() {
+        object["calls"] = json!(violation.calls.join("\n"));
     }
 }
 

@@ -277,7 +277,7 @@ impl CheckResult {
             _ => "It happens if the following holds, which is not modelled:",
         };
         lines.extend(tail(title, &needs, style));
-        lines.extend(violation.reproducer.iter().flat_map(|reproducer| reproducer.lines()));
+        lines.extend(violation.how_to_reproduce());
         lines.extend(tail("Inputs, in the order of execution:", &violation.inputs, style));
         if !violation.schedule.is_empty() {
             lines.push("Schedule:".into());

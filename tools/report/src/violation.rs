@@ -39,6 +39,8 @@ pub struct Violation {
     /// For a test case: the calls that are active at the failure, outermost first, each with the
     /// name of the calling function. A very deep stack lacks its outermost calls.
     pub call_stack: Vec<(Excerpt, String)>,
+    /// For a library: the lines of a C program whose calls lead to the violation.
+    pub calls: Vec<String>,
     /// The inputs as lines.
     pub inputs: Vec<String>,
     /// The conditions on unmodelled values under which the violation occurs; empty unless it was
@@ -101,6 +103,7 @@ impl Violation {
                 .collect(),
             reproducer: None,
             call_stack: Vec::new(),
+            calls: Vec::new(),
             inputs: counterexample::inputs(program, sources, run),
             needs: Vec::new(),
             steps,
@@ -119,6 +122,16 @@ impl Violation {
     ) -> Self {
         let needs = conditions(program, sources, &possible.needs);
         Self { needs, ..Self::new(program, sources, check, &possible.run) }
+    }
+
+    /// The lines that show the test case or the program of calls, if there is one.
+    pub fn how_to_reproduce(&self) -> Vec<String> {
+        let mut lines = self.reproducer.as_ref().map(Reproducer::lines).unwrap_or_default();
+        if !self.calls.is_empty() {
+            lines.push("These calls lead to it:".into());
+            lines.extend(self.calls.iter().map(|line| format!("  {line}")));
+        }
+        lines
     }
 
     /// The rank of this violation in the output.

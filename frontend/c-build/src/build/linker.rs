@@ -33,6 +33,8 @@ pub(super) struct Request<'a> {
     /// Whether it is an error if there is neither an entry function nor a fuzz target. Otherwise
     /// such files are a library.
     pub(super) needs_entry: bool,
+    /// Whether the files are a library nevertheless, if they do not determine one entry function.
+    pub(super) accepts_library: bool,
     /// The path of the compilation database, for messages.
     pub(super) database: &'a str,
 }
@@ -198,7 +200,16 @@ impl<'a> Linker<'a> {
             (!member.is_named, *name != request.entry, Reverse(member.binding(name)))
         });
         let Some(&&(name, first)) = best.first() else {
-            return if request.needs_entry { Err(self.no_entry(request)) } else { Ok(None) };
+            // A file that cannot be read may be the one with the entry function.
+            let is_readable = |member: &Member| !member.command.is_c || member.obstacle.is_none();
+            let is_library = request.accepts_library
+                && self.members.iter().any(|member| member.command.is_c)
+                && (has_named || self.members.iter().all(is_readable));
+            return if request.needs_entry && !is_library {
+                Err(self.no_entry(request))
+            } else {
+                Ok(None)
+            };
         };
         // If the user names several, they are all linked, and the front end explains the conflict.
         if first.is_named || best.iter().all(|(_, member)| member.path() == first.path()) {
@@ -206,6 +217,12 @@ impl<'a> Linker<'a> {
             let variants = variants.filter(|member| member.path() == first.path());
             let chosen = variants.min_by_key(|member| self.owner(member));
             return Ok(chosen.map(|member| (name, member)));
+        }
+        let is_subject = |member: &Member| {
+            member.is_named && !self.settings.stubs.iter().any(|stub| stub == member.path())
+        };
+        if request.accepts_library && self.members.iter().any(is_subject) {
+            return Ok(None);
         }
         let what = match name {
             "main" | FUZZ_TARGET => "programs".into(),

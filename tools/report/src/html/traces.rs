@@ -118,7 +118,8 @@ fn steps(violation: &Violation) -> Vec<Step<'_>> {
 }
 
 fn notes(violation: &Violation) -> Vec<String> {
-    let mut notes = Vec::from_iter(violation.reproducer.iter().map(|it| it.lines().join("\n")));
+    let mut notes = vec![violation.how_to_reproduce().join("\n")];
+    notes.retain(|note| !note.is_empty());
     if !violation.needs.is_empty() {
         let needs = violation.needs.iter().map(|need| &need.text).join("\n  ");
         notes.push(format!(

@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: Apache-2.0
+//! A program without an entry function is a library, and gets a generated driver as its `main`.
+//!
+//! The driver is appended to one source file before that is preprocessed, so it is verified exactly
+//! as the file that `--write-harness` writes.
+
+use std::path::{Path, PathBuf};
+use std::thread;
+
+use c_build::{REPLACES, Unit};
+use c_harness::library::{Driver, Event, LeftOut, Public};
+use c_harness::{FUZZ_TARGET, Trees};
+use cfa::{Choice, Options, Program, Source};
+use cpa_core::Counterexample;
+use itertools::Itertools;
+use report::inputs::{Origin, inputs};
+use report::violation::Violation;
+use verifier::resources::stack_size;
+
+use crate::args::{Args, InputArgs, Preprocess};
+use crate::entry::{HARNESS_FILE, include_path, require_new_file};
+use crate::{Failure, output};
+
+/// The functions at which a program may start.
+const ENTRY_FUNCTIONS: [&str; 2] = ["main", FUZZ_TARGET];
+
+/// The files on the command line, if the options permit a driver.
+pub(crate) struct Request<'a> {
+    args: &'a InputArgs,
+    /// The value of `--max-len`.
+    max_length: Option<u32>,
+    /// The public headers.
+    pub(crate) headers: Vec<PathBuf>,
+    /// The files to compile. Headers are among them only if there is nothing else.
+    pub(crate) files: Vec<PathBuf>,
+}
+
+impl<'a> Request<'a> {
+    /// `None` if the options say where verification starts.
+    pub(crate) fn new(args: &'a Args) -> Option<Self> {
+        let Args { programs: paths, input: args, max_len, .. } = args;
+        if args.entry_function.is_some()
+            || args.spec.is_some()
+            || args.list_contracts
+            || !args.enforce_contract.is_empty()
+            || matches!(args.preprocess, Preprocess::Never)
+        {
+            return None;
+        }
+        let (headers, mut files): (Vec<_>, Vec<_>) =
+            paths.iter().cloned().partition(|path| has_extension(path, "h"));
+        if files.is_empty() && args.compile_commands.is_none() {
+            files.clone_from(&headers);
+        }
+        Some(Self { args, max_length: *max_len, headers, files })
+    }
+
+    /// Generates a driver and appends it to one of the `sources`, unless they have an entry
+    /// function or no public one.
+    pub(crate) fn add_driver(
+        &self,
+        units: &[Unit],
+        sources: &mut [Source],
+        options: &Options,
+    ) -> Result<Option<Driver>, String> {
+        let locate = |path: &PathBuf| {
+            path.canonicalize().map_err(|error| format!("cannot read {}: {error}", path.display()))
+        };
+        let headers: Vec<_> = self.headers.iter().map(locate).try_collect()?;
+        if sources.iter().any(seems_to_define_entry)
+            || units.iter().any(|it| has_extension(&it.path, "i"))
+        {
+            return Ok(None);
+        }
+        // The semantic analysis of deeply nested code needs more stack than the main thread has.
+        let generated = thread::scope(|scope| {
+            let builder = thread::Builder::new().stack_size(stack_size(1));
+            let worker =
+                builder.spawn_scoped(scope, || self.generate(&headers, units, sources, options));
+            let worker = worker.map_err(|error| verifier::Error::Thread(error).to_string())?;
+            worker.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+        });
+        let Some(driver) = generated? else { return Ok(None) };
+        let mut appendix = format!("\n#line 1 \"{HARNESS_FILE}\"\n");
+        for header in &driver.headers {
+            appendix += &format!("#include \"{}\"\n", locate(&header.into())?.display());
+        }
+        sources[driver.unit].text = units[driver.unit].preprocess_with(&(appendix + &driver.text())).map_err(|error| {
+            format!("there is no function 'main', and no driver can be compiled: {error}; name the entry with --function")
+        })?;
+        Ok(Some(driver))
+    }
+
+    /// `headers` has the canonical paths of the public headers.
+    fn generate(
+        &self,
+        headers: &[PathBuf],
+        units: &[Unit],
+        sources: &[Source],
+        options: &Options,
+    ) -> Result<Option<Driver>, String> {
+        // An error in the program is reported later, when the program is loaded.
+        let Ok(asts) = cfa_c::link::parse(sources, options, &[]) else { return Ok(None) };
+        if asts.iter().any(|ast| ENTRY_FUNCTIONS.iter().any(|name| ast.declares_function(name))) {
+            return Ok(None);
+        }
+        let is_header =
+            |file: &str| Path::new(file).canonicalize().is_ok_and(|it| headers.contains(&it));
+        let exporting = Vec::from_iter(units.iter().positions(|unit| self.is_public(&unit.path)));
+        let public = if headers.is_empty() {
+            Public::ExportedBy(&exporting)
+        } else {
+            Public::DeclaredIn(&is_header)
+        };
+        match Driver::generate(Trees { sources, asts: &asts, options }, public, self.max_length) {
+            Ok(driver) => Ok(Some(driver)),
+            Err(left_out) if !left_out.is_empty() => Err(format!(
+                "there is no function 'main', and a generated driver could call nothing; pass all \
+                 source files, write a harness, or name the entry with --function\n  {}",
+                warnings(&left_out).join("\n  ")
+            )),
+            Err(_) if headers.is_empty() => Ok(None),
+            Err(_) => Err(format!(
+                "no function is declared in {}, or no source file includes it; name the headers \
+                 with the prototypes, and the files that define them",
+                self.headers.iter().map(|path| path.display()).join(" or ")
+            )),
+        }
+    }
+
+    /// Whether the user has asked for a file, which is not just needed by another.
+    fn is_public(&self, file: &Path) -> bool {
+        let file = file.canonicalize().unwrap_or_default();
+        let has_it = |path: &PathBuf| path.canonicalize().is_ok_and(|path| file.starts_with(path));
+        (self.files.is_empty() || self.files.iter().any(has_it))
+            && !self.args.stub.iter().any(has_it)
+    }
+
+    /// The notes on the headers that have no effect if there is no driver.
+    pub(crate) fn unused_headers(&self) -> impl Iterator<Item = String> {
+        let unused = self.headers.iter().filter(|header| !self.files.contains(header));
+        unused.map(|it| {
+            format!("{} gets no driver, since the program has an entry function", it.display())
+        })
+    }
+}
+
+fn has_extension(path: &Path, extension: &str) -> bool {
+    path.extension().is_some_and(|own| own == extension)
+}
+
+/// A lexical test that spares an ordinary program from being parsed twice.
+fn seems_to_define_entry(source: &Source) -> bool {
+    let text = &source.text;
+    let is_applied =
+        |(at, name): (usize, &str)| text[at + name.len()..].trim_start().starts_with('(');
+    ENTRY_FUNCTIONS.iter().any(|name| {
+        text.match_indices(name).any(is_applied) && c_build::defined_names(text).contains(name)
+    })
+}
+
+/// One line for each reason why functions are left out.
+pub(crate) fn warnings(left_out: &[LeftOut]) -> Vec<String> {
+    let line = |reason: &String| {
+        let mut functions =
+            left_out.iter().filter(|it| it.reason == *reason).map(|it| &it.function);
+        format!("left out {}: {reason}", functions.join(", "))
+    };
+    left_out.iter().map(|it| &it.reason).unique().map(line).collect()
+}
+
+/// Writes the driver to `path`. Returns a message that tells the user how to verify that file.
+pub(crate) fn write(driver: &Driver, units: &[Unit], path: &Path) -> Result<String, Failure> {
+    require_new_file(path, units)?;
+    let mut text =
+        "// A driver, written by cpa-verify. Verify it together with the files of the library.\n"
+            .to_owned();
+    for line in driver.assumptions.iter().chain(&warnings(&driver.left_out)) {
+        text += &format!("// - {line}\n");
+    }
+    text += &format!(
+        "\n#include \"{}\" {REPLACES}\n",
+        include_path(&units[driver.unit].path, path)?.display()
+    );
+    for header in &driver.headers {
+        text += &format!("#include \"{}\"\n", include_path(header.as_ref(), path)?.display());
+    }
+    output::write(path, &cfa::encoding::encode(&(text + &driver.text())))?;
+    Ok(format!("Wrote {}. To verify it, add it to the source files.", path.display()))
+}
+
+/// Shows the counterexample `run` as a program of calls, in place of the driver's inputs and steps.
+pub(crate) fn show_calls(
+    driver: &Driver,
+    program: &Program,
+    run: &Counterexample,
+    violation: &mut Violation,
+) {
+    let events = inputs(program, run).into_iter().filter_map(|input| match &input.origin {
+        Origin::Function(_) => {
+            let caller = &program.func(program.node(program.edge(input.edge).src).func).name;
+            Some(Event::Choice { caller: cfa::plain_name(caller).into(), value: input.value })
+        }
+        Origin::Library(_) if input.value == 0 => None,
+        Origin::Library(Choice::AllocationFailure) => {
+            Some(Event::Remark("an allocation fails".into()))
+        }
+        Origin::Library(choice) => Some(Event::Remark(choice.describe(input.value))),
+        Origin::Output(_) | Origin::External(_) | Origin::Uninitialised => None,
+    });
+    violation.calls = driver.replay(&Vec::from_iter(events));
+    violation.inputs.retain(|line| !line.split(':').next().is_some_and(c_build::is_built_in));
+    let before_error = violation.steps.len().saturating_sub(1);
+    for step in &mut violation.steps[..before_error] {
+        step.matters &= !step.place.as_ref().is_some_and(|place| c_build::is_built_in(&place.file));
+    }
+}

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What must hold before a call: what the function asserts, and what convention demands.
+
+use c_syntax::ast::{Expr, Stmt, StmtRef, Storage};
+use c_syntax::tokens::tokenize;
+
+use super::effects::Use;
+use super::interface::{Function, Parameter};
+use super::words;
+use crate::names::Name;
+use crate::preconditions;
+use crate::unit::{Renaming, Unit, is_member};
+
+/// A C expression over the parameters of a function.
+#[derive(Clone)]
+pub(super) struct Condition {
+    pub(super) text: String,
+    /// Whether the function asserts the condition. Otherwise names suggest it.
+    pub(super) is_asserted: bool,
+}
+
+impl Condition {
+    pub(super) fn mentions(&self, name: &str) -> bool {
+        let tokens = tokenize(&self.text);
+        (0..tokens.len()).any(|at| tokens[at].text == name && !is_member(&tokens, at))
+    }
+
+    /// Whether another unit seems to know all the names in this condition of `function`.
+    pub(super) fn is_visible(&self, function: &Function<'_>, unit: &Unit<'_>) -> bool {
+        tokenize(&self.text).iter().all(|token| {
+            !token.text.starts_with(|first: char| first.is_alphabetic() || first == '_')
+                || function.params.iter().any(|param| param.name == token.text)
+                || unit.tokens.iter().any(|known| known.text == token.text)
+        })
+    }
+}
+
+/// The assertions with which a function starts, except that a pointer parameter is not null.
+///
+/// A leading local variable stands for its initialiser: `node *top = q->top; assert(top);` gives
+/// `q->top`.
+pub(super) fn asserted<'a>(
+    unit: &Unit<'a>,
+    body: StmtRef,
+    params: &[Parameter<'a>],
+) -> Vec<Condition> {
+    let aliases = aliases(unit, body);
+    let names = Vec::from_iter(params.iter().map(|it| it.name));
+    let locals = Vec::from_iter(aliases.keys().copied());
+    let found = preconditions::find(unit, body, &names, &locals).into_iter();
+    let found = found.map(|it| Condition { text: it.text(unit, &aliases), is_asserted: true });
+    let is_about_null = |condition: &Condition| {
+        let text = condition.text.replace(' ', "").replace("void*", "");
+        tokenize(&text).iter().all(|token| {
+            matches!(token.text, "(" | ")" | "0" | "!" | "!=" | "==" | "&&" | "||")
+                || params.iter().any(|it| it.name == token.text && it.ty.target().is_some())
+        })
+    };
+    found.filter(|it| !is_about_null(it)).collect()
+}
+
+/// The initial value of each scalar variable in the outermost block, in terms of the parameters.
+fn aliases<'a>(unit: &Unit<'a>, body: StmtRef) -> Renaming<'a> {
+    let mut aliases = Renaming::new();
+    let Stmt::Block(stmts) = unit.ast.stmt(body) else { return aliases };
+    for &stmt in stmts {
+        let Stmt::Decl(decl) = unit.ast.stmt(stmt) else { continue };
+        for (declarator, value, _) in &decl.items {
+            let ty = unit.resolve(&decl.spec, declarator, &Renaming::new());
+            if decl.storage == Storage::None
+                && (ty.is_number() || ty.target().is_some())
+                && let (Some((name, _)), Some(value)) = (declarator.name(), *value)
+                && let (Some(cast), Some(id)) = (ty.declare(""), unit.model.declared_by(declarator))
+            {
+                let text = unit.text(value, &aliases);
+                let is_plain = matches!(unit.ast.expr(value), Expr::Member { .. } | Expr::Ident(_))
+                    && unit.model.type_of(value) == unit.model.declaration(id).ty;
+                aliases.insert(name, if is_plain { text } else { format!("(({cast})({text}))") });
+            }
+        }
+    }
+    aliases
+}
+
+/// The conditions that an operation leaves to its caller, in terms of the other functions of its
+/// `family`: `!stack_empty(s)` for a `stack_pop` that tests nothing, and `i < vector_size(v)` for
+/// an untested index. `object` is the position of the handle.
+pub(super) fn conventional(
+    function: &Function<'_>,
+    object: usize,
+    family: &[&Function<'_>],
+) -> Vec<Condition> {
+    if !function.preconditions.is_empty() {
+        return Vec::new();
+    }
+    let query = |words: &[&str]| {
+        let is_query = |it: &Function<'_>| {
+            matches!(&it.params[..], [only] if only.ty.target().is_some())
+                && it.result.is_number()
+                && !it.changes(0)
+        };
+        let found = family.iter().filter(|it| is_query(it) && it.is_named(words));
+        let found = found.min_by_key(|it| it.name.len())?;
+        Some(format!("{}({})", found.name, function.params[object].name))
+    };
+    let (count, mut texts) = (query(words::COUNTING), Vec::new());
+    if !function.effects.has_branches {
+        if function.is_named(words::ADDING) {
+            texts.extend(query(&["full", "isfull"]).map(|full| format!("!{full}")));
+        } else if function.is_named(words::REMOVING) || function.is_named(words::PEEKING) {
+            let has_items = query(&["empty", "isempty"]).map(|empty| format!("!{empty}"));
+            texts.extend(has_items.or(count.as_ref().map(|count| format!("{count} > 0"))));
+        }
+    }
+    for (at, param) in function.params.iter().enumerate() {
+        if Name::new(param.name).is_position() && is_untested_offset(function, at) {
+            texts.extend(count.as_ref().map(|count| format!("{} < {count}", param.name)));
+        }
+    }
+    texts.into_iter().map(|text| Condition { text, is_asserted: false }).collect()
+}
+
+/// Whether a function accesses memory at an offset that its caller must keep in range.
+pub(super) fn is_untested_offset(function: &Function<'_>, at: usize) -> bool {
+    function.uses(at, Use::Offset)
+        && ![Use::Tested, Use::Masked, Use::AllocationSize].iter().any(|&it| function.uses(at, it))
+}

@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What functions do with their parameters: a flow-insensitive value-flow analysis of syntax trees,
+//! with a summary for each function.
+//!
+//! For `void put(struct list *l, char *s) { l->names[l->n++] = s; }`, the summary says that `s` is
+//! stored in the elements of `names`. If another function frees those, the list owns `s`.
+//!
+//! The results are evidence for a guess, and neither an over- nor an under-approximation. Members
+//! are identified by their names, and a recursive call has no effects.
+
+mod scan;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+use c_syntax::ast::{Declarator, ExprRef, Item, Range, StmtRef, Storage, TypeSpec};
+
+use super::status::Failure;
+use crate::unit::Unit;
+
+/// The memory that a member or global variable denotes, in any object: `l->names[i]` is `names`
+/// with one dereference.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Cell<'a> {
+    name: &'a str,
+    dereferences: u8,
+}
+
+/// Where a value may come from.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Origin<'a> {
+    /// The value is computed from the parameter at this position.
+    Parameter(usize),
+    /// The value is loaded from memory that the parameter at this position leads to.
+    Inside(usize),
+    Cell(Cell<'a>),
+    /// The value is loaded from memory that a static variable leads to.
+    Global,
+    /// This call has allocated the value.
+    Allocation(ExprRef),
+}
+
+/// What is done with a value.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Use<'a> {
+    /// This member is read before it is written. Precedes the writes, so that a caller sees the
+    /// uses of a summary in that order.
+    NeedsMember(&'a str),
+    SetsMember(&'a str),
+    /// The whole target is assigned or filled.
+    SetsAll,
+    Read,
+    Written,
+    /// The pointer has a subscript, or is advanced.
+    Array,
+    /// The pointer is given to a string function.
+    String,
+    /// The pointer is used to access a member.
+    Structure,
+    Freed,
+    /// The pointer is given to a function pointer that is named like `free`.
+    FreedByCallback,
+    /// A new object is stored in the target.
+    ReceivesAllocation,
+    /// The value is stored in memory that outlives the call.
+    Kept,
+    StoredIn(Cell<'a>),
+    /// The analysis loses track of the value.
+    Escapes,
+    /// The number is compared by order or counted down, outside assertions.
+    Tested,
+    /// The number is compared by order with a constant greater than 1.
+    Bounded,
+    /// The number is compared in an assertion.
+    Asserted,
+    /// The number is reduced by `&` or `%`.
+    Masked,
+    /// The number is a subscript, is added to a pointer, or is the length of a copy.
+    Offset,
+    /// The number is multiplied by another parameter.
+    Factor,
+    AllocationSize,
+    ShiftCount,
+    Divisor,
+    /// The number decides whether something is freed.
+    ReleaseFlag,
+}
+
+impl Use<'_> {
+    /// Whether the value is stored in a member itself, and not in an element of an array.
+    pub(super) fn is_store_in_member(&self) -> bool {
+        matches!(self, Self::StoredIn(Cell { dereferences: 0, .. }))
+    }
+}
+
+/// The summary of a function, including its callees.
+#[derive(Default)]
+pub(super) struct Effects<'a> {
+    uses: BTreeMap<Origin<'a>, BTreeSet<Use<'a>>>,
+    pub(super) result: BTreeSet<Origin<'a>>,
+    pub(super) failure: Failure,
+    pub(super) allocates: bool,
+    pub(super) has_branches: bool,
+}
+
+impl<'a> Effects<'a> {
+    pub(super) fn uses(&self, origin: Origin<'a>) -> impl Iterator<Item = Use<'a>> {
+        self.uses.get(&origin).into_iter().flatten().copied()
+    }
+
+    pub(super) fn has(&self, origin: Origin<'a>, wanted: Use<'a>) -> bool {
+        self.uses.get(&origin).is_some_and(|uses| uses.contains(&wanted))
+    }
+
+    pub(super) fn frees(&self, origin: Origin<'a>) -> bool {
+        self.has(origin, Use::Freed) || self.has(origin, Use::FreedByCallback)
+    }
+
+    /// The number of cells whose contents are freed.
+    pub(super) fn freed_cells(&self) -> usize {
+        self.uses.keys().filter(|&&it| matches!(it, Origin::Cell(_)) && self.frees(it)).count()
+    }
+
+    pub(super) fn returns_allocation(&self) -> bool {
+        self.result.iter().any(|origin| matches!(origin, Origin::Allocation(_)))
+    }
+
+    /// Whether the result may be a new object to which the library keeps no pointer.
+    pub(super) fn returns_ownership(&self) -> bool {
+        let is_given_away =
+            |&it: &Origin<'a>| matches!(it, Origin::Allocation(_)) && !self.has(it, Use::Kept);
+        self.result.iter().any(is_given_away)
+    }
+}
+
+/// The definition of a function.
+#[derive(Clone, Copy)]
+pub(super) struct Definition<'a> {
+    pub(super) name: &'a str,
+    pub(super) unit: usize,
+    pub(super) spec: &'a TypeSpec<'a>,
+    pub(super) declarator: &'a Declarator<'a>,
+    pub(super) body: StmtRef,
+    pub(super) is_static: bool,
+}
+
+impl<'a> Definition<'a> {
+    /// The name of each parameter, which is empty if it has none.
+    pub(super) fn parameters(&self) -> Vec<&'a str> {
+        let params = self.declarator.params().unwrap_or_default().iter();
+        params.map(|param| param.declarator.name().map_or("", |(name, _)| name)).collect()
+    }
+}
+
+/// The expressions and statements of a function body.
+pub(super) struct Body {
+    /// In source order, with operands before their operators.
+    pub(super) exprs: Vec<ExprRef>,
+    /// In source order.
+    pub(super) stmts: Vec<StmtRef>,
+}
+
+impl Body {
+    fn new(unit: &Unit<'_>, body: StmtRef) -> Self {
+        let (ast, whole) = (unit.ast, unit.ast.stmt_range(body));
+        let exprs = (0..ast.exprs.len() as u32).map(ExprRef);
+        let mut exprs = Vec::from_iter(exprs.filter(|&at| contains(whole, ast.expr_range(at))));
+        exprs.sort_by_key(|&at| (ast.expr_range(at).1, std::cmp::Reverse(ast.expr_range(at).0)));
+        let stmts = (0..ast.stmts.len() as u32).map(StmtRef);
+        let mut stmts = Vec::from_iter(stmts.filter(|&at| contains(whole, ast.stmt_range(at))));
+        stmts.sort_by_key(|&at| ast.stmt_range(at));
+        Self { exprs, stmts }
+    }
+}
+
+fn contains(outer: Range, inner: Range) -> bool {
+    outer.0 <= inner.0 && inner.1 <= outer.1
+}
+
+/// Computes summaries on demand.
+pub(super) struct Analysis<'a> {
+    units: &'a [Unit<'a>],
+    definitions: BTreeMap<&'a str, Vec<Definition<'a>>>,
+    /// The summaries by unit and name.
+    summaries: BTreeMap<(usize, &'a str), Rc<Effects<'a>>>,
+}
+
+impl<'a> Analysis<'a> {
+    pub(super) fn new(units: &'a [Unit<'a>]) -> Self {
+        let mut definitions = BTreeMap::<_, Vec<_>>::new();
+        for (unit, Unit { ast, .. }) in units.iter().enumerate() {
+            for item in &ast.items {
+                if let Item::Function { storage, spec, declarator, body, .. } = item
+                    && let Some((name, _)) = declarator.name()
+                {
+                    let is_static = *storage == Storage::Static;
+                    let found = Definition { name, unit, spec, declarator, body: *body, is_static };
+                    definitions.entry(name).or_default().push(found);
+                }
+            }
+        }
+        Self { units, definitions, summaries: BTreeMap::new() }
+    }
+
+    /// The function that `name` denotes in the unit with the index `unit`.
+    pub(super) fn definition(&self, unit: usize, name: &str) -> Option<Definition<'a>> {
+        let all = self.definitions.get(name)?;
+        let own = all.iter().find(|it| it.unit == unit);
+        own.or_else(|| all.iter().find(|it| !it.is_static)).copied()
+    }
+
+    pub(super) fn effects(&mut self, function: Definition<'a>) -> Rc<Effects<'a>> {
+        let key = (function.unit, function.name);
+        if let Some(known) = self.summaries.get(&key) {
+            return Rc::clone(known);
+        }
+        // A recursive call finds this empty summary.
+        self.summaries.insert(key, Rc::default());
+        let effects = Rc::new(scan::summarise(self, function));
+        self.summaries.insert(key, Rc::clone(&effects));
+        effects
+    }
+}

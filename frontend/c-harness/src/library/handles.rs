@@ -1,0 +1,256 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The types of the objects that a library manages, and the functions that create and destroy them.
+
+use itertools::Itertools;
+
+use super::callbacks;
+use super::effects::{Origin, Use};
+use super::interface::Function;
+use super::words;
+use crate::names::Name;
+use crate::types::{Kind, Type};
+
+/// How a constructor delivers its object. A number is the position of a parameter.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Creation {
+    /// `T *create(void)`
+    ReturnsPointer,
+    /// `int create(T **result)`
+    StoresPointer(usize),
+    /// `T create(void)`
+    ReturnsValue,
+    /// `void init(T *object)`
+    Initialises(usize),
+}
+
+/// Who provides the memory of an object.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Memory {
+    Library,
+    Caller,
+}
+
+impl Creation {
+    pub(super) fn memory(self) -> Memory {
+        match self {
+            Self::ReturnsPointer | Self::StoresPointer(_) => Memory::Library,
+            Self::ReturnsValue | Self::Initialises(_) => Memory::Caller,
+        }
+    }
+}
+
+/// A pointer type by which callers refer to the objects of a library.
+pub(super) struct Handle<'a> {
+    pub(super) ty: Type<'a>,
+    /// The functions that take or return the type.
+    pub(super) family: Vec<&'a Function<'a>>,
+}
+
+impl<'a> Handle<'a> {
+    /// The pointers to structures among the parameters and results, and the other pointers that
+    /// have a typedef name and that the library allocates.
+    pub(super) fn all(functions: &'a [Function<'a>]) -> Vec<Self> {
+        let mut handles = Vec::<Self>::new();
+        for function in functions {
+            let params = function.params.iter().map(|param| &param.ty);
+            let types = params.flat_map(|ty| [Some(ty), ty.target()]).flatten();
+            let mut types = Vec::from_iter(types.filter(|ty| is_structure_pointer(ty)));
+            let result = &function.result;
+            let is_named_pointer = result.target().is_some() && result.name.is_some();
+            if function.effects.returns_ownership()
+                && (is_named_pointer || is_structure_pointer(result))
+            {
+                types.push(result);
+            }
+            for ty in types {
+                if !handles.iter().any(|it| it.is(ty)) && !callbacks::is_table(function.unit, ty) {
+                    handles.push(Self::new(ty, functions));
+                }
+            }
+        }
+        handles
+    }
+
+    fn new(ty: &Type<'a>, functions: &'a [Function<'a>]) -> Self {
+        let ty = match ty.target() {
+            Some(target) if target.qualifiers.constant && is_structure_pointer(ty) => {
+                target.writable().pointer()
+            }
+            _ => ty.writable(),
+        };
+        let mut handle = Self { ty, family: Vec::new() };
+        let belongs = |it: &&Function<'a>| {
+            handle.position(it).is_some()
+                || handle.is(&it.result)
+                || handle.is(&it.result.pointer())
+        };
+        handle.family = functions.iter().filter(belongs).collect();
+        handle
+    }
+
+    /// Whether `ty` is this type, in any unit and with any qualifiers.
+    pub(super) fn is(&self, ty: &Type<'_>) -> bool {
+        let (Some(own), Some(other)) = (self.ty.target(), ty.target()) else { return false };
+        let has_same_tag = match (&own.kind, &other.kind) {
+            (Kind::Record(own), Kind::Record(other)) => own.tag.is_some() && own.tag == other.tag,
+            _ => false,
+        };
+        has_same_tag
+            || (ty.name.is_some() && ty.name == self.ty.name)
+            || (is_structure_pointer(ty) && own.name.is_some() && own.name == other.name)
+    }
+
+    /// Whether `ty` is a pointer to this type.
+    pub(super) fn is_target_of(&self, ty: &Type<'_>) -> bool {
+        ty.target().is_some_and(|target| self.is(target))
+    }
+
+    /// The position of the first parameter that is a handle or a pointer to one.
+    pub(super) fn position(&self, function: &Function<'_>) -> Option<usize> {
+        function.params.iter().position(|it| self.is(&it.ty) || self.is_target_of(&it.ty))
+    }
+
+    /// The type as users call it: `struct ring` for `struct ring *`.
+    pub(super) fn name(&self) -> String {
+        let of_target = self.ty.target().and_then(|target| target.name.clone());
+        self.ty.name.clone().or(of_target).unwrap_or_default()
+    }
+
+    /// The name that most functions give to the handle.
+    pub(super) fn variable(&self) -> &'a str {
+        let names = self.family.iter().filter_map(|it| Some(it.params[self.position(it)?].name));
+        let most = names.sorted().dedup_with_count().max();
+        most.map_or("object", |(_, name)| name)
+    }
+
+    /// Whether a driver can declare such an object and use it alone. That excludes the nodes of an
+    /// intrusive list, and structures with a flexible array member.
+    pub(super) fn can_be_declared(&self) -> bool {
+        let Some(Type { kind: Kind::Record(record), name: Some(_), .. }) = self.ty.target() else {
+            return false;
+        };
+        let members = self.family[0].unit.members(*record);
+        !members.iter().any(|it| self.is(&it.ty) || matches!(it.ty.kind, Kind::Array(_, None)))
+    }
+
+    /// The functions that create an object without needing another.
+    pub(super) fn constructors(&self) -> Vec<(&'a Function<'a>, Creation)> {
+        let mut found =
+            Vec::from_iter(self.family.iter().filter_map(|&it| Some((it, self.creation(it)?))));
+        // Beside a proper constructor, a function that sets all members is an operation.
+        let is_proper = |&(function, creation): &(&Function<'_>, Creation)| {
+            !matches!(creation, Creation::Initialises(_)) || function.is_named(words::CREATING)
+        };
+        if found.iter().any(is_proper) {
+            found.retain(is_proper);
+        }
+        found
+    }
+
+    fn creation(&self, function: &Function<'a>) -> Option<Creation> {
+        let is_named = function.is_named(words::CREATING);
+        let Some(at) = self.position(function) else {
+            return if self.is(&function.result) {
+                (function.effects.returns_allocation() || is_named)
+                    .then_some(Creation::ReturnsPointer)
+            } else {
+                self.can_be_declared().then_some(Creation::ReturnsValue)
+            };
+        };
+        if function.params[at + 1..].iter().any(|it| self.is(&it.ty)) {
+            return None;
+        }
+        let needs_nothing = function.needed_members(at).next().is_none();
+        if self.is_target_of(&function.params[at].ty) {
+            let creates = function.uses(at, Use::ReceivesAllocation) && (needs_nothing || is_named);
+            return creates.then_some(Creation::StoresPointer(at));
+        }
+        let initialises = if needs_nothing {
+            is_named || self.sets_needed_members(function, at)
+        } else {
+            function.is_named(&["init"]) && !self.family.iter().any(|it| self.is(&it.result))
+        };
+        (initialises && function.changes(at) && self.can_be_declared())
+            .then_some(Creation::Initialises(at))
+    }
+
+    /// Whether `function` sets each member that some function of the family reads.
+    fn sets_needed_members(&self, function: &Function<'a>, at: usize) -> bool {
+        let needed =
+            self.family.iter().filter_map(|it| Some(it.needed_members(self.position(it)?)));
+        function.uses(at, Use::SetsAll)
+            || function.uses(at, Use::Written)
+                && !function.uses(at, Use::Array)
+                && needed.flatten().all(|member| function.uses(at, Use::SetsMember(member)))
+    }
+
+    /// Whether `function` may free the object itself, and returns no replacement.
+    pub(super) fn is_freed_by(&self, function: &Function<'a>) -> bool {
+        let Some(at) = self.position(function) else { return false };
+        if self.is(&function.params[at].ty) {
+            let replaces = self.is(&function.result) && !function.effects.result.is_empty();
+            function.effects.frees(Origin::Parameter(at)) && !replaces
+        } else {
+            function.effects.frees(Origin::Inside(at))
+                && function.is_named(words::DESTROYING)
+                && !function.uses(at, Use::Array)
+        }
+    }
+
+    /// Whether `function` seems to end the life of the object without freeing the object itself.
+    pub(super) fn is_finalised_by(&self, function: &Function<'a>) -> bool {
+        let Some(at) = self.position(function) else { return false };
+        let frees_parts = function.effects.frees(Origin::Inside(at));
+        let destroys = function.is_named(words::DESTROYING)
+            && !function.is_named(words::PEEKING)
+            && (frees_parts
+                || function.changes(at) && Name::new(function.name).ends_with(words::DESTROYING))
+            && self.takes_only_object(function);
+        let leaves_dangling_pointers = frees_parts && !function.changes(at);
+        let finishes = function.is_named(words::FINISHING) && function.changes(at);
+        (destroys || leaves_dangling_pointers || finishes)
+            && !function.effects.frees(Origin::Parameter(at))
+            && self.is(&function.params[at].ty)
+    }
+
+    /// Whether all other parameters only say how to free things.
+    fn takes_only_object(&self, function: &Function<'a>) -> bool {
+        function.params.iter().enumerate().all(|(at, param)| {
+            self.position(function) == Some(at)
+                || param.ty.is_number() && function.uses(at, Use::ReleaseFlag)
+                || callbacks::signature(&param.ty).is_some()
+                || callbacks::is_table(function.unit, &param.ty)
+        })
+    }
+
+    /// The functions that end the life of an object. Of several, those that free the most.
+    pub(super) fn destructors(&self, memory: Memory) -> Vec<&'a Function<'a>> {
+        let select = |is_wanted: &dyn Fn(&Function<'a>) -> bool| {
+            let found = self.family.iter().copied().filter(|it| is_wanted(it));
+            found.max_set_by_key(|it| (it.effects.freed_cells(), it.is_named(words::DESTROYING)))
+        };
+        let mut found = Vec::new();
+        if memory == Memory::Library {
+            found = select(&|it| {
+                self.is_freed_by(it)
+                    && (self.takes_only_object(it) || it.is_named(words::DESTROYING))
+            });
+        }
+        if found.is_empty() {
+            found = select(&|it| self.is_finalised_by(it));
+        }
+        if found.is_empty() {
+            found = select(&|it| {
+                it.is_named(&["clear", "reset"])
+                    && it.effects.freed_cells() > 0
+                    && self.takes_only_object(it)
+                    && !self.is_freed_by(it)
+            });
+        }
+        found
+    }
+}
+
+fn is_structure_pointer(ty: &Type<'_>) -> bool {
+    ty.target().is_some_and(|target| matches!(target.kind, Kind::Record(_) | Kind::Incomplete))
+}
