@@ -6,6 +6,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use baseline::Baseline;
+use c_harness::library::PROTOCOL;
 use cfa::Location;
 use cfa_c::Loaded;
 use lsp::events::{Check, Event, LineStates, Note, Place, Severity};
@@ -16,6 +17,7 @@ use report::violation::Violation;
 use verifier::resources::stack_size;
 
 use crate::Failure;
+use crate::entry::HARNESS_FILE;
 use crate::ledger::{Ledger, is_cancelled};
 use crate::output::print;
 use crate::session::Session;
@@ -38,8 +40,31 @@ pub(crate) fn send_result(summary: &Summary) -> Result<(), Failure> {
     if let (Some(reason), []) = (&summary.reason, &summary.checks[..]) {
         return send(&Event::Failed(reason.clone()));
     }
-    let checks = summary.checks.iter().map(|result| check(summary, result)).collect();
+    let checks = summary
+        .checks
+        .iter()
+        .map(|result| check(summary, result))
+        .chain(protocol(summary))
+        .collect();
     send(&Event::Checks { checks, is_final: true })
+}
+
+/// For a library, an entry that tells which calls the results cover.
+fn protocol(summary: &Summary) -> Option<Check> {
+    let orders =
+        Vec::from_iter(summary.assumptions.iter().filter(|it| it.starts_with(PROTOCOL)).cloned());
+    (!orders.is_empty()).then(|| Check {
+        place: Place { file: HARNESS_FILE.into(), line: 1, column: 1, length: 0 },
+        operation: String::new(),
+        rule: "protocol".into(),
+        status: "assumed".into(),
+        holds: false,
+        severity: Some(Severity::Open),
+        message: [&orders[..], &summary.warnings].concat().join("\n"),
+        origin: None,
+        related: Vec::new(),
+        reproducer: Vec::new(),
+    })
 }
 
 /// Sends the states in the files of `--states-of` after each pass of abstract interpretation.

@@ -353,10 +353,12 @@ impl Ledger {
                 }
                 Verdict::False(run) if explain => {
                     let program = self.loaded.program();
-                    let mut violation = Violation::new(program, sources, check, run);
-                    if let Some(driver) = &self.driver {
-                        crate::library::show_calls(driver, program, run, &mut violation);
-                    }
+                    let violation = match &self.driver {
+                        Some(driver) => {
+                            crate::library::violation(driver, program, sources, check, run)
+                        }
+                        None => Violation::new(program, sources, check, run),
+                    };
                     Status::Violated(violation.into())
                 }
                 Verdict::False(_) => Status::Violated(Box::default()),

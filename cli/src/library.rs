@@ -10,10 +10,12 @@ use std::thread;
 use c_build::{REPLACES, Unit};
 use c_harness::library::{Driver, Event, LeftOut, Public};
 use c_harness::{FUZZ_TARGET, Trees};
-use cfa::{Choice, Options, Program, Source};
-use cpa_core::Counterexample;
+use cfa::{Choice, EdgeId, Options, Program, Source};
+use cpa_core::{Check, Counterexample};
 use itertools::Itertools;
 use report::inputs::{Origin, inputs};
+use report::shrinking::shrink;
+use report::source::SourceMap;
 use report::violation::Violation;
 use verifier::resources::stack_size;
 
@@ -117,7 +119,7 @@ impl<'a> Request<'a> {
             Err(left_out) if !left_out.is_empty() => Err(format!(
                 "there is no function 'main', and a generated driver could call nothing; pass all \
                  source files, write a harness, or name the entry with --function\n  {}",
-                warnings(&left_out).join("\n  ")
+                reasons(&left_out).join("\n  ")
             )),
             Err(_) if headers.is_empty() => Ok(None),
             Err(_) => Err(format!(
@@ -159,8 +161,18 @@ fn seems_to_define_entry(source: &Source) -> bool {
     })
 }
 
+/// The warnings about the public functions that the driver does not call.
+pub(crate) fn warnings(driver: &Driver) -> Vec<String> {
+    let mut lines = reasons(&driver.left_out);
+    if !lines.is_empty() {
+        let (called, all) = (driver.called, driver.called + driver.left_out.len());
+        lines.push(format!("the driver calls only {called} of {all} public functions"));
+    }
+    lines
+}
+
 /// One line for each reason why functions are left out.
-pub(crate) fn warnings(left_out: &[LeftOut]) -> Vec<String> {
+fn reasons(left_out: &[LeftOut]) -> Vec<String> {
     let line = |reason: &String| {
         let mut functions =
             left_out.iter().filter(|it| it.reason == *reason).map(|it| &it.function);
@@ -175,8 +187,8 @@ pub(crate) fn write(driver: &Driver, units: &[Unit], path: &Path) -> Result<Stri
     let mut text =
         "// A driver, written by cpa-verify. Verify it together with the files of the library.\n"
             .to_owned();
-    for line in driver.assumptions.iter().chain(&warnings(&driver.left_out)) {
-        text += &format!("// - {line}\n");
+    for line in driver.assumptions.iter().chain(&warnings(driver)) {
+        text += &comment(line);
     }
     text += &format!(
         "\n#include \"{}\" {REPLACES}\n",
@@ -189,13 +201,43 @@ pub(crate) fn write(driver: &Driver, units: &[Unit], path: &Path) -> Result<Stri
     Ok(format!("Wrote {}. To verify it, add it to the source files.", path.display()))
 }
 
-/// Shows the counterexample `run` as a program of calls, in place of the driver's inputs and steps.
-pub(crate) fn show_calls(
+/// An item of a list in a C comment, broken into lines.
+fn comment(text: &str) -> String {
+    const WIDTH: usize = 100;
+    let (mut result, mut line) = (String::new(), "// -".to_owned());
+    for word in text.split(' ') {
+        if line.len() + word.len() >= WIDTH {
+            result += &(line + "\n");
+            line = "//  ".into();
+        }
+        line += &format!(" {word}");
+    }
+    result + &line + "\n"
+}
+
+/// The edge that decides whether the driver makes a further call, if `run` gets there.
+fn loop_test(program: &Program, sources: &SourceMap<'_>, run: &Counterexample) -> Option<EdgeId> {
+    inputs(program, run).into_iter().map(|input| input.edge).unique().find(|&edge| {
+        let span = program.edge(edge).span;
+        let code = program.is_users(span).then(|| sources.excerpt(span));
+        code.is_some_and(|it| {
+            it.location.file == HARNESS_FILE && it.line.trim_start().starts_with("while")
+        })
+    })
+}
+
+/// Explains the counterexample `run` by a short program of calls, in place of the driver's inputs
+/// and steps.
+pub(crate) fn violation(
     driver: &Driver,
     program: &Program,
+    sources: &SourceMap<'_>,
+    check: &Check,
     run: &Counterexample,
-    violation: &mut Violation,
-) {
+) -> Violation {
+    let shrunk = shrink(program, run, loop_test(program, sources, run));
+    let run = shrunk.as_ref().unwrap_or(run);
+    let mut violation = Violation::new(program, sources, check, run);
     let events = inputs(program, run).into_iter().filter_map(|input| match &input.origin {
         Origin::Function(_) => {
             let caller = &program.func(program.node(program.edge(input.edge).src).func).name;
@@ -214,4 +256,5 @@ pub(crate) fn show_calls(
     for step in &mut violation.steps[..before_error] {
         step.matters &= !step.place.as_ref().is_some_and(|place| c_build::is_built_in(&place.file));
     }
+    violation
 }

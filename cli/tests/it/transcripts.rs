@@ -74,6 +74,11 @@ fn the_guide_without_a_harness() {
 }
 
 #[test]
+fn libraries_and_their_headers() {
+    check(include_str!("libraries.md"));
+}
+
+#[test]
 fn the_guide_for_finding_bugs() {
     check_in("settings", include_str!("../../../docs/finding-bugs.md"));
 }

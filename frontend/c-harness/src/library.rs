@@ -24,13 +24,14 @@
 //! |---|---|
 //! | `interface`, `conditions` | the public functions; what must hold before a call |
 //! | `effects`, `status`, `words` | what a body does; how it reports failure; what a name suggests |
-//! | `handles`, `arguments`, `callbacks` | the types of objects; what is passed for each parameter |
+//! | `handles`, `calls`, `arguments`, `callbacks` | the types of objects; what is passed for each parameter |
 //! | `protocol`, `description` | constructors, operations and destructors; the same in words |
 //! | `writer`, `statements` | the driver as a tree; the tree as C |
 //! | `replay` | one execution of the driver as a C program |
 
 mod arguments;
 mod callbacks;
+mod calls;
 mod conditions;
 mod description;
 mod effects;
@@ -50,6 +51,9 @@ use crate::unit::Unit;
 
 /// The greatest length, size or index that a driver passes, unless the user chooses another.
 const DEFAULT_MAX_LENGTH: u32 = 65_535;
+
+/// The start of those [assumptions](Driver::assumptions) that state the order of calls.
+pub const PROTOCOL: &str = "protocol: ";
 
 /// Which functions of a library are public.
 #[derive(Clone, Copy)]
@@ -77,6 +81,8 @@ pub struct Driver {
     pub headers: Vec<String>,
     /// Phrases that tell the user the protocol and the arguments.
     pub assumptions: Vec<String>,
+    /// The number of public functions that the driver calls.
+    pub called: usize,
     /// The public functions that the driver does not call.
     pub left_out: Vec<LeftOut>,
     program: statements::Program,
@@ -107,6 +113,7 @@ impl Driver {
             unit: interface.host,
             headers: interface.missing_headers.clone(),
             assumptions: description::of(&protocol, max_length),
+            called: interface.functions.len() - protocol.left_out.len(),
             left_out,
             program: writer::write(&units[interface.host], &protocol, max_length),
         })

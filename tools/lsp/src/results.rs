@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
 use crate::diagnostics::{ByFile, Files};
-use crate::events::{Check, LineStates, State};
+use crate::events::{Check, LineStates, Place, State};
 use crate::hover;
 
 /// Items by the canonical path of their file, and by their line from 1.
@@ -30,7 +30,12 @@ impl Results {
         let mut files = Files::new(directory);
         self.checks.clear();
         self.diagnostics.clear();
-        for check in checks {
+        for mut check in checks {
+            // Generated code, such as the driver of a library, has no file in which to show a finding.
+            if check.severity.is_some() && !files.path(&check.place.file).exists() {
+                let file = self.source.display().to_string();
+                check.place = Place { file, line: 1, column: 1, length: 0 };
+            }
             let file = files.path(&check.place.file);
             if let Some(diagnostic) = files.diagnostic(&check) {
                 self.diagnostics.entry(file.clone()).or_default().push(diagnostic);

@@ -7,6 +7,9 @@
 use std::collections::BTreeSet;
 
 use super::callbacks::{self, Behaviour, Callback};
+use super::calls::{
+    Argument, Buffer, Call, Count, ELEMENT_SIZE, Lifetime, Outcome, ROOM_EXTRA, Values,
+};
 use super::conditions::{self, Condition};
 use super::effects::{Origin, Use};
 use super::handles::{Creation, Handle, Memory};
@@ -16,119 +19,6 @@ use super::words::{self, HeapFunction};
 use crate::names::Name;
 use crate::roles::{self, Array, Extent, Role, Slot, Usage};
 use crate::types::{Kind, Type};
-
-/// The size in bytes of the elements of a generic container.
-pub(super) const ELEMENT_SIZE: u32 = 4;
-/// The greatest count by which the `int` 1 can be shifted to the left.
-pub(super) const MAX_SHIFT: u32 = 30;
-/// An output of unknown size has this many elements for each element of the input...
-pub(super) const ROOM_FACTOR: u32 = 8;
-/// ...and this many more.
-pub(super) const ROOM_EXTRA: u32 = 256;
-
-/// The values of a number.
-#[derive(Clone, PartialEq)]
-pub(super) enum Values<'a> {
-    Any,
-    /// From 0 or 1 up to the greatest length.
-    Quantity {
-        is_positive: bool,
-    },
-    ShiftCount,
-    Enumerators(Vec<&'a str>),
-}
-
-/// The number of elements of a buffer. A `usize` is the position of a parameter.
-#[derive(Clone, PartialEq)]
-pub(super) enum Count {
-    Any,
-    Fixed(u32),
-    Parameter(usize),
-    /// The buffer is a string of any length.
-    String,
-    /// Ample room for the output from an input with this length, or from this string.
-    RoomFor(usize),
-}
-
-/// How long a buffer lives.
-#[derive(Clone, Copy, PartialEq)]
-pub(super) enum Lifetime {
-    Call,
-    /// The driver frees the buffer after the destructor.
-    Object,
-    /// The library frees the buffer, unless the call fails.
-    Transferred,
-}
-
-#[derive(Clone)]
-pub(super) struct Buffer {
-    pub(super) count: Count,
-    /// The size of an element in bytes; `None` for elements that are zeroed, such as structures.
-    pub(super) element_size: Option<u32>,
-    pub(super) is_terminated: bool,
-    pub(super) lifetime: Lifetime,
-}
-
-/// What is passed for a parameter.
-#[derive(Clone)]
-pub(super) enum Argument<'a> {
-    /// The object, or the address of the pointer to it.
-    Object,
-    /// Another object of the same type.
-    SecondObject,
-    /// A number, or the address of a variable that holds it.
-    Number(Values<'a>),
-    Constant(u32),
-    Buffer(Buffer),
-    /// The end of the buffer at this position.
-    End(usize),
-    /// The address of a zeroed variable. The function may store a new object there.
-    Output {
-        is_allocated: bool,
-    },
-    /// A pointer that the library only stores or passes on.
-    Item,
-    Callback(Callback<'a>),
-    Table(Vec<Callback<'a>>),
-    Stream,
-}
-
-/// What a driver does with the result of a call.
-#[derive(Clone, Copy, PartialEq)]
-pub(super) enum Outcome<'a> {
-    Ignored,
-    Creates(Creation),
-    /// The result takes the place of the object unless it is null, as with `realloc`.
-    Replaces,
-    /// The result is given to this function unless it is null.
-    ReleasedBy(&'a str),
-}
-
-/// How a driver calls a function.
-#[derive(Clone)]
-pub(super) struct Call<'a> {
-    pub(super) function: &'a Function<'a>,
-    pub(super) arguments: Vec<Argument<'a>>,
-    pub(super) conditions: Vec<Condition>,
-    pub(super) outcome: Outcome<'a>,
-}
-
-impl Call<'_> {
-    pub(super) fn has_second_object(&self) -> bool {
-        self.arguments.iter().any(|it| matches!(it, Argument::SecondObject))
-    }
-
-    /// Whether it depends on the success of the call who frees one of the arguments.
-    pub(super) fn transfers_ownership(&self) -> bool {
-        self.arguments.iter().any(|argument| {
-            matches!(
-                argument,
-                Argument::Buffer(Buffer { lifetime: Lifetime::Transferred, .. })
-                    | Argument::Output { is_allocated: true }
-            )
-        })
-    }
-}
 
 /// What the calls on one type of objects, or those without an object, have in common.
 pub(super) struct Context<'c, 'a> {
@@ -189,6 +79,8 @@ impl<'c, 'a> Context<'c, 'a> {
             Some(creation) => Outcome::Creates(creation),
             None => planner.outcome()?,
         };
+        let bounds = planner.offset_bounds();
+        conditions.extend(bounds);
         let call = Call { function, arguments, conditions, outcome };
         if function.effects.failure == Failure::Unknown
             && (creation.is_some() || call.transfers_ownership())
@@ -280,6 +172,12 @@ impl<'a> Planner<'_, 'a> {
             let extent = Extent::Declared(length.clone());
             return Some(Role::Array(Array { extent, is_terminated: false }));
         }
+        if target.target().is_some()
+            && (self.has(at, &[Use::ReceivesAllocation])
+                || self.function.effects.frees(Origin::Inside(at)))
+        {
+            return Some(Role::Object);
+        }
         if self.has(at, &[Use::Array, Use::Escapes]) || Name::new(param.name).is_end() {
             return None;
         }
@@ -315,17 +213,15 @@ impl<'a> Planner<'_, 'a> {
             Role::Length => {
                 Ok(Argument::Number(Values::Quantity { is_positive: self.is_capacity(at) }))
             }
-            Role::Array(array) => self.buffer(at, array),
+            Role::Array(array) | Role::Cursor(array) => self.buffer(at, array),
             Role::End(buffer) => Ok(Argument::End(*buffer)),
             Role::Object => self.single_object(at),
             Role::Opaque => self.opaque(at),
             Role::Callback => self.callback(at).ok_or_else(unknown_callback),
             Role::Stream if !self.has(at, &[Use::Kept]) => Ok(Argument::Stream),
-            Role::Stream
-            | Role::Cursor(_)
-            | Role::Within(_)
-            | Role::AtMost(_)
-            | Role::Dimension => Err(self.cannot_build(at)),
+            Role::Stream | Role::Within(_) | Role::AtMost(_) | Role::Dimension => {
+                Err(self.cannot_build(at))
+            }
         }
     }
 
@@ -380,7 +276,8 @@ impl<'a> Planner<'_, 'a> {
             Kind::Integer(_) if is_element_size(param) => {
                 return Ok(Argument::Constant(ELEMENT_SIZE));
             }
-            Kind::Bool | Kind::Float | Kind::Double => Values::Any,
+            Kind::Bool => Values::Any,
+            Kind::Float | Kind::Double => Values::Moderate,
             Kind::Enum(items) => {
                 let mut names = Vec::from_iter(items.iter().map(|&(name, _)| name));
                 names.pop_if(|last| items.len() > 2 && Name::new(last).has(words::SENTINELS));
@@ -398,16 +295,42 @@ impl<'a> Planner<'_, 'a> {
         Ok(Argument::Number(values))
     }
 
+    /// The conditions that keep the offsets of a function without an object within its only buffer.
+    fn offset_bounds(&self) -> Vec<Condition> {
+        let params = &self.function.params;
+        let numbers = |role: Role| {
+            (0..params.len()).filter(move |&at| self.roles[at] == role && params[at].ty.is_number())
+        };
+        let (&[length], None) = (&Vec::from_iter(numbers(Role::Length))[..], self.context.handle)
+        else {
+            return Vec::new();
+        };
+        // An index may be out of range, since a function that does not test it is left out.
+        let is_prefix =
+            |&at: &usize| self.has(at, &[Use::Offset]) && Name::new(params[at].name).is_length();
+        let bound = |at: usize| format!("{} <= {}", params[at].name, params[length].name);
+        numbers(Role::Value)
+            .filter(is_prefix)
+            .map(|at| Condition { text: bound(at), is_asserted: false })
+            .collect()
+    }
+
     fn is_in_condition(&self, at: usize) -> bool {
         self.conditions.iter().any(|it| it.mentions(self.function.params[at].name))
     }
 
     fn integer_values(&self, at: usize, is_quantity: bool) -> Values<'a> {
         let is_limited = self.has(at, &[Use::Bounded]) || self.is_in_condition(at);
+        let is_wide =
+            self.function.params[at].ty.integer().is_some_and(|it| it.ty.signed && it.ty.bits > 16);
+        let may_overflow = is_wide
+            && self.has(at, &[Use::Arithmetic])
+            && !self.has(at, &[Use::Tested, Use::Masked]);
         let is_bit_index = self.has(at, &[Use::Masked]) && self.has(at, &[Use::Offset]);
         if self.has(at, &[Use::ShiftCount]) && !is_limited && !is_bit_index {
             Values::ShiftCount
-        } else if is_quantity || self.has(at, &[Use::AllocationSize, Use::Divisor]) {
+        } else if is_quantity || may_overflow || self.has(at, &[Use::AllocationSize, Use::Divisor])
+        {
             let is_size =
                 self.is_constructor && !Name::new(self.function.params[at].name).is_position();
             let is_positive =
@@ -421,7 +344,9 @@ impl<'a> Planner<'_, 'a> {
     /// Fails if the function relies on its caller for the range of an integer.
     fn require_known_range(&self, at: usize, is_quantity: bool) -> Result<(), String> {
         let name = self.function.params[at].name;
-        if self.has(at, &[Use::Factor]) && self.roles.contains(&Role::Length) {
+        let is_capacity = Name::new(name).is_capacity() || Name::new(name).has(&["max"]);
+        let may_be_size = self.has(at, &[Use::Factor]) || is_capacity && !self.is_constructor;
+        if may_be_size && self.roles.contains(&Role::Length) {
             return Err(format!("the size of its buffer may depend on '{name}'"));
         }
         if self.is_constructor
@@ -444,7 +369,10 @@ impl<'a> Planner<'_, 'a> {
     }
 
     fn lifetime(&self, at: usize) -> Lifetime {
-        if !self.has(at, &[Use::Kept]) {
+        let is_stored = self.has(at, &[Use::Kept])
+            || matches!(self.roles[at], Role::Cursor(_)) && self.is_constructor;
+        let has_state = self.context.handle.is_some() || self.function.writes_globals();
+        if !is_stored || !has_state {
             Lifetime::Call
         } else if self.uses[at].iter().any(|&usage| self.context.is_release(usage)) {
             Lifetime::Transferred
@@ -460,6 +388,8 @@ impl<'a> Planner<'_, 'a> {
     fn buffer(&self, at: usize, array: &Array) -> Result<Argument<'a>, String> {
         let element =
             self.function.params[at].ty.target().expect("an array is passed as a pointer");
+        let is_cursor = matches!(self.roles[at], Role::Cursor(_));
+        let element = element.target().filter(|_| is_cursor).unwrap_or(element);
         let is_read = self.has(at, &[Use::Read]) && !self.has(at, &[Use::Written]);
         let element_size = match element.kind {
             Kind::Void if self.is_generic() => Some(ELEMENT_SIZE),
@@ -480,7 +410,7 @@ impl<'a> Planner<'_, 'a> {
         let is_terminated = matches!(count, Count::Parameter(_))
             && element_size == Some(1)
             && (array.is_terminated || self.has(at, &[Use::String]));
-        Ok(Argument::Buffer(Buffer { count, element_size, is_terminated, lifetime }))
+        Ok(Argument::Buffer(Buffer { count, element_size, is_terminated, is_cursor, lifetime }))
     }
 
     fn unknown_size(&self, at: usize) -> String {
@@ -527,6 +457,9 @@ impl<'a> Planner<'_, 'a> {
                 match input {
                     Some(input) => Ok(Count::RoomFor(input)),
                     None if is_edited && self.object.is_none() => Ok(Count::String),
+                    None if self.function.is_named(words::FINISHING) => {
+                        Ok(Count::Fixed(ROOM_EXTRA))
+                    }
                     None => Err(self.unknown_size(at)),
                 }
             }
@@ -572,6 +505,7 @@ impl<'a> Planner<'_, 'a> {
             count,
             element_size: Some(element_size),
             is_terminated: false,
+            is_cursor: false,
             lifetime,
         }))
     }

@@ -15,7 +15,7 @@ use crate::unit::{Renaming, Unit, is_member};
 #[derive(Clone)]
 pub(super) struct Condition {
     pub(super) text: String,
-    /// Whether the function asserts the condition. Otherwise names suggest it.
+    /// Whether the function asserts the condition. Otherwise it is a guess.
     pub(super) is_asserted: bool,
 }
 

@@ -3,10 +3,11 @@
 
 use itertools::Itertools;
 
-use super::arguments::{
+use super::PROTOCOL;
+use super::callbacks::Behaviour;
+use super::calls::{
     Argument, Buffer, Call, Count, Lifetime, MAX_SHIFT, Outcome, ROOM_EXTRA, ROOM_FACTOR, Values,
 };
-use super::callbacks::Behaviour;
 use super::protocol::{Lifecycle, Protocol};
 
 /// The phrases that state a protocol: first the order of the calls, then their arguments.
@@ -20,7 +21,7 @@ pub(super) fn of(protocol: &Protocol<'_>, max_length: u32) -> Vec<String> {
         orders.push(format!("any sequence of {}", names(&protocol.independent, ", ")));
     }
     orders.extend(protocol.teardown.iter().map(|call| format!("last {}", call.function.name)));
-    let mut phrases = Vec::from_iter(orders.iter().map(|order| format!("protocol: {order}")));
+    let mut phrases = Vec::from_iter(orders.iter().map(|order| format!("{PROTOCOL}{order}")));
 
     let calls = protocol.calls().unique_by(|call| call.function.name);
     let rules =
@@ -59,7 +60,7 @@ fn rules(call: &Call<'_>, max_length: u32) -> Vec<String> {
         rules.extend(argument(call, at, max_length).map(|rule| format!("'{}' {rule}", param.name)));
     }
     for condition in &call.conditions {
-        let source = if condition.is_asserted { "as asserted" } else { "as the names suggest" };
+        let source = if condition.is_asserted { "as asserted" } else { "as a guess" };
         rules.push(format!("'{}' holds, {source}", condition.text));
     }
     match call.outcome {
@@ -87,14 +88,21 @@ fn argument(call: &Call<'_>, at: usize, max_length: u32) -> Option<String> {
             return None;
         }
         Argument::Number(Values::Quantity { is_positive }) => {
-            format!("is {} to {max_length}", u8::from(*is_positive))
+            let ty = &call.function.params[at].ty;
+            let limit = ty.target().unwrap_or(ty).integer().map_or(i128::MAX, |it| it.ty.max());
+            let most = limit.min(max_length.into());
+            format!("is {} to {most}", u8::from(*is_positive))
         }
+        Argument::Number(Values::Moderate) => format!("is -{max_length} to {max_length}"),
         Argument::Number(Values::ShiftCount) => format!("is 1 to {MAX_SHIFT}"),
         Argument::Number(Values::Enumerators(names)) => {
             format!("is an enumerator up to {}", names.last()?)
         }
         Argument::SecondObject => "is a second object, which only such calls use".into(),
         Argument::Constant(value) => format!("is {value}"),
+        Argument::Buffer(own) if own.is_cursor => {
+            format!("points to a pointer that {}", buffer(call, own))
+        }
         Argument::Buffer(own) => buffer(call, own),
         Argument::End(buffer) => format!("is the end of '{}'", call.function.params[*buffer].name),
         Argument::Output { is_allocated: false } => "points to a zeroed variable".into(),
@@ -120,6 +128,9 @@ fn buffer(call: &Call<'_>, buffer: &Buffer) -> String {
     let size = match buffer.count {
         Count::Any => "is a buffer".into(),
         Count::String => "is a string".into(),
+        Count::Fixed(count) if let Some(size) = buffer.element_size => {
+            format!("has {} bytes", count.saturating_mul(size))
+        }
         Count::Fixed(count) => format!("has {count} {unit}"),
         Count::Parameter(length) => format!("has '{}' {unit}", name(length)),
         Count::RoomFor(input) => {

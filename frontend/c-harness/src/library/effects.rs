@@ -79,6 +79,8 @@ pub(super) enum Use<'a> {
     Offset,
     /// The number is multiplied by another parameter.
     Factor,
+    /// The number is an operand of signed arithmetic that may overflow.
+    Arithmetic,
     AllocationSize,
     ShiftCount,
     Divisor,

@@ -165,7 +165,10 @@ impl<'a> Handle<'a> {
             let creates = function.uses(at, Use::ReceivesAllocation) && (needs_nothing || is_named);
             return creates.then_some(Creation::StoresPointer(at));
         }
-        let initialises = if needs_nothing {
+        let initialises = if function.effects.returns_ownership() && !self.is(&function.result) {
+            // The structure only describes the result.
+            false
+        } else if needs_nothing {
             is_named || self.sets_needed_members(function, at)
         } else {
             function.is_named(&["init"]) && !self.family.iter().any(|it| self.is(&it.result))
@@ -182,6 +185,21 @@ impl<'a> Handle<'a> {
             || function.uses(at, Use::Written)
                 && !function.uses(at, Use::Array)
                 && needed.flatten().all(|member| function.uses(at, Use::SetsMember(member)))
+    }
+
+    /// A pointer member that `function` needs and that the library leaves to its caller to set.
+    pub(super) fn unset_member(&self, function: &Function<'a>) -> Option<&'a str> {
+        let Kind::Record(record) = self.ty.target()?.kind else { return None };
+        let members = self.family[0].unit.members(record);
+        let is_pointer =
+            |name| members.iter().any(|it| it.name == Some(name) && it.ty.target().is_some());
+        let sets = |other: &Function<'a>, name| {
+            self.position(other).is_none_or(|at| {
+                other.uses(at, Use::SetsMember(name)) || other.uses(at, Use::SetsAll)
+            })
+        };
+        let mut needed = function.needed_members(self.position(function)?);
+        needed.find(|&name| is_pointer(name) && !self.family.iter().any(|other| sets(other, name)))
     }
 
     /// Whether `function` may free the object itself, and returns no replacement.

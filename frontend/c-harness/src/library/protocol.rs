@@ -3,7 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::arguments::{Call, Context, Outcome};
+use super::arguments::Context;
+use super::calls::{Call, Outcome};
 use super::effects::{Origin, Use};
 use super::handles::{Creation, Handle, Memory};
 use super::interface::{Function, Interface};
@@ -146,6 +147,13 @@ impl<'a> Protocol<'a> {
                 );
             } else if function.is_named(words::RETAINING) && function.uses(at, Use::Written) {
                 self.object_to(function, "it seems to count references");
+            } else if memory == Memory::Caller
+                && let Some(member) = handle.unset_member(function)
+            {
+                self.object_to(
+                    function,
+                    format!("it needs the member '{member}', which no function sets"),
+                );
             } else if memory == Memory::Library || !may_move {
                 operations.extend(self.plan(&context, function, None));
             }

@@ -196,10 +196,9 @@ impl Replay<'_> {
 }
 
 fn literal(variable: &Number, value: i128) -> String {
-    let float = |ty| format!("strtod(\"{}\", 0)", cfa::floats::decimal(ty, value));
     match variable.source {
-        "float" => float(FloatTy::F32),
-        "double" => float(FloatTy::F64),
+        "float" => cfa::floats::decimal(FloatTy::F32, value),
+        "double" => cfa::floats::decimal(FloatTy::F64, value),
         _ if value > i64::MAX.into() => format!("{value}u"),
         _ if value == i64::MIN.into() => format!("({} - 1)", value + 1),
         _ => value.to_string(),

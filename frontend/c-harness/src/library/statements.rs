@@ -146,6 +146,22 @@ fn lines(statements: &[Statement]) -> Vec<String> {
 }
 
 impl Statement {
+    /// Whether the statement may declare a variable, and so needs a block of its own.
+    fn is_declaration(&self) -> bool {
+        match self {
+            Self::Line(text) | Self::Call(text) => {
+                let target = text.split_once(" = ").map(|(target, _)| target);
+                !text.starts_with("if ") && target.is_some_and(|target| target.contains(' '))
+            }
+            Self::Number(_) | Self::Bytes { .. } | Self::String { .. } => true,
+            Self::Assume(_)
+            | Self::Block(_)
+            | Self::Choice(_)
+            | Self::Loop(_)
+            | Self::Repeat { .. } => false,
+        }
+    }
+
     fn lines(&self) -> Vec<String> {
         match self {
             Self::Line(text) | Self::Call(text) => vec![text.clone()],
@@ -157,7 +173,7 @@ impl Statement {
             Self::String { target, max_length } => {
                 vec![format!("{target} = cpa_nondet_string({max_length});")]
             }
-            Self::Block(body) if body.len() <= 1 => lines(body),
+            Self::Block(body) if !body.iter().any(Self::is_declaration) => lines(body),
             Self::Block(body) => braced("", lines(body)),
             Self::Choice(cases) => switch(cases),
             Self::Repeat { count, body } => {

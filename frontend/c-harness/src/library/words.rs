@@ -3,7 +3,7 @@
 
 /// The function makes an object ready for use.
 pub(super) const CREATING: &[&str] =
-    &["create", "init", "initialise", "initialize", "make", "new", "open", "setup"];
+    &["alloc", "create", "init", "initialise", "initialize", "make", "new", "open", "setup"];
 /// The function ends the life of an object.
 pub(super) const DESTROYING: &[&str] = &[
     "cleanup",

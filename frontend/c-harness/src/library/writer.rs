@@ -9,8 +9,8 @@ use c_sema::model::DeclarationKind;
 use itertools::Itertools;
 
 use self::call::{OnFailure, Site};
-use super::arguments::Call;
 use super::callbacks::{Behaviour, Callback};
+use super::calls::Call;
 use super::handles::Memory;
 use super::protocol::{Lifecycle, Protocol};
 use super::statements::{Helper, Program, Scenario, Statement, choice};

@@ -260,7 +260,9 @@ impl<'a> Scan<'_, 'a> {
     }
 
     fn address(&mut self, lvalue: ExprRef) -> Origins<'a> {
-        if self.local(lvalue).is_some() {
+        // A container may copy or compare an item by its address, and never looks at its target.
+        let is_item = self.unit.model.type_of(lvalue) == Type::Pointer(Type::Void.into());
+        if self.local(lvalue).is_some() && !is_item {
             self.mark(lvalue, Use::Escapes);
         }
         let place = self.place(lvalue);
@@ -297,6 +299,14 @@ impl<'a> Scan<'_, 'a> {
             self.compare(operator, left, right);
             self.compare(operator, right, left);
             return Origins::new();
+        }
+        let is_signed = |at| matches!(self.unit.model.type_of(at), Type::Int(ty) if ty.signed);
+        if matches!(operator, Binary::Add | Binary::Sub | Binary::Mul | Binary::Shl)
+            && is_signed(left)
+            && is_signed(right)
+        {
+            self.mark(left, Use::Arithmetic);
+            self.mark(right, Use::Arithmetic);
         }
         let is_given = |at| self.value(at).iter().any(|it| matches!(it, Origin::Parameter(_)));
         match operator {

@@ -7,7 +7,7 @@ use cfa::IntTy;
 use itertools::Itertools;
 
 use super::{Object, Writer, declare, unused_name};
-use crate::library::arguments::{
+use crate::library::calls::{
     Argument, Buffer, Call, Count, Lifetime, MAX_SHIFT, Outcome, ROOM_EXTRA, ROOM_FACTOR, Values,
 };
 use crate::library::handles::{Creation, Memory};
@@ -143,9 +143,19 @@ impl CallWriter<'_, '_> {
                 self.lengths[at].clone_from(&name);
                 if param.ty.target().is_some() { format!("&{name}") } else { name }
             }
+            Argument::Buffer(buffer) if buffer.is_cursor => {
+                let start = self.buffer(at, target.target().unwrap_or(target), buffer);
+                let cursor = self.name("cursor", self.is_built_once(at));
+                self.line(format!("{} = {start};", declare(target, &cursor)));
+                format!("&{cursor}")
+            }
             Argument::Buffer(buffer) => self.buffer(at, target, buffer),
             &Argument::End(buffer) => {
-                format!("{} + {}", self.arguments[buffer], self.lengths[buffer])
+                format!(
+                    "{} + {}",
+                    self.arguments[buffer].trim_start_matches('&'),
+                    self.lengths[buffer]
+                )
             }
             Argument::Output { is_allocated } => {
                 let name = self.name(param.name, false);
@@ -185,6 +195,11 @@ impl CallWriter<'_, '_> {
             Values::Any => None,
             Values::Quantity { is_positive } => {
                 Some((i128::from(*is_positive), self.writer.max_length))
+            }
+            Values::Moderate => {
+                let most = self.writer.max_length;
+                conditions.push(format!("{name} >= -{most}.0 && {name} <= {most}.0"));
+                None
             }
             Values::ShiftCount => Some((1, MAX_SHIFT)),
             Values::Enumerators(all) => {

@@ -1,0 +1,18 @@
+// expect: TRUE
+// output: 'heap' is a table in which 'allocate' allocates without failing, 'release' frees
+// output: 'compare' only returns -1 to 1
+// output: 'from' is a second object
+#include <stddef.h>
+struct heap { void *(*allocate)(void *context, size_t size); void (*release)(void *context, void *); };
+typedef struct best { const struct heap *heap; void *item; } *best;
+best best_new(const struct heap *heap) {
+  best b = heap->allocate(NULL, sizeof *b);
+  b->heap = heap;
+  b->item = NULL;
+  return b;
+}
+void best_offer(best b, void *item, int (*compare)(void *, void *)) {
+  if (-compare(item, b->item) < 0) b->item = item;
+}
+void best_copy(best b, best from) { b->item = from->item; }
+void best_free(best b) { b->heap->release(NULL, b); }
