@@ -185,13 +185,13 @@ fn reasons(left_out: &[LeftOut]) -> Vec<String> {
 pub(crate) fn write(driver: &Driver, units: &[Unit], path: &Path) -> Result<String, Failure> {
     require_new_file(path, units)?;
     let mut text =
-        "// A driver, written by cpa-verify. Verify it together with the files of the library.\n"
+        "/* A driver, written by cpa-verify. Verify it together with the files of the library.\n"
             .to_owned();
     for line in driver.assumptions.iter().chain(&warnings(driver)) {
         text += &comment(line);
     }
     text += &format!(
-        "\n#include \"{}\" {REPLACES}\n",
+        "*/\n\n#include \"{}\" {REPLACES}\n",
         include_path(&units[driver.unit].path, path)?.display()
     );
     for header in &driver.headers {
@@ -204,11 +204,11 @@ pub(crate) fn write(driver: &Driver, units: &[Unit], path: &Path) -> Result<Stri
 /// An item of a list in a C comment, broken into lines.
 fn comment(text: &str) -> String {
     const WIDTH: usize = 100;
-    let (mut result, mut line) = (String::new(), "// -".to_owned());
-    for word in text.split(' ') {
+    let (mut result, mut line) = (String::new(), "   -".to_owned());
+    for word in text.replace("*/", "* /").split(' ') {
         if line.len() + word.len() >= WIDTH {
             result += &(line + "\n");
-            line = "//  ".into();
+            line = "    ".into();
         }
         line += &format!(" {word}");
     }

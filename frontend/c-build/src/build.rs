@@ -202,8 +202,14 @@ fn replace_included(harness: &Path, commands: &mut Vec<Command>) {
     let Some(file) = units::replaced_by(harness) else { return };
     if commands.iter().any(|command| lies_in(command, &file)) {
         commands.retain(|command| !lies_in(command, harness));
+        let has_main =
+            crate::read(harness).is_ok_and(|text| crate::defined_names(&text).contains(&"main"));
         for command in commands.iter_mut().filter(|command| lies_in(command, &file)) {
             command.unit.path = harness.into();
+            // A driver is a program of its own, which takes from the library only what it needs.
+            if has_main {
+                command.products.clear();
+            }
         }
     }
 }
