@@ -329,8 +329,8 @@ impl Analyser<dyn AnyDomain> {
         precision: Precision,
         request: &Request,
     ) -> Result<Exports, Stop> {
-        if !self.domain.benefits_from(precision.detail) {
-            return Ok(Exports::nothing());
+        if precision.detail == Detail::Shapes {
+            return self.pass_with_shapes(cx, precision, request);
         }
         if let (Extent::OpenResumed, Some(resume), Some(fixpoint)) =
             (precision.extent, self.resume, self.fixpoint.take())
@@ -378,10 +378,7 @@ impl Analyser<dyn AnyDomain> {
     ) -> Result<Exports, Stop> {
         let is_modular = precision.extent == Extent::Modular;
         let result = self.run_solver(cx, &mut solver, precision, request);
-        // A program with too many shapes is left to the other passes.
-        let has_many_shapes =
-            precision.detail == Detail::Shapes && matches!(result, Err(Stop::GaveUp(_)));
-        if !self.domain.is_valid() || has_many_shapes {
+        if !self.domain.is_valid() {
             return cx.check().map(|()| Exports::nothing());
         }
         if !is_modular {

@@ -125,8 +125,9 @@ impl Functions {
         self.leaving(self.cfg.edge(edge).src).contains(&edge)
     }
 
-    /// Whether a small loop divides a variable or shifts it to the right, as one over the digits of a number does. The
-    /// width of that variable then bounds the iterations, though the loop may exit in each.
+    /// Whether a small loop runs over the digits of a number: it divides a variable, shifts it to the right,
+    /// or adds to it at a growing position. The width of that variable then bounds the iterations, though the
+    /// loop may exit in each.
     pub(crate) fn is_over_digits(&self, body: &Body, head: Position) -> bool {
         let Some(blocks) = body.small_loop(head) else { return false };
         let exprs = self.cfg.exprs();
@@ -138,7 +139,30 @@ impl Functions {
             matches!(exprs.get(value).kind, ExprKind::Binary(BinOp::Div | BinOp::Shr, left, _)
                 if exprs.converted_var(left) == Some(var))
         };
-        body.blocks[blocks].iter().flat_map(|block| &block.edges).any(shrinks)
+        let edges = body.blocks[blocks].iter().flat_map(|block| &block.edges);
+        let written =
+            Vec::from_iter(edges.clone().filter_map(|&edge| self.cfg.edge(edge).op.written()));
+        let is_counter = |mut count| loop {
+            match exprs.get(count).kind {
+                ExprKind::Var(var) => break written.contains(&var),
+                ExprKind::Cast(inner) => count = inner,
+                ExprKind::Binary(BinOp::Mul, left, right) if exprs.is_constant(left) => {
+                    count = right
+                }
+                ExprKind::Binary(BinOp::Mul, left, _) => count = left,
+                _ => break false,
+            }
+        };
+        let adds_digit = |&edge: &EdgeId| {
+            let Op::Assign { var, value } = self.cfg.edge(edge).op else { return false };
+            let ExprKind::Binary(BinOp::Add | BinOp::BitOr, sum, digit) = exprs.get(value).kind
+            else {
+                return false;
+            };
+            exprs.converted_var(sum) == Some(var)
+                && matches!(exprs.get(digit).kind, ExprKind::Binary(BinOp::Shl, _, count) if is_counter(count))
+        };
+        edges.clone().any(shrinks) || edges.clone().any(adds_digit)
     }
 
     /// Whether one of `blocks` has an unsupported construct other than a call, as each `va_arg` has for a

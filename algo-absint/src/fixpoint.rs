@@ -210,6 +210,9 @@ impl Fixpoint<'_, '_> {
         loop {
             // Inner loops are stabilised first, and the modes of one loop take turns.
             let count = self.partitions.len();
+            if self.pass.precision.detail == Detail::Shapes && count > MAX_MODES {
+                return Err(Stop::GaveUp("the heap has too many shapes".into()));
+            }
             let stale = (current..current + count)
                 .map(|at| at % count)
                 .filter(|&at| self.partitions[at].is_stale);

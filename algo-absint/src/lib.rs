@@ -64,6 +64,7 @@ mod reachable;
 mod rounds;
 mod saved;
 mod self_check;
+mod shapes;
 mod skeleton;
 mod solver;
 mod threads;

@@ -130,8 +130,7 @@ pub const MODES: Precision = Precision {
     ..PRECISE
 };
 
-/// All calls inlined, and an invariant for each shape of the heap. Only a small program stays within
-/// its steps.
+/// All calls inlined, and an invariant for each shape of the heap.
 const SHAPES: Precision = Precision {
     name: "shapes",
     inlined: u64::MAX,
@@ -141,7 +140,7 @@ const SHAPES: Precision = Precision {
     detail: Detail::Shapes,
     nesting: Nesting::Nested,
     delay: 1,
-    max_steps: 1_000_000,
+
     ..MODES
 };
 

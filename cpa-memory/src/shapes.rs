@@ -18,6 +18,7 @@
 mod arrays;
 mod folding;
 mod keys;
+mod lengths;
 mod moves;
 mod unfolding;
 
@@ -27,6 +28,7 @@ use mem_values::flags::Flags;
 use mem_values::hull::Values;
 use mem_values::targets::{Class, TargetSet};
 
+use self::lengths::Length;
 use crate::cells::{Block, Location};
 use crate::fields::Write;
 use crate::state::{ObjectIndex, State};
@@ -45,14 +47,20 @@ pub(crate) struct OwningPointers {
     /// The starts of the classes of the objects.
     pub(crate) targets: TargetSet,
     pub(crate) may_be_null: bool,
+    length: Option<Length>,
 }
 
 impl OwningPointers {
-    const NULL: Self = Self { targets: TargetSet::EMPTY, may_be_null: true };
+    const NULL: Self = Self { targets: TargetSet::EMPTY, may_be_null: true, length: None };
 
     pub(crate) fn join(self, heap: &mut Heap, other: Self) -> Self {
         let targets = heap.sets.union(self.targets, other.targets);
-        Self { targets, may_be_null: self.may_be_null || other.may_be_null }
+        let length = match (self.targets.is_empty(), other.targets.is_empty()) {
+            (true, _) => other.length,
+            (false, true) => self.length,
+            (false, false) => self.length.filter(|_| self.length == other.length),
+        };
+        Self { targets, length, may_be_null: self.may_be_null || other.may_be_null }
     }
 }
 
@@ -93,7 +101,12 @@ impl OwningRange {
 
     /// The bytes from the first pointer to the last one.
     fn block(&self, heap: &Heap) -> Option<Block> {
-        let length = self.end.minus(&self.start)?.shifted(heap.word_bytes() - self.stride);
+        self.block_of_items(heap.word_bytes())
+    }
+
+    /// The bytes from the first position of this range to the last one, if each has an item of `bytes` bytes.
+    fn block_of_items(&self, bytes: i128) -> Option<Block> {
+        let length = self.end.minus(&self.start)?.shifted(bytes - self.stride);
         Some(Block { object: self.holder, offset: self.start, length })
     }
 }
@@ -187,18 +200,25 @@ impl State {
 
     /// Whether a pointer of `range` may share a byte with `block`.
     fn may_touch(&self, heap: &Heap, range: &OwningRange, block: &Block) -> bool {
+        self.may_touch_items(heap, range, heap.word_bytes(), block)
+    }
+
+    /// Whether an item of `bytes` bytes at a position of `range` may share a byte with `block`.
+    fn may_touch_items(
+        &self,
+        heap: &Heap,
+        range: &OwningRange,
+        bytes: i128,
+        block: &Block,
+    ) -> bool {
         if range.holder != block.object {
             return self.may_alias(heap, range.holder, block.object);
         }
-        let is_between_pointers = match (range.phase_of(&block.offset), block.length.as_constant())
-        {
-            (Some(phase), Some(bytes)) => {
-                heap.word_bytes() <= phase && phase + bytes <= range.stride
-            }
-            _ => false,
-        };
-        !is_between_pointers
-            && range.block(heap).is_none_or(|own| self.may_intersect(heap, &own, block))
+        let position = range.phase_of(&block.offset).zip(block.length.as_constant());
+        let is_between_items = position
+            .is_some_and(|(phase, length)| bytes <= phase && phase + length <= range.stride);
+        !is_between_items
+            && range.block_of_items(bytes).is_none_or(|own| self.may_intersect(heap, &own, block))
     }
 
     /// Whether a cell or a range that may lie in `object` has a pointer.

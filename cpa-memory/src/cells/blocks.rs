@@ -174,6 +174,7 @@ impl State {
         let written = if effect.is_empty() { Written::Zeros } else { Written::Anything };
         self.announce_write(heap, Some(*block), extents, written);
         self.evict_ranges(heap, *block);
+        self.overwrite_lengths(heap, *block);
         let Block { object, offset, length } = *block;
         let numbers = &self.numbers;
         self.cells.retain(|cell| {

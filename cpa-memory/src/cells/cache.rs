@@ -698,6 +698,7 @@ impl State {
         if old.is_none() {
             self.evict_ranges(heap, location.block());
         }
+        self.overwrite_lengths(heap, location.block());
         self.note_stored(heap, location, &value);
         let claim = self.move_cursor(
             heap,

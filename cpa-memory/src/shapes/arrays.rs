@@ -5,7 +5,7 @@
 //! do. All choices here are heuristics: each one is sound.
 
 use mem_numbers::form::Form;
-use mem_unknowns::{Array, Heap};
+use mem_unknowns::{Array, Heap, Kind};
 use mem_values::flags::Flags;
 
 use super::unfolding::Part;
@@ -44,13 +44,19 @@ impl State {
     }
 
     /// If `cell` is an *element*, the distance to the next one. An element is a dirty cell in an array
-    /// that is null or points to a private object.
+    /// that is null or points to a private object on the heap.
     pub(crate) fn element_stride(&self, heap: &Heap, cell: &Cell) -> Option<i128> {
         if !heap.tracks_shapes() || !cell.is_dirty || cell.value.ty.bits != heap.word.bits {
             return None;
         }
         let value = self.resolved(cell.value);
-        if value.as_constant() != Some(0) && !self.object(value.object?).is_private() {
+        let is_on_heap = |object| {
+            self.object(object).is_private()
+                && !self.has_class(heap, object, |class| class.kind != Kind::Heap)
+        };
+        if value.as_constant() != Some(0) && !is_on_heap(value.object?)
+            || self.has_class(heap, cell.object, |class| class.is_vector)
+        {
             return None;
         }
         let array = self.array_around(heap, cell.object, &cell.offset);

@@ -4,6 +4,7 @@
 use mem_numbers::form::Form;
 use mem_unknowns::{Heap, Kind};
 use mem_values::flags::Flags;
+use steps::Cost;
 
 use super::{Member, Node, OwningPointers, OwningRange};
 use crate::state::{Cell, ObjectIndex, State};
@@ -11,6 +12,8 @@ use crate::state::{Cell, ObjectIndex, State};
 /// The number of objects of one class that may stay unfolded. More are a sign of a structure with
 /// sharing, such as a doubly linked list, whose shapes would never repeat.
 const MAX_UNFOLDED: usize = 5;
+/// The most ranges and private objects of a folded state.
+const MAX_SIZE: usize = 40;
 
 /// Objects that can be folded together: the first one, and all that it owns.
 struct Subtree {
@@ -22,6 +25,7 @@ struct Subtree {
 impl State {
     /// Folds the elements of arrays and the nodes of linked structures to which no variable points.
     pub(crate) fn fold(&mut self, heap: &mut Heap) {
+        steps::charge(Cost::HEAP_JOIN, self.objects.len() / 4 + self.shapes.ranges.len());
         self.remove_stale_elements(heap);
         while self.fold_cell(heap) || self.fold_hole(heap) {}
         self.simplify_ranges(heap);
@@ -29,7 +33,10 @@ impl State {
             self.indices().filter(|&it| self.is_owned(heap, it) && self.references_to(it) > 0);
         let targets = Vec::from_iter(unfolded.map(|it| self.object(it).targets));
         let count = |own| targets.iter().filter(|&&other| heap.sets.intersect(own, other)).count();
-        let has_many = targets.iter().any(|&own| count(own) > MAX_UNFOLDED);
+        let is_tracked =
+            |&it: &ObjectIndex| self.object(it).is_private() && self.references_to(it) > 0;
+        let size = self.shapes.ranges.len() + self.indices().filter(is_tracked).count();
+        let has_many = size > MAX_SIZE || targets.iter().any(|&own| count(own) > MAX_UNFOLDED);
         heap.has_given_up |= has_many;
     }
 
@@ -65,11 +72,22 @@ impl State {
 
     pub(super) fn pointers_of(&self, cell: &Cell) -> OwningPointers {
         match self.resolved(cell.value).object {
-            Some(object) => {
-                OwningPointers { targets: self.object(object).targets, may_be_null: false }
-            }
+            Some(object) => OwningPointers {
+                targets: self.object(object).targets,
+                may_be_null: false,
+                length: None,
+            },
             None => OwningPointers::NULL,
         }
+    }
+
+    /// The pointer in `cell`, with the length beside it.
+    fn folded_pointer(&self, cell: &Cell) -> OwningPointers {
+        let pointers = self.pointers_of(cell);
+        if pointers.targets.is_empty() {
+            return pointers;
+        }
+        OwningPointers { length: self.length_beside(cell), ..pointers }
     }
 
     /// Whether `object` is live, private and on the heap, with its anchor at its start.
@@ -147,7 +165,8 @@ impl State {
         let Some((at, stride, subtree)) = pointers.find_map(foldable) else { return false };
         let cell = self.cells.remove(at);
         let stride = stride.unwrap_or(heap.word_bytes());
-        let range = OwningRange::single(cell.object, cell.offset, stride, self.pointers_of(&cell));
+        let range =
+            OwningRange::single(cell.object, cell.offset, stride, self.folded_pointer(&cell));
         self.add_range(OwningRange { hole: subtree.hole, ..range });
         self.fold_objects(heap, &subtree);
         // A pointer to another live object cannot have the same bytes.
@@ -184,7 +203,7 @@ impl State {
             for cell in links {
                 members.push(Member {
                     offset: cell.offset.constant,
-                    pointers: self.pointers_of(&cell),
+                    pointers: self.folded_pointer(&cell),
                 });
             }
             for range in self.take_ranges(|_, range| range.holder == object) {

@@ -8,6 +8,7 @@ use itertools::Itertools;
 use mem_unknowns::Heap;
 use mem_values::flags::Flags;
 use mem_values::targets::Class;
+use steps::Cost;
 
 use crate::cells::Location;
 use crate::state::{Cell, ObjectIndex, State, Value};
@@ -114,6 +115,10 @@ impl State {
     }
 
     fn traverse<'a>(&'a self, heap: &'a Heap) -> Traversal<'a> {
+        steps::charge(
+            Cost::HEAP_STATE,
+            self.objects.len() + self.cells.len() * (1 + self.shapes.ranges.len()),
+        );
         let mut traversal = Traversal { heap, state: self, objects: Vec::new(), links: Vec::new() };
         for &(var, value) in self.frames.iter().flatten() {
             if let Some(target) = traversal.visit(value.object) {

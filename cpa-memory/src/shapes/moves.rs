@@ -50,8 +50,11 @@ impl State {
                 _ => self.cells.push(cell),
             }
         }
-        for range in std::mem::take(&mut self.shapes.ranges) {
+        for mut range in std::mem::take(&mut self.shapes.ranges) {
             let is_inside = range.block(heap).is_some_and(|block| self.contains(&from, &block));
+            if is_inside && !self.has_lengths_within(&range, &from) {
+                range.pointers.length = None;
+            }
             match image(range.start).zip(image(range.end)).filter(|_| is_inside) {
                 Some((start, end)) => moved
                     .ranges

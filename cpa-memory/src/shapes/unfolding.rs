@@ -194,6 +194,9 @@ impl State {
             let mut case = self.clone();
             let object = case.add_instance(heap, node);
             case.add_pointer(heap, range.holder, offset, Some(object));
+            if case.assume_length(heap, &range, offset, object).is_err() {
+                continue;
+            }
             match range.hole {
                 Some(hole) => cases.extend(case.place_hole(heap, object, hole)),
                 None => cases.push(case),
