@@ -256,8 +256,14 @@ impl State {
             }
             PointerExpr::Offset { base, index, scale } => {
                 let is_subscript = scale > 0 && heap.module().exprs.as_const(index).is_none();
+                let is_step = scale > 1
+                    && heap
+                        .module()
+                        .exprs
+                        .converted_var(base)
+                        .is_some_and(|var| heap.tables.cursors.contains(&var));
                 let (base, index) = (self.evaluate(heap, base)?, self.number(heap, index)?);
-                if is_subscript {
+                if is_subscript || is_step && base.form == Form::ZERO {
                     self.note_subscript(heap, base, scale.into());
                 }
                 let index = self.exact(index, heap.signed_word());

@@ -5,7 +5,7 @@
 
 use cfa::VarId;
 use itertools::Itertools;
-use mem_unknowns::Heap;
+use mem_unknowns::{Heap, Kind};
 use mem_values::flags::Flags;
 use mem_values::targets::Class;
 use steps::Cost;
@@ -144,6 +144,10 @@ impl State {
 impl Traversal<'_> {
     fn visit(&mut self, object: Option<ObjectIndex>) -> Option<Visited> {
         let object = object.filter(|&it| self.state.object(it).is_private())?;
+        // There may be any number of these, such as the strings of `argv`, and none is ever folded.
+        if self.state.has_class(self.heap, object, |class| class.kind == Kind::Library) {
+            return None;
+        }
         if !self.objects.contains(&object) {
             self.objects.push(object);
         }
