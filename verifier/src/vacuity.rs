@@ -17,6 +17,8 @@ use crate::{Config, Error, Until, Verifier};
 
 /// The most work for deciding whether a proof is vacuous.
 const VACUITY_STEPS: Steps = Steps::giga(2);
+/// The part of that for finding a complete execution without a solver.
+const EXECUTION_STEPS: Steps = Steps::mega(20);
 
 /// The result of testing a proof for vacuity: whether its assumptions exclude all complete
 /// executions, and which assumptions can never hold.
@@ -113,7 +115,14 @@ impl Verifier {
         let (cx, meter) = self.start(cancel);
         let mut cx = cx.share(VACUITY_STEPS);
         let reach = |cx: &Cx, goals| verifier.reach(cx, &meter, loaded, goals, &Facts::default());
-        let end = reach(&cx, vec![ends(program)])?.remove(0);
+        let fuzzer = Self { config: Config::preset("execution")?, ..self.clone() };
+        let goal = vec![ends(program)];
+        let first_try = cx.share(EXECUTION_STEPS);
+        let mut end =
+            fuzzer.reach(&first_try, &meter, loaded, goal.clone(), &Facts::default())?.remove(0);
+        if !end.is_violation() {
+            end = reach(&cx, goal)?.remove(0);
+        }
         let is_total = is_unreachable(&end);
         if let Verdict::False(run) = end.verdict() {
             let visited = BTreeSet::from_iter(run.steps.iter().map(|it| it.destination(program)));
