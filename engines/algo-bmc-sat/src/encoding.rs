@@ -36,6 +36,13 @@ pub(crate) struct Problem {
     pub(crate) cursors: Cursors,
 }
 
+impl Problem {
+    pub(crate) fn new(program: Arc<Program>, targets: BTreeSet<NodeId>) -> Self {
+        let (dead, cursors) = (DeadVars::new(&program), Cursors::new(&program));
+        Self { program, targets, passes_targets: false, dead, cursors }
+    }
+}
+
 /// A circuit and its incremental solver, which successive unrollings reuse. An encoding either
 /// partitions the states at a location or merges them all.
 pub(crate) struct Encoding {
@@ -55,7 +62,7 @@ impl Default for Encoding {
 }
 
 impl Encoding {
-    fn new(breadth: usize) -> Self {
+    pub(crate) fn new(breadth: usize) -> Self {
         Self { circuit: Circuit::default(), oracle: Oracle::default(), breadth, is_chosen: false }
     }
 

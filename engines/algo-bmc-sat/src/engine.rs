@@ -7,14 +7,12 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use cfa::liveness::DeadVars;
 use cfa::{NodeId, Op, Program};
 use cpa_core::{
     Assurance, Convergence, Cx, Engine, Facts, Outcome, Progress, Reason, Statistics, Stop, Verdict,
 };
 use sat_circuit::{Answer, Model, Word};
 
-use crate::cursors::Cursors;
 use crate::encoding::{Encoding, Problem};
 use crate::executor::{End, Unrolling};
 use crate::oracle::FEW_CONFLICTS;
@@ -92,10 +90,9 @@ impl SatBmc {
     pub fn new(program: Arc<Program>, targets: BTreeSet<NodeId>) -> Self {
         let bounds =
             Bounds { is_finite: program.options.unwinding.default.is_some(), ..Bounds::default() };
-        let (dead, cursors) = (DeadVars::new(&program), Cursors::new(&program));
         Self {
             facts: Facts::new(targets.iter().copied()),
-            problem: Problem { program, targets, passes_targets: false, dead, cursors },
+            problem: Problem::new(program, targets),
             encoding: Encoding::default(),
             bounds,
             current: None,

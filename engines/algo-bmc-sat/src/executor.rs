@@ -15,6 +15,7 @@ use crate::block_loops::BlockLoop;
 use crate::cursors::{CursorCells, Cursors};
 use crate::encoding::{Encoding, Problem};
 use crate::engine::Bounds;
+use crate::induction::Induction;
 use crate::loops::Scans;
 use crate::memory::Arrays;
 use crate::oracle::Oracle;
@@ -39,7 +40,8 @@ pub(crate) enum End {
     Unsupported(EdgeId),
     /// The object does not fit into the addresses that are reserved for it.
     TooLarge(EdgeId),
-    /// An access lies outside the object that its address is derived from.
+    /// An access lies outside the object that its address is derived from. In a proof by induction,
+    /// also a write or a copy through an address that shows no object.
     OutOfObject,
 }
 
@@ -98,6 +100,8 @@ pub(crate) struct Executor<'e> {
     pub(crate) quantifiers: Vec<Quantifier<'e>>,
     /// Whether loads yield arbitrary values instead of the contents of memory.
     pub(crate) ignores_memory: bool,
+    /// Set if each loop is replaced by one arbitrary iteration.
+    pub(crate) induction: Option<Induction>,
     inputs: u32,
     /// The number of basic blocks executed.
     blocks: usize,
@@ -161,6 +165,7 @@ impl<'e> Executor<'e> {
             read_only_loops: FxHashMap::default(),
             quantifiers: Vec::new(),
             ignores_memory: false,
+            induction: None,
             inputs: 0,
             blocks: 0,
             limit,
@@ -233,6 +238,9 @@ impl<'e> Executor<'e> {
         let depth = self.calls.iter().filter(|&&entry| entry == start).count();
         if self.calls.len() > MAX_CALLS {
             return Err(Stop::GaveUp("the recursion is too deep".into()));
+        }
+        if depth > 0 && self.induction.is_some() {
+            return Err(Stop::GaveUp("the program is recursive".into()));
         }
         if depth > 0 && !self.may_repeat(start, depth as u64 * Bounds::CALL, state.path.word()) {
             return Ok(Vec::new());
@@ -337,6 +345,7 @@ impl<'e> Executor<'e> {
                     Word::TRUE => leaving[0],
                     Word::FALSE => leaving[1],
                     cond => {
+                        self.record_branch(leaving, state.path.word(), cond);
                         for (edge, cond, mut state) in [
                             (leaving[0], cond, state.clone()),
                             (leaving[1], self.circuit.not(cond), state),
@@ -347,8 +356,8 @@ impl<'e> Executor<'e> {
                         return Ok(());
                     }
                 }
-            } else if let Op::Call { callee, ref args, result } = program.edge(leaving[0]).op {
-                let mut exits = self.call(callee, args, result, state)?;
+            } else if let Op::Call { .. } = program.edge(leaving[0]).op {
+                let mut exits = self.call_at(leaving[0], state)?;
                 if exits.len() != 1 {
                     exits.into_iter().for_each(|state| self.enqueue(leaving[0], state, frontier));
                     return Ok(());

@@ -67,6 +67,7 @@ impl Executor<'_> {
             }
             ExprKind::Unary(op, a) => {
                 let a = self.value(state, a);
+                self.record_exposure(a);
                 if op == UnOp::Neg {
                     self.circuit.negate_if(Word::TRUE, a)
                 } else {
@@ -75,6 +76,10 @@ impl Executor<'_> {
             }
             ExprKind::Binary(op, a, b) => {
                 let (mut a, mut b) = (self.value(state, a), self.value(state, b));
+                if !matches!(op, BinOp::Add | BinOp::Sub) {
+                    self.record_exposure(a);
+                    self.record_exposure(b);
+                }
                 if matches!(op, BinOp::Mul | BinOp::MulOverflows | BinOp::Div | BinOp::Rem) {
                     [a, b] = [a, b].map(|word| state.path.narrow(self.circuit, word));
                 }
@@ -106,6 +111,9 @@ impl Executor<'_> {
             },
             ExprKind::Cast(from) => {
                 let a = self.value(state, from);
+                if ty.bits != exprs.ty(from).bits {
+                    self.record_exposure(a);
+                }
                 self.circuit.resize(a, ty.bits, exprs.ty(from).signed)
             }
             _ => self.float(state, id),

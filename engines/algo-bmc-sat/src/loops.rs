@@ -138,6 +138,9 @@ impl<'e> Executor<'e> {
         if let Some(block) = self.block_loops.entry(it.head).or_insert_with(recognise).clone() {
             states.iter_mut().for_each(|state| self.transfer_block(&block, state));
         }
+        if self.induction.is_some() {
+            return states.into_iter().try_for_each(|state| self.cover_loop(it, state, outer));
+        }
         if !self.bounds.unrolls_quantifiers {
             let recognise = || ReadOnlyLoop::recognise(self.program, self.dead, it).map(Rc::new);
             if let Some(read_only) =

@@ -8,10 +8,11 @@ use std::rc::Rc;
 use cfa::RegionId;
 use itertools::Itertools;
 use rustc_hash::FxHashMap;
-use sat_circuit::{Op, Word};
+use sat_circuit::{Circuit, Op, Word};
 
 use crate::cursors::Cell;
 use crate::executor::Executor;
+use crate::induction::Event;
 use crate::state::State;
 
 /// An access with at most this many possible offsets is split into cases.
@@ -36,6 +37,33 @@ pub(crate) struct Block {
     cells: BTreeMap<u64, Word>,
     /// The contents at all offsets that are not in `cells`.
     rest: ArrayId,
+}
+
+impl Block {
+    /// The offsets at which two blocks may differ; `None` if that may be anywhere.
+    pub(crate) fn differences(&self, other: &Self) -> Option<Vec<u64>> {
+        let offsets = self.cells.keys().merge(other.cells.keys()).dedup().copied();
+        let differing = offsets.filter(|at| self.cells.get(at) != other.cells.get(at));
+        (self.rest == other.rest).then(|| differing.collect())
+    }
+
+    /// Whether only the first cell has a value of its own, as in a table that is indexed by objects.
+    pub(crate) fn is_table_entry(&self) -> bool {
+        self.cells.keys().eq([&0])
+    }
+}
+
+impl State {
+    /// The values of all variables, and of the cells at constant offsets.
+    pub(crate) fn words(&self) -> impl Iterator<Item = Word> {
+        let cells = self.memory.values().flat_map(|block| block.cells.values());
+        self.locals.values().chain(self.globals.values()).chain(cells).copied()
+    }
+
+    pub(crate) fn set_cell(&mut self, location: Location, at: u64, value: Word) {
+        let block = Rc::make_mut(&mut self.memory).entry(location).or_default();
+        Rc::make_mut(block).cells.insert(at, value);
+    }
 }
 
 /// What a write puts into cells.
@@ -73,6 +101,11 @@ enum Array {
     Zeros,
     Written(ArrayId, Write),
     Ite(Word, ArrayId, ArrayId),
+    /// The first `kept` bytes of `before`, followed by any contents.
+    Havocked {
+        before: Rc<Block>,
+        kept: Word,
+    },
 }
 
 #[derive(Default)]
@@ -81,12 +114,30 @@ pub(crate) struct Arrays {
     reads: FxHashMap<(Location, ArrayId, Word), Word>,
     /// The offsets at which the initial contents were read, with the inputs for them.
     pub(crate) initial: BTreeMap<Location, Vec<(Word, Word)>>,
+    /// The same for each havocked array.
+    havocked: FxHashMap<ArrayId, Vec<(Word, Word)>>,
     /// The reads of initial memory contents, in execution order, kept until quantifiers are matched
     /// against them.
     pub(crate) triggers: Vec<(Location, Word)>,
     /// For each object whose initial contents were read, the number of addresses reserved for it,
     /// by base address.
     pub(crate) extents: BTreeMap<u64, u64>,
+}
+
+/// The value at `offset` of an unknown array: that of an `earlier` read at an equal offset, or else
+/// `input`. Adds the read to the earlier ones.
+fn consistent_read(
+    circuit: &mut Circuit,
+    earlier: &mut Vec<(Word, Word)>,
+    offset: Word,
+    input: Word,
+) -> Word {
+    let value = earlier.iter().rfold(input, |otherwise, &(at, input)| {
+        let same = circuit.apply(Op::Eq, offset, at);
+        circuit.ite(same, input, otherwise)
+    });
+    earlier.push((offset, input));
+    value
 }
 
 impl Executor<'_> {
@@ -121,6 +172,14 @@ impl Executor<'_> {
             .insert(location, Block { cells: BTreeMap::new(), rest }.into());
     }
 
+    /// Gives any contents to all but the first `kept` bytes of a block.
+    pub(crate) fn havoc_block(&mut self, state: &mut State, location: Location, kept: Word) {
+        let before = state.memory.get(&location).cloned().unwrap_or_default();
+        let rest = self.array(Array::Havocked { before, kept });
+        Rc::make_mut(&mut state.memory)
+            .insert(location, Block { cells: BTreeMap::new(), rest }.into());
+    }
+
     /// The constant byte offsets of the cells at `location` that `offset` may denote; `None` unless
     /// there are between 1 and `most`. If guards check accesses, offsets outside the object are
     /// left out.
@@ -146,7 +205,7 @@ impl Executor<'_> {
         (1..=most).contains(&cases.len()).then_some(cases)
     }
 
-    fn cell(&mut self, location: Location, block: &Block, at: u64) -> Word {
+    pub(crate) fn cell(&mut self, location: Location, block: &Block, at: u64) -> Word {
         block.cells.get(&at).copied().unwrap_or_else(|| {
             let offset = self.word(at);
             self.select(location, block.rest, offset)
@@ -217,6 +276,15 @@ impl Executor<'_> {
             Some(Array::Written(before, write)) => {
                 self.after(&write, offset, |this| this.select(location, before, offset))
             }
+            Some(Array::Havocked { before, kept }) => {
+                let input = self.fresh(self.cell_width(location.region));
+                let earlier = self.unrolling.arrays.havocked.entry(array).or_default();
+                let any = consistent_read(self.circuit, earlier, offset, input);
+                let is_kept = self.circuit.apply(Op::Ult, offset, kept);
+                let old =
+                    if is_kept == Word::FALSE { any } else { self.read(location, &before, offset) };
+                self.circuit.ite(is_kept, old, any)
+            }
             Some(Array::Ite(cond, yes, no)) => {
                 let [yes, no] = [yes, no].map(|array| self.select(location, array, offset));
                 self.circuit.ite(cond, yes, no)
@@ -234,12 +302,7 @@ impl Executor<'_> {
         self.unrolling.arrays.extents.insert(location.base, self.objects[&location.base].extent);
         self.unrolling.arrays.triggers.push((location, offset));
         let earlier = self.unrolling.arrays.initial.entry(location).or_default();
-        let value = earlier.iter().rfold(input, |otherwise, &(at, input)| {
-            let same = self.circuit.apply(Op::Eq, offset, at);
-            self.circuit.ite(same, input, otherwise)
-        });
-        earlier.push((offset, input));
-        value
+        consistent_read(self.circuit, earlier, offset, input)
     }
 
     /// The value of the cell at `offset` after `write`. `before` computes the earlier value, and is
@@ -293,12 +356,14 @@ impl Executor<'_> {
             self.circuit.apply_constant(Op::And, distance, within),
         );
         let (whole, byte) = (read(self, aligned), self.circuit.resize(byte, cell, false));
+        self.record_exposure(whole);
         let bit = self.circuit.apply_constant(Op::Mul, byte, 8);
         let shifted = self.circuit.apply(Op::Lshr, whole, bit);
         self.circuit.extract(shifted, 0, width)
     }
 
     pub(crate) fn write(&mut self, state: &mut State, location: Location, write: Write) {
+        self.record(Event::Write(location, write.offset));
         let block = Rc::make_mut(Rc::make_mut(&mut state.memory).entry(location).or_default());
         let cases = match (write.length, self.circuit.value(write.offset)) {
             (None, Some(at)) => Some(vec![at]),

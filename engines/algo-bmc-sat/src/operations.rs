@@ -72,7 +72,9 @@ impl Executor<'_> {
             }
             Op::Load { .. } if self.ignores_memory => result = Some(self.fresh(width)),
             Op::Load { region, .. } => {
-                result = Some(self.load((edge, &state), region, operands[0], width))
+                let value = self.load((edge, &state), region, operands[0], width);
+                self.record_read(edge, &state, value);
+                result = Some(value);
             }
             Op::Store { region, .. } => {
                 self.store((edge, &mut state), region, operands[0], operands[1])
@@ -98,15 +100,14 @@ impl Executor<'_> {
         Ok(Some(state))
     }
 
-    /// Allocates an object of `size` bytes and returns its address. The address is a multiple of
-    /// the object's extent, a power of two, so that adding an offset causes no carry into the base.
-    fn allocate(
+    /// Adds an object of `size` bytes and returns its base. The base is a multiple of the object's
+    /// extent, a power of two, so that adding an offset causes no carry into the base.
+    pub(crate) fn reserve(
         &mut self,
-        edge: EdgeId,
-        kind: AllocKind,
         state: &mut State,
         size: Word,
-    ) -> Result<Word, Stop> {
+        is_external: bool,
+    ) -> Result<u64, Stop> {
         let machine = self.program.machine;
         let (sizes, all) = (self.circuit.facts(size), machine.size_type().max() as u64);
         let most = state.path.upper_bound(self.circuit, size).unwrap_or(sizes.high);
@@ -119,15 +120,22 @@ impl Executor<'_> {
         }
         self.objects.insert(
             base,
-            Object {
-                size,
-                extent,
-                scope: Scope::Global,
-                created: self.scans.tick(),
-                is_external: kind == AllocKind::Arguments,
-            },
+            Object { size, extent, scope: Scope::Global, created: self.scans.tick(), is_external },
         );
         Rc::make_mut(&mut state.allocated).insert(base);
+        Ok(base)
+    }
+
+    /// Allocates an object of `size` bytes and returns its address.
+    fn allocate(
+        &mut self,
+        edge: EdgeId,
+        kind: AllocKind,
+        state: &mut State,
+        size: Word,
+    ) -> Result<Word, Stop> {
+        let base = self.reserve(state, size, kind == AllocKind::Arguments)?;
+        let extent = self.objects[&base].extent;
         let fits = self.circuit.apply_constant(sat_circuit::Op::Ult, size, extent);
         if state.path.decide(self.circuit, fits) != Some(true) {
             self.unrolling.ends.push((

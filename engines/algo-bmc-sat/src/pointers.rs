@@ -10,6 +10,7 @@ use cfa::{EdgeId, ObjectId, RegionId, Scope};
 use sat_circuit::{Kind, Op, Word};
 
 use crate::executor::{End, Executor};
+use crate::induction::Event;
 use crate::memory::{Data, Location, Write};
 use crate::state::State;
 
@@ -31,7 +32,7 @@ pub(crate) struct Object {
 pub(crate) struct Targets {
     /// For each object, by base address: the condition under which the pointer points into the
     /// object, and the offset in the object.
-    objects: BTreeMap<u64, (Word, Word)>,
+    pub(crate) objects: BTreeMap<u64, (Word, Word)>,
     /// The condition under which the pointer may point into an object that the structure of its
     /// word does not reveal.
     opaque: Word,
@@ -54,7 +55,7 @@ impl Executor<'_> {
         Some(self.circuit.address(base, offset))
     }
 
-    fn targets(&mut self, word: Word) -> Rc<Targets> {
+    pub(crate) fn targets(&mut self, word: Word) -> Rc<Targets> {
         if let Some(known) = self.targets.get(&word) {
             return Rc::clone(known);
         }
@@ -99,11 +100,14 @@ impl Executor<'_> {
             }
             // Integer arithmetic has computed it, as in `(uintptr_t)pool + 7 & ~7`.
             Kind::Const(number) => match self.as_address(number) {
-                Some(address) => return self.targets(address),
-                None if number >= self.program.machine.first_address() / 2 => {
+                // Induction moves dynamic objects, which must not change a mere number.
+                Some(address) if self.induction.is_none() || number < self.program.heap_start() => {
+                    return self.targets(address);
+                }
+                _ if number >= self.program.machine.first_address() / 2 => {
                     result.opaque = Word::TRUE
                 }
-                None => {}
+                _ => {}
             },
             _ if self.is_indeterminate(word)
                 || self.circuit.facts(word).high < self.program.machine.first_address() / 2 => {}
@@ -112,7 +116,38 @@ impl Executor<'_> {
         Rc::clone(self.targets.entry(word).or_insert(result.into()))
     }
 
-    fn has_address(&mut self, word: Word) -> bool {
+    /// The objects into which `word` evidently points in `state`, by base address, each with the
+    /// condition for that and the offset. The conditions exclude each other.
+    pub(crate) fn known_objects(
+        &mut self,
+        state: &State,
+        word: Word,
+    ) -> BTreeMap<u64, (Word, Word)> {
+        let mut found = BTreeMap::new();
+        if self.circuit.width(word) != self.program.machine.pointer_bits {
+            return found;
+        }
+        let targets = self.targets(word);
+        for (&base, &(cond, offset)) in &targets.objects {
+            let cond = self.circuit.ite(targets.opaque, Word::FALSE, cond);
+            if state.path.decide(self.circuit, cond) != Some(false) {
+                found.insert(base, (cond, offset));
+            }
+        }
+        found
+    }
+
+    /// Records for a proof by induction that the bits of `word`, which may be an address, are used as
+    /// a number.
+    pub(crate) fn record_exposure(&mut self, word: Word) {
+        if self.induction.is_some() {
+            for base in self.known_objects(&State::default(), word).into_keys() {
+                self.record(Event::Exposure(base));
+            }
+        }
+    }
+
+    pub(crate) fn has_address(&mut self, word: Word) -> bool {
         self.circuit.facts(word).high >= self.program.machine.first_address()
             && !self.targets(word).objects.is_empty()
     }
@@ -161,10 +196,31 @@ impl Executor<'_> {
         address: Word,
         writes: bool,
     ) -> Vec<Case> {
+        if self.induction.is_some() {
+            // The state lacks some objects of earlier iterations, so no comparison would find them.
+            let opaque = self.targets(address).opaque;
+            let is_lost = self.circuit.and(state.path.word(), opaque);
+            if is_lost != Word::FALSE {
+                self.unrolling.ends.push((End::OutOfObject, is_lost));
+            }
+        }
+        self.accessed(state, region, address, writes)
+    }
+
+    /// Like [`Self::dereference`], but in a proof by induction the caller must allow for an address
+    /// that shows no object.
+    fn accessed(
+        &mut self,
+        state: &State,
+        region: RegionId,
+        address: Word,
+        writes: bool,
+    ) -> Vec<Case> {
         let (targets, data) = (self.targets(address), self.program.region(region));
         let mut objects = targets.objects.clone();
         let opaque = self.opaque_condition(state, &targets);
-        if state.path.decide(self.circuit, opaque) != Some(false)
+        if self.induction.is_none()
+            && state.path.decide(self.circuit, opaque) != Some(false)
             && self.is_feasible_with(state, opaque)
         {
             let is_any = data.shadow && writes || region.index() == 0;
@@ -250,9 +306,7 @@ impl Executor<'_> {
         width: u32,
     ) -> Word {
         let mut values = Vec::new();
-        for case @ Case { cond, location, offset } in
-            self.dereference(state, region, address, false)
-        {
+        for case @ Case { cond, location, offset } in self.accessed(state, region, address, false) {
             self.find_cursor(edge, &case, width);
             let block = state.memory.get(&location).cloned().unwrap_or_default();
             let cells = Vec::from_iter((0..width / self.cell_width(region)).map(|byte| {
@@ -262,7 +316,13 @@ impl Executor<'_> {
             }));
             values.push((cond, self.circuit.concat(&cells)));
         }
-        self.choose(region, values, width)
+        let value = self.choose(region, values, width);
+        if self.induction.is_none() {
+            return value;
+        }
+        let opaque = self.targets(address).opaque;
+        let any = self.fresh(width);
+        self.circuit.ite(opaque, any, value)
     }
 
     pub(crate) fn store(
@@ -273,6 +333,9 @@ impl Executor<'_> {
         value: Word,
     ) {
         let width = self.cell_width(region);
+        if width < self.circuit.width(value) {
+            self.record_exposure(value);
+        }
         for case @ Case { cond, location, offset } in self.dereference(state, region, address, true)
         {
             self.find_cursor(edge, &case, self.circuit.width(value));
