@@ -203,12 +203,13 @@ impl Input {
             .faults
             .extend((options.unwinding != Default::default()).then_some(Fault::UnwindingBound));
         options.faults = property.faults.clone();
-        let contracts = c_contracts::Selection {
+        let mut contracts = c_contracts::Selection {
             enforced: args.enforce_contract.clone(),
             replaced: args.replace_call_with_contract.clone(),
             replaces_all: args.replace_all_calls,
             applies_loops: args.apply_loop_contracts,
             peels_loops: args.peel_first_iteration,
+            checks_types: false,
             requires_termination: property.faults.contains(&Fault::NonTermination),
             substituted: substitutions.changed_names().map(String::from).collect(),
         };
@@ -230,6 +231,14 @@ impl Input {
             }
         }
         property.faults.extend((!contracts.is_empty()).then_some(Fault::OutsideFrame));
+        contracts.checks_types = contracts.is_empty() && c_contracts::has_type_invariants(&sources);
+        if contracts.checks_types && !property.faults.contains(&Fault::UnreachableReached) {
+            return Err(
+                "type invariants are checked as assertions; add 'assertions' to --checks, \
+                        or leave out the invariants"
+                    .into(),
+            );
+        }
         let checks_overflow = property.faults.contains(&Fault::SignedOverflow);
         let mut unused = vec![Vec::new(); sources.len()];
         if is_reducible && purpose == Purpose::Verification && contracts.is_empty() {

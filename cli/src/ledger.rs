@@ -17,6 +17,7 @@ use report::identity::{Identities, anonymous_finding, count_masked};
 use report::reviewed::Comments;
 use report::source::{Excerpt, SourceMap};
 use report::summary::{CoveredLine, Draft, StatedAssumption, Summary};
+use report::type_invariant::describe_failed_step;
 use report::verdict::VerdictLine;
 use report::violation::Violation;
 use verifier::{
@@ -49,6 +50,9 @@ pub(crate) struct Explanation {
 /// The maximum number of functions that get a draft specification. Each draft costs a traversal of
 /// the program.
 const MAX_DRAFTS: usize = 24;
+
+/// The most counterexamples to induction that are shown.
+const MAX_INDUCTION_NOTES: usize = 3;
 
 /// Where a check is in the user's text.
 #[derive(Clone)]
@@ -301,6 +305,23 @@ impl Ledger {
             check.kind.limitation().is_none()
                 && !matches!(self.verdict(check.id), Verdict::Unknown(_))
         })
+    }
+
+    /// Why the type invariants have not proved the first of the open checks.
+    pub(crate) fn induction_notes(&self) -> Vec<String> {
+        let failures = self.facts.results::<verifier::InductionFailures>().next();
+        let Some(failures) = failures.filter(|_| self.open_checks > 0) else { return Vec::new() };
+        if let Some(obstacle) = &failures.obstacle {
+            return vec![format!(
+                "there is no proof by induction from the type invariants: {obstacle}"
+            )];
+        }
+        let open = self.checks.iter().filter(|check| is_open(&self.outcomes[&check.id]));
+        let notes = open.filter_map(|check| {
+            let step = failures.steps.get(&check.id)?;
+            Some(describe_failed_step(self.loaded.checked(), check, &step.function, &step.state))
+        });
+        notes.take(MAX_INDUCTION_NOTES).collect()
     }
 
     /// The counts for the status line.

@@ -514,6 +514,7 @@ impl Session {
         let mut summary = results.summary()?;
         let of_objects = verifier::object_invariants(&ledger.facts).into_iter();
         summary.invariants.extend(of_objects.map(|(span, text)| (checked.location(span), text)));
+        summary.notes.extend(ledger.induction_notes());
         summary.rankings = rankings(ledger);
         let mut races = ledger
             .checks

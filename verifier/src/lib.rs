@@ -37,6 +37,7 @@
 //! | `unsequenced` | checks that an open one in another operand of their expression may hide |
 //! | `opening` | the turns in which abstract interpretation proves most checks at once, and the searches between them |
 //! | `campaign`, `attribution` | the turns of the search for test cases; the check that a failure of a test case belongs to |
+//! | `induction` | the turn that proves a sequence of calls by induction |
 //! | `threads` | the turns of the analyses of a program that starts threads |
 //! | `hypotheses` | the checks that hold under hypotheses; the tests of these |
 //! | `inspection` | its self-check, and its states at a line |
@@ -59,6 +60,7 @@ mod error;
 pub mod features;
 mod hypotheses;
 mod incremental;
+mod induction;
 mod inspection;
 mod observer;
 mod obstacles;
@@ -87,6 +89,7 @@ pub use cpa_memory::debug_info;
 pub use error::Error;
 pub use hypotheses::Conditional;
 pub use incremental::{IncrementalRun, Record};
+pub use induction::InductionFailures;
 pub use observer::{Activity, Observer, QueryLog, Work};
 pub use results::{
     DeadCode, Outlook, SearchReport, StageReport, Verification, object_invariants, rankings,

@@ -99,6 +99,7 @@ impl Run<'_> {
                 self.fuzz_before_passes(cx);
             } else {
                 self.fuzz_before_search(cx);
+                self.try_induction(cx, opening);
             }
             let cx = &cx.share(self.steps_of(&turn));
             let Some(passes) = turn.passes else {
@@ -113,6 +114,7 @@ impl Run<'_> {
             }
         }
         self.read_passes();
+        self.try_induction(cx, opening);
         self.passes.awaited = 0;
         self.search_to_the_end(cx, Some(opening))?;
         self.search_set_aside(cx, opening)?;
@@ -156,7 +158,7 @@ impl Run<'_> {
         }
     }
 
-    fn has_read_all_passes(&self, opening: &Opening) -> bool {
+    pub(crate) fn has_read_all_passes(&self, opening: &Opening) -> bool {
         self.passes.latest.as_ref().is_some_and(|result| result.passes >= opening.passes())
     }
 

@@ -153,6 +153,12 @@ pub struct Opening {
     pub when: Conditions,
     /// The name of the stage that searches alone if the program is too large to set up all within a turn.
     pub fallback: Option<String>,
+    /// The step limit of the proof by induction that follows the last pass over a small driver.
+    #[serde(default, deserialize_with = "amount")]
+    pub induction: Option<Steps>,
+    /// The same for a program with type invariants, where the proof precedes the first search.
+    #[serde(default, deserialize_with = "amount")]
+    pub induction_with_invariants: Option<Steps>,
     /// The turns, in order.
     pub turns: Vec<Turn>,
     /// The turns that follow again and again, each time with twice the steps.

@@ -93,6 +93,8 @@ pub(crate) struct Run<'a> {
     pub(crate) campaign: Tests,
     /// Whether a search of the current epoch has lacked steps.
     pub(crate) wants_more_steps: bool,
+    /// Whether the proof by induction has had its turn.
+    pub(crate) has_tried_induction: bool,
     /// The proved checks that no execution gets to.
     pub(crate) dead: BTreeMap<CheckId, DeadCode>,
     /// The checks that cannot fail before an unsupported construct, once one is known to be reachable.
@@ -140,6 +142,7 @@ impl<'a> Run<'a> {
             fallback: Fallback::default(),
             campaign: Tests::default(),
             wants_more_steps: false,
+            has_tried_induction: false,
             dead: BTreeMap::new(),
             obstructed: None,
             possible: BTreeMap::new(),

@@ -49,6 +49,12 @@ void __assert_fail(const char *, const char *, unsigned, const char *) __attribu
 #define cpa_is_fresh(pointer, size) __CPROVER_is_fresh(pointer, size)
 #define cpa_bytes(pointer, size) __CPROVER_object_upto(pointer, size)
 #define cpa_object(pointer) __CPROVER_object_whole(pointer)
+#define cpa_is_allocated(pointer, size) \
+  (__CPROVER_rw_ok(pointer, size) && __CPROVER_DYNAMIC_OBJECT(pointer) && __CPROVER_POINTER_OFFSET(pointer) == 0)
+#define cpa_type_invariant(type, name, ...) cpa_numbered_(__COUNTER__, type *name, __VA_ARGS__)
+#define cpa_numbered_(number, ...) cpa_declare_invariant_(number, __VA_ARGS__)
+#define cpa_declare_invariant_(number, parameter, ...) \
+  void __CPROVER_type_invariant_##number(parameter) __CPROVER_requires(__VA_ARGS__);
 #define cpa_from_(from) ((from) < 0 ? (__cpa_unsupported("quantifier with a negative index"), (size_t)0) : (size_t)(from))
 #define cpa_to_(to) ((to) < 0 ? (size_t)0 : (size_t)(to))
 #define cpa_forall(i, from, to, holds) __CPROVER_forall { size_t i; (cpa_from_(from) <= i && i < cpa_to_(to)) ==> (holds) }
@@ -61,6 +67,7 @@ void __assert_fail(const char *, const char *, unsigned, const char *) __attribu
 #define cpa_frees(...)
 #define cpa_invariant(...)
 #define cpa_decreases(...)
+#define cpa_type_invariant(...)
 #endif
 
 /* CPA_STATIC(list_c, grow) names the static function grow of list.c. Declare it before use. */

@@ -8,7 +8,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use c_syntax::ast::{Ast, Declarator, Expr, ExprRef, Item, Range, Stmt, StmtRef};
+use c_syntax::ast::{Ast, Declarator, Expr, ExprRef, Item, Range, Stmt, StmtRef, Unary};
 use c_syntax::error::LoadError;
 use cfa::{Options, Source};
 
@@ -60,6 +60,15 @@ pub(crate) struct Measure {
     pub(crate) terms: Vec<(String, ExprRef)>,
 }
 
+/// A call that checks a type invariant at the head of a loop.
+pub(crate) struct HeadCheck {
+    pub(crate) stmt: StmtRef,
+    pub(crate) callee: String,
+    pub(crate) variable: String,
+    /// Whether the address of the variable is passed, rather than its value.
+    pub(crate) passes_address: bool,
+}
+
 /// What is changed in one unit.
 #[derive(Default)]
 pub(crate) struct UnitChanges {
@@ -69,6 +78,7 @@ pub(crate) struct UnitChanges {
     /// The loops that stay, and whose clauses `decreases` are guesses at their ranking functions.
     pub(crate) measures: Vec<Measure>,
     pub(crate) guards: Vec<Guard>,
+    pub(crate) head_checks: Vec<HeadCheck>,
     /// The template of the new functions and variables.
     pub(crate) definitions: String,
 }
@@ -140,6 +150,7 @@ impl<'s> Changes<'s> {
                     .map_err(|error| error.locate(source, true))?;
             }
             remove_contracts(ast, &changes.measures);
+            changes.head_checks.iter().rev().for_each(|check| add_head_check(ast, check));
             changes.measures.iter().for_each(|measure| state_measure(ast, measure));
             changes.redirections.iter().for_each(|redirection| rename(ast, redirection, origins));
             add_guards(ast, &changes.guards, origins);
@@ -202,6 +213,34 @@ fn enclose(ast: &mut Ast<'_>, at: StmtRef, before: &[StmtRef], after: &[StmtRef]
     let inner = std::mem::replace(stmt_mut(ast, at), Stmt::Empty);
     let inner = push_stmt(ast, inner, ast.stmt_range(at));
     *stmt_mut(ast, at) = Stmt::Block([before, &[inner], after].concat());
+}
+
+/// Makes `check` the first thing that each iteration of its loop does.
+fn add_head_check<'a>(ast: &mut Ast<'a>, check: &'a HeadCheck) {
+    let place = match *ast.stmt(check.stmt) {
+        Stmt::While(condition, _) | Stmt::For { cond: Some(condition), .. } => {
+            ast.expr_range(condition)
+        }
+        Stmt::DoWhile(body, _) | Stmt::For { body, .. } => {
+            let (start, _) = ast.stmt_range(body);
+            (start, start)
+        }
+        _ => unreachable!("`type_invariants` selects loops"),
+    };
+    let mut argument = push_expr(ast, Expr::Ident(&check.variable), place);
+    if check.passes_address {
+        argument = push_expr(ast, Expr::Unary(Unary::AddrOf, argument), place);
+    }
+    let callee = push_expr(ast, Expr::Ident(&check.callee), place);
+    let call = push_expr(ast, Expr::Call(callee, vec![argument]), place);
+    let mut stmt = std::mem::replace(stmt_mut(ast, check.stmt), Stmt::Empty);
+    if let Stmt::While(condition, _) | Stmt::For { cond: Some(condition), .. } = &mut stmt {
+        *condition = push_expr(ast, Expr::Comma(vec![call, *condition]), place);
+    } else if let Stmt::DoWhile(body, _) | Stmt::For { body, .. } = &mut stmt {
+        let first = push_stmt(ast, Stmt::Expr(call), place);
+        *body = push_stmt(ast, Stmt::Block(vec![first, *body]), ast.stmt_range(*body));
+    }
+    *stmt_mut(ast, check.stmt) = stmt;
 }
 
 fn add_guards<'a>(ast: &mut Ast<'a>, guards: &'a [Guard], origins: &Origins) {

@@ -428,7 +428,7 @@ fn implication(unit: &Unit<'_>, at: ExprRef) -> Option<(ExprRef, ExprRef)> {
 
 /// Splits `formula` into its top-level conjuncts, at `&&` and at each `&` between truth values that
 /// involve a pointer predicate.
-fn conjuncts(unit: &Unit<'_>, formula: ExprRef) -> Vec<ExprRef> {
+pub(crate) fn conjuncts(unit: &Unit<'_>, formula: ExprRef) -> Vec<ExprRef> {
     let split = |at| match strict_conjunction(unit, at) {
         Some([left, right]) => [conjuncts(unit, left), conjuncts(unit, right)].concat(),
         None => vec![at],

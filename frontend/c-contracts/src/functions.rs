@@ -15,13 +15,13 @@ use crate::changes::{Redirection, UnitChanges};
 use crate::code::marker;
 use crate::stand_ins::{Contract, generate, stand_in};
 use crate::unit::Unit;
-use crate::{Selection, Use, clauses};
+use crate::{Selection, Use, clauses, type_invariants};
 
 /// The generated entry function.
 pub const ENTRY: &str = "__cpa_contract_entry";
 
 /// The function contracts of a unit.
-fn contracts<'u, 'a>(unit: &'u Unit<'a>) -> impl Iterator<Item = Contract<'u, 'a>> {
+pub(crate) fn contracts<'u, 'a>(unit: &'u Unit<'a>) -> impl Iterator<Item = Contract<'u, 'a>> {
     unit.ast.contracts.iter().filter_map(move |contract| {
         let Owner::Function { start, declarator } = &contract.owner else { return None };
         let (_, name) = declarator.name()?;
@@ -85,7 +85,8 @@ pub(crate) fn selected(units: &[Unit<'_>], selection: &Selection) -> Vec<(Use, b
     let mut replaced = selection.replaced.clone();
     for unit in units {
         if selection.replaces_all {
-            replaced.extend(contracts(unit).map(|contract| Use::from(contract.declaration.name)));
+            let of_functions = contracts(unit).filter(|it| !type_invariants::is_invariant(it));
+            replaced.extend(of_functions.map(|contract| Use::from(contract.declaration.name)));
         }
         for contract in contracts(unit) {
             replaced.extend(clauses::obeyed(unit, contract.clauses).map(Use::from));

@@ -35,6 +35,7 @@
 //! | `reach`, `prototypes` | what a function and its callees may do; what one without a body may do |
 //! | `termination` | bounds on the loops and the recursion that checked clauses run |
 //! | `loops` | the clauses of loop contracts |
+//! | `type_invariants` | the invariants of types, and the loops of the driver that check them |
 
 mod changes;
 mod clauses;
@@ -53,6 +54,7 @@ mod region;
 mod stand_ins;
 mod target_functions;
 mod termination;
+mod type_invariants;
 mod unit;
 
 use c_sema::SemanticModel;
@@ -64,6 +66,7 @@ use cfa::{Options, Source};
 pub use crate::changes::Changes;
 use crate::changes::UnitChanges;
 pub use crate::functions::ENTRY;
+pub use crate::type_invariants::has_type_invariants;
 use crate::unit::Unit;
 
 /// A function, and the function whose contract stands for it.
@@ -97,6 +100,8 @@ pub struct Selection {
     pub applies_loops: bool,
     /// Whether the first iteration of a replaced loop runs from the real state, as in CBMC.
     pub peels_loops: bool,
+    /// Whether the invariants of types are checked.
+    pub checks_types: bool,
     /// Whether loops must terminate. A replaced loop then needs a clause `decreases`; for any other
     /// loop, the clause is a guess at its ranking function.
     pub requires_termination: bool,
@@ -107,7 +112,7 @@ pub struct Selection {
 impl Selection {
     /// Whether no contract is used.
     pub fn is_empty(&self) -> bool {
-        !self.has_functions() && !self.applies_loops
+        !self.has_functions() && !self.applies_loops && !self.checks_types
     }
 
     /// Whether the contract of any function is used.
@@ -135,11 +140,8 @@ impl Selection {
         if self.is_empty() && asts.iter().all(|ast| ast.clauses.is_empty()) {
             return Ok(changes);
         }
-        let has = |is_in_function| {
-            let mut clauses = asts.iter().flat_map(|ast| &ast.clauses);
-            clauses.any(|clause| clause.is_in_function == is_in_function)
-        };
-        if has(true) && !self.applies_loops {
+        let has_loops = asts.iter().flat_map(|ast| &ast.clauses).any(|it| it.is_in_function);
+        if has_loops && !self.applies_loops {
             let exception = if self.requires_termination {
                 ", except that a clause 'decreases' without calls is tried as a ranking function"
             } else {
@@ -149,14 +151,23 @@ impl Selection {
                 format!("loop contracts are not used{exception}; see --apply-loop-contracts");
             changes.notes.push(note);
         }
-        if has(false) && !self.has_functions() {
-            changes.notes.push("function contracts are not used; see --enforce-contract".into());
-        }
         let model = SemanticModel::of_program(sources, asts, options);
         let mut units = units(&model, sources, asts)?;
+        let all = units.iter().flat_map(functions::contracts);
+        let invariants = all.filter(type_invariants::is_invariant).count();
+        let clauses = asts.iter().flat_map(|ast| &ast.clauses).filter(|it| !it.is_in_function);
+        if clauses.count() > invariants && !self.has_functions() {
+            changes.notes.push("function contracts are not used; see --enforce-contract".into());
+        }
+        if invariants > 0 && !self.checks_types {
+            changes.notes.push("type invariants are not checked together with contracts".into());
+        }
         let mut own = Vec::from_iter(units.iter().map(|_| UnitChanges::default()));
         if !self.is_empty() {
             self.generate(&mut units, &mut own, &mut changes.options, &mut changes.notes)?;
+        }
+        if self.checks_types {
+            type_invariants::apply(&model, &units, &mut own, &mut changes)?;
         }
         if self.requires_termination && !self.applies_loops {
             units.iter().zip(&mut own).for_each(|(unit, own)| own.measures = loops::measures(unit));

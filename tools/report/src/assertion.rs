@@ -6,6 +6,7 @@ use cfa::{CheckedModule, NodeId, PointId, Program};
 use cpa_core::{Check, CheckKind};
 
 use crate::source::tokens;
+use crate::type_invariant::conjunct_at;
 
 /// The assertion functions whose last argument is a message for the report.
 const WITH_TEXT: [&str; 4] =
@@ -35,6 +36,9 @@ pub fn subject(checked: &CheckedModule, check: &Check) -> Option<String> {
     let (CheckKind::Call(_), &[target, ..]) = (&check.kind, &check.targets[..]) else {
         return None;
     };
+    if conjunct_at(checked, check.span).is_some() {
+        return Some("the type invariant".into());
+    }
     let name = match claim(checked, check, target) {
         None => return text(checked, check).map(|text| format!("the assertion {text}")),
         Some(Claim::Precondition) => "the precondition",

@@ -63,6 +63,7 @@ pub mod source;
 mod stdio_stubs;
 pub mod summary;
 pub mod text;
+pub mod type_invariant;
 pub mod verdict;
 pub mod violation;
 pub mod witness;

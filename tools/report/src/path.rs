@@ -19,6 +19,7 @@ use crate::final_state::input_at;
 use crate::inputs::{decimal, inputs};
 use crate::objects::{Objects, Origin, short};
 use crate::source::{Excerpt, SourceMap};
+use crate::type_invariant::LastCall;
 
 /// The kind of a trace step.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -186,6 +187,7 @@ pub(crate) struct Tracer<'a> {
     /// The contents of memory, by shadow region, if any, and address.
     bytes: BTreeMap<(Option<RegionId>, u64), u8>,
     pub(crate) objects: Objects<'a>,
+    pub(crate) last_call: LastCall,
     stack: Vec<Frame>,
     /// The source text of each temporary.
     source_texts: BTreeMap<VarId, String>,
@@ -213,6 +215,7 @@ impl<'a> Tracer<'a> {
             vars: BTreeMap::new(),
             bytes: run.memory.iter().map(|(&addr, &byte)| ((None, addr), byte)).collect(),
             objects: Objects::new(program),
+            last_call: LastCall::default(),
             stack: Vec::new(),
             source_texts: BTreeMap::new(),
         }
@@ -317,6 +320,13 @@ impl<'a> Tracer<'a> {
             depth: 0,
         };
         self.execute(index, step, span, &mut event);
+        let loaded = match edge.op {
+            Op::Load { var, .. } if self.last_call.is_checking && !program.is_shadow(&edge.op) => {
+                Some(self.value(var))
+            }
+            _ => None,
+        };
+        self.last_call.note(program, step, loaded);
         event.depth = self.stack.len();
         let is_ghost = |var| program.var(var).ghost;
         let is_guard = matches!(edge.op, Op::Assume { .. })

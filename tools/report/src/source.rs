@@ -94,6 +94,9 @@ impl<'a> SourceMap<'a> {
     /// Maps the first line of `span`, a range of preprocessed text, to the corresponding text and
     /// location before preprocessing.
     pub fn excerpt(&self, span: Span) -> Excerpt {
+        if let Some(conjunct) = crate::type_invariant::conjunct_at(self.checked, span) {
+            return self.excerpt_of_conjunct(conjunct, span);
+        }
         let (start, end) = (span.start as usize, span.end as usize);
         let mut location = self.checked.location(span);
         let Alignment { extent, line, origins } = &*self.alignment(span);
@@ -115,6 +118,27 @@ impl<'a> SourceMap<'a> {
         }
         location.column = LineTable::new(line, false).place(range.start as u32).2;
         Excerpt { location, line: line.clone(), next_line, range }
+    }
+
+    /// The excerpt for a `part` of the check for a `conjunct` of a type invariant. The preprocessor has
+    /// joined the lines of the invariant, so the conjunct is found by its text. One with a macro or a
+    /// line break is shown as it is expanded.
+    fn excerpt_of_conjunct(&self, conjunct: Span, part: Span) -> Excerpt {
+        let text = self.checked.text(conjunct);
+        let mut location = self.checked.location(conjunct);
+        let lines = self.lines(&location.file);
+        let following = (1..).zip(lines.iter()).skip_while(|&(number, _)| number < location.line);
+        let written = following
+            .take_while(|(_, line)| !line.trim().is_empty())
+            .find_map(|(number, line)| Some((number, line.clone(), line.find(text)?)));
+        let (number, line, first) = written.unwrap_or((location.line, text.into(), 0));
+        let part =
+            if conjunct.start <= part.start && part.end <= conjunct.end { part } else { conjunct };
+        let offset = |at: u32| first + (at - conjunct.start) as usize;
+        let range = offset(part.start)..offset(part.end);
+        location.line = number;
+        location.column = LineTable::new(&line, false).place(range.start as u32).2;
+        Excerpt { location, line, next_line: Default::default(), range }
     }
 
     /// Where a byte was written; for the expansion of a macro, where the invocation starts.

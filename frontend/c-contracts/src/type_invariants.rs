@@ -1,0 +1,253 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The invariants of types, which hold between the calls that a driver makes.
+//!
+//! `cpa_type_invariant(struct ring, r, A && B)` declares a function whose precondition is the
+//! invariant. It becomes a function that asserts `A` and `B`, and the driver calls that at the head of
+//! its loop:
+//!
+//! ```text
+//! struct ring ring;
+//! init(&ring);
+//! while (check(&ring), more()) put(&ring);
+//! ```
+//!
+//! Nothing is assumed or replaced, so each failure is a real execution. An engine that proves the loop
+//! by induction finds its hypothesis in these assertions.
+
+use c_sema::SemanticModel;
+use c_sema::model::{Declaration, DeclarationKind};
+use c_sema::types::Type;
+use c_syntax::ast::{Declarator, Expr, Item, Stmt, StmtRef, TypeSpec};
+use c_syntax::error::{LoadError, ParseError};
+use cfa::assertions::FAILURE;
+use cfa::{FunctionRole, Source};
+use itertools::Itertools;
+
+use crate::changes::{Changes, HeadCheck, UnitChanges};
+use crate::code::marker;
+use crate::conditions::conjuncts;
+use crate::region::Region;
+use crate::stand_ins::Contract;
+use crate::termination::bounded;
+use crate::unit::Unit;
+use crate::{functions, reach};
+
+/// The start of the names that `cpa_type_invariant` declares.
+const PREFIX: &str = "__CPROVER_type_invariant_";
+
+/// Whether some preprocessed sources use `cpa_type_invariant`.
+pub fn has_type_invariants(sources: &[Source]) -> bool {
+    sources.iter().any(|source| source.text.contains(PREFIX))
+}
+
+pub(crate) fn is_invariant(contract: &Contract<'_, '_>) -> bool {
+    contract.declaration.name.starts_with(PREFIX)
+}
+
+/// One use of `cpa_type_invariant`.
+struct Invariant<'u, 'a> {
+    contract: Contract<'u, 'a>,
+    /// The tag or the typedef name of the type.
+    name: &'a str,
+    /// The type as it is written, such as `struct ring`.
+    spelling: String,
+    /// The name of the pointer in the condition.
+    parameter: &'a str,
+    /// Whether the type is itself a pointer, rather than a structure or union.
+    is_pointer: bool,
+}
+
+impl<'u, 'a> Invariant<'u, 'a> {
+    /// `None` unless the type is a structure, a union or a typedef name for a pointer.
+    fn of(contract: Contract<'u, 'a>) -> Option<Self> {
+        let [parameter] = contract.declaration.declarator.params()? else { return None };
+        let [Type::Pointer(ty)] = &contract.declaration.ty.params[..] else { return None };
+        let Declarator::Pointer(inner, _) = &parameter.declarator else { return None };
+        let Declarator::Name(pointer, _) = **inner else { return None };
+        let (name, keyword) = match (&parameter.spec, &**ty) {
+            (&TypeSpec::Name(name), Type::Record(_) | Type::Pointer(_)) => (name, ""),
+            (&TypeSpec::Record { tag, union: false, .. }, _) => (tag?, "struct "),
+            (&TypeSpec::Record { tag, union: true, .. }, _) => (tag?, "union "),
+            _ => return None,
+        };
+        let is_pointer = matches!(**ty, Type::Pointer(_));
+        Some(Self {
+            contract,
+            name,
+            spelling: format!("{keyword}{name}"),
+            parameter: pointer,
+            is_pointer,
+        })
+    }
+
+    /// The template of the function `name`, which asserts each conjunct unless its argument is null.
+    /// A failure ends the execution, as with `assert`.
+    fn checker(&self, units: &[Unit<'a>], name: &str) -> String {
+        let Self { spelling, parameter, .. } = self;
+        let Contract { unit, clauses, declaration, .. } = self.contract;
+        let mut assertions = String::new();
+        for operand in clauses.iter().flat_map(|clause| &clause.operands) {
+            for conjunct in conjuncts(unit, operand.value) {
+                assertions += &marker(unit.ast.expr_range(conjunct));
+                assertions += &format!(
+                    "if (!({})) {FAILURE}(\"type invariant\", \"\", 0, \"\");",
+                    unit.quote(conjunct)
+                );
+            }
+        }
+        // The report expects each assertion on a line of its own.
+        assertions += &marker(declaration.range);
+        let star = if self.is_pointer { "" } else { "*" };
+        format!(
+            "{}int {name}({spelling} {star}{parameter}) {{ if ({parameter}) {{ {} {} }} return 0; }}",
+            marker(declaration.range),
+            reach::refusal_of_effects(units, unit, clauses.iter()),
+            bounded(unit, assertions),
+        )
+    }
+
+    /// Whether a `variable` of `unit` is or points to an object of the type.
+    fn describes(
+        &self,
+        model: &SemanticModel<'_>,
+        unit: &Unit<'_>,
+        variable: &Declaration<'_>,
+    ) -> bool {
+        match &variable.ty {
+            _ if self.is_pointer => is_declared_as(unit, variable, self.name),
+            Type::Pointer(pointee) => model.names_record(self.name, pointee),
+            ty => model.names_record(self.name, ty),
+        }
+    }
+}
+
+/// Whether the type of a variable is written as just this typedef name.
+fn is_declared_as(unit: &Unit<'_>, variable: &Declaration<'_>, typedef: &str) -> bool {
+    let locals = unit.ast.stmts.iter().filter_map(|(stmt, _)| match stmt {
+        Stmt::Decl(decl) => Some(&**decl),
+        _ => None,
+    });
+    let globals = unit.ast.items.iter().filter_map(|item| match item {
+        Item::Decl(decl) => Some(decl),
+        Item::Function { .. } => None,
+    });
+    locals
+        .chain(globals)
+        .filter(|decl| matches!(decl.spec, TypeSpec::Name(name) if name == typedef))
+        .flat_map(|decl| &decl.items)
+        .any(|item| matches!(item.0, Declarator::Name(_, (at, _)) if at == variable.at))
+}
+
+/// The outermost loops of a function `body`, each with the variables that it uses and that are
+/// initialised or used before it.
+fn loop_variables<'a>(body: Region<'_, 'a>) -> Vec<(StmtRef, &'a Declaration<'a>)> {
+    let unit = body.unit;
+    let variables = |range| {
+        let named = unit.region(range).exprs().filter_map(|at| unit.model.referent(at));
+        named.filter(|it| matches!(it.kind, DeclarationKind::Object | DeclarationKind::Parameter))
+    };
+    let mut found = Vec::new();
+    let mut end_of_last = 0;
+    for stmt in body.stmts() {
+        let (first, end) = unit.ast.stmt_range(stmt);
+        let start = match *unit.ast.stmt(stmt) {
+            _ if first < end_of_last => continue,
+            Stmt::DoWhile(_, condition)
+                if matches!(unit.ast.expr(condition), Expr::Number("0")) =>
+            {
+                continue;
+            }
+            Stmt::For { init: Some(init), .. } => unit.ast.stmt_range(init).1,
+            Stmt::While(..) | Stmt::DoWhile(..) | Stmt::For { .. } => first,
+            _ => continue,
+        };
+        end_of_last = end;
+        for variable in variables((start, end)).unique_by(|variable| variable.at) {
+            let is_set_up = variable.initialiser.is_some()
+                || variable.kind == DeclarationKind::Parameter
+                || variable.has_file_scope()
+                || variables((body.range.0, start)).any(|other| other.at == variable.at);
+            if variable.at < start && is_set_up {
+                found.push((stmt, variable));
+            }
+        }
+    }
+    found
+}
+
+/// All type invariants with the indices of their units. One in a header is listed once.
+fn invariants<'u, 'a>(units: &'u [Unit<'a>]) -> Result<Vec<(usize, Invariant<'u, 'a>)>, LoadError> {
+    let mut found = Vec::new();
+    for (index, unit) in units.iter().enumerate() {
+        for contract in functions::contracts(unit).filter(is_invariant) {
+            let start = contract.header.0;
+            let Some(invariant) = Invariant::of(contract) else {
+                let remedy = "name a structure, a union, or a typedef for one or for a pointer";
+                return Err(unit.locate(ParseError::new(
+                    start,
+                    "an invariant of this type",
+                    remedy,
+                )));
+            };
+            found.push((index, invariant));
+        }
+    }
+    Ok(found.into_iter().unique_by(|(_, it)| (it.name, it.contract.digest())).collect())
+}
+
+/// Adds to `own` a function for each type invariant, and its calls in the entry function.
+///
+/// # Errors
+/// If an invariant is malformed, or would never be checked.
+pub(crate) fn apply(
+    model: &SemanticModel<'_>,
+    units: &[Unit<'_>],
+    own: &mut [UnitChanges],
+    changes: &mut Changes<'_>,
+) -> Result<(), LoadError> {
+    let entry = changes.options.entry.clone();
+    let body_in = |unit: &Unit<'_>| unit.declarations(&entry).find_map(|function| function.body);
+    let Some((index, body)) =
+        units.iter().enumerate().find_map(|(at, unit)| Some((at, body_in(unit)?)))
+    else {
+        return Err(LoadError::NoEntry(entry));
+    };
+    let driver = &units[index];
+    let variables = loop_variables(driver.region(driver.ast.stmt_range(body)));
+    for (number, (home, invariant)) in invariants(units)?.into_iter().enumerate() {
+        let Invariant { spelling, contract, .. } = &invariant;
+        let callee = format!("__invariant{}_of_{}", number + 1, invariant.name);
+        let mut described = variables.clone();
+        described.retain(|(_, variable)| invariant.describes(model, driver, variable));
+        if described.is_empty() {
+            let construct = format!("an invariant of '{spelling}' that is never checked");
+            let remedy =
+                "let the entry function set up a variable of that type and use it in a loop";
+            return Err(contract.unit.locate(ParseError::new(
+                contract.header.0,
+                construct,
+                remedy,
+            )));
+        }
+        for (stmt, Declaration { name, ty, .. }) in described {
+            let place = driver.location(driver.ast.stmt_range(stmt).0);
+            changes.notes.push(format!(
+                "the invariant of '{spelling}' is checked for '{name}' at the head of the loop at {place}"
+            ));
+            own[index].head_checks.push(HeadCheck {
+                stmt,
+                callee: callee.clone(),
+                variable: (*name).into(),
+                passes_address: matches!(ty, Type::Record(_)),
+            });
+        }
+        own[home].definitions += &invariant.checker(units, &callee);
+        let claim = cfa::Contract {
+            function: spelling.as_str().into(),
+            owner: spelling.as_str().into(),
+            digest: contract.digest().into(),
+        };
+        changes.options.stand_ins.push((callee, FunctionRole::Enforcement(claim)));
+    }
+    Ok(())
+}

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The checks of type invariants: where their conjuncts are written, and the call that has broken one.
+//!
+//! The generated function for an invariant asserts each conjunct on a line of its own:
+//! `if (!(CONJUNCT)) __assert_fail("type invariant", ...);`.
+
+use cfa::assertions::FAILURE;
+use cfa::{CheckedModule, FuncId, FunctionRole, Op, Program, Span};
+use cpa_core::{Check, CheckKind, Step};
+use itertools::Itertools;
+
+use crate::source::SourceMap;
+
+/// The conjunct that is asserted on the line of `span`, if that belongs to a type invariant.
+pub(crate) fn conjunct_at(checked: &CheckedModule, span: Span) -> Option<Span> {
+    if !checked.options.has_contracts {
+        return None;
+    }
+    let text = &checked.sources[span.file as usize].text;
+    let start_of_line = text.get(..span.start as usize)?.rfind('\n')? + 1;
+    let failure = format!(")) {FAILURE}(\"type invariant\"");
+    let (test, _) = text[start_of_line..].lines().next()?.split_once(&failure)?;
+    let end = start_of_line + test.len();
+    let start = end - test.trim_start().strip_prefix("if (!(")?.len();
+    Some(Span { start: start as u32, end: end as u32, ..span })
+}
+
+/// Says that the load at `span` yields `value`. A load that is returned has the span of its statement.
+fn equation(checked: &CheckedModule, span: Span, value: &str) -> String {
+    let lvalue = checked.text(span).trim_start_matches("return ").trim_end_matches(';');
+    format!("{lvalue} == {value}")
+}
+
+/// The note for a counterexample to induction: `check` fails if `function` is called in a `state`
+/// that the type invariants permit, which is given by the values of their loads.
+pub fn describe_failed_step(
+    checked: &CheckedModule,
+    check: &Check,
+    function: &str,
+    state: &[(Span, i128)],
+) -> String {
+    let source = SourceMap::new(checked).excerpt(check.span);
+    let function = cfa::plain_name(function);
+    let failure = match (&check.kind, conjunct_at(checked, check.span)) {
+        (CheckKind::Call(_), Some(conjunct)) => {
+            format!("`{function}` may not preserve `{}`", checked.text(conjunct))
+        }
+        _ => format!("`{}` may fail with `{function}`", source.text()),
+    };
+    let equations = state.iter().map(|&(span, value)| equation(checked, span, &value.to_string()));
+    let state = match equations.unique().join(" && ") {
+        text if text.is_empty() => "in some state that the invariant permits".into(),
+        text => format!("if `{text}` holds before"),
+    };
+    format!(
+        "{}: {failure} {state}; if no calls lead there, strengthen the type invariant",
+        source.location
+    )
+}
+
+/// What an execution has done since the type invariants last held.
+#[derive(Default)]
+pub(crate) struct LastCall {
+    /// The last call that the entry function has made.
+    call: Option<(Span, FuncId)>,
+    /// What the invariants have read before that call, such as `r->size == 4`.
+    before: Vec<String>,
+    /// What they have read in their latest checks.
+    latest: Vec<String>,
+    /// Whether an invariant is being checked.
+    pub(crate) is_checking: bool,
+}
+
+impl LastCall {
+    /// Notes a step, which has read the value `loaded` if it is a load of an invariant.
+    pub(crate) fn note(&mut self, program: &Program, step: Step, loaded: Option<String>) {
+        let edge = program.edge(step.edge());
+        if let Op::Call { callee, .. } = edge.op
+            && program.node(edge.src).func == program.main
+        {
+            if let FunctionRole::Enforcement(_) = program.func(callee).role {
+                self.is_checking = matches!(step, Step::Enter(_)) && !program.options.has_frames;
+            } else {
+                self.call = Some((edge.span, callee));
+                if !self.latest.is_empty() {
+                    self.before = std::mem::take(&mut self.latest);
+                }
+            }
+        }
+        if let Some(value) = loaded {
+            self.latest.push(equation(&program.checked, edge.span, &value));
+        }
+    }
+
+    /// The call, with a description of its role.
+    pub(crate) fn describe(&self, program: &Program) -> Option<(Span, String)> {
+        let (span, callee) = self.call?;
+        let mut role =
+            format!("after this call of `{}`", cfa::plain_name(&program.func(callee).name));
+        if !self.before.is_empty() {
+            role += &format!(", before which `{}`", self.before.iter().unique().join(" && "));
+        }
+        Some((span, role))
+    }
+}
