@@ -220,7 +220,7 @@ impl Fault {
 
     /// Whether an execution ends at the fault, unless its guard says otherwise.
     pub fn is_fatal(self) -> bool {
-        Category::DEFAULT.contains(&self.category())
+        (Category::DEFAULT.contains(&self.category()) || self == Self::UninitializedRead)
             && !self.is_unchecked()
             && self != Self::DataRace
     }

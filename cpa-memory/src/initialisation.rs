@@ -22,7 +22,7 @@ use mem_values::targets::END;
 use numeric::Interval;
 
 pub(crate) use self::prefixes::Prefix;
-use crate::cells::Block;
+use crate::cells::{Block, Location};
 use crate::state::{State, Value};
 
 impl Value {
@@ -65,8 +65,7 @@ impl State {
         Ok(true)
     }
 
-    /// Raises an alarm if the expression `id` may be uninitialised. A local variable counts as
-    /// initialised after its check.
+    /// Raises an alarm if the expression `id` may be uninitialised.
     pub(crate) fn check_initialised(
         &mut self,
         heap: &mut Heap,
@@ -84,6 +83,24 @@ impl State {
             self.set_local(var, value.initialised(heap));
         }
         Ok(())
+    }
+
+    /// Notes that `location`, which has just been loaded, is initialised. Otherwise the check of the
+    /// loaded value ends the execution.
+    pub(crate) fn assume_initialised(&mut self, heap: &mut Heap, location: Location) {
+        let Location { object, offset, bytes } = location;
+        let Some(at) = self.find_cell(object, &self.numbers.folded(&offset), bytes) else { return };
+        self.cells[at].value = self.cells[at].value.initialised(heap);
+        if heap.has_fields()
+            && !self.cells[at].is_dirty
+            && self.object(object).pending.is_none()
+            && self.is_certain(heap, object)
+            && let [place] = self.places(heap, object, &offset, bytes)[..]
+            && let Some(field) = heap.known_field(place).filter(|_| place.is_scalar())
+            && heap.field(field).place == place
+        {
+            self.changes.remove(field, Flags::UNINITIALISED);
+        }
     }
 
     /// What a field holds after the commit of `value`.

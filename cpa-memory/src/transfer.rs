@@ -202,6 +202,12 @@ impl Transfer<'_, '_> {
                     state.suppose_pointer(heap, value);
                 }
                 let location = Location { object, offset, bytes: value.bytes() };
+                if !value.is_initialised
+                    && !may_stray
+                    && heap.tables.checked_loads.contains(heap.edge.index())
+                {
+                    state.assume_initialised(heap, location);
+                }
                 if is_pointer
                     && state.orders_of_access(heap).is_none()
                     && let Some((address, mut null)) = state.split_by_device(heap, location)

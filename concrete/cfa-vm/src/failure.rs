@@ -71,6 +71,7 @@ impl FailureKind {
                     | Fault::PointerWraparound
                     | Fault::OverlappingCopy
                     | Fault::ForbiddenNull
+                    | Fault::UninitializedRead
                     | Fault::IncompatibleCall
                     | Fault::IncompatibleObject
                     | Fault::SignedOverflow

@@ -56,6 +56,7 @@ impl State {
         };
         if value.as_constant() != Some(0) && !is_on_heap(value.object?)
             || self.has_class(heap, cell.object, |class| class.is_vector)
+            || self.is_table_of_library(heap, cell.object)
         {
             return None;
         }

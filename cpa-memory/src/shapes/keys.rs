@@ -3,7 +3,7 @@
 //!
 //! The join of two states with the same shape pairs their objects one to one, and keeps them private.
 
-use cfa::VarId;
+use cfa::{Scope, VarId};
 use itertools::Itertools;
 use mem_unknowns::{Heap, Kind};
 use mem_values::flags::Flags;
@@ -114,6 +114,13 @@ impl State {
             .then_some(offset)
     }
 
+    /// Whether `object` is a global object that the program cannot name.
+    pub(crate) fn is_table_of_library(&self, heap: &Heap, object: ObjectIndex) -> bool {
+        let declared = self.object(object).declared.and_then(|class| heap.class(class).declared());
+        let data = declared.map(|object| &heap.module().objects[object.index()]);
+        data.is_some_and(|data| data.scope == Scope::Global && data.visible.is_none())
+    }
+
     fn traverse<'a>(&'a self, heap: &'a Heap) -> Traversal<'a> {
         steps::charge(
             Cost::HEAP_STATE,
@@ -128,7 +135,9 @@ impl State {
                 }
             }
         }
-        let declared = self.indices().filter(|&it| self.object(it).declared.is_some());
+        let declared = self.indices().filter(|&it| {
+            self.object(it).declared.is_some() && !self.is_table_of_library(heap, it)
+        });
         for holder in declared.sorted_by_key(|&it| self.object(it).declared) {
             traversal.describe(holder);
         }
@@ -143,7 +152,11 @@ impl State {
 
 impl Traversal<'_> {
     fn visit(&mut self, object: Option<ObjectIndex>) -> Option<Visited> {
-        let object = object.filter(|&it| self.state.object(it).is_private())?;
+        let data = self.state.object(object?);
+        // A stream is in a table of the library, but the program owns it all the same.
+        let is_own_stream = data.declared.is_none()
+            && self.state.has_class(self.heap, object?, |class| class.kind == Kind::Stream);
+        let object = object.filter(|_| data.is_private() || is_own_stream)?;
         // There may be any number of these, such as the strings of `argv`, and none is ever folded.
         if self.state.has_class(self.heap, object, |class| class.kind == Kind::Library) {
             return None;

@@ -122,13 +122,14 @@ impl Solver<'_> {
             value = value.join(&loaded.initial, &mut self.memory.sets);
         }
         if pointer.is_wild() {
-            let unknown = Value::unknown(pointer.flags & Flags::WILD, place.ty);
+            let unknown =
+                self.memory.uninitialised(Value::unknown(pointer.flags & Flags::WILD, place.ty));
             value = value.join(&unknown, &mut self.memory.sets);
             self.memory.simplify(&mut value);
         }
         if place.ty.bits != self.memory.word.bits && !value.is_number() {
             self.memory.expose_value(&value);
-            return Value::any_number(place.ty);
+            return Value::any_number(place.ty).derived_from(&value);
         }
         if value.is_wild() || self.may_be_released(path, value.targets) {
             value.flags |= Flags::DANGLING;

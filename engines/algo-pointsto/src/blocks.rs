@@ -112,7 +112,7 @@ impl Solver<'_> {
         }
         self.memory.expose_value(&byte);
         let range = if byte.is_number() { byte.numbers } else { Interval::TOP };
-        self.fill(path, to, length, 1, |ty| Value::range(range.wrap(ty)))
+        self.fill(path, to, length, 1, |ty| Value::range(range.wrap(ty)).derived_from(&byte))
     }
 
     /// Fills a block that has been checked with elements of `unit` bytes, which `value` gives for

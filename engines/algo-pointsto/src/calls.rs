@@ -66,8 +66,7 @@ impl<'m> Solver<'m> {
     ) -> Result<Frame, Infeasible> {
         let mut frame = Frame::default();
         for (&param, &arg) in self.checked.func(callee).params.iter().zip(args) {
-            let slot = self.evaluate(path, arg)?;
-            let slot = self.convert(path, slot, self.exprs.ty(arg), self.checked.var(param).ty)?;
+            let slot = self.copy_of(path, arg, self.checked.var(param).ty)?;
             frame.arguments.push(slot);
             frame.variables.push((param, slot));
         }
@@ -87,7 +86,9 @@ impl<'m> Solver<'m> {
         };
         let [from, to] = [self.checked.func(callee).ret.unwrap_or(result), result]
             .map(|var| self.checked.var(var).ty);
+        let is_uninitialised = path.state[slot].flags.contains(Flags::UNINITIALISED);
         let slot = self.convert(path, slot, from, to)?;
+        let slot = self.mark(path, slot, is_uninitialised);
         self.assign(path, result, slot);
         Ok(())
     }
@@ -181,6 +182,9 @@ impl<'m> Solver<'m> {
         caller.assigned = caller.assigned.union(exit.assigned);
         let mut images: SmallVec<[Option<Slot>; 32]> = smallvec![None; exit.values.len()];
         let learn = |caller: &mut State, own: Slot, theirs: Slot| {
+            if (caller[own].flags - exit[theirs].flags).contains(Flags::UNINITIALISED) {
+                self.assume_initialised(caller, own);
+            }
             let mut value = caller[own];
             value.meet(&exit[theirs], self.memory.word);
             if value == caller[own] { Ok(()) } else { self.refine(caller, own, value) }

@@ -20,7 +20,7 @@ const NO_OBJECT: [Fault; 3] =
     [Fault::NullDereference, Fault::InvalidPointer, Fault::UnknownPointer];
 
 impl Solver<'_> {
-    fn raise(&mut self, path: &Path, faults: &[Fault], cause: Cause) {
+    pub(crate) fn raise(&mut self, path: &Path, faults: &[Fault], cause: Cause) {
         let call = self.units[path.unit].users_call.map(|(_, edge)| edge);
         self.survey.raise(path.edge, call, faults, cause);
     }
@@ -126,7 +126,7 @@ impl Solver<'_> {
         Ok(valid)
     }
 
-    /// Raises an alarm if `check` may fail. Checks for initialisation and leaks are ignored.
+    /// Raises an alarm if `check` may fail. Checks for leaks are ignored.
     pub(crate) fn check(&mut self, path: &mut Path, check: Check) -> Result<(), Infeasible> {
         match check {
             Check::Guard { fault, cond, operands, is_fatal, .. } => {
@@ -158,7 +158,8 @@ impl Solver<'_> {
                 let slot = self.evaluate(path, id)?;
                 self.check_pointer(path, check, &self.pointer(path, slot));
             }
-            Check::Initialised(_) | Check::NoLeaks(_) => {}
+            Check::Initialised(value) => self.check_initialised(path, value)?,
+            Check::NoLeaks(_) => {}
         }
         Ok(())
     }

@@ -336,7 +336,7 @@ impl Solver<'_> {
         if value.is_empty() {
             return Err(Infeasible);
         }
-        state[slot] = value;
+        state[slot] = value.initialised().derived_from(&state[slot]);
         let mut terms = SmallVec::<[Term; 4]>::new();
         for fact in state.facts.iter_mut().filter(|fact| fact.slot == slot) {
             fact.is_informative = true;

@@ -102,7 +102,7 @@ impl Solver<'_> {
         let Some(slot) = state.find(term) else { return Ok(state.define(term, value)) };
         if state[slot].is_number() {
             value.meet(&state[slot], self.memory.word);
-            state[slot] = value;
+            state[slot] = value.derived_from(&state[slot]);
         } else {
             state[slot].meet(&value, self.memory.word);
         }

@@ -38,7 +38,7 @@
 //! | `state` | what is known at a point |
 //! | `memory` | the values of fields; the objects that wild pointers may reach |
 //! | `solver`, `units`, `calls`, `effects` | the fixpoint; calling contexts; what calls change |
-//! | `transfer`, `expressions`, `conditions`, `accesses`, `blocks`, `lifetimes` | the meaning of operations |
+//! | `transfer`, `expressions`, `conditions`, `accesses`, `blocks`, `lifetimes`, `initialisation` | the meaning of operations |
 //! | `checks`, `hypotheses` | alarms; what is supposed where C gives no bound |
 //! | `syntax` | variables with a special role |
 
@@ -51,6 +51,7 @@ mod conditions;
 mod effects;
 mod expressions;
 mod hypotheses;
+mod initialisation;
 mod lifetimes;
 mod memory;
 mod offsets;
@@ -118,7 +119,6 @@ impl Floor for PointsTo {
     }
 
     fn decides(&self, fault: Fault) -> bool {
-        !fault.is_leak()
-            && !matches!(fault, Fault::UninitializedRead | Fault::DataRace | Fault::Deadlock)
+        !fault.is_leak() && !matches!(fault, Fault::DataRace | Fault::Deadlock)
     }
 }

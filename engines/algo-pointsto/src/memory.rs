@@ -102,7 +102,7 @@ struct ClassState {
 /// The contents of all objects and global variables, at any time.
 pub(crate) struct Memory<'m> {
     module: &'m Module,
-    tables: &'m Tables,
+    pub(crate) tables: &'m Tables,
     /// The type of pointers and sizes.
     pub(crate) word: IntTy,
     pub(crate) sets: TargetSets,
@@ -335,7 +335,7 @@ impl<'m> Memory<'m> {
         }
         let (value, ty) = (from.written, to.place.ty);
         let is_nested = to.place.elements().is_nested_in(from.place.elements());
-        let has_uniform_bytes = value == Value::NULL || value == Value::INDETERMINATE;
+        let has_uniform_bytes = [Value::NULL, Value::INDETERMINATE].contains(&value.initialised());
         let has_same_width = ty.bits == from.place.ty.bits;
         let seen = if is_nested && (has_same_width || has_uniform_bytes) {
             value.reinterpreted(ty)
@@ -345,7 +345,7 @@ impl<'m> Memory<'m> {
             let whole = if has_same_width { value.reinterpreted(ty) } else { Value::NONE };
             whole.join(&Value::any_number(ty), &mut self.sets)
         };
-        self.extend_loaded(target, &seen);
+        self.extend_loaded(target, &seen.derived_from(&value));
     }
 
     fn extend_loaded(&mut self, field: FieldId, value: &Value) {

@@ -25,9 +25,7 @@ impl Solver<'_> {
             _ if self.tables.redundant.contains(path.edge.index()) => {}
             Op::Assume { cond, truth } => self.assume(path, cond, truth)?,
             Op::Assign { var, value } => {
-                let slot = self.evaluate(path, value)?;
-                let slot =
-                    self.convert(path, slot, self.exprs.ty(value), self.checked.var(var).ty)?;
+                let slot = self.copy_of(path, value, self.checked.var(var).ty)?;
                 self.assign(path, var, slot);
             }
             Op::Havoc { var, ref origin } => {
@@ -41,7 +39,8 @@ impl Solver<'_> {
                 self.assign(path, var, slot);
             }
             Op::Store { addr, value, .. } => {
-                let (slot, ty) = (self.evaluate(path, value)?, self.exprs.ty(value));
+                let ty = self.exprs.ty(value);
+                let slot = self.copy_of(path, value, ty)?;
                 // An initialiser may write to a constant.
                 let is_write = !self.tables.startup.contains(path.edge.index());
                 let address = self.valid_address(path, addr, ty, is_write)?;
@@ -89,7 +88,8 @@ impl Solver<'_> {
         let is_wide = data.ty.bits >= self.memory.word.bits && data.float.is_none();
         let may_be_address = match origin {
             HavocOrigin::Uninitialised | HavocOrigin::Padding if !is_startup => {
-                return if is_word { Value::INDETERMINATE } else { Value::any_number(data.ty) };
+                let value = if is_word { Value::INDETERMINATE } else { Value::any_number(data.ty) };
+                return self.memory.uninitialised(value);
             }
             // Code without a body may write an address byte by byte.
             HavocOrigin::Output { .. } => true,
@@ -132,9 +132,10 @@ impl Solver<'_> {
         let unknown = Value::unknown(Flags::ESCAPED, self.memory.word);
         self.release(path, unknown, Traits::ALLOCATED);
         if !construct.is_call() {
-            for &var in &self.syntax.locals[self.units[path.unit].body.func.index()] {
-                let slot = path.state.add(Value::unknown(Flags::ESCAPED, self.checked.var(var).ty));
-                path.state.set_local(var, slot);
+            for var in self.syntax.locals[self.units[path.unit].body.func.index()].clone() {
+                let unknown = Value::unknown(Flags::ESCAPED, self.checked.var(var).ty);
+                let slot = path.state.add(self.memory.uninitialised(unknown));
+                self.assign(path, var, slot);
             }
         }
         Ok(())
@@ -169,15 +170,23 @@ impl Solver<'_> {
                 let (to, length) = (self.evaluate(path, to)?, self.number(path, size)?);
                 match *value {
                     Filling::Byte(byte) => {
-                        let byte = self.evaluate(path, byte)?;
+                        let byte = self.copy_of(path, byte, self.exprs.ty(byte))?;
                         self.fill_with_byte(path, to, path.state[byte], length)?;
                     }
-                    Filling::Unmodelled { has_pointers: true, unit, .. } => {
-                        let foreign = |ty| Value::unknown(Flags::FOREIGN, ty);
-                        self.fill(path, to, length, unit as Bytes, foreign)?;
-                    }
-                    Filling::Unmodelled { .. } => {
-                        self.fill(path, to, length, 1, Value::any_number)?
+                    Filling::Unmodelled { has_pointers, unit, is_partial, .. } => {
+                        let source = if is_partial {
+                            self.memory.uninitialised(Value::NONE)
+                        } else {
+                            Value::NONE
+                        };
+                        if has_pointers {
+                            let foreign =
+                                |ty| Value::unknown(Flags::FOREIGN, ty).derived_from(&source);
+                            self.fill(path, to, length, unit as Bytes, foreign)?;
+                        } else {
+                            let number = |ty| Value::any_number(ty).derived_from(&source);
+                            self.fill(path, to, length, 1, number)?;
+                        }
                     }
                 }
             }
@@ -223,7 +232,9 @@ impl Solver<'_> {
     /// Joins `path` with its successor under `op`, which is executed only if `cond` holds.
     fn perhaps(&mut self, path: &mut Path, cond: Option<ExprId>, op: &Op) {
         if let Op::Havoc { var, origin: HavocOrigin::Unmodelled { .. } } = *op
-            && self.read(path, var).is_ok_and(|old| path.state[old].is_number())
+            && self.read(path, var).is_ok_and(|old| {
+                path.state[old].is_number() && !path.state[old].flags.contains(Flags::UNINITIALISED)
+            })
         {
             // The havoc covers the other case too.
             _ = self.transfer(path, op);

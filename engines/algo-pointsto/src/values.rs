@@ -37,8 +37,10 @@ bitflags::bitflags! {
         /// A pointer that the program has converted to an integer.
         const CONVERTED = 1 << 8;
         /// A pointer to an object whose address may be known outside the current state.
-const SHARED = 1 << 9;
-/// The pointers that may reach other objects than their targets.
+        const SHARED = 1 << 9;
+        /// A value of which some bits have never been written.
+        const UNINITIALISED = 1 << 10;
+        /// The pointers that may reach other objects than their targets.
         const WILD = Self::ESCAPED.bits() | Self::FORGED.bits() | Self::FOREIGN.bits();
         /// What a wild pointer may be until an access through it has succeeded.
         const UNCHECKED = Self::STRAY.bits() | Self::DANGLING.bits() | Self::READ_ONLY.bits()
@@ -296,6 +298,7 @@ impl Value {
         if distances == Offsets::ZERO {
             return self;
         }
+        self.flags -= Flags::UNINITIALISED;
         if !self.has_object() {
             self.flags |= Self::INDETERMINATE.flags;
             self.numbers = Self::INDETERMINATE.numbers;

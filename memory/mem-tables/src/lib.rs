@@ -140,6 +140,8 @@ pub struct Tables {
     pub checks_bounds: bool,
     /// Whether the domain decides that values are initialised where they are used.
     pub checks_initialisation: bool,
+    /// The loads whose results are checked for initialisation at once.
+    pub checked_loads: FixedBitSet,
     /// Whether the domain decides the checks for leaks, which must all lie at the ends of executions.
     pub checks_leaks: bool,
     /// Whether bytes may leave the program at edges that are not among the `outputs`.
@@ -331,6 +333,7 @@ impl Tables {
             checks_overlap: checked.options.faults.contains(&Fault::OverlappingCopy),
             checks_initialisation: checked.options.faults.contains(&Fault::UninitializedRead)
                 && !module.has_threads(),
+            checked_loads: checked_loads(module, &edges),
             checks_leaks: checks_leaks(checked),
             checks_bounds,
             has_unchecked_output: !checks_bounds
@@ -340,6 +343,23 @@ impl Tables {
             interference: Interference::new(checked),
         }
     }
+}
+
+fn checked_loads(module: &Module, edges: &[usize]) -> FixedBitSet {
+    let leaving = module.graph.leaving();
+    let is_checked = |&at: &usize| {
+        let edge = &module.graph.edges[at];
+        let (&Op::Load { var, .. }, &[next]) = (&edge.op, leaving.of(edge.dst.index())) else {
+            return false;
+        };
+        match module.graph.edges[next as usize].op.as_object() {
+            Some(&ObjectOp::Check(Check::Initialised(value))) => {
+                module.exprs.get(value).kind == ExprKind::Var(var)
+            }
+            _ => false,
+        }
+    };
+    edges.iter().copied().filter(is_checked).collect()
 }
 
 fn masks(

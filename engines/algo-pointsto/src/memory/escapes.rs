@@ -152,7 +152,7 @@ impl Memory<'_> {
     /// Lets a field of an escaped object hold anything.
     pub(super) fn clobber(&mut self, field: FieldId) {
         let ty = self.fields[field.index()].place.ty;
-        self.extend_loaded(field, &Value::unknown(Flags::ESCAPED, ty));
+        self.extend_loaded(field, &self.uninitialised(Value::unknown(Flags::ESCAPED, ty)));
     }
 
     /// Lets all that code with the effects `damage` may change escape, also in the future.

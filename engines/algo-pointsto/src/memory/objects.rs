@@ -184,7 +184,12 @@ impl<'m> Memory<'m> {
     pub(super) fn initial_value(&mut self, class: Class, place: Place) -> Value {
         match self.sets.class(class).contents {
             Contents::Overwritten => Value::NONE,
-            Contents::Indeterminate => Value::INDETERMINATE,
+            Contents::Indeterminate
+                if matches!(self.sets.class(class).source, Source::Variable(_)) =>
+            {
+                Value::INDETERMINATE
+            }
+            Contents::Indeterminate => self.uninitialised(Value::INDETERMINATE),
             Contents::Null => Value::NULL,
             Contents::Input => Value::any_number(place.ty),
             Contents::Foreign => Value::unknown(Flags::FOREIGN, place.ty),

@@ -47,24 +47,8 @@ impl Instrumenter {
             let (mask, span) = (self.poison(value), self.module.graph.edges[at].span);
             if self.module.exprs.as_const(mask) != Some(0) {
                 self.guard(at, span, Fault::UninitializedRead, mask, Operands::None);
-                self.mark_initialised(at, value);
             }
         }
-    }
-
-    /// If the `value` that the edge `at` checks is a local variable, lets it count as initialised from
-    /// then on. So one fault is not reported again at each later use of the value.
-    fn mark_initialised(&mut self, at: usize, value: ExprId) {
-        let cfa::Expr { kind: ExprKind::Var(var), ty } = *self.module.exprs.get(value) else {
-            return;
-        };
-        if self.module.vars[var.index()].scope == Scope::Global {
-            return;
-        }
-        let mask = self.shadow(var, Field::Poison);
-        let var = self.module.exprs.converted_var(mask).expect("the mask is a variable");
-        let value = self.module.exprs.constant(ty, 0);
-        self.after(at, Op::Assign { var, value });
     }
 
     fn declared_locals(&self) -> impl Iterator<Item = ObjectId> {
