@@ -38,18 +38,16 @@ impl Analyser<dyn AnyDomain> {
         }
     }
 
-    /// Whether an open check concerns the identity or the contents of an object, or objects are resized.
+    /// Whether an open check concerns the identity of an object, or objects are resized.
     fn may_need_shapes(&self) -> bool {
         let mut causes = self.findings.obligations.values().flatten().map(|alarm| alarm.cause);
         let mut edges = self.functions.cfg.checked().module.graph.edges.iter();
-        causes.any(|cause| {
-            matches!(
-                cause,
-                Cause::Lifetime | Cause::Leak | Cause::Uninitialised | Cause::NotAnalysed
-            )
-        }) || edges.any(|edge| {
-            matches!(edge.op.as_object(), Some(ObjectOp::Copy { shape: CopyShape::Prefix(_), .. }))
-                && self.findings.reached.contains(edge.src.index())
-        })
+        causes.any(|cause| matches!(cause, Cause::Lifetime | Cause::Leak | Cause::NotAnalysed))
+            || edges.any(|edge| {
+                matches!(
+                    edge.op.as_object(),
+                    Some(ObjectOp::Copy { shape: CopyShape::Prefix(_), .. })
+                ) && self.findings.reached.contains(edge.src.index())
+            })
     }
 }

@@ -123,6 +123,9 @@ pub(crate) struct Args {
     #[arg(long, value_name = "REVISION", help_heading = "Review of a change")]
     #[arg(conflicts_with_all = ["baseline", "write_baseline"])]
     pub(crate) since: Option<String>,
+    /// Generate no driver for a library; --since passes this if the working tree has an entry function.
+    #[arg(long, hide = true)]
+    pub(crate) no_driver: bool,
     /// The arguments as they were given, for repeating the command on another revision.
     #[arg(skip)]
     pub(crate) command_line: Vec<String>,

@@ -220,7 +220,12 @@ fn supervise(session: &Arc<Session>) -> Result<i32, Failure> {
         let findings = session.monitor.ledger().as_ref().map(|it| it.campaign.findings.clone());
         let failing =
             Vec::from_iter(findings.unwrap_or_default().values().map(|it| it.case.clone()));
-        let earlier = since::baseline(revision, &args.command_line, &failing, &interruption)?;
+        let mut arguments = args.command_line.clone();
+        if session.monitor.ledger().as_ref().is_some_and(|it| it.driver.is_none()) {
+            // Under a driver, the old code would have faults that the old program did not have.
+            arguments.insert(0, "--no-driver".into());
+        }
+        let earlier = since::baseline(revision, &arguments, &failing, &interruption)?;
         baseline = Some(earlier).filter(|_| signal() == 0);
     }
     if let Some(baseline) = &baseline {

@@ -40,8 +40,9 @@ pub(crate) struct Request<'a> {
 impl<'a> Request<'a> {
     /// `None` if the options say where verification starts.
     pub(crate) fn new(args: &'a Args) -> Option<Self> {
-        let Args { programs: paths, input: args, max_len, .. } = args;
-        if args.entry_function.is_some()
+        let Args { programs: paths, input: args, max_len, no_driver, .. } = args;
+        if *no_driver
+            || args.entry_function.is_some()
             || args.spec.is_some()
             || args.list_contracts
             || !args.enforce_contract.is_empty()

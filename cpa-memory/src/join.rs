@@ -586,6 +586,12 @@ impl Join<'_> {
                 }
             }
         }
+        result.is_newer_than_frame = self.heap.tables.frames.is_some()
+            && (0..2).all(|side| {
+                pair[side]
+                    .index()
+                    .is_none_or(|index| self.sides[side].object(index).is_newer_than_frame)
+            });
         result.targets = match self.purpose.widenings() {
             Some(_) => self.heap.sets.widen(targets[0], targets[1]),
             None => self.heap.sets.union(targets[0], targets[1]),

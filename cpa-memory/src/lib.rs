@@ -46,6 +46,7 @@
 //! | `fields` | invariants of fields and between two fields; tags; ownership; lifetimes; arenas |
 //! | `initialisation` | which values, fields and parts of arrays have been written |
 //! | `leaks` | the objects that must still be freed |
+//! | `frames` | the objects that a contract permits to write |
 //! | `shapes` | arrays, lists and trees that own their elements |
 //! | `concurrency` | threads, tasks and handlers |
 //!
@@ -66,6 +67,7 @@ mod domain;
 mod export;
 mod fields;
 mod forks;
+mod frames;
 mod hypotheses;
 mod initialisation;
 mod join;

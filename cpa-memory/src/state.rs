@@ -117,6 +117,8 @@ pub(crate) struct Object {
     /// Whether the object may be a live one on the heap that nothing else accounts for; see the module
     /// `leaks`.
     pub(crate) must_be_freed: bool,
+    /// Whether no frame of a contract has begun since the object was allocated; see the module `frames`.
+    pub(crate) is_newer_than_frame: bool,
     /// Whether the object is known only from a cell of another object that may not exist. The
     /// object and its cells then say nothing about executions in which the other object is missing.
     pub(crate) is_conditional: bool,
@@ -155,6 +157,7 @@ impl Object {
             sharing: Sharing::Shared,
             is_unowned: false,
             must_be_freed: false,
+            is_newer_than_frame: false,
             is_conditional: false,
             pending: None,
             provenance: Provenance { field: None, cause },

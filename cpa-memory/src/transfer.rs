@@ -292,8 +292,9 @@ impl Transfer<'_, '_> {
             _ => heap.indeterminate(),
         };
         let pointer = state.allocate(heap, class, size, flags);
-        let object = state.object_mut(pointer.object.expect("it has been allocated"));
-        object.must_be_freed = may_leak && heap.class(class).kind != Kind::Stream;
+        let object = pointer.object.expect("it has been allocated");
+        state.note_age(heap, object);
+        state.object_mut(object).must_be_freed = may_leak && heap.class(class).kind != Kind::Stream;
         pointer.initialised(heap)
     }
 

@@ -666,6 +666,7 @@ impl Calls for MemoryDomain {
         let heap = &mut self.heap;
         let own = heap.schedule.current.index();
         heap.flags[own].used = heap.flags[own].used.union(&heap.flags[call.unit.index()].used);
+        caller.pass_frames_of(heap, call.func);
         let (mut states, hidden) = (Vec::new(), caller.out_of_reach(heap));
         for &(param, value) in entry.frame() {
             // The callee has got the permission, and may return it.
@@ -694,6 +695,7 @@ impl Calls for MemoryDomain {
     }
 
     fn skip(&mut self, func: FuncId, caller: &mut State) {
+        caller.pass_frames_of(&self.heap, func);
         caller.skip_call(&mut self.heap, func);
     }
 

@@ -48,6 +48,9 @@ struct Copied {
     /// Whether they become the prefix of a new object.
     is_prefix: bool,
     may_be_uninitialised: bool,
+    /// With shapes, the offset of a zero byte among them. It must be found before a move takes their
+    /// cells out of the state, since the fields under those cells are stale.
+    terminator: Option<Form>,
 }
 
 /// How a block covers the elements of a field.
@@ -316,12 +319,15 @@ impl State {
         let may_be_uninitialised = self.may_be_uninitialised(heap, from);
         let initialised =
             if may_be_uninitialised { self.copied_prefixes(to, from) } else { vec![to] };
+        let terminator =
+            if heap.tracks_shapes() { self.copied_terminator(heap, &from) } else { None };
         let moved = self.begin_move(heap, to, from);
         self.evict_ranges(heap, from);
         if may_be_uninitialised {
             self.note_uninitialised(heap, to);
         }
-        self.copy_fields(heap, [to, from], length, Copied { is_prefix, may_be_uninitialised });
+        let copied = Copied { is_prefix, may_be_uninitialised, terminator };
+        self.copy_fields(heap, [to, from], length, copied);
         self.finish_move(heap, moved);
         initialised.into_iter().for_each(|part| self.note_initialised(heap, part));
     }
@@ -332,7 +338,7 @@ impl State {
         heap: &mut Heap,
         [to, from]: [Block; 2],
         length: Length,
-        Copied { is_prefix, may_be_uninitialised }: Copied,
+        Copied { is_prefix, may_be_uninitialised, mut terminator }: Copied,
     ) {
         let (target, source) = (*self.object(to.object), *self.object(from.object));
         let (sources, read) = self.extents(heap, &from, length);
@@ -352,7 +358,9 @@ impl State {
         }
         let is_indivisible =
             !self.is_contended(heap, to.object) && !self.is_contended(heap, from.object);
-        let terminator = self.copied_terminator(heap, &from).filter(|_| is_indivisible);
+        if !heap.tracks_shapes() {
+            terminator = self.copied_terminator(heap, &from).filter(|_| is_indivisible);
+        }
         let (starts, extents) = self.extents(heap, &to, length);
         self.note_change(heap, to.object);
         let mut writes = Vec::new();

@@ -403,8 +403,13 @@ impl State {
         offset: &Form,
         bytes: i64,
     ) -> Option<usize> {
+        // Unfolding a range may reveal that the offset of its new cell is constant.
+        let has_ranges = !self.shapes.ranges.is_empty();
         let is_same = |cell: &Cell| {
-            cell.object == object && cell.offset == *offset && cell.value.bytes() == bytes
+            cell.object == object
+                && cell.value.bytes() == bytes
+                && (cell.offset == *offset
+                    || has_ranges && self.numbers.folded(&cell.offset) == *offset)
         };
         self.cells.iter().rposition(is_same)
     }

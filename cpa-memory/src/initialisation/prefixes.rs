@@ -75,7 +75,7 @@ impl State {
         {
             // A range will say so.
             self.extend_prefixes(location.block());
-        } else if location.bytes == 1
+        } else if location.bytes == 1 && location.offset == Form::ZERO
             || self.array_around(heap, location.object, &location.offset).is_some()
         {
             self.note_initialised(heap, location.block());
@@ -89,7 +89,12 @@ impl State {
         let is_tracked = heap.tables.checks_initialisation
             && heap.layers.contains(Layers::FIELDS | Layers::ARRAYS)
             && !self.object(block.object).flags.intersects(Flags::WILD);
-        if !is_tracked || self.extend_prefixes(block) {
+        // A static object starts initialised, and rarely gets uninitialised bytes.
+        let declared =
+            self.object(block.object).declared.and_then(|class| heap.class(class).declared());
+        let is_static = declared
+            .is_some_and(|it| heap.module().objects[it.index()].scope == cfa::Scope::Global);
+        if !is_tracked || is_static || self.extend_prefixes(block) {
             return;
         }
         let Some(start) = self.numbers.folded(&block.offset).as_constant() else { return };
@@ -198,6 +203,9 @@ impl State {
                 if is_whole || start <= place.first.into() && i128::from(place.end()) <= end {
                     self.changes.remove(field, Flags::UNINITIALISED);
                 }
+            }
+            if is_whole && self.object(prefix.object).pending.is_none() && !heap.tracks_shapes() {
+                self.prefixes.retain(|other| other.object != prefix.object);
             }
         }
     }

@@ -737,8 +737,14 @@ impl State {
                     |it| Form::constant(it.into()),
                 ))
             }
-            // That number is its address.
-            Query::Object => Some(self.as_number(heap, pointer)),
+            Query::Object => {
+                // That number is its address, which is thereby exposed.
+                let number = self.as_number(heap, pointer);
+                if let Some(start) = self.start_for_frame(heap, object) {
+                    return Ok(start);
+                }
+                Some(number)
+            }
             _ => None,
         };
         Ok(form.map_or_else(|| self.any_number(ty), |form| Value::number(form, ty)))

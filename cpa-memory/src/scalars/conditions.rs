@@ -98,6 +98,10 @@ impl State {
         operands: [ExprId; 2],
     ) -> Result<[Value; 2], Infeasible> {
         let values = [self.evaluate(heap, operands[0])?, self.evaluate(heap, operands[1])?];
+        if self.is_newer_than_marker(heap, op, operands[0], values) {
+            // Any two numbers in the same order will do.
+            return Ok([1, 0].map(|number| Value::constant(number, heap.word)));
+        }
         let edge = &heap.module().graph.edges[heap.edge.index()];
         if matches!(edge.op.as_object(), Some(ObjectOp::UnlessSameObject(..))) {
             // It only asks whether both pointers may be in string literals.

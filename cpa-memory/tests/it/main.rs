@@ -3,6 +3,7 @@
 
 mod forks;
 mod modular;
+mod ownership;
 mod proofs;
 mod saved;
 mod threads;

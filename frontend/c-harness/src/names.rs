@@ -23,7 +23,7 @@ const LENGTHS: &[&str] = &[
 ];
 const CAPACITIES: &[&str] = &["alloc", "allocated", "cap", "capacity"];
 const POSITIONS: &[&str] =
-    &["i", "idx", "index", "off", "offset", "pos", "position", "start", "used"];
+    &["i", "idx", "index", "off", "offset", "pos", "position", "skip", "start", "used"];
 const ENDS: &[&str] = &["end", "limit", "stop"];
 const CURSORS: &[&str] = &["cur", "current", "cursor", "next", "pos", "position", "ptr"];
 const HANDLES: &[&str] = &[
@@ -65,7 +65,8 @@ impl Name {
     }
 
     pub(crate) fn is_length(&self) -> bool {
-        self.has(LENGTHS) || self.is_capacity()
+        // A `skip_count` is a position.
+        self.has(LENGTHS) && !self.has(&["skip"]) || self.is_capacity()
     }
 
     pub(crate) fn is_capacity(&self) -> bool {

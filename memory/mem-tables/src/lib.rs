@@ -17,6 +17,7 @@
 
 mod arenas;
 mod effects;
+mod frames;
 mod roles;
 mod scans;
 mod threads;
@@ -38,6 +39,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 pub use crate::arenas::BumpAllocators;
 pub use crate::effects::{Effect, Effects};
+pub use crate::frames::FrameTables;
 pub use crate::roles::Role;
 pub use crate::scans::Scan;
 pub use crate::threads::{ThreadTables, analyses_threads};
@@ -142,6 +144,8 @@ pub struct Tables {
     pub checks_initialisation: bool,
     /// The loads whose results are checked for initialisation at once.
     pub checked_loads: FixedBitSet,
+    /// `None` unless the domain tracks the frames of contracts.
+    pub frames: Option<FrameTables>,
     /// Whether the domain decides the checks for leaks, which must all lie at the ends of executions.
     pub checks_leaks: bool,
     /// Whether bytes may leave the program at edges that are not among the `outputs`.
@@ -299,6 +303,9 @@ impl Tables {
             masks: masks(module, &edges, &calls),
             effects: Effects::new(module, &edges, &calls),
             restored: restored_globals(module, &edges, &calls),
+            // A ghost pointer must not count as a root for leaks.
+            frames: (checked.options.has_frames && !module.has_threads() && !checks_leaks(checked))
+                .then(|| FrameTables::new(module, &calls, &edges)),
             calls_user: callers(
                 module,
                 &calls,
@@ -342,6 +349,14 @@ impl Tables {
             sizes,
             interference: Interference::new(checked),
         }
+    }
+
+    /// Whether `object` is a global object of the C library, which the program can neither name nor point to.
+    pub fn is_library_state(&self, module: &Module, object: ObjectId) -> bool {
+        let data = &module.objects[object.index()];
+        data.scope == Scope::Global
+            && data.visible.is_none()
+            && !self.interference.changes_object(cfa_analysis::Damage::Pointer, object)
     }
 }
 

@@ -151,7 +151,20 @@ impl Heap {
         footprint
     }
 
-    fn overwrite(&mut self, reach: Reach, class: Class, flags: Flags, footprint: &mut Footprint) {
+    fn overwrite(
+        &mut self,
+        reach: Reach,
+        class: Class,
+        mut flags: Flags,
+        footprint: &mut Footprint,
+    ) {
+        let data = self.class(class);
+        if data.kind == Kind::Stream
+            || data.declared().is_some_and(|it| self.tables.is_library_state(self.module(), it))
+        {
+            // Only the library writes to these objects, and it stores no uninitialised values there.
+            flags -= Flags::UNINITIALISED;
+        }
         for field in self.class(class).fields.clone() {
             if let (Reach::Damaged(damage), Class::GLOBALS) = (reach, class) {
                 let var = Self::variable_at(self.field(field).place.first);

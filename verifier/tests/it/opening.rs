@@ -80,7 +80,7 @@ fn the_stage_goes_on_to_the_pass_with_the_invariants() {
 fn no_pass_is_repeated_by_turns_or_searches() {
     let turns = "{ passes = 1 }, { steps = '1k' }, { passes = 3 }";
     let (result, passes) = run(BITS, &schedule("turns", turns));
-    assert_eq!(passes, [1, 2, 3, 4, 5, 6]);
+    assert_eq!(passes, [1, 2, 3, 4, 5, 6, 7]);
     assert!(result.checks.values().any(|outcome| *outcome.verdict() == Verdict::True));
     assert!(matches!(result.outcome.verdict(), Verdict::Unknown(_)));
 }
@@ -90,7 +90,7 @@ fn no_pass_is_repeated_by_the_search_for_dead_code_after_a_violation() {
     let text = BITS.replace("low = x & -x;", "low = x & -x, q = 7 / x;");
     let (result, passes) = run(&text, "default");
     assert!(matches!(result.outcome.verdict(), Verdict::False(_)));
-    assert!([1, 2, 3, 4, 5, 6].starts_with(&passes), "{passes:?}");
+    assert!([1, 2, 3, 4, 5, 6, 7].starts_with(&passes), "{passes:?}");
 }
 
 #[test]
@@ -104,7 +104,7 @@ fn a_pass_that_ends_within_a_search_proves_its_checks() {
 #[test]
 fn repeated_turns_grow_until_the_passes_have_ended() {
     let turns = "{ passes = 1 }], repeated = [{ passes = 7, steps = '1k' }";
-    assert_eq!(run(BITS, &schedule("repeated", turns)).1, [1, 2, 3, 4, 5, 6]);
+    assert_eq!(run(BITS, &schedule("repeated", turns)).1, [1, 2, 3, 4, 5, 6, 7]);
 }
 
 #[test]

@@ -11,7 +11,7 @@ use cpa_core::domain::Origin;
 use fixedbitset::FixedBitSet;
 use rustc_hash::FxHashMap;
 
-use super::{FieldId, Memory};
+use super::{Field, FieldId, Memory};
 use crate::classes::{Class, Source, Traits};
 use crate::targets::TargetSet;
 use crate::values::{Flags, Value};
@@ -151,8 +151,15 @@ impl Memory<'_> {
 
     /// Lets a field of an escaped object hold anything.
     pub(super) fn clobber(&mut self, field: FieldId) {
-        let ty = self.fields[field.index()].place.ty;
-        self.extend_loaded(field, &self.uninitialised(Value::unknown(Flags::ESCAPED, ty)));
+        let Field { class, place, .. } = self.fields[field.index()];
+        let description = self.sets.class(class);
+        let is_library_state = description.traits.contains(Traits::STREAM)
+            || matches!(description.source, Source::Object(Origin::Declared(object)) if self.tables.is_library_state(self.module, object));
+        let mut value = Value::unknown(Flags::ESCAPED, place.ty);
+        if !is_library_state {
+            value = self.uninitialised(value);
+        }
+        self.extend_loaded(field, &value);
     }
 
     /// Lets all that code with the effects `damage` may change escape, also in the future.

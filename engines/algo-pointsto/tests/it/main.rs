@@ -22,8 +22,8 @@ const PRELUDE: &str = "typedef unsigned long size_t, uintptr_t; int nondet_int(v
 
 /// The lines of `text` with an alarm, without and with hypotheses. `None` if the analysis does not
 /// cover the program.
-fn alarms(text: &str) -> Option<[BTreeSet<u32>; 2]> {
-    let faults = Property::of(&Category::DEFAULT).faults;
+fn alarms(text: &str, categories: &[Category]) -> Option<[BTreeSet<u32>; 2]> {
+    let faults = Property::of(categories).faults;
     let options = Options { machine: MachineModel::LP64, faults, ..Options::default() };
     let source = Source { name: "t.c".into(), text: format!("{PRELUDE}{text}") };
     let loaded = cfa_c::load_module(&[source], &options).unwrap();
@@ -59,7 +59,7 @@ fn alarms_are_at_the_marked_lines() {
     for (name, text) in programs("tests/it/programs") {
         let open = lines_ending_with(&text, "// ALARM");
         let expected = [&open | &lines_ending_with(&text, "// CONDITIONAL"), open];
-        let found = alarms(&text).unwrap();
+        let found = alarms(&text, &Category::DEFAULT).unwrap();
         if found != expected {
             failures.push(format!("{name}: {found:?} instead of {expected:?}"));
         }
@@ -67,12 +67,20 @@ fn alarms_are_at_the_marked_lines() {
     assert!(failures.is_empty(), "{failures:#?}");
 }
 
+#[test]
+fn only_the_first_use_of_an_uninitialised_value_has_an_alarm() {
+    for (name, text) in programs("tests/it/initialisation") {
+        let [found, _] = alarms(&text, &[Category::Memory, Category::Uninitialized]).unwrap();
+        assert_eq!(found, lines_ending_with(&text, "// ALARM"), "{name}");
+    }
+}
+
 /// The programs that were written against the shortcuts of the memory domain fail at their lines
 /// marked `FAULT`.
 #[test]
 fn faults_of_the_memory_domain_have_alarms() {
     let is_missed = |(_, text): &(String, String)| {
-        alarms(text)
+        alarms(text, &Category::DEFAULT)
             .is_some_and(|[found, _]| !lines_ending_with(text, "// FAULT").is_subset(&found))
     };
     let missed = programs("../../cpa-memory/tests/it/faults").filter(is_missed);

@@ -60,6 +60,7 @@ impl<'c, 'a> Context<'c, 'a> {
         let object = self.handle.and_then(|handle| handle.position(function));
         let mut conditions = function.preconditions.clone();
         if let (Some(object), None) = (object, creation) {
+            conditions.retain(|it| it.binds_caller(function, object, self.family));
             conditions.extend(conditions::conventional(function, object, self.family));
         }
         let positions = 0..function.params.len();
@@ -306,8 +307,11 @@ impl<'a> Planner<'_, 'a> {
             return Vec::new();
         };
         // An index may be out of range, since a function that does not test it is left out.
-        let is_prefix =
-            |&at: &usize| self.has(at, &[Use::Offset]) && Name::new(params[at].name).is_length();
+        let is_prefix = |&at: &usize| {
+            self.has(at, &[Use::Offset])
+                && !self.has(at, &[Use::Bounded])
+                && Name::new(params[at].name).is_length()
+        };
         let bound = |at: usize| format!("{} <= {}", params[at].name, params[length].name);
         numbers(Role::Value)
             .filter(is_prefix)

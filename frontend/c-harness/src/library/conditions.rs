@@ -25,6 +25,24 @@ impl Condition {
         (0..tokens.len()).any(|at| tokens[at].text == name && !is_member(&tokens, at))
     }
 
+    /// Whether the caller of `function` seems to be responsible for this assertion, as for
+    /// `assert(s->count > 0)` in a `stack_pop`. Any other assertion about the state of the `object`
+    /// alone is an invariant of the library, which must be proved.
+    pub(super) fn binds_caller(
+        &self,
+        function: &Function<'_>,
+        object: usize,
+        family: &[&Function<'_>],
+    ) -> bool {
+        let mut others = function.params.iter().enumerate().filter(|&(at, _)| at != object);
+        let has_query = |words| family.iter().any(|it| it.is_named(words));
+        others.any(|(_, param)| self.mentions(param.name))
+            || family.iter().any(|it| self.mentions(it.name))
+            || function.is_named(words::REMOVING)
+            || function.is_named(words::PEEKING)
+            || function.is_named(words::ADDING) && has_query(words::FULL)
+    }
+
     /// Whether another unit seems to know all the names in this condition of `function`.
     pub(super) fn is_visible(&self, function: &Function<'_>, unit: &Unit<'_>) -> bool {
         tokenize(&self.text).iter().all(|token| {
@@ -106,7 +124,7 @@ pub(super) fn conventional(
     let (count, mut texts) = (query(words::COUNTING), Vec::new());
     if !function.effects.has_branches {
         if function.is_named(words::ADDING) {
-            texts.extend(query(&["full", "isfull"]).map(|full| format!("!{full}")));
+            texts.extend(query(words::FULL).map(|full| format!("!{full}")));
         } else if function.is_named(words::REMOVING) || function.is_named(words::PEEKING) {
             let has_items = query(&["empty", "isempty"]).map(|empty| format!("!{empty}"));
             texts.extend(has_items.or(count.as_ref().map(|count| format!("{count} > 0"))));

@@ -34,6 +34,8 @@ pub(super) const REMOVING: &[&str] =
 pub(super) const PEEKING: &[&str] = &["back", "first", "front", "last", "peek", "top"];
 /// The function puts something into a container.
 pub(super) const ADDING: &[&str] = &["add", "enqueue", "insert", "push", "put"];
+/// The function tells whether a container has no room.
+pub(super) const FULL: &[&str] = &["full", "isfull"];
 /// The function returns the number of elements of a container.
 pub(super) const COUNTING: &[&str] = &["count", "len", "length", "size"];
 /// With a word of [`SIZES`], the parameter is the size of one element.
