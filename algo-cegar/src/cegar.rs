@@ -39,6 +39,10 @@ pub struct Cegar {
     /// The target under refinement; kept so that an interrupted refinement is repeated.
     pending: Option<ArgId>,
     stalls: StallDetector,
+    /// Whether the search goes on after a target that is neither confirmed nor excluded.
+    continues: bool,
+    /// The verdict for the first such target. It replaces TRUE.
+    obstacle: Option<Verdict>,
 }
 
 impl Cegar {
@@ -52,6 +56,8 @@ impl Cegar {
             counters: Counters::default(),
             pending: None,
             stalls: StallDetector::default(),
+            continues: false,
+            obstacle: None,
         }
     }
 
@@ -60,6 +66,11 @@ impl Cegar {
     pub fn with_forced_covering(mut self, fcover: Box<dyn ForcedCovering>) -> Self {
         self.fcover = Some(fcover);
         self
+    }
+
+    /// Lets the search for a violation go on after a target that is neither confirmed nor excluded.
+    pub fn continuing_after_obstacles(self) -> Self {
+        Self { continues: true, ..self }
     }
 
     /// The graph; after TRUE it is the proof.
@@ -78,8 +89,12 @@ impl Cegar {
                 let start = cx.elapsed();
                 let verdict = self.refine(cx, target);
                 self.counters.refining += cx.elapsed().saturating_sub(start);
-                if let Some(verdict) = verdict? {
-                    return Ok(verdict);
+                match verdict? {
+                    Some(unknown @ Verdict::Unknown(_)) if self.continues => {
+                        self.obstacle.get_or_insert(unknown);
+                    }
+                    Some(verdict) => return Ok(verdict),
+                    None => {}
                 }
                 self.pending = None;
             }
@@ -96,6 +111,9 @@ impl Cegar {
     /// target.
     fn proved(&self) -> Result<Verdict, Stop> {
         self.verify()?;
+        if let Some(unknown) = &self.obstacle {
+            return Ok(unknown.clone());
+        }
         match self.arg().ids().find(|&id| self.arg().target(id).is_some()) {
             Some(target) => Err(Stop::Internal(format!(
                 "the exploration ended, but the target {target} was not refuted"
@@ -124,6 +142,12 @@ impl Cegar {
                     "no refiner can tell whether {} is reached",
                     self.cpa.program().place(node)
                 )));
+            }
+            Refinement::Spurious { cuts }
+                if self.obstacle.is_some() && cuts.iter().all(|cut| cut.precisions.is_empty()) =>
+            {
+                // The path would recur, so its target stays in the graph.
+                return Ok(None);
             }
             Refinement::Spurious { cuts } => {
                 let mut changed = false;

@@ -6,6 +6,7 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
+use std::ops::ControlFlow;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,6 +27,7 @@ use invgen::{InvariantGenerator, SpareCore, Strategy, TransitionSystem, Unsuppor
 use smt::TermId;
 use steps::Steps;
 
+use crate::base_case::BaseCase;
 use crate::step_case::{errors_contain, holds, holds_algebraically};
 
 /// The configuration of k-induction.
@@ -65,9 +67,14 @@ const STEP_CASE_STEPS: Steps = Steps::giga(2);
 /// invariants.
 const FIRST_STEPS: Steps = Steps::mega(50);
 
+/// The least number of steps for one turn of the invariant generators.
+const GENERATOR_STEPS: Steps = Steps::mega(400);
+
 /// k-induction on one program.
 pub struct KInduction {
-    base: Bmc,
+    base: BaseCase,
+    /// The current k of the step case.
+    k: u32,
     options: Options,
     generator: Result<InvariantGenerator, Unsupported>,
     times: Times,
@@ -100,9 +107,10 @@ impl KInduction {
             // Only the base case remains, and visits of loop heads do not bound recursion.
             options.base.counting = Counting::Iterations;
         }
-        let base = Bmc::new(program, targets, manager, options.base.clone());
+        let bmc = Bmc::new(program, targets, manager, options.base.clone());
+        let (base, k) = (BaseCase::new(bmc, options.base.clone()), options.base.first);
         let generator = system.map(|system| InvariantGenerator::new(system, options.invariants));
-        Self { base, options, generator, times: Times::default(), proved: None, tried: None }
+        Self { base, k, options, generator, times: Times::default(), proved: None, tried: None }
     }
 
     /// Adds a candidate generator that runs before the built-in ones. Call this before the first run.
@@ -110,6 +118,12 @@ impl KInduction {
         if let Ok(generator) = &mut self.generator {
             generator.generators.insert(0, added);
         }
+        self
+    }
+
+    /// Lets the base case check greater bounds while invariants are generated.
+    pub fn with_base_case_ahead(mut self) -> Self {
+        self.base.may_run_ahead = true;
         self
     }
 
@@ -161,34 +175,34 @@ impl KInduction {
     }
 
     fn search(&mut self, cx: &mut Cx) -> Result<Verdict, Stop> {
-        let mut k = self.base.bound().max(self.options.base.first);
         loop {
+            let k = self.k;
             if let Some(verdict) = self.base.violation(cx, k)? {
                 return Ok(verdict);
             }
             // For nonlinear programs, this is cheaper than the forward condition.
-            if self.step_case(cx, k, Method::Algebraic)? {
-                return Ok(Verdict::True);
-            }
-            if let Some(verdict) = self.base.completeness(cx)? {
+            if let Some(verdict) = self.step_case(cx, k, Method::Algebraic)? {
                 return Ok(verdict);
             }
-            if self.step_case(cx, k, Method::Solver)? {
-                return Ok(Verdict::True);
+            if let Some(verdict) = self.base.completeness(cx, k)? {
+                return Ok(verdict);
+            }
+            if let Some(verdict) = self.step_case(cx, k, Method::Solver)? {
+                return Ok(verdict);
             }
             match self.options.base.next(k) {
-                Some(next) => k = next,
-                None => return Ok(Verdict::Unknown(self.base.incomplete(k))),
+                Some(next) => self.k = next,
+                None => return Ok(Verdict::Unknown(self.base.bmc.incomplete(k))),
             }
         }
     }
 
-    /// Whether the step case holds for `k`, strengthening the invariants as needed, or whether the
-    /// search for invariants yields a proof.
-    fn step_case(&mut self, cx: &mut Cx, k: u32, method: Method) -> Result<bool, Stop> {
-        let Ok(generator) = &mut self.generator else { return Ok(false) };
-        if self.base.open().is_some() {
-            return Ok(false);
+    /// Tries the step case for `k`, strengthening the invariants as needed. The search for invariants
+    /// and the base case that runs beside it may give a verdict too.
+    fn step_case(&mut self, cx: &mut Cx, k: u32, method: Method) -> Result<Option<Verdict>, Stop> {
+        let Ok(generator) = &mut self.generator else { return Ok(None) };
+        if self.base.bmc.open().is_some() {
+            return Ok(None);
         }
         let mut begin = cx.elapsed();
         let segments = match method {
@@ -199,7 +213,7 @@ impl KInduction {
         system.extend(cx, segments)?;
         self.times.formula += cx.elapsed().saturating_sub(begin);
         if method == Method::Algebraic && !errors_contain(system, smt_algebra::has_product) {
-            return Ok(false);
+            return Ok(None);
         }
         let divides = method == Method::Solver && errors_contain(system, smt_algebra::has_quotient);
         loop {
@@ -222,15 +236,18 @@ impl KInduction {
             }
             if holds {
                 self.proved = Some(k);
-                return Ok(true);
+                return Ok(Some(Verdict::True));
             }
+
             let next = generator.generators.first();
             if method == Method::Algebraic && next.is_some_and(|next| next.uses_memory()) {
-                return Ok(false);
+                return Ok(None);
             }
-            begin = cx.elapsed();
-            let stronger = generator.strengthen(cx)?;
-            self.times.invariants += cx.elapsed().saturating_sub(begin);
+            let turns = strengthen_in_turns(cx, generator, &mut self.base, &mut self.times)?;
+            let stronger = match turns {
+                ControlFlow::Continue(stronger) => stronger,
+                ControlFlow::Break(verdict) => return Ok(Some(verdict)),
+            };
             if method == Method::Algebraic && !generator.context.has_memory() {
                 // Polynomial invariants for a polynomial property usually lead to a proof.
                 let convergence =
@@ -238,8 +255,36 @@ impl KInduction {
                 cx.report(&Progress::Convergence(convergence));
             }
             if !stronger || generator.has_proof() {
-                return Ok(generator.has_proof());
+                return Ok(generator.has_proof().then_some(Verdict::True));
             }
+        }
+    }
+}
+
+/// Lets the generators and the base case take turns. Continues with whether the invariants have
+/// become stronger, or breaks with a verdict of the base case.
+fn strengthen_in_turns(
+    cx: &mut Cx,
+    generator: &mut InvariantGenerator,
+    base: &mut BaseCase,
+    times: &mut Times,
+) -> Result<ControlFlow<Verdict, bool>, Stop> {
+    let takes_turns = base.may_run_ahead && !generator.generators.is_empty();
+    loop {
+        if takes_turns && let Some(verdict) = base.run_ahead(cx)? {
+            return Ok(ControlFlow::Break(verdict));
+        }
+        let begin = cx.elapsed();
+        let result = if takes_turns {
+            // The turns grow with the run, since a generator that is interrupted may have to start anew.
+            generator.strengthen(&mut cx.share(GENERATOR_STEPS.max(cx.steps())))
+        } else {
+            generator.strengthen(cx)
+        };
+        times.invariants += cx.elapsed().saturating_sub(begin);
+        match result {
+            Err(Stop::ShareUsed) if takes_turns => cx.check()?,
+            ended => return ended.map(ControlFlow::Continue),
         }
     }
 }
@@ -264,6 +309,7 @@ impl Engine for KInduction {
     fn statistics(&self) -> Statistics {
         let mut statistics = self
             .base
+            .bmc
             .statistics()
             .with("Time for induction formula creation", self.times.formula)
             .with("Time for induction check", self.times.check)
@@ -296,6 +342,6 @@ impl Engine for KInduction {
     }
 
     fn graph(&self) -> Option<&Arg> {
-        Engine::graph(&self.base)
+        Engine::graph(&self.base.bmc)
     }
 }

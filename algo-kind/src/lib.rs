@@ -26,6 +26,7 @@
 //! `k_induction` is the main loop and `step_case` the inductive step. The base case comes from
 //! [`algo_bmc`], the invariants from [`invgen`].
 
+mod base_case;
 mod k_induction;
 mod step_case;
 

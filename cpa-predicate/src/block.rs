@@ -12,12 +12,18 @@ use cfa::Program;
 use cfa::ids::NodeId;
 use cpa_core::Step;
 
+/// The length from which a block ends at the loops of the library too.
+const MAX_UNROLLED_LENGTH: u32 = 4_000;
+
 /// Selects where a block of adjustable-block encoding ends, that is, where an abstraction is
 /// computed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct BlockOptions {
     /// Abstract at loop heads.
     pub at_loops: bool,
+    /// Continue a block through a loop of the C library while constants decide its test, as in a
+    /// `memcpy` of a structure. Refinement would otherwise find such iterations one at a time.
+    pub through_library_loops: bool,
     /// Abstract after function calls and returns.
     pub at_functions: bool,
     /// Abstract at control-flow joins.
@@ -41,6 +47,7 @@ impl BlockOptions {
     /// blk^never: the whole program, unrolled up to some bound, is one block.
     pub const NEVER: BlockOptions = BlockOptions {
         at_loops: false,
+        through_library_loops: false,
         at_functions: false,
         at_joins: false,
         threshold: 0,
@@ -133,6 +140,16 @@ impl BlockOperator {
         let options = &self.options;
         let single =
             options.threshold == 1 && (options.from_threshold || options.loops_from_threshold);
-        !(options.at_loops || single || options.unrolled)
+        options.through_library_loops || !(options.at_loops || single || options.unrolled)
+    }
+
+    /// The branches of the loop at `head`, if a block of some `length` may continue through it.
+    pub(crate) fn passable_test(&self, head: NodeId, length: u32) -> Option<[Step; 2]> {
+        let node = self.program.node(head);
+        let &[first, second] = &node.leaving[..] else { return None };
+        let is_passable = self.options.through_library_loops
+            && length < MAX_UNROLLED_LENGTH
+            && !self.program.is_users(self.program.func(node.func).span);
+        is_passable.then_some([Step::Edge(first), Step::Edge(second)])
     }
 }

@@ -225,6 +225,16 @@ impl PredicateCpa {
         state
     }
 
+    /// Whether the block of `state` goes on at the loop `head`, because constants decide its test.
+    fn passes_loop(&self, state: &PredicateState, head: NodeId) -> Result<bool, Stop> {
+        for branch in self.operator.passable_test(head, state.length).into_iter().flatten() {
+            if state.follow(&mut self.manager.borrow_mut(), branch)?.pc == Terms::fls() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
     /// Whether the satisfiability of the path is due to be checked.
     fn check_is_due(&self, state: &PredicateState, step: Step) -> bool {
         self.options.sat_check > 0
@@ -352,6 +362,9 @@ impl Cpa for PredicateCpa {
                 precision.clone(),
             ));
         };
+        if end == BlockEnd::LoopHead && self.bam.is_none() && self.passes_loop(state, at.node)? {
+            return Ok(Adjusted::Unchanged);
+        }
         let start = cx.elapsed();
         let (formula, tracked) = {
             let manager = &mut *self.manager.borrow_mut();

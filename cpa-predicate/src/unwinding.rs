@@ -19,7 +19,7 @@ use crate::manager::limits;
 
 /// The search for longer counterexamples by loop unwinding gets `1 / SHARE` of the time of the
 /// analysis.
-const SHARE: u32 = 3;
+const SHARE: u32 = 8;
 /// The most statements of an unwound path.
 const MAX_STATEMENTS: usize = 50_000;
 /// The initial step limit of a query about an unwound path. The limit doubles whenever it does not

@@ -12,6 +12,8 @@ pub(crate) enum Fragment {
     Linear,
     /// Also products of variables, quotients and remainders.
     Nonlinear,
+    /// Also the floating-point operations that have circuits.
+    Floats,
     /// All terms.
     Full,
 }
@@ -49,8 +51,10 @@ fn of_operator(terms: &Terms, t: TermId) -> Fragment {
         Sort::Int => false,
     };
     match *terms.get(t) {
-        _ if !fits || terms.has_float(t) => Fragment::Full,
+        _ if !fits => Fragment::Full,
+        Term::FpUn(op, _) if !crate::floats::is_supported(op) => Fragment::Full,
         Term::Eq(a, _) if matches!(terms.sort(a), Sort::Array { .. }) => Fragment::Full,
+        _ if terms.has_float(t) => Fragment::Floats,
         _ if smt_algebra::is_expensive(terms, t) => Fragment::Nonlinear,
         _ => Fragment::Linear,
     }

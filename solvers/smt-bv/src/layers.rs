@@ -9,6 +9,7 @@ use smt_z3::{Z3Config, Z3Solver};
 use steps::Steps;
 
 use crate::fragment::{Fragment, Fragments};
+use crate::guessing::guess_model;
 use crate::instance::{Decision, Effort, Instances, Values};
 use crate::translate::Sums;
 
@@ -57,9 +58,14 @@ impl LayeredSolver {
         limits: &Limits,
     ) -> Option<Decision> {
         let few = Effort { conflicts: Some(FEW_CONFLICTS), stop: Rc::new(limits.stop_condition()) };
-        let is_nonlinear = fragment == Fragment::Nonlinear;
-        let cheap = is_nonlinear.then(|| self.nonlinear(terms, formulas, &few, limits)).flatten();
-        let cheap = cheap.or_else(|| self.linear(terms, formulas, &few, limits));
+        let cheap = match fragment {
+            Fragment::Linear => self.linear(terms, formulas, &few, limits),
+            Fragment::Nonlinear => self
+                .nonlinear(terms, formulas, &few, limits)
+                .or_else(|| self.linear(terms, formulas, &few, limits)),
+            Fragment::Floats => guess_model(terms, formulas).map(Decision::Sat),
+            Fragment::Full => unreachable!("Z3 decides such formulas"),
+        };
         cheap.or_else(|| self.blast(terms, formulas, u64::BITS, &Effort { conflicts: None, ..few }))
     }
 

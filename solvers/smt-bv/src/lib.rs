@@ -11,10 +11,12 @@
 //! | products as variables | nonlinear formulas | unsatisfiability |
 //! | polynomial rewriting | nonlinear formulas | unsatisfiability |
 //! | narrow variables (Bryant et al., 2007) | nonlinear formulas | satisfiability |
-//! | bit-blasting with few conflicts | all | both |
+//! | guessed values | floating point | satisfiability |
+//! | bit-blasting with few conflicts | formulas without floating point | both |
 //! | linear integer arithmetic | formulas without products | both |
 //!
-//! Formulas with integers, floating point, words above 64 bits or equations between arrays go to Z3.
+//!  Formulas with integers, square roots, rounding to integral
+//! values, words above 64 bits or equations between arrays go to Z3.
 //!
 //! ```
 //! use smt::solver::{Limits, Solver};
@@ -33,10 +35,13 @@
 //! | Module | Contents |
 //! |---|---|
 //! | `layers`, `fragment` | the order of the layers; which of them apply to a formula |
+//! | `guessing` | models of floating-point formulas without a solver |
 //! | `instance` | incremental SAT instances, and array lemmas on demand |
-//! | `translate` | terms to the words of `sat-circuit` |
+//! | `translate`, `floats` | terms to the words of `sat-circuit` |
 
+mod floats;
 mod fragment;
+mod guessing;
 mod instance;
 mod layers;
 mod translate;

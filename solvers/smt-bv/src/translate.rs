@@ -6,6 +6,8 @@ use rustc_hash::FxHashMap;
 use sat_circuit::{Circuit, Op, Word};
 use smt::{BvBin, BvCmp, BvUn, Sort, Term, TermId, Terms};
 
+use crate::floats::Floats;
+
 /// A constant factor with this many ones needs a deep multiplier.
 const DENSE_BITS: u32 = 6;
 
@@ -74,7 +76,7 @@ impl Translator {
         Self { circuit, variables, cells, input_bits, sums, words, reads }
     }
 
-    /// The word of a term of [`Fragment::Nonlinear`](crate::fragment::Fragment::Nonlinear).
+    /// The word of a term of [`Fragment::Floats`](crate::fragment::Fragment::Floats).
     pub(crate) fn word(&mut self, terms: &Terms, root: TermId) -> Word {
         if let Some(&word) = self.words.get(&root) {
             return word;
@@ -153,6 +155,9 @@ impl Translator {
             Term::Zext { width, arg } => circuit.resize(of(arg), *width, false),
             Term::Sext { width, arg } => circuit.resize(of(arg), *width, true),
             Term::Concat(high, low) => circuit.join(of(high), of(low)),
+            Term::FpUn(op, a) => Floats { circuit }.unary(*op, of(a)),
+            Term::FpBin(op, a, b) => Floats { circuit }.binary(*op, of(a), of(b)),
+            Term::FpCmp(op, a, b) => Floats { circuit }.compare(*op, of(a), of(b)),
             Term::Select(array, index) => self.read(terms, *array, self.words[index]),
             Term::ConstArray { .. } | Term::Store { .. } => unreachable!("arrays have no word"),
             Term::Int(_)
@@ -161,10 +166,7 @@ impl Translator {
             | Term::IntMul(..)
             | Term::IntDiv(..)
             | Term::IntMod(..)
-            | Term::IntLe(..)
-            | Term::FpUn(..)
-            | Term::FpBin(..)
-            | Term::FpCmp(..) => unreachable!("the caller has checked the fragment"),
+            | Term::IntLe(..) => unreachable!("the caller has checked the fragment"),
         }
     }
 

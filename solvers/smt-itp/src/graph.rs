@@ -181,12 +181,14 @@ impl<'q> Path<'q> {
     /// Prepares a query.
     pub(crate) fn new(terms: &mut Terms, query: &'q PathQuery) -> Self {
         let graphs: Vec<Graph> = query.blocks.iter().map(|dag| Graph::new(terms, dag)).collect();
-        let formulas = query
-            .blocks
-            .iter()
-            .zip(&graphs)
-            .map(|(dag, graph)| extend(terms, dag, graph, PathFormula::empty(), &mut Vec::new()))
-            .collect();
+        // The iterations of a loop are mostly the same block.
+        let (mut known, mut formulas) = (rustc_hash::FxHashMap::default(), Vec::new());
+        for (dag, graph) in query.blocks.iter().zip(&graphs) {
+            let formula = known.entry(dag).or_insert_with(|| {
+                extend(terms, dag, graph, PathFormula::empty(), &mut Vec::new())
+            });
+            formulas.push(formula.clone());
+        }
         let mut path = Path { query, graphs, formulas, memory: Vec::new() };
         let is_memory = |stmt| matches!(stmt, Stmt::Assign(_, value) if matches!(terms.sort(value), Sort::Array { .. }));
         path.memory =

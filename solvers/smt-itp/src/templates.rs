@@ -35,7 +35,7 @@ pub(crate) fn invariant_candidates(task: &mut Task<'_>, transitions: &[Transitio
     for cut in 0..task.path.len() - 1 {
         live.entry(task.location(cut)).or_default().extend(liveness.at_entry(cut + 1));
     }
-    let pool = pool(task, &everything);
+    let (pool, increments) = (pool(task, &everything), increments(task));
     let (mut samples, terms) = (sample(task, transitions), &mut *task.terms);
     let at_location = |(location, live): (u32, BTreeSet<SymId>)| {
         let states = samples.remove(&location).unwrap_or_default();
@@ -48,6 +48,8 @@ pub(crate) fn invariant_candidates(task: &mut Task<'_>, transitions: &[Transitio
             for &variable in &variables {
                 found.extend(congruences_and_bounds(terms, variable, &states));
             }
+            let growing = increments.iter().filter(|it| live.contains(&it.variable)).collect_vec();
+            found.extend(growth_bounds(terms, &growing, &pool));
             let is_loop = |it: &&Transition| it.from == Some(location) && it.to == it.from;
             for transition in transitions.iter().filter(is_loop) {
                 found.extend(counter_relations(terms, transition, &variables));
@@ -139,6 +141,48 @@ fn counter_relations(terms: &mut Terms, body: &Transition, variables: &[SymId]) 
                     facts.extend([terms.bv_cmp(op, sum, bound), terms.bv_cmp(op, bound, sum)]);
                 }
             }
+        }
+    }
+    facts
+}
+
+/// A statement `variable += step`, with a constant step.
+#[derive(Clone, PartialEq, Eq, Hash)]
+struct Increment {
+    variable: SymId,
+    step: TermId,
+}
+
+fn increments(task: &Task<'_>) -> Vec<Increment> {
+    let terms = &*task.terms;
+    let of_statement = |(_, _, stmt)| {
+        let Stmt::Assign(variable, value) = stmt else { return None };
+        let Term::BvBin(BvBin::Add, old, step) = *terms.get(value) else { return None };
+        (terms.as_var(old)?.0 == variable && terms.as_bv(step).is_some())
+            .then_some(Increment { variable, step })
+    };
+    task.path.edges().filter_map(of_statement).unique().collect()
+}
+
+/// Bounds such as `x <= 100 + 2 * i`, if `pool` has `x <= 100`, `x` grows by 2 and `i` by 1. They show
+/// that a variable which grows only in some iterations does not wrap around.
+fn growth_bounds(terms: &mut Terms, increments: &[&Increment], pool: &[TermId]) -> Vec<TermId> {
+    let mut facts = Vec::new();
+    for (growing, counter) in increments.iter().cartesian_product(increments) {
+        let [x, i] = [growing, counter].map(|it| terms.var(it.variable, 0));
+        if x == i || terms.sort(x) != terms.sort(i) || terms.as_bv(counter.step) != Some(1) {
+            continue;
+        }
+        let upper_bound = |&fact: &TermId| match *terms.get(fact) {
+            Term::BvCmp(op, left, bound) if left == x => {
+                Some((terms.as_value(bound)?.as_signed()?, op, bound))
+            }
+            _ => None,
+        };
+        if let Some((_, op, bound)) = pool.iter().filter_map(upper_bound).max() {
+            let growth = terms.bv_bin(BvBin::Mul, i, growing.step);
+            let limit = terms.bv_bin(BvBin::Add, growth, bound);
+            facts.push(terms.bv_cmp(op, x, limit));
         }
     }
     facts

@@ -202,6 +202,9 @@ options! {
     /// Abstract at control-flow joins.
     "cpa.predicate.blk.alwaysAtJoin" in PredicateBlocks,
     blk_at_join: bool = "false";
+    /// Whether a block continues through a loop of the C library while constants decide its test.
+    "cpa.predicate.blk.throughLibraryLoops" in PredicateBlocks,
+    through_library_loops: bool = "false";
     /// How states inside a block are merged. Cartesian abstraction in depth-first order merges none.
     "cpa.predicate.merge" in PredicatesWithoutBam,
     predicate_merge: PredicateMerge = "ABE";
@@ -297,6 +300,9 @@ options! {
     /// lacks a value, or at the entry of the program. BAM requires PIVOT.
     "cpa.value.refinement.restartStrategy" in Domain("value"),
     value_restart: cpa_value::Restart = "PIVOT";
+    /// Whether CEGAR searches on for a violation after a path that it can neither confirm nor exclude.
+    "counterexample.continueAfterInfeasibleError" in Domain("value"),
+    continues_after_infeasible: bool = "false";
     /// The initial unrolling bound, for iterations per loop entry and for recursion depth.
     "cpa.loopbound.maxLoopIterations" in Unrolling,
     max_iterations: u32 = "1";
@@ -313,6 +319,9 @@ options! {
     /// The auxiliary invariants of k-induction: none, data-flow analysis, or also Houdini.
     "bmc.invariantGenerationStrategy" in KInduction,
     invariant_strategy: invgen::Strategy = "INDUCTION";
+    /// Whether the base case of k-induction checks greater bounds while invariants are generated.
+    "bmc.baseCaseRunsAhead" in KInduction,
+    base_case_runs_ahead: bool = "false";
     /// A numerical preset that proposes candidate invariants to k-induction.
     "invariantGeneration.config" in KInduction,
     invariant_config: Option<String> = "none";

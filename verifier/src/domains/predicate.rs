@@ -92,6 +92,7 @@ fn block_operator(Task { program, targets, config, .. }: &Task) -> BlockOperator
         return BlockOperator::new(BlockOptions::BORDERS, program.clone()).with_borders(borders);
     }
     let block = BlockOptions {
+        through_library_loops: config.through_library_loops,
         at_loops: config.blk_at_loops,
         at_functions: config.blk_at_functions,
         at_joins: config.blk_at_join,

@@ -108,6 +108,9 @@ impl CegarAnalysis {
         }
         let exploration = Exploration::new(waitlist(&task.config), remerge);
         let mut cegar = Cegar::new(composite, exploration, refiner);
+        if task.config.continues_after_infeasible {
+            cegar = cegar.continuing_after_obstacles();
+        }
         if let Some(covering) = assembly.forced_covering {
             cegar = cegar.with_forced_covering(covering);
         }

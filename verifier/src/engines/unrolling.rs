@@ -54,6 +54,9 @@ pub fn k_induction(task: &Task) -> Result<KInduction, Error> {
         require(task.config.uses_only("octagon"), "invariantGeneration.config must be numerical")?;
         engine = engine.with_generator(Box::new(NumericalCandidates(task)));
     }
+    if task.config.base_case_runs_ahead {
+        engine = engine.with_base_case_ahead();
+    }
     if let Some(core) = &task.spare_core {
         engine = engine.with_spare_core(core.clone());
     }
