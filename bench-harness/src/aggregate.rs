@@ -6,7 +6,7 @@ use itertools::Itertools;
 
 use crate::answer::Cause;
 use crate::matrix::{Matrix, Metric, VerdictFilter};
-use crate::result::Status;
+use crate::result::{Record, Status};
 use crate::summary::Counts;
 
 /// A function from a column of results to a number.
@@ -14,6 +14,8 @@ use crate::summary::Counts;
 pub(crate) enum Aggregate {
     Count(fn(&Counts) -> usize),
     UniquelySolved,
+    /// The number of results for which [`is_false_alarm`] holds.
+    FalseAlarms,
     /// The number of results that are unknown for this cause.
     Cause(Cause),
     /// Reduces a metric over the selected correct results, or over all results if `None`.
@@ -28,6 +30,16 @@ pub(crate) fn sum(values: &[f64]) -> f64 {
 
 pub(crate) fn mean(values: &[f64]) -> f64 {
     sum(values) / values.len() as f64
+}
+
+/// Whether a verifier that does not replay its counterexamples would report a violation of a safe
+/// program. As in Stieglmaier (2014), a path that the configured counterexample check refutes is no
+/// alarm. `cpa-verify` has no separate cause for that, so its message tells.
+fn is_false_alarm(record: &Record) -> bool {
+    let is_spurious = matches!(record.cause, Some(Cause::Imprecise | Cause::Unconfirmed));
+    let is_refuted = record.reason.as_ref().is_some_and(|reason| reason.contains("' refutes "));
+    record.expected.as_deref() == Some("true")
+        && (record.status == Status::Wrong || (is_spurious && !is_refuted))
 }
 
 impl Aggregate {
@@ -46,6 +58,7 @@ impl Aggregate {
             "oom" => Self::Count(|c| c.of(Status::Memory)),
             "other" => Self::Count(Counts::other),
             "solved_by_only_one" => Self::UniquelySolved,
+            "false_alarms" => Self::FalseAlarms,
             "cpu_per_wall" => Self::CpuPerWall,
             _ => {
                 let (function, rest) = name.split_once(' ').unwrap_or_default();
@@ -79,6 +92,9 @@ impl Aggregate {
         match self {
             Self::Count(get) => Some(get(&matrix.counts(column)) as f64),
             Self::UniquelySolved => Some(matrix.uniquely_solved(column) as f64),
+            Self::FalseAlarms => {
+                Some(matrix.records(column).filter(|r| is_false_alarm(r)).count() as f64)
+            }
             Self::Cause(cause) => {
                 Some(matrix.records(column).filter(|r| r.cause == Some(*cause)).count() as f64)
             }

@@ -184,6 +184,12 @@ impl Matrix {
         columns.filter_map(point).sorted_by(|a, b| a.0.total_cmp(&b.0)).collect()
     }
 
+    /// The columns of the configuration or sweep with this name.
+    pub(crate) fn named(&self, name: &str) -> Vec<usize> {
+        let series = self.series(name).into_iter().map(|(_, column)| column);
+        series.chain(self.column(name)).unique().collect()
+    }
+
     /// The records of a column.
     pub(crate) fn records(&self, column: usize) -> impl Iterator<Item = &Record> {
         self.rows.iter().filter_map(move |row| row.cells[column].as_ref())

@@ -2,6 +2,7 @@
 //! Machine-independent claims about results, such as rankings, growth rates and equivalences.
 
 mod margin;
+mod needs;
 
 use std::iter::once;
 
@@ -16,6 +17,7 @@ use crate::result::{Record, Status};
 use crate::task::is_selected;
 use crate::units::{show_number, significant};
 use margin::{MIN_TASKS, Quantity, Sides, Tally};
+use needs::Needs;
 
 /// A statement from a publication, with executable checks.
 #[derive(Clone, Debug, Deserialize)]
@@ -28,6 +30,9 @@ pub struct Claim {
     /// The figures of the publication that support the claim.
     #[serde(default)]
     pub published: String,
+    /// The limit and the number of tasks below which the checks do not settle the claim.
+    #[serde(default)]
+    needs: Needs,
     /// The checks, all of which must hold.
     pub check: Vec<Check>,
 }
@@ -67,8 +72,10 @@ enum Predicate {
     NothingWrong { columns: Option<Vec<String>> },
     /// The configuration solves all tasks.
     SolvesAll { column: String },
-    /// Each configuration other than `column` leaves a task unsolved.
-    OthersDoNotSolveAll { column: String },
+    /// Each configuration of the sweep leaves a task unsolved.
+    NoneSolvesAll { series: String },
+    /// The aggregate is no greater in the first column than in the second. A tie holds.
+    AtMost { what: String, columns: [String; 2] },
     /// The aggregate is increasing along the columns.
     Order { what: String, columns: Vec<String> },
     /// The column maximises the aggregate, among all columns or the named ones.
@@ -92,6 +99,9 @@ enum Predicate {
         columns: [String; 2],
         #[serde(default)]
         what: Vec<String>,
+        /// The claim is about these very programs, so that any number of them suffices.
+        #[serde(default)]
+        example: bool,
     },
     /// The ratio of an aggregate in two columns is in the interval.
     Ratio { what: String, columns: [String; 2], from: Option<f64>, to: Option<f64> },
@@ -102,8 +112,9 @@ enum Predicate {
     /// Every selected task has the result `is` in the configuration `column`.
     Result { column: String, is: Expectation },
     /// At least `at_least` tasks are unsolved in the first column but solved in another, within
-    /// `within_s` CPU seconds if that is given.
-    Gains { columns: Vec<String>, at_least: usize, within_s: Option<f64> },
+    /// `within_s` CPU seconds if that is given. With `speedup`, a task also counts if the first
+    /// column needs at least that multiple of the other's CPU time.
+    Gains { columns: Vec<String>, at_least: usize, within_s: Option<f64>, speedup: Option<f64> },
     /// The first pair of columns gains more tasks than any other pair. A pair gains a task if its
     /// second column solves the task and its first does not.
     GainsMost { pairs: Vec<[String; 2]> },
@@ -162,10 +173,12 @@ impl Claim {
     /// Evaluates each check; the claim has the worst of their outcomes. `unavailable` are
     /// configurations that could not run, and why.
     pub(crate) fn check(&self, matrix: &Matrix, unavailable: &[(String, String)]) -> Vec<Finding> {
+        let unmet = self.needs.unmet(matrix, self.columns());
         let evaluate = |check: &Check| {
             let (outcome, observed) = check
                 .outcome(matrix, unavailable)
                 .unwrap_or_else(|why| (Outcome::NotMeasured, why.to_string()));
+            let outcome = if unmet.is_empty() { outcome } else { Outcome::Inconclusive };
             let explanation = check.explanation.clone().filter(|_| outcome != Outcome::Holds);
             Finding { outcome, observed: check.scope(matrix) + &observed, explanation }
         };
@@ -182,6 +195,7 @@ impl Claim {
         for check in &self.check {
             let names = match &check.kind {
                 Predicate::Order { what, .. }
+                | Predicate::AtMost { what, .. }
                 | Predicate::Greatest { what, .. }
                 | Predicate::Trend { what, .. }
                 | Predicate::Ratio { what, .. }
@@ -223,8 +237,7 @@ impl Check {
             matrix.rows.retain(|row| row.expected.as_ref().is_some_and(|e| e.starts_with(&text)));
         }
         for name in self.kind.columns() {
-            let series = matrix.series(name).into_iter().map(|(_, column)| column);
-            for column in series.chain(matrix.column(name)).collect_vec() {
+            for column in matrix.named(name) {
                 let usable = |record: &Record| !self.common || record.is_solved();
                 matrix.rows.retain(|row| row.cells[column].as_ref().is_some_and(usable));
             }
@@ -247,12 +260,12 @@ impl Predicate {
             Predicate::Greatest { column, among, .. } => {
                 among.iter().flatten().chain([column]).collect()
             }
-            Predicate::Same { columns, .. } | Predicate::Ratio { columns, .. } => {
-                columns.iter().collect()
-            }
+            Predicate::Same { columns, .. }
+            | Predicate::AtMost { columns, .. }
+            | Predicate::Ratio { columns, .. } => columns.iter().collect(),
             Predicate::GainsMost { pairs } => pairs.iter().flatten().collect(),
             Predicate::SolvesAll { column }
-            | Predicate::OthersDoNotSolveAll { column }
+            | Predicate::NoneSolvesAll { series: column }
             | Predicate::Trend { series: column, .. }
             | Predicate::Growth { column, .. }
             | Predicate::Exceeds { column, .. }
@@ -275,19 +288,8 @@ impl Predicate {
                     format!("{name} leaves {unsolved} of {tasks} unsolved{names}"),
                 ))
             }
-            Predicate::OthersDoNotSolveAll { column } => {
-                let column = view.column(column)?;
-                let others = (0..matrix.columns.len()).filter(|&other| {
-                    other != column
-                        && matrix.records(other).next().is_some()
-                        && matrix.records(other).all(Record::is_solved)
-                });
-                let (count, names) = list(others.map(|other| &matrix.columns[other].label));
-                Ok((
-                    Outcome::exactly(count == 0),
-                    format!("{count} others solve all their tasks{names}"),
-                ))
-            }
+            Predicate::NoneSolvesAll { series } => view.none_solves_all(series),
+            Predicate::AtMost { what, columns } => view.at_most(what, columns),
             Predicate::Order { what, columns } => {
                 let (_, seen) = view.values(what, columns)?;
                 let steps = columns.iter().tuple_windows().map(|(a, b)| view.less(what, a, b));
@@ -304,7 +306,7 @@ impl Predicate {
             Predicate::Growth { what, column, from, to, linear } => {
                 view.growth(what, column, (*from, *to), *linear)
             }
-            Predicate::Same { columns, what } => view.same(columns, what),
+            Predicate::Same { columns, what, example } => view.same(columns, what, *example),
             Predicate::Ratio { what, columns, from, to } => view.ratio(what, columns, (*from, *to)),
             Predicate::Exceeds { column, what, than } => view.exceeds(column, what, than),
             Predicate::Value { what, column, from, to } => {
@@ -315,12 +317,14 @@ impl Predicate {
                 ))
             }
             Predicate::Result { column, is } => view.result(column, *is),
-            Predicate::Gains { columns, at_least, within_s } => {
-                let (count, names) = view.gains(columns, *within_s)?;
+            Predicate::Gains { columns, at_least, within_s, speedup } => {
+                let (count, names) = view.gains(columns, *within_s, *speedup)?;
                 let (first, others) = (&columns[0], columns[1..].join(" or "));
+                let slower =
+                    speedup.map_or(String::new(), |n| format!(" in under {n} times as long"));
                 Ok((
                     Outcome::exactly(count >= *at_least),
-                    format!("{count} solved by {others}, not by {first}{names}"),
+                    format!("{count} solved by {others}, not by {first}{slower}{names}"),
                 ))
             }
             Predicate::GainsMost { pairs } => view.gains_most(pairs),
@@ -425,6 +429,25 @@ impl View<'_> {
         ))
     }
 
+    fn none_solves_all(&self, series: &str) -> Observation {
+        let sweep = self.matrix.series(series);
+        ensure!(!sweep.is_empty() && !self.matrix.rows.is_empty(), "{series}: no results");
+        let complete =
+            sweep.iter().filter(|(_, column)| self.records(*column).all(Record::is_solved));
+        let (count, names) = list(complete.map(|(_, column)| &self.matrix.columns[*column].label));
+        let seen = format!("{count} of {} values of {series} solve all tasks{names}", sweep.len());
+        Ok((Outcome::exactly(count == 0), seen))
+    }
+
+    fn at_most(&self, what: &str, columns: &[String; 2]) -> Observation {
+        let (values, seen) = self.values(what, columns)?;
+        let mut tally = self.less(what, &columns[0], &columns[1])?;
+        if values[0] <= values[1] && self.matrix.rows.len() >= MIN_TASKS {
+            tally.outcome = Outcome::Holds;
+        }
+        Ok(conclude(&[tally], &seen))
+    }
+
     fn trend(&self, what: &str, series: &str, up: bool) -> Observation {
         let columns = self.matrix.series(series);
         if columns.len() < 3 {
@@ -492,7 +515,7 @@ impl View<'_> {
         Ok(pairs)
     }
 
-    fn same(&self, columns: &[String; 2], what: &[String]) -> Observation {
+    fn same(&self, columns: &[String; 2], what: &[String], example: bool) -> Observation {
         let pairs = self.both(columns)?;
         for label in what {
             let metric = Metric::from(label);
@@ -506,7 +529,11 @@ impl View<'_> {
                 return Ok((Outcome::Fails, format!("{label} on {}: {x} and {y}", a.task)));
             }
         }
-        let outcome = if pairs.len() < MIN_TASKS { Outcome::Inconclusive } else { Outcome::Holds };
+        let outcome = if !example && pairs.len() < MIN_TASKS {
+            Outcome::Inconclusive
+        } else {
+            Outcome::Holds
+        };
         Ok((outcome, format!("{} agree on {} tasks", columns.join(" and "), pairs.len())))
     }
 
@@ -561,7 +588,8 @@ impl View<'_> {
     }
 
     fn gains_most(&self, pairs: &[[String; 2]]) -> Observation {
-        let gain = |view: &View, pair: &[String; 2]| Ok::<_, Error>(view.gains(pair, None)?.0);
+        let gain =
+            |view: &View, pair: &[String; 2]| Ok::<_, Error>(view.gains(pair, None, None)?.0);
         let gains: Vec<_> = pairs.iter().map(|pair| gain(self, pair)).try_collect()?;
         ensure!(gains.iter().any(|&count| count > 0), "nothing is gained");
         let seen = pairs.iter().zip(&gains).map(|([_, name], count)| format!("{name} {count}"));
@@ -589,15 +617,24 @@ impl View<'_> {
         Ok((Outcome::exactly(self.records(index).all(matches)), seen))
     }
 
-    /// Finds the tasks that the first column does not solve but another does, within `within_s` CPU
-    /// seconds if that is given. Returns their number and some of their names, like [`list`].
-    fn gains(&self, columns: &[String], within_s: Option<f64>) -> Result<(usize, String)> {
+    /// Finds the tasks that count for [`Predicate::Gains`]. Returns their number and some of their
+    /// names, like [`list`].
+    fn gains(
+        &self,
+        columns: &[String],
+        within_s: Option<f64>,
+        speedup: Option<f64>,
+    ) -> Result<(usize, String)> {
         let columns: Vec<_> = columns.iter().map(|name| self.column(name)).try_collect()?;
         let (&first, others) = columns.split_first().context("no configuration is named")?;
         let gained = self.matrix.rows.iter().filter(|row| {
             let solved = |column: usize| row.cells[column].as_ref().filter(|r| r.is_solved());
             let mut solutions = others.iter().filter_map(|&column| solved(column));
-            solved(first).is_none() && solutions.any(|r| within_s.is_none_or(|s| r.cpu_s <= s))
+            let is_better = |other: &Record| match solved(first) {
+                None => true,
+                Some(own) => speedup.is_some_and(|factor| own.cpu_s >= factor * other.cpu_s),
+            };
+            solutions.any(|r| is_better(r) && within_s.is_none_or(|s| r.cpu_s <= s))
         });
         Ok(list(gained.map(|row| &row.task)))
     }
@@ -606,7 +643,10 @@ impl View<'_> {
 /// Whether the named aggregate counts tasks or measures them.
 fn quantity(what: &str) -> Result<Quantity> {
     Ok(match Aggregate::parse(what)? {
-        Aggregate::Count(_) | Aggregate::UniquelySolved | Aggregate::Cause(_) => Quantity::Count,
+        Aggregate::Count(_)
+        | Aggregate::UniquelySolved
+        | Aggregate::FalseAlarms
+        | Aggregate::Cause(_) => Quantity::Count,
         Aggregate::Reduce(..) | Aggregate::CpuPerWall => Quantity::Measurement,
     })
 }

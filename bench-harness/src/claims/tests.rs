@@ -64,7 +64,12 @@ fn two_configurations() {
     assert_eq!(check("kind = 'solves-all'\ncolumn = 'b'"), "fails");
     assert_eq!(check("kind = 'solves-all'\ncolumn = 'b'\nselect = ['t_1', 't_2']"), "holds");
     assert_eq!(check("kind = 'solves-all'\ncolumn = 'missing'"), "unmeasured");
-    assert_eq!(check("kind = 'others-do-not-solve-all'\ncolumn = 'a'"), "holds");
+    assert_eq!(check("kind = 'at-most'\nwhat = 'tasks'\ncolumns = ['a', 'b']"), "holds");
+    let at_most = "kind = 'at-most'\nwhat = 'correct'\ncolumns = ['a', 'b']";
+    assert_eq!([check(at_most), outcome(&few, at_most)], ["fails", "inconclusive"]);
+    let faster = "kind = 'gains'\ncolumns = ['a', 'b']\nat_least = 1\nspeedup =";
+    assert_eq!([1.5, 2.0].map(|factor| check(&format!("{faster} {factor}"))), ["holds", "fails"]);
+    assert_eq!(outcome(&few, "kind = 'same'\ncolumns = ['a', 'b']\nexample = true"), "holds");
     assert_eq!(check("kind = 'order'\nwhat = 'correct'\ncolumns = ['b', 'a']"), "holds");
     assert_eq!(check("kind = 'order'\nwhat = 'correct'\ncolumns = ['a', 'b']"), "fails");
     assert_eq!(check("kind = 'greatest'\nwhat = 'proofs'\ncolumn = 'a'"), "holds");
@@ -165,6 +170,10 @@ fn trends() {
     assert_eq!(outcome(&series([false, true, true, false]), up), "inconclusive");
     assert_eq!(outcome(&series([false; 4]), up), "unmeasured");
     assert_eq!(outcome(&matrix(vec![]), up), "unmeasured");
+    let none = "kind = 'none-solves-all'\nseries = 'a'";
+    assert_eq!(outcome(&series([false; 4]), none), "holds");
+    assert_eq!(outcome(&series([false, false, true, false]), none), "fails");
+    assert_eq!(outcome(&matrix(vec![]), none), "unmeasured");
     assert_eq!(kendall(&[(1.0, 1.0), (2.0, 3.0), (3.0, 2.0)]), 1.0 / 3.0);
 }
 
@@ -172,4 +181,20 @@ fn trends() {
 fn numbers_in_names() {
     let numbers = ["locks/test_locks_14-2", "ssh/s3_srvr_6.cil-1", "a/none", "a/12"].map(number_in);
     assert_eq!(numbers, [Some(14.0), Some(6.0), None, Some(12.0)]);
+}
+
+#[test]
+fn a_false_alarm_is_an_unrefuted_path_in_a_safe_program() {
+    let count = |expected: &str, reason: &str| {
+        let run = Record {
+            cause: Some(crate::answer::Cause::Imprecise),
+            reason: Some(reason.into()),
+            expected: Some(expected.into()),
+            ..record("a", "a/t", false, 1.0, 1.0)
+        };
+        Aggregate::FalseAlarms.of(&matrix(vec![run]), 0).unwrap()
+    };
+    assert_eq!(count("true", "refinement makes no progress"), 1.0);
+    assert_eq!(count("false", "refinement makes no progress"), 0.0);
+    assert_eq!(count("true", "'octagon' refutes the path to t.c:3"), 0.0);
 }
