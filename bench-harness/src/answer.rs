@@ -64,6 +64,11 @@ pub enum Cause {
 }
 
 impl Cause {
+    /// The spelling in result files.
+    pub(crate) fn name(self) -> String {
+        serde_json::json!(self).as_str().unwrap_or_default().to_owned()
+    }
+
     /// The cause with this spelling in result files, such as `time-limit`.
     pub(crate) fn from_name(name: &str) -> Option<Cause> {
         serde_json::from_value(name.into()).ok()

@@ -5,6 +5,7 @@
 use std::path::Path;
 
 use anyhow::{Context, Result};
+use indexmap::IndexMap;
 use itertools::Itertools;
 use serde::Deserialize;
 
@@ -42,90 +43,128 @@ pub struct TableSpec {
     pub notes: String,
 }
 
-/// The rows of a published table: each row's name, and its cells in the columns that were also run
-/// here.
-type Cells = Vec<(String, Vec<String>)>;
+/// Stands for a result of ours that was not measured.
+const NOT_RUN: &str = "n/a";
+
+/// The columns and rows that a table must have, with the published cells if there are any.
+struct Layout {
+    /// Whether the rows are tasks rather than aggregates.
+    by_task: bool,
+    labels: Vec<String>,
+    rows: IndexMap<String, Vec<String>>,
+}
 
 impl TableSpec {
-    /// The table, with cells `ours | published` where there is a published value. It has the
-    /// configurations that ran and the tasks that all of them ran; `None` if there are none. Fails
-    /// if the CSV file is unreadable or malformed, or an aggregate is unknown.
-    pub(crate) fn render(&self, folder: &Path, matrix: &Matrix) -> Result<Option<Grid>> {
-        let mut matrix = matrix.clone();
-        let (by_task, published) = match &self.published {
-            Some(file) => files::parse(&folder.join(file), |text| read(text, &mut matrix))?,
-            None => {
-                let ran = |name: &&String| {
-                    matrix.column(name).is_some() || !matrix.series(name).is_empty()
-                };
-                if !self.columns.is_empty() {
-                    let names = self.columns.iter().filter(ran).cloned().collect_vec();
-                    matrix.select_columns(&names)?;
-                }
-                (self.rows.is_empty(), self.rows.iter().map(|r| (r.clone(), Vec::new())).collect())
-            }
-        };
-        matrix.rows.retain(|row| {
-            is_selected(&row.task, &self.select) && row.cells.iter().all(Option::is_some)
-        });
-        if matrix.rows.is_empty() || matrix.columns.is_empty() {
-            return Ok(None);
-        }
-        if by_task { Ok(self.tasks(&published, &matrix)) } else { aggregates(&published, &matrix) }
-            .map(Some)
+    /// The caption in Markdown, which says so if there is nothing to compare with.
+    pub(crate) fn caption(&self) -> String {
+        let alone = if self.published.is_some() { "" } else { " Our figures only." };
+        format!("**{}.**{alone} {}", self.title, self.notes.trim()).trim_end().to_owned()
     }
 
-    fn tasks(&self, published: &Cells, matrix: &Matrix) -> Grid {
-        let mut grid = Grid::new(row("task", matrix.labels()));
-        let theirs = |task: &str| published.iter().find(|(name, _)| name == task).map(|r| &r.1[..]);
-        for task in &matrix.rows {
-            let ours = task.cells.iter().flatten();
-            let ours = ours.map(|record| table::show(record, Style::Thesis, &self.metric));
-            let name = task.task.rsplit('/').next().unwrap_or_default();
-            grid.rows.push(row(name, beside(ours, theirs(&task.task).unwrap_or_default())));
-        }
-        let columns = || 0..matrix.columns.len();
-        let all: Option<Vec<_>> = matrix.rows.iter().map(|row| theirs(&row.task)).collect();
-        let is_solved = |cell: &str| !cell.starts_with('>') && !["MO", "-"].contains(&cell);
-        let solved = all.map_or(Vec::new(), |rows| {
-            let count =
-                |column: usize| rows.iter().filter(|cells| is_solved(&cells[column])).count();
-            columns().map(|column| count(column).to_string()).collect()
+    /// The table, with cells `ours | published` where there is a published value. Published rows
+    /// and columns are shown even if they were not run. `None` if there is nothing to show. Fails
+    /// if the CSV file is unreadable or malformed, or an aggregate is unknown.
+    pub(crate) fn render(&self, folder: &Path, matrix: &Matrix) -> Result<Option<Grid>> {
+        let layout = match &self.published {
+            Some(file) => files::parse(&folder.join(file), read)?,
+            None => self.own_layout(matrix),
+        };
+        let mut matrix = matrix.clone();
+        let ran = layout.labels.iter().filter(|label| matrix.labels().contains(label));
+        matrix.select_columns(&ran.cloned().collect_vec())?;
+        matrix.rows.retain(|row| {
+            let is_complete = !row.cells.is_empty() && row.cells.iter().all(Option::is_some);
+            is_selected(&row.task, &self.select)
+                && (is_complete || layout.rows.contains_key(&row.task))
         });
-        let ours = columns().map(|column| matrix.counts(column).solved().to_string());
-        grid.footer.push(row(&format!("solved of {}", matrix.rows.len()), beside(ours, &solved)));
+        if self.published.is_none() && matrix.rows.is_empty() {
+            return Ok(None);
+        }
+        Ok(Some(if layout.by_task {
+            self.tasks(&layout, &matrix)
+        } else {
+            aggregates(&layout, &matrix)?
+        }))
+    }
+
+    fn own_layout(&self, matrix: &Matrix) -> Layout {
+        let labels = if self.columns.is_empty() {
+            matrix.labels().cloned().collect()
+        } else {
+            let columns = self.columns.iter().flat_map(|name| matrix.named(name));
+            columns.map(|column| matrix.columns[column].label.clone()).collect()
+        };
+        let rows = self.rows.iter().map(|name| (name.clone(), Vec::new())).collect();
+        Layout { by_task: self.rows.is_empty(), labels, rows }
+    }
+
+    fn tasks(&self, layout: &Layout, matrix: &Matrix) -> Grid {
+        let mut grid = Grid::new(row("task", &layout.labels));
+        let published = layout.rows.keys().filter(|task| is_selected(task, &self.select));
+        for task in published.clone().chain(matrix.rows.iter().map(|row| &row.task)).unique() {
+            let theirs = layout.rows.get(task).map_or(&[][..], Vec::as_slice);
+            let cells = layout.cells(matrix, theirs, |column| {
+                let record = matrix.records(column).find(|record| record.task == *task)?;
+                Some(table::show(record, Style::Thesis, &self.metric))
+            });
+            grid.rows.push(row(task.rsplit('/').next().unwrap_or_default(), cells));
+        }
+        let theirs = (0..layout.labels.len())
+            .map(|column| solved(published.clone().map(|task| &layout.rows[task][column])));
+        let totals = layout.cells(matrix, &theirs.collect_vec(), |column| {
+            let counts = matrix.counts(column);
+            Some(format!("{} of {}", counts.solved(), counts.tasks))
+        });
+        grid.footer.push(row("solved", totals));
         grid
     }
 }
 
-/// Parses a published table and restricts both it and `matrix` to their common columns. Also
-/// returns whether its rows are tasks.
-fn read(text: &str, matrix: &mut Matrix) -> Result<(bool, Cells)> {
+impl Layout {
+    /// The cells of one row: what `ours` gives for each column of `matrix`, beside `theirs`.
+    fn cells(
+        &self,
+        matrix: &Matrix,
+        theirs: &[String],
+        ours: impl Fn(usize) -> Option<String>,
+    ) -> Vec<String> {
+        let cell = |(index, label): (usize, &String)| {
+            let ours = matrix.column(label).and_then(&ours).unwrap_or(NOT_RUN.into());
+            match theirs.get(index).filter(|published| !published.is_empty()) {
+                Some(published) => format!("{ours} | {published}"),
+                None => ours,
+            }
+        };
+        self.labels.iter().enumerate().map(cell).collect()
+    }
+}
+
+/// `N of M` for the cells of a published column; empty if it has none.
+fn solved<'a>(cells: impl Iterator<Item = &'a String>) -> String {
+    let cells = cells.map(String::as_str).filter(|cell| !cell.is_empty()).collect_vec();
+    let solved = cells.iter().filter(|cell| !cell.starts_with('>') && !["MO", "-"].contains(cell));
+    if cells.is_empty() { String::new() } else { format!("{} of {}", solved.count(), cells.len()) }
+}
+
+/// Parses a published table. A program that is not among our tasks keeps its published name.
+fn read(text: &str) -> Result<Layout> {
     let mut csv = csv::Reader::from_reader(text.as_bytes());
     let header: Vec<String> = csv.headers()?.deserialize(None)?;
     let by_task = header.first().context("is empty")? != "number";
-    let common = header.iter().positions(|label| matrix.labels().contains(label)).collect_vec();
-    let keep = |cells: &[String]| common.iter().map(|&index| cells[index].clone()).collect_vec();
-    matrix.select_columns(&keep(&header))?;
-    let rows = csv.deserialize().map_ok(|cells: Vec<String>| (cells[0].clone(), keep(&cells)));
-    Ok((by_task, rows.try_collect()?))
+    let names = if header.get(1).is_some_and(|label| label == "program") { 2 } else { 1 };
+    let rows = csv.deserialize().map_ok(|cells: Vec<String>| {
+        let name = cells[..names].iter().find(|name| !name.is_empty());
+        (name.cloned().unwrap_or_default(), cells[names..].to_vec())
+    });
+    Ok(Layout { by_task, labels: header[names..].to_vec(), rows: rows.try_collect()? })
 }
 
-/// Appends the published value, if any, to each of our cells.
-fn beside(ours: impl Iterator<Item = String>, theirs: &[String]) -> impl Iterator<Item = String> {
-    ours.enumerate().map(|(index, cell)| match theirs.get(index) {
-        Some(published) => format!("{cell} | {published}"),
-        None => cell,
-    })
-}
-
-fn aggregates(published: &Cells, matrix: &Matrix) -> Result<Grid> {
-    let mut grid = Grid::new(row(&format!("our {} tasks", matrix.rows.len()), matrix.labels()));
-    for (name, theirs) in published {
+fn aggregates(layout: &Layout, matrix: &Matrix) -> Result<Grid> {
+    let mut grid = Grid::new(row(&format!("our {} tasks", matrix.rows.len()), &layout.labels));
+    for (name, theirs) in &layout.rows {
         let aggregate = Aggregate::parse(name)?;
-        let ours = (0..matrix.columns.len())
-            .map(|column| aggregate.of(matrix, column).map_or("-".into(), show_number));
-        grid.rows.push(row(name, beside(ours, theirs)));
+        let ours = |column| aggregate.of(matrix, column).map(show_number);
+        grid.rows.push(row(name, layout.cells(matrix, theirs, ours)));
     }
     // A long header is harder to read than a long first column.
     Ok(if grid.header.len() > 2 * grid.rows.len() + 2 { transposed(&grid) } else { grid })

@@ -12,7 +12,7 @@ use itertools::Itertools;
 use crate::claims::{Claim, Finding, Outcome};
 use crate::experiment::{Experiment, PlotKind, PlotSpec};
 use crate::grid::Format;
-use crate::matrix::Matrix;
+use crate::matrix::{Matrix, Metric};
 use crate::plot::PlotOptions;
 use crate::result::{Record, Status};
 use crate::runner::ABSTRACTION_TIME;
@@ -35,26 +35,25 @@ pub(crate) struct Section {
 /// A claim as checked by one experiment.
 struct Checked<'a> {
     claim: &'a Claim,
-    section: &'a str,
+    section: &'a Section,
+    outcome: Outcome,
     findings: Vec<Finding>,
 }
 
-impl Checked<'_> {
-    fn outcome(&self) -> Outcome {
-        self.findings.iter().map(|finding| finding.outcome).max().unwrap_or(Outcome::NotMeasured)
-    }
-}
+/// Below this many CPU seconds, the start of the tool is a large part of a run.
+const START_UP_S: f64 = 0.1;
 
 const LEGEND: &str = "\
-A claim holds if all its checks do, in every experiment that has a part of it. It is not measured
-if a tool or task is missing. A comparison is inconclusive unless the tasks for it and those against
-it differ by more than twice the standard error, and the totals agree with them; measurements within
-5 % are tied. So a tie decides nothing, and neither do fewer than five tasks. The rule is stated in
-full in `experiments/README.md`.
+A claim holds if all its checks agree with it, in every experiment on this page that has a part of
+it, and is refuted if one disagrees. Either is a statement about these tools, tasks and limits.
+Otherwise it is unsettled, and so it is if the runs were fewer or shorter than it needs.
+A comparison is undecided unless the tasks for it and those against it differ by more than twice the
+standard error, and the totals agree with them; measurements within 5 % are tied. The rule is stated
+in full in `experiments/README.md`.
 
 Table cells show `ours | published`. Times are CPU seconds and memory is in bytes; `>N` is a
-timeout, `MO` out of memory and `?` UNKNOWN. `tau` is Kendall's rank correlation; a trend needs
-0.3.";
+timeout, `MO` out of memory, `?` UNKNOWN and `n/a` not measured. `tau` is Kendall's rank
+correlation; a trend needs 0.3.";
 
 /// Writes `README.md` and the plots to `folder`, and returns an overview for the terminal.
 /// `command` is the invocation to quote. Fails on I/O errors and malformed published tables.
@@ -67,12 +66,15 @@ pub(crate) fn write(folder: &Path, command: &str, sections: &[Section]) -> Resul
     let totals = totals(&checked);
     let mut page = format!("# Reproduction of the publications\n\n{totals}\n\n");
     writeln!(page, "{}\n{LEGEND}\n", setup(command, sections))?;
-    page += "| claim | statement | result | experiment |\n| :-- | :-- | :-- | :-- |\n";
+    page += "| claim | statement | result | lacking | experiment |\n";
+    page += "| :-- | :-- | :-- | :-- | :-- |\n";
     let mut overview = String::new();
-    for entry @ Checked { claim: Claim { id, says, .. }, section, .. } in &checked {
-        let (outcome, link) = (entry.outcome(), format!("[{section}](#{section})"));
-        writeln!(page, "| {id} | {says} | {} | {link} |", emphasised(outcome))?;
-        writeln!(overview, "{id:<4} {:<13}  {says}", outcome.name())?;
+    for Checked { claim: Claim { id, says, .. }, section, outcome, .. } in &checked {
+        let stand_ins = if section.lacks_collection { " (on stand-in programs)" } else { "" };
+        let (result, lacking) = (emphasised(outcome), outcome.lacking().join("; "));
+        let link = format!("[{0}](#{0}){stand_ins}", section.name);
+        writeln!(page, "| {id} | {says} | {result} | {lacking} | {link} |")?;
+        writeln!(overview, "{id:<4} {:<9}  {says}{stand_ins}", outcome.name())?;
     }
     for section in sections {
         page += &section.render(folder, &checked)?;
@@ -81,8 +83,8 @@ pub(crate) fn write(folder: &Path, command: &str, sections: &[Section]) -> Resul
     Ok(format!("{overview}\n{totals}\n"))
 }
 
-fn emphasised(outcome: Outcome) -> String {
-    if outcome == Outcome::Holds {
+fn emphasised(outcome: &Outcome) -> String {
+    if *outcome == Outcome::Holds {
         outcome.name().into()
     } else {
         format!("**{}**", outcome.name())
@@ -93,16 +95,12 @@ fn emphasised(outcome: Outcome) -> String {
 /// counts once, with its worst outcome. `checked` must be sorted by claim identifier.
 fn totals(checked: &[Checked]) -> String {
     let claims = checked.chunk_by(|a, b| a.claim.id == b.claim.id).collect_vec();
-    let counts =
-        claims.iter().filter_map(|parts| parts.iter().map(Checked::outcome).max()).counts();
-    let [holds, fails, inconclusive, unmeasured] =
-        [Outcome::Holds, Outcome::Fails, Outcome::Inconclusive, Outcome::NotMeasured]
-            .map(|outcome| counts.get(&outcome).copied().unwrap_or(0));
-    let all = claims.len();
-    format!(
-        "Of {all} claims, {holds} hold and {fails} do not. Inconclusive: {inconclusive}. \
-         Not measured: {unmeasured}."
-    )
+    let counts = claims
+        .iter()
+        .counts_by(|parts| Outcome::all(parts.iter().map(|part| &part.outcome)).name());
+    let [holds, refuted, unsettled] =
+        ["holds", "refuted", "unsettled"].map(|name| counts.get(name).copied().unwrap_or(0));
+    format!("Of {} claims, {holds} hold. Refuted: {refuted}. Unsettled: {unsettled}.", claims.len())
 }
 
 /// The command, tools, machine and total time, as a list.
@@ -146,12 +144,8 @@ impl Section {
 
     fn check(&self) -> impl Iterator<Item = Checked<'_>> {
         self.experiment.claims.iter().map(|claim| {
-            let mut findings = claim.check(&self.matrix, &self.unavailable);
-            if self.lacks_collection {
-                // The explanations are about the tasks of the collection.
-                findings.iter_mut().for_each(|finding| finding.explanation = None);
-            }
-            Checked { claim, section: &self.name, findings }
+            let (outcome, findings) = claim.check(&self.matrix, &self.unavailable);
+            Checked { claim, section: self, outcome, findings }
         })
     }
 
@@ -171,23 +165,36 @@ impl Section {
         for (column, reason) in &self.unavailable {
             writeln!(text, "- Not run: {column}: {reason}")?;
         }
-        for entry in checked.iter().filter(|entry| entry.section == name) {
+        for entry in checked.iter().filter(|entry| entry.section.name == *name) {
             let Claim { id, says, published, .. } = entry.claim;
-            writeln!(text, "- {id} {}: {says}.", emphasised(entry.outcome()))?;
+            writeln!(text, "- {id} {}: {says}.", emphasised(&entry.outcome))?;
             if !published.is_empty() {
                 writeln!(text, "  - Published: {published}.")?;
             }
             for Finding { outcome, observed, explanation } in &entry.findings {
-                writeln!(text, "  - Ours ({}): {observed}.", emphasised(*outcome))?;
-                if let Some(why) = explanation {
-                    writeln!(text, "    *Why:* {}", why.split_whitespace().join(" "))?;
+                let relation = match outcome {
+                    Outcome::Holds => "agrees",
+                    Outcome::Refuted => "**disagrees**",
+                    Outcome::Unsettled(_) => "**undecided**",
+                };
+                writeln!(text, "  - Ours ({relation}): {observed}.")?;
+                if !explanation.is_empty() {
+                    writeln!(text, "    *Runs:* {}.", explanation.join("; "))?;
                 }
+            }
+            if let Outcome::Unsettled(lacking) = &entry.outcome {
+                writeln!(text, "  - Lacking: {}.", lacking.join("; "))?;
             }
         }
         for table in &experiment.tables {
             let Some(grid) = table.render(&experiment.folder, matrix)? else { continue };
-            let caption = format!("**{}.** {}", table.title, table.notes.trim());
-            write!(text, "\n{}\n\n{}", caption.trim_end(), grid.render(Format::Markdown))?;
+            write!(text, "\n{}\n\n{}", table.caption(), grid.render(Format::Markdown))?;
+        }
+        let solved = self.records().filter(|record| record.is_solved()).collect_vec();
+        let brief = solved.iter().filter(|record| record.cpu_s < START_UP_S).count();
+        if brief > 0 && experiment.plots.iter().any(|plot| plot.metric == Metric::Cpu) {
+            let share = format!("{brief} of {} correct runs", solved.len());
+            writeln!(text, "\n{share} took under {START_UP_S} s, where plots show start-up time.")?;
         }
         for spec in &experiment.plots {
             let words = spec.title.split(|c: char| !c.is_ascii_alphanumeric());

@@ -18,6 +18,9 @@ const TOLERANCE: f64 = 0.05;
 /// does not exceed [`STANDARD_ERRORS`].
 pub(super) const MIN_TASKS: usize = 5;
 
+/// A sum of votes below this is zero. Votes on a ratio are fractions.
+const ROUNDING_ERROR: f64 = 1e-9;
+
 /// The two sides of a comparison.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Sides {
@@ -38,7 +41,7 @@ pub(super) enum Quantity {
 }
 
 /// The outcome of a claimed comparison, with the numbers of tasks for and against it.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Tally {
     pub outcome: Outcome,
     /// The number of tasks that agree with the claim.
@@ -59,26 +62,39 @@ impl Quantity {
     }
 
     /// Decides a claimed comparison from its values on the whole sample (`total`) and on each task.
-    /// The outcome is inconclusive unless there are enough tasks, their votes have a clear margin,
+    /// The outcome is unsettled unless there are enough tasks, their votes have a clear margin,
     /// and `total` points the same way.
     pub(super) fn tally(self, total: Sides, tasks: impl Iterator<Item = Sides>) -> Tally {
         let votes: Vec<f64> = tasks.map(|sides| self.vote(sides)).collect();
         let sum: f64 = votes.iter().sum();
         let variance: f64 = votes.iter().map(|vote| vote * vote).sum();
         let is_clear = sum.abs() > STANDARD_ERRORS * variance.sqrt();
-        let outcome = if votes.len() < MIN_TASKS || !is_clear || sum * self.vote(total) <= 0.0 {
-            Outcome::Inconclusive
-        } else if sum > 0.0 {
-            Outcome::Holds
+        let agree = votes.iter().filter(|vote| **vote > 0.0).count();
+        let disagree = votes.iter().filter(|vote| **vote < 0.0).count();
+        let tasks = votes.len();
+        let outcome = if tasks < MIN_TASKS {
+            too_few(tasks)
+        } else if sum.abs() < ROUNDING_ERROR {
+            Outcome::lacks(format!("tasks that break a tie of {agree}:{disagree}"))
+        } else if !is_clear {
+            // The sum and the variance both grow linearly with the sample.
+            let needed =
+                (tasks as f64 * STANDARD_ERRORS.powi(2) * variance / sum.powi(2)).floor() + 1.0;
+            Outcome::lacks(format!(
+                "about {needed} tasks instead of {tasks}, at a rate of {agree}:{disagree}"
+            ))
+        } else if sum * self.vote(total) <= 0.0 {
+            Outcome::lacks(format!("totals that agree with the vote of {agree}:{disagree}"))
         } else {
-            Outcome::Fails
+            Outcome::exactly(sum > 0.0)
         };
-        Tally {
-            outcome,
-            agree: votes.iter().filter(|vote| **vote > 0.0).count(),
-            disagree: votes.iter().filter(|vote| **vote < 0.0).count(),
-        }
+        Tally { outcome, agree, disagree }
     }
+}
+
+/// The outcome of a comparison on fewer than [`MIN_TASKS`] tasks.
+pub(super) fn too_few(tasks: usize) -> Outcome {
+    Outcome::lacks(format!("at least {MIN_TASKS} comparable tasks instead of {tasks}"))
 }
 
 #[cfg(test)]
@@ -105,10 +121,12 @@ mod tests {
         let counts = |agree, disagree| {
             outcome(Quantity::Count, &[(agree, 0.0, 1.0), (disagree, 1.0, 0.0), (100, 1.0, 1.0)])
         };
-        assert_eq!([counts(5, 0), counts(8, 1), counts(61, 39)], [Outcome::Holds; 3]);
-        assert_eq!([counts(0, 5), counts(1, 8)], [Outcome::Fails; 2]);
+        assert_eq!([counts(5, 0), counts(8, 1), counts(61, 39)], [const { Outcome::Holds }; 3]);
+        assert_eq!([counts(0, 5), counts(1, 8)], [const { Outcome::Refuted }; 2]);
+        assert_eq!(counts(2, 0).lacking(), ["about 205 tasks instead of 102, at a rate of 2:0"]);
+        assert_eq!(counts(3, 3).lacking(), ["tasks that break a tie of 3:3"]);
         for (agree, disagree) in [(0, 0), (4, 0), (0, 4), (6, 1), (60, 40)] {
-            assert_eq!(counts(agree, disagree), Outcome::Inconclusive);
+            assert_eq!(counts(agree, disagree).name(), "unsettled");
         }
     }
 
@@ -116,10 +134,10 @@ mod tests {
     fn measurements_need_a_margin_on_the_tasks_and_in_total() {
         let measured = |groups: &[_]| outcome(Quantity::Measurement, groups);
         assert_eq!(measured(&[(5, 1.0, 1.1)]), Outcome::Holds);
-        assert_eq!(measured(&[(5, 1.1, 1.0)]), Outcome::Fails);
-        assert_eq!(measured(&[(50, 206.0, 207.0)]), Outcome::Inconclusive);
+        assert_eq!(measured(&[(5, 1.1, 1.0)]), Outcome::Refuted);
+        assert_eq!(measured(&[(50, 206.0, 207.0)]).name(), "unsettled");
         // One task decides the total, and the others are tied or against it.
-        assert_eq!(measured(&[(1, 1.0, 1000.0), (20, 1.0, 1.0)]), Outcome::Inconclusive);
-        assert_eq!(measured(&[(1, 1.0, 1000.0), (20, 2.0, 1.0)]), Outcome::Inconclusive);
+        assert_eq!(measured(&[(1, 1.0, 1000.0), (20, 1.0, 1.0)]).name(), "unsettled");
+        assert_eq!(measured(&[(1, 1.0, 1000.0), (20, 2.0, 1.0)]).name(), "unsettled");
     }
 }

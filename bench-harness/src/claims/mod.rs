@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Machine-independent claims about results, such as rankings, growth rates and equivalences.
 
+mod finding;
 mod margin;
 mod needs;
 
@@ -16,7 +17,9 @@ use crate::matrix::{Matrix, Metric};
 use crate::result::{Record, Status};
 use crate::task::is_selected;
 use crate::units::{show_number, significant};
-use margin::{MIN_TASKS, Quantity, Sides, Tally};
+use finding::endings;
+pub use finding::{Finding, Outcome};
+use margin::{MIN_TASKS, Quantity, Sides, Tally, too_few};
 use needs::Needs;
 
 /// A statement from a publication, with executable checks.
@@ -49,8 +52,6 @@ pub struct Check {
     /// Only tasks that all named configurations solve.
     #[serde(default)]
     common: bool,
-    /// Why the check does not hold or is not decided; reported only then.
-    explanation: Option<String>,
     /// Only tasks on which this statistic is in the range for all configurations that have it.
     range: Option<Range>,
     #[serde(flatten)]
@@ -128,61 +129,22 @@ enum Expectation {
     Unsolved,
 }
 
-/// The result of a check or claim, from best to worst.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Outcome {
-    /// The observations agree with the claim.
-    Holds,
-    /// The sample is too small, or the margin too narrow, to tell.
-    Inconclusive,
-    /// A tool, task or statistic is missing.
-    NotMeasured,
-    /// An observation refutes the claim.
-    Fails,
-}
-
-impl Outcome {
-    /// `Holds` or `Fails`, for a check that is decided exactly and needs no statistical margin.
-    fn exactly(holds: bool) -> Self {
-        if holds { Outcome::Holds } else { Outcome::Fails }
-    }
-
-    /// The wording in reports.
-    pub(crate) fn name(self) -> &'static str {
-        match self {
-            Outcome::Holds => "holds",
-            Outcome::Inconclusive => "inconclusive",
-            Outcome::NotMeasured => "not measured",
-            Outcome::Fails => "does not hold",
-        }
-    }
-}
-
-/// The result of evaluating one check of a published claim on the benchmark results.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Finding {
-    /// Whether the check holds.
-    pub outcome: Outcome,
-    /// What was observed, or why nothing could be.
-    pub observed: String,
-    /// The explanation from the experiment file, unless the check holds.
-    pub explanation: Option<String>,
-}
-
 impl Claim {
-    /// Evaluates each check; the claim has the worst of their outcomes. `unavailable` are
+    /// Returns the outcome of the claim and the findings of its checks. `unavailable` are
     /// configurations that could not run, and why.
-    pub(crate) fn check(&self, matrix: &Matrix, unavailable: &[(String, String)]) -> Vec<Finding> {
-        let unmet = self.needs.unmet(matrix, self.columns());
-        let evaluate = |check: &Check| {
-            let (outcome, observed) = check
-                .outcome(matrix, unavailable)
-                .unwrap_or_else(|why| (Outcome::NotMeasured, why.to_string()));
-            let outcome = if unmet.is_empty() { outcome } else { Outcome::Inconclusive };
-            let explanation = check.explanation.clone().filter(|_| outcome != Outcome::Holds);
-            Finding { outcome, observed: check.scope(matrix) + &observed, explanation }
-        };
-        self.check.iter().map(evaluate).dedup().collect()
+    pub(crate) fn check(
+        &self,
+        matrix: &Matrix,
+        unavailable: &[(String, String)],
+    ) -> (Outcome, Vec<Finding>) {
+        let findings = self
+            .check
+            .iter()
+            .map(|check| check.evaluate(matrix, unavailable))
+            .dedup()
+            .collect_vec();
+        let outcome = Outcome::all(findings.iter().map(|finding| &finding.outcome));
+        (self.needs.apply(outcome, matrix, self.columns()), findings)
     }
 
     /// The configurations and sweeps that the checks name.
@@ -229,7 +191,24 @@ impl Check {
         if scope.is_empty() { scope } else { scope + ": " }
     }
 
-    fn outcome(&self, matrix: &Matrix, unavailable: &[(String, String)]) -> Observation {
+    fn evaluate(&self, matrix: &Matrix, unavailable: &[(String, String)]) -> Finding {
+        let scope = self.scope(matrix);
+        let view = View { matrix: &self.tasks(matrix, self.common), unavailable };
+        let (outcome, observed) = self.kind.outcome(&view).unwrap_or_else(|why| {
+            (Outcome::lacks(format!("measurements ({scope}{why})")), why.to_string())
+        });
+        let mut explanation = Vec::new();
+        if outcome != Outcome::Holds {
+            // The unsolved tasks show why few are solved in common.
+            let tasks = self.tasks(matrix, false);
+            let columns = self.kind.columns().into_iter().flat_map(|name| tasks.named(name));
+            explanation.extend(columns.unique().filter_map(|column| endings(&tasks, column)));
+        }
+        Finding { outcome, observed: scope + &observed, explanation }
+    }
+
+    /// The results on the selected tasks; if `common`, on those that all named configurations solve.
+    fn tasks(&self, matrix: &Matrix, common: bool) -> Matrix {
         let mut matrix = matrix.clone();
         matrix.rows.retain(|row| is_selected(&row.task, &self.select));
         if let Some(holds) = self.expected {
@@ -238,14 +217,14 @@ impl Check {
         }
         for name in self.kind.columns() {
             for column in matrix.named(name) {
-                let usable = |record: &Record| !self.common || record.is_solved();
+                let usable = |record: &Record| !common || record.is_solved();
                 matrix.rows.retain(|row| row.cells[column].as_ref().is_some_and(usable));
             }
         }
         if let Some(Range { label, from, to }) = &self.range {
             matrix.rows.retain(|row| row.values(label).all(|value| in_range(value, *from, *to)));
         }
-        self.kind.outcome(&View { matrix: &matrix, unavailable })
+        matrix
     }
 }
 
@@ -332,10 +311,10 @@ impl Predicate {
     }
 }
 
-/// Returns the worst outcome among `tallies`, and the text `seen` followed by the numbers of tasks
+/// Returns the joint outcome of `tallies`, and the text `seen` followed by the numbers of tasks
 /// for and against each comparison.
 fn conclude(tallies: &[Tally], seen: &str) -> (Outcome, String) {
-    let outcome = tallies.iter().map(|tally| tally.outcome).max().unwrap_or(Outcome::NotMeasured);
+    let outcome = Outcome::all(tallies.iter().map(|tally| &tally.outcome));
     let votes = tallies.iter().map(|tally| format!("{}:{}", tally.agree, tally.disagree));
     (outcome, format!("{seen}; tasks for and against {}", votes.format(", ")))
 }
@@ -472,8 +451,9 @@ impl View<'_> {
         let mut ends =
             if up { self.less(what, first, last) } else { self.less(what, last, first) }?;
         let agreement = if up { tau } else { -tau };
-        if tau.abs() < 0.3 || ends.outcome != Outcome::exactly(agreement > 0.0) {
-            ends.outcome = Outcome::Inconclusive;
+        let is_erratic = tau.abs() < 0.3 || ends.outcome != Outcome::exactly(agreement > 0.0);
+        if is_erratic && ends.outcome.lacking().is_empty() {
+            ends.outcome = Outcome::lacks(format!("a steady trend (tau is {tau:.2})"));
         }
         let (tasks, shown) = (self.on_tasks(), shown.join(", "));
         let seen = format!("{what}{tasks}, {series} by parameter {shown}; tau {tau:.2}");
@@ -526,14 +506,11 @@ impl View<'_> {
             if let Some([a, b]) = different {
                 let [x, y] =
                     [a, b].map(|record| metric.of(record).map_or("none".into(), show_number));
-                return Ok((Outcome::Fails, format!("{label} on {}: {x} and {y}", a.task)));
+                return Ok((Outcome::Refuted, format!("{label} on {}: {x} and {y}", a.task)));
             }
         }
-        let outcome = if !example && pairs.len() < MIN_TASKS {
-            Outcome::Inconclusive
-        } else {
-            Outcome::Holds
-        };
+        let outcome =
+            if !example && pairs.len() < MIN_TASKS { too_few(pairs.len()) } else { Outcome::Holds };
         Ok((outcome, format!("{} agree on {} tasks", columns.join(" and "), pairs.len())))
     }
 
@@ -553,7 +530,7 @@ impl View<'_> {
             // No margin lies below this bound: one task refutes it, and those of the other column
             // support it.
             if values[0] > 0.0 {
-                return Ok((Outcome::Fails, seen));
+                return Ok((Outcome::Refuted, seen));
             }
             return Ok(conclude(&[self.less(what, numerator, denominator)?], &seen));
         }

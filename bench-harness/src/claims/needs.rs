@@ -4,6 +4,7 @@
 use itertools::Itertools;
 use serde::Deserialize;
 
+use super::Outcome;
 use crate::matrix::Matrix;
 
 /// What the runs of the configurations that a claim names must have had.
@@ -14,15 +15,21 @@ pub(super) struct Needs {
     time_s: f64,
     /// The least number of tasks that all the configurations ran.
     tasks: usize,
+    /// The claim says that certain tasks exist, so it holds as soon as any run finds them.
+    only_to_refute: bool,
 }
 
 impl Needs {
-    /// Describes each need that the results of the named configurations and sweeps do not meet.
-    pub(super) fn unmet<'a>(
+    /// The outcome of a claim whose checks have `outcome` on the named configurations and sweeps.
+    pub(super) fn apply<'a>(
         &self,
+        outcome: Outcome,
         matrix: &Matrix,
         names: impl Iterator<Item = &'a String>,
-    ) -> Vec<String> {
+    ) -> Outcome {
+        if self.only_to_refute && outcome == Outcome::Holds {
+            return outcome;
+        }
         let columns = names.flat_map(|name| matrix.named(name)).collect_vec();
         let mut unmet = Vec::new();
         let limits = columns.iter().map(|&column| matrix.columns[column].first.timelimit_s);
@@ -34,6 +41,10 @@ impl Needs {
         if tasks < self.tasks {
             unmet.push(format!("{} tasks instead of {tasks}", self.tasks));
         }
-        unmet
+        if unmet.is_empty() {
+            outcome
+        } else {
+            Outcome::Unsettled([&unmet, outcome.lacking()].concat())
+        }
     }
 }

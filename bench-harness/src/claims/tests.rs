@@ -30,11 +30,11 @@ fn outcome(matrix: &Matrix, check: &str) -> &'static str {
     let claim: Claim =
         toml::from_str(&format!("id = 'C0'\nsays = ''\n[[check]]\n{check}")).unwrap();
     claim.validate().unwrap();
-    match claim.check(matrix, &[("missing".into(), "no such preset".into())])[0].outcome {
+    match claim.check(matrix, &[("missing".into(), "no such preset".into())]).0 {
         Outcome::Holds => "holds",
-        Outcome::Fails => "fails",
-        Outcome::Inconclusive => "inconclusive",
-        Outcome::NotMeasured => "unmeasured",
+        Outcome::Refuted => "fails",
+        Outcome::Unsettled(lacking) if lacking[0].starts_with("measurements") => "unmeasured",
+        Outcome::Unsettled(_) => "inconclusive",
     }
 }
 
@@ -197,4 +197,23 @@ fn a_false_alarm_is_an_unrefuted_path_in_a_safe_program() {
     assert_eq!(count("true", "refinement makes no progress"), 1.0);
     assert_eq!(count("false", "refinement makes no progress"), 0.0);
     assert_eq!(count("true", "'octagon' refutes the path to t.c:3"), 0.0);
+}
+
+#[test]
+fn too_little_evidence_settles_nothing() {
+    let check = |solved, needs: &str| {
+        let checks = "check = [{ kind = 'solves-all', column = 'a' }]";
+        let text = format!("id = 'C0'\nsays = ''\nneeds = {{ {needs} }}\n{checks}");
+        let results = matrix(vec![record("a", "a/t", solved, 1.0, 1.0)]);
+        toml::from_str::<Claim>(&text).unwrap().check(&results, &[]).0
+    };
+    for solved in [true, false] {
+        assert_eq!(check(solved, "time_s = 10, tasks = 1"), Outcome::exactly(solved));
+        assert_eq!(
+            check(solved, "time_s = 18, tasks = 2").lacking(),
+            ["a limit of 18 s instead of 10 s", "2 tasks instead of 1"]
+        );
+    }
+    assert_eq!(check(true, "tasks = 2, only_to_refute = true"), Outcome::Holds);
+    assert_eq!(check(false, "tasks = 2, only_to_refute = true").name(), "unsettled");
 }

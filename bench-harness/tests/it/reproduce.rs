@@ -40,13 +40,13 @@ fn the_experiments_of_the_repository() {
         let experiment = Experiment::read(&path).unwrap();
         let (columns, full) = (experiment.columns(false), experiment.columns(true));
         for file in experiment.tables.iter().filter_map(|table| table.published.as_ref()) {
-            // A table without any of our configurations would be omitted.
+            // A table without any of our configurations would compare nothing.
             let mut csv = csv::Reader::from_path(experiment.folder.join(file)).unwrap();
             let header = csv.headers().unwrap();
             assert!(columns.iter().any(|name| header.iter().any(|h| h == name)), "{file}");
         }
         for label in &experiment.statistics {
-            // A misspelt one would be "not measured".
+            // A misspelt one would leave its claim unsettled.
             assert!(
                 printed.contains(&format!("\"{label}\"")),
                 "{}: nothing prints '{label}'",
@@ -101,7 +101,7 @@ statistics = ["Size"]
 limits = { time = "5s", memory = "1GB" }
 run = [{ name = "ours" }, { name = "missing", tool = "none" }]
 tools = { none = { command = ["no-such-verifier", "{inputs}"] } }
-plot = [{ title = "All", kind = "quantile" }]
+plot = [{ title = "All", kind = "quantile", metric = "Size" }]
 table = [
     { title = "Table 1", published = "one.csv", metric = "Size" },
     { title = "Table 2", published = "two.csv" },
@@ -112,8 +112,8 @@ id = "C2"
 says = "ours solves all"
 published = "3 of 3"
 check = [
-    { kind = "solves-all", column = "ours", select = ["a/1"], explanation = "Not printed." },
-    { kind = "solves-all", column = "ours", explanation = "It is hard." },
+    { kind = "solves-all", column = "ours", select = ["a/1"] },
+    { kind = "solves-all", column = "ours" },
 ]
 
 [[claim]]
@@ -135,13 +135,13 @@ fn comparison_with_published_tables() {
     write(&bench, "mine/one.csv", table);
     write(&bench, "mine/two.csv", "number,ours,missing\ncorrect,1506,1801\n");
     let (_, page) = reproduce(&bench, &["--experiments", "mine"]);
-    assert!(page.contains("Of 2 claims, 0 hold and 1 do not. Inconclusive: 0. Not measured: 1."));
+    assert!(page.contains("Of 2 claims, 0 hold. Refuted: 1. Unsettled: 1."));
     assert!(page.contains("- Tools: fake 1.0.\n"), "{page}");
     expect![[r#"
-        | claim | statement | result | experiment |
-        | :-- | :-- | :-- | :-- |
-        | C1 | ours solves as many as the other | **not measured** | [example](#example) |
-        | C2 | ours solves all | **does not hold** | [example](#example) |
+        | claim | statement | result | lacking | experiment |
+        | :-- | :-- | :-- | :-- | :-- |
+        | C1 | ours solves as many as the other | **unsettled** | measurements (missing: cannot run no-such-verifier: no such program in PATH; name it with --tool) | [example](#example) |
+        | C2 | ours solves all | **refuted** |  | [example](#example) |
 
         ## example
 
@@ -150,28 +150,31 @@ fn comparison_with_published_tables() {
         Runs: 3. Tasks: 3. CPU time limit: 5 s.
 
         - Not run: missing: cannot run no-such-verifier: no such program in PATH; name it with --tool
-        - C1 **not measured**: ours solves as many as the other.
-          - Ours (**not measured**): missing: cannot run no-such-verifier: no such program in PATH; name it with --tool.
-        - C2 **does not hold**: ours solves all.
+        - C1 **unsettled**: ours solves as many as the other.
+          - Ours (**undecided**): missing: cannot run no-such-verifier: no such program in PATH; name it with --tool.
+            *Runs:* ours: 2 correct, 1 unknown.
+          - Lacking: measurements (missing: cannot run no-such-verifier: no such program in PATH; name it with --tool).
+        - C2 **refuted**: ours solves all.
           - Published: 3 of 3.
-          - Ours (holds): a/1: ours leaves 0 of 1 unsolved.
-          - Ours (**does not hold**): ours leaves 1 of 3 unsolved (a/2).
-            *Why:* It is hard.
+          - Ours (agrees): a/1: ours leaves 0 of 1 unsolved.
+          - Ours (**disagrees**): ours leaves 1 of 3 unsolved (a/2).
+            *Runs:* ours: 2 correct, 1 unknown.
 
         **Table 1.**
 
-        | task | ours |
-        | :-- | --: |
-        | 1 | 7 \| 9 |
-        | 2 | ? \| MO |
-        | 3 | 7 |
-        | solved of 3 | 2 |
+        | task | ours | missing |
+        | :-- | --: | --: |
+        | 1 | 7 \| 9 | n/a \| >1800 |
+        | 2 | ? \| MO | n/a \| 2.5 |
+        | gone | n/a \| 1.5 | n/a \| 1.5 |
+        | 3 | 7 | n/a |
+        | solved | 2 of 3 \| 2 of 3 | n/a \| 2 of 3 |
 
         **Table 2.**
 
-        | our 3 tasks | ours |
-        | :-- | --: |
-        | correct | 2 \| 1506 |
+        | our 3 tasks | ours | missing |
+        | :-- | --: | --: |
+        | correct | 2 \| 1506 | n/a \| 1801 |
 
         ![All](example-all.svg)
     "#]].assert_eq(&page[page.find("| claim |").unwrap()..]);
