@@ -3,6 +3,7 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Duration;
 use std::{env, fs};
 
 use anyhow::{Context, Result, bail};
@@ -10,6 +11,7 @@ use clap::Args;
 use serde::Deserialize;
 use tempfile::TempDir;
 
+use crate::experiment::Scale;
 use crate::limits::{Limits, Termination};
 use crate::result;
 use crate::result::{Key, Parameter};
@@ -42,7 +44,10 @@ pub(crate) struct Overrides {
     task_folder: Option<PathBuf>,
     /// Experiments: use all tasks and parameter values, and the published limits
     #[arg(long)]
-    pub full: bool,
+    full: bool,
+    /// Experiments: use the larger samples and limits that are planned for six CPU hours in all
+    #[arg(long, conflicts_with = "full")]
+    long: bool,
     /// Experiments: run at most N evenly spaced tasks
     #[arg(long, value_name = "N")]
     pub sample: Option<usize>,
@@ -52,6 +57,31 @@ pub(crate) struct Overrides {
 }
 
 impl Overrides {
+    pub(crate) fn scale(&self) -> Scale {
+        match (self.full, self.long) {
+            (true, _) => Scale::Full,
+            (false, true) => Scale::Long,
+            (false, false) => Scale::Short,
+        }
+    }
+
+    /// The options that change tasks, configurations or limits, without paths of this machine.
+    pub(crate) fn quoted(&self) -> impl Iterator<Item = String> {
+        let values = [
+            ("tasks", self.collection().map(|_| "SV-BENCHMARKS".to_owned())),
+            ("timelimit", self.timelimit.clone()),
+            ("walllimit", self.walllimit.clone()),
+            ("memlimit", self.memlimit.clone()),
+            ("filter", self.filter.clone()),
+            ("sample", self.sample.map(|count| count.to_string())),
+            ("only", (!self.only.is_empty()).then(|| self.only.join(","))),
+        ];
+        let flags = [self.long.then_some("--long"), self.full.then_some("--full")];
+        let values =
+            values.into_iter().filter_map(|(name, value)| Some(format!("--{name} {}", value?)));
+        flags.into_iter().flatten().map(String::from).chain(values)
+    }
+
     /// The executable that `--tool` gives for the tool `name`, if any. The last such option wins.
     pub(crate) fn program(&self, name: &str) -> Option<&Path> {
         self.tool.iter().rev().find_map(|text| {
@@ -202,6 +232,12 @@ pub(crate) struct Job {
 }
 
 impl Job {
+    /// The CPU time limit of the run, plus that of its abstraction step.
+    pub(crate) fn cpu_limit(&self) -> Duration {
+        let step = self.configuration.abstraction.as_ref();
+        self.configuration.limits.cpu + step.map_or(Duration::ZERO, |step| step.limits.cpu)
+    }
+
     /// The key that identifies the record of this job in a result file.
     pub(crate) fn key(&self) -> Key {
         (self.configuration.column(), self.task.name.clone(), self.task.property.clone())

@@ -29,6 +29,7 @@
 mod aggregate;
 pub mod answer;
 mod benchexec;
+mod budget;
 mod cgroup;
 pub mod claims;
 pub mod commands;

@@ -10,7 +10,7 @@ use anyhow::{Context, Result, bail, ensure};
 use itertools::Itertools;
 
 use crate::claims::{Claim, Finding, Outcome};
-use crate::experiment::{Experiment, PlotKind, PlotSpec};
+use crate::experiment::{Experiment, PlotKind, PlotSpec, Scale};
 use crate::grid::Format;
 use crate::matrix::{Matrix, Metric};
 use crate::plot::PlotOptions;
@@ -30,6 +30,9 @@ pub(crate) struct Section {
     pub unavailable: Vec<(String, String)>,
     /// Whether other programs stood in for the tasks of SV-Benchmarks.
     pub lacks_collection: bool,
+    pub scale: Scale,
+    /// The number of planned runs without a result.
+    pub left: usize,
 }
 
 /// A claim as checked by one experiment.
@@ -144,6 +147,11 @@ impl Section {
 
     fn check(&self) -> impl Iterator<Item = Checked<'_>> {
         self.experiment.claims.iter().map(|claim| {
+            if self.left > 0 {
+                // Otherwise the moment of stopping would choose the outcome.
+                let outcome = Outcome::lacks(format!("{} more runs of {}", self.left, self.name));
+                return Checked { claim, section: self, outcome, findings: Vec::new() };
+            }
             let (outcome, findings) = claim.check(&self.matrix, &self.unavailable);
             Checked { claim, section: self, outcome, findings }
         })
@@ -152,8 +160,9 @@ impl Section {
     fn render(&self, folder: &Path, checked: &[Checked]) -> Result<String> {
         let Section { name, experiment, matrix, .. } = self;
         let mut text = format!("\n## {name}\n\n**{}.** {}\n", experiment.title, experiment.source);
-        if !experiment.notes.is_empty() {
-            writeln!(text, "\n{}", experiment.notes.trim())?;
+        let notes = experiment.notes(self.scale);
+        if !notes.is_empty() {
+            writeln!(text, "\n{}", notes.trim())?;
         }
         if self.lacks_collection {
             text += "\nWithout `--tasks`, bundled programs stand in for those of SV-Benchmarks.\n";
@@ -161,7 +170,14 @@ impl Section {
         let limits = self.records().map(|record| record.timelimit_s).sorted_by(f64::total_cmp);
         let (runs, tasks) = (self.records().count(), matrix.rows.len());
         let limits = limits.dedup().join(" or ");
-        writeln!(text, "\nRuns: {runs}. Tasks: {tasks}. CPU time limit: {limits} s.\n")?;
+        write!(text, "\nRuns: {runs}. Tasks: {tasks}.")?;
+        if runs > 0 {
+            write!(text, " CPU time limit: {limits} s.")?;
+        }
+        if self.left > 0 {
+            write!(text, " **Incomplete:** {} runs are left.", self.left)?;
+        }
+        text += "\n\n";
         for (column, reason) in &self.unavailable {
             writeln!(text, "- Not run: {column}: {reason}")?;
         }

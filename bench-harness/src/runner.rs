@@ -17,6 +17,7 @@ use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use signal_hook::flag;
 
 use crate::answer::{Answer, Cause, Verdict};
+use crate::budget::Budget;
 use crate::cgroup::Cgroups;
 use crate::configuration::{ABSTRACTED, Configuration, Job};
 use crate::console::{Progress, note};
@@ -49,9 +50,14 @@ pub(crate) struct RunSettings {
 }
 
 /// Starts the jobs in order and writes each record as soon as its run ends. Returns fewer records
-/// than jobs only if a signal interrupted it. On an error, running tools are killed and written
-/// records are kept.
-pub(crate) fn run(plan: &RunSettings, jobs: &[Job], writer: &mut Writer) -> Result<Vec<Record>> {
+/// than jobs only if a signal interrupted it or the budget ran out. On an error, running tools are
+/// killed and written records are kept.
+pub(crate) fn run(
+    plan: &RunSettings,
+    jobs: &[Job],
+    budget: &Budget,
+    writer: &mut Writer,
+) -> Result<Vec<Record>> {
     let stopped = catch_interrupts()?;
     let stop = || stopped.load(Ordering::Relaxed);
     let pool = rayon::ThreadPoolBuilder::new().num_threads(plan.workers).build()?;
@@ -64,8 +70,9 @@ pub(crate) fn run(plan: &RunSettings, jobs: &[Job], writer: &mut Writer) -> Resu
     let progress = Progress::new(jobs.len());
     let mut records = Vec::new();
     let output = Mutex::new((writer, &mut records, Counts::default()));
-    let process = |job| -> Result<()> {
+    let process = |job: &Job| -> Result<()> {
         let Some(record) = run_one(plan, job, &stop)? else { return Ok(()) };
+        budget.charge(job.cpu_limit(), total_cpu(&record));
         let (writer, records, counts) = &mut *output.lock().expect("workers do not panic");
         counts.add(&record);
         progress.advance(&format!(
@@ -82,7 +89,8 @@ pub(crate) fn run(plan: &RunSettings, jobs: &[Job], writer: &mut Writer) -> Resu
         Ok(())
     };
     let abort = |_: &Error| stopped.store(true, Ordering::Relaxed);
-    let queue = jobs.iter().take_while(|_| !stop()).par_bridge();
+    let queue =
+        jobs.iter().take_while(|job| !stop() && budget.reserve(job.cpu_limit())).par_bridge();
     pool.install(|| queue.try_for_each(|job| process(job).inspect_err(abort)))?;
     Ok(records)
 }
@@ -180,6 +188,12 @@ fn run_one(plan: &RunSettings, job: &Job, stop: &dyn Fn() -> bool) -> Result<Opt
 
 /// The statistic with the CPU seconds of an abstraction step, which `cpu_s` does not include.
 pub(crate) const ABSTRACTION_TIME: &str = "Time for program abstraction";
+
+/// The CPU time of a run with its abstraction step.
+pub(crate) fn total_cpu(record: &Record) -> Duration {
+    let step = record.statistics.get(ABSTRACTION_TIME).copied().unwrap_or(0.0);
+    Duration::try_from_secs_f64(record.cpu_s + step).unwrap_or_default()
+}
 
 /// Verifies an abstracted program if the step that writes it succeeded. A violation may be
 /// spurious, so it counts as unknown.

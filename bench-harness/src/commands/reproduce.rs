@@ -11,19 +11,24 @@ use clap::Args;
 use include_dir::{Dir, include_dir};
 use itertools::Itertools;
 
-use super::run::RunOptions;
+use super::run::{INCOMPLETE, RunOptions, exit_code};
+use crate::budget::Budget;
 use crate::configuration::{Job, Workload};
 use crate::console::{note, print};
-use crate::experiment::Experiment;
+use crate::experiment::{Experiment, Scale};
 use crate::files::{cannot, stem, write};
 use crate::matrix::Matrix;
 use crate::reproduction::Section;
 use crate::result::ResultFile;
-use crate::units::show_rough;
+use crate::runner::total_cpu;
+use crate::units::{parse_duration, show_rough};
 use crate::{html, reproduction, sys};
 
 /// The experiments of the publications, with their programs and published tables.
 static EXPERIMENTS: Dir = include_dir!("$CARGO_MANIFEST_DIR/../experiments");
+
+/// The CPU time for which the `[long]` tables of the experiments are planned.
+const LONG_BUDGET: Duration = Duration::from_secs(6 * 60 * 60);
 
 /// Rerun published experiments and compare with the published results.
 ///
@@ -39,6 +44,10 @@ pub(crate) struct ReproduceArgs {
     /// The output directory
     #[arg(long, value_name = "FOLDER", default_value = "reproduction")]
     folder: PathBuf,
+    /// CPU time for all runs together, including those that are done already [default: 6h with
+    /// --long, otherwise unlimited]
+    #[arg(long, value_name = "TIME")]
+    budget: Option<String>,
     /// List the experiments and exit
     #[arg(long)]
     list: bool,
@@ -65,33 +74,41 @@ pub(crate) fn reproduce(mut args: ReproduceArgs) -> Result<u8> {
         if args.list {
             print(&format!("{name}: {}\n", experiment.title))?;
         } else {
-            planned.push((name, experiment.work(&args.common.overrides)?, experiment));
+            let overrides = &args.common.overrides;
+            let lacks_tasks =
+                overrides.scale() == Scale::Long && experiment.lacks_collection(overrides);
+            ensure!(!lacks_tasks, "with --long, {name} needs --tasks or CPA_TASKS");
+            planned.push((name, experiment.work(overrides)?, experiment));
         }
     }
     if args.list {
         return Ok(0);
     }
     let jobs = || planned.iter().flat_map(|(_, work, _)| &work.jobs);
-    let limit = |job: &Job| {
-        let step = job.configuration.abstraction.as_ref();
-        job.configuration.limits.cpu + step.map_or(Duration::ZERO, |step| step.limits.cpu)
-    };
-    let worst_case: Duration = jobs().map(limit).sum();
+    let worst_case: Duration = jobs().map(Job::cpu_limit).sum();
     let (runs, time) = (jobs().count(), show_rough(worst_case));
     note(&format!("{runs} runs, whose CPU time limits add up to {time}"));
     args.common.resume = !args.common.overwrite;
+    let mut budget = args.remaining_budget(planned.iter().map(|(name, ..)| name))?;
     let (mut code, mut sections) = (0, Vec::new());
     for (name, work, experiment) in planned {
         note(&format!("{name}: {} runs", work.jobs.len()));
         for (column, reason) in &work.unavailable {
             note(&format!("not run: {column}: {reason}"));
         }
-        let (section, worst) = args.run(name, experiment, work)?;
+        let (section, worst) = args.run(name, experiment, work, &budget)?;
+        if section.left > 0 {
+            // The other experiments only report the results that they have.
+            budget = Budget::new(Duration::ZERO);
+        }
         sections.push(section);
         code = code.max(worst);
-        if code == 130 {
-            break;
-        }
+    }
+    let left: usize = sections.iter().map(|section| section.left).sum();
+    if left > 0 {
+        note(&format!(
+            "{left} runs are left; repeat the command, or raise --budget if it is spent"
+        ));
     }
     print(&reproduction::write(&args.folder, &args.command(), &sections)?)?;
     print(&format!("Tables and plots: {}\n", args.folder.join("README.md").display()))?;
@@ -102,11 +119,32 @@ impl ReproduceArgs {
     /// The `cpa-bench reproduce` command line to quote in the report, without machine-specific
     /// paths.
     fn command(&self) -> String {
-        let overrides = &self.common.overrides;
-        let tasks = overrides.collection().map(|_| "--tasks SV-BENCHMARKS");
-        let words = self.names.iter().map(String::as_str).chain(tasks);
-        let words = words.chain(overrides.full.then_some("--full"));
-        ["cpa-bench reproduce"].into_iter().chain(words).join(" ")
+        let words = self.names.iter().cloned().chain(self.common.overrides.quoted());
+        ["cpa-bench reproduce".to_owned()].into_iter().chain(words).join(" ")
+    }
+
+    /// The folder of results and logs. Each scale has its own.
+    fn results(&self) -> PathBuf {
+        self.folder.join(match self.common.overrides.scale() {
+            Scale::Short => "results",
+            Scale::Long => "results-long",
+            Scale::Full => "results-full",
+        })
+    }
+
+    /// The budget, less the time of the results that the named experiments already have.
+    fn remaining_budget<'a>(&self, names: impl Iterator<Item = &'a String>) -> Result<Budget> {
+        let total = match &self.budget {
+            Some(text) => parse_duration(text).context("budget")?,
+            None if self.common.overrides.scale() == Scale::Long => LONG_BUDGET,
+            None => return Ok(Budget::new(Duration::MAX)),
+        };
+        let files = names.map(|name| self.results().join(format!("{name}.jsonl")));
+        let kept = files.filter(|file| self.common.resume && file.exists()).collect_vec();
+        let earlier = ResultFile::read_all(&kept)?;
+        let spent = earlier.iter().flat_map(|file| &file.records).map(total_cpu).sum();
+        note(&format!("{} of a budget of {} are spent", show_rough(spent), show_rough(total)));
+        Ok(Budget::new(total.saturating_sub(spent)))
     }
 
     /// Executes the outstanding jobs of an experiment; returns its results and the exit code.
@@ -115,9 +153,9 @@ impl ReproduceArgs {
         name: String,
         experiment: Experiment,
         work: Workload,
+        budget: &Budget,
     ) -> Result<(Section, u8)> {
-        let folder =
-            self.folder.join(if self.common.overrides.full { "results-full" } else { "results" });
+        let folder = self.results();
         let results = folder.join(format!("{name}.jsonl"));
         self.common.output = Some(results.clone());
         self.common.log_dir = Some(folder.join(&name));
@@ -130,7 +168,8 @@ impl ReproduceArgs {
             let fitting = sys::cores(usize::from(jobs) * cores).len() / cores.max(1);
             self.common.jobs = u16::try_from(fitting).unwrap_or(jobs).clamp(1, jobs);
         }
-        let (mut records, code) = self.common.run(work, &results)?;
+        let (mut records, left) = self.common.run(work, &results, budget)?;
+        let code = if left > 0 { INCOMPLETE } else { exit_code(&records) };
         self.common.jobs = jobs;
         // The file may also hold results for another selection of tasks.
         records.retain(|record| keys.contains(&record.key()));
@@ -142,7 +181,8 @@ impl ReproduceArgs {
         let page = html::page(&matrix, &sources, &experiment.title)?;
         write(&folder.join(format!("{name}.html")), page)?;
         let lacks_collection = experiment.lacks_collection(&self.common.overrides);
-        Ok((Section { name, experiment, matrix, unavailable, lacks_collection }, code))
+        let scale = self.common.overrides.scale();
+        Ok((Section { name, experiment, matrix, unavailable, lacks_collection, scale, left }, code))
     }
 }
 

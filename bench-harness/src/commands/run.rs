@@ -2,11 +2,13 @@
 //! The `run` subcommand.
 
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use anyhow::{Result, bail, ensure};
 use clap::Args;
 use cluster::Shard;
 
+use crate::budget::Budget;
 use crate::cgroup::Cgroups;
 use crate::configuration::{Configuration, LimitTexts, Overrides, Workload};
 use crate::console::{note, print};
@@ -83,6 +85,9 @@ pub(crate) struct RunOptions {
     pub(crate) shard: Option<Shard>,
 }
 
+/// The exit code if some runs were not executed.
+pub(super) const INCOMPLETE: u8 = 130;
+
 /// 2 if any verdict is wrong, otherwise 0.
 pub(super) fn exit_code(records: &[Record]) -> u8 {
     if records.iter().any(|record| record.status == Status::Wrong) { 2 } else { 0 }
@@ -94,7 +99,12 @@ pub(crate) fn run(args: RunArgs) -> Result<u8> {
     for (column, reason) in &work.unavailable {
         note(&format!("not run: {column}: {reason}"));
     }
-    let (records, code) = args.common.run(work, experiment.unwrap_or(Path::new("results")))?;
+    let name = experiment.unwrap_or(Path::new("results"));
+    let (records, left) = args.common.run(work, name, &Budget::new(Duration::MAX))?;
+    if left > 0 {
+        note(&format!("interrupted: {left} tasks are left; continue with --resume"));
+    }
+    let code = if left > 0 { INCOMPLETE } else { exit_code(&records) };
     if experiment.is_none() {
         print(&summary::report(&records))?;
         return Ok(code);
@@ -160,9 +170,14 @@ impl RunArgs {
 }
 
 impl RunOptions {
-    /// Runs the outstanding jobs and returns all records with the exit code. The default result
-    /// file is named after `name`.
-    pub(crate) fn run(&self, work: Workload, name: &Path) -> Result<(Vec<Record>, u8)> {
+    /// Runs the outstanding jobs and returns all records with the number of jobs that are left.
+    /// The default result file is named after `name`.
+    pub(crate) fn run(
+        &self,
+        work: Workload,
+        name: &Path,
+        budget: &Budget,
+    ) -> Result<(Vec<Record>, usize)> {
         let output = self.output.clone().unwrap_or(Path::new(&stem(name)).with_extension("jsonl"));
         let Workload { jobs, cores, generated: _generated, .. } = work;
         let plan = self.plan(cores, &output, jobs.len());
@@ -182,16 +197,11 @@ impl RunOptions {
         if jobs.len() < all {
             note(&format!("{} of {all} tasks are done already", all - jobs.len()));
         }
-        let ran = runner::run(&plan, &jobs, &mut writer);
+        let ran = runner::run(&plan, &jobs, budget, &mut writer);
         writer.finish()?;
         let records = ran?;
         let left = jobs.len() - records.len();
-        let records = [earlier, records].concat();
-        if left > 0 {
-            note(&format!("interrupted: {left} tasks are left; continue with --resume"));
-        }
-        let code = if left > 0 { 130 } else { exit_code(&records) };
-        Ok((records, code))
+        Ok(([earlier, records].concat(), left))
     }
 
     fn plan(&self, cores: Option<usize>, output: &Path, planned: usize) -> RunSettings {

@@ -38,7 +38,7 @@ pub struct Experiment {
     /// Where the experiment was published.
     pub source: String,
     /// How tasks and limits are chosen, and deviations from the publication.
-    pub notes: String,
+    notes: String,
     /// `.set` files, task definitions and patterns; relative to the file, or to the folder of tasks
     /// if they begin with `{tasks}/`.
     tasks: Vec<String>,
@@ -53,7 +53,8 @@ pub struct Experiment {
     /// Labels of the numbers to keep, which the tool prints as `LABEL: NUMBER`.
     pub statistics: Vec<String>,
     limits: Option<LimitTexts>,
-    full: FullLimits,
+    long: Scaled,
+    full: Scaled,
     /// Options that precede those of every run of `cpa-verify`.
     options: Vec<String>,
     /// Descriptions of how to run tools and parse their output, by tool name. Reading the
@@ -115,18 +116,43 @@ pub enum PlotKind {
     Parameter,
 }
 
-/// The resource limits that replace an experiment's ordinary limits when `--full` is given.
-#[derive(Clone, Debug, Default, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct FullLimits {
-    time: Option<String>,
-    memory: Option<String>,
+/// The size at which an experiment runs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Scale {
+    /// The ordinary samples and limits.
+    Short,
+    /// With `--long`: larger samples and limits.
+    Long,
+    /// With `--full`: all tasks, and the published limits.
+    Full,
 }
 
-/// The settings of a `[[run]]` table that replace its ordinary settings when `--full` is given.
+impl Scale {
+    /// The settings that replace the ordinary ones at this scale.
+    fn choose<T: Clone + Default>(self, long: &T, full: &T) -> T {
+        match self {
+            Scale::Short => T::default(),
+            Scale::Long => long.clone(),
+            Scale::Full => full.clone(),
+        }
+    }
+}
+
+/// The settings that replace those of an experiment at a larger [`Scale`].
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct FullRun {
+struct Scaled {
+    notes: Option<String>,
+    time: Option<String>,
+    wall: Option<String>,
+    memory: Option<String>,
+    collection: Option<Vec<Group>>,
+}
+
+/// The settings that replace those of a `[[run]]` table at a larger [`Scale`].
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct ScaledRun {
     options: Option<Vec<String>>,
     /// The values of the parameter.
     sweep: Option<Vec<f64>>,
@@ -165,24 +191,30 @@ struct Run {
     time: Option<String>,
     abstraction: Option<Abstraction>,
     #[serde(default)]
-    full: FullRun,
+    long: ScaledRun,
+    #[serde(default)]
+    full: ScaledRun,
 }
 
 impl Run {
-    fn values(&self, full: bool) -> Vec<Option<Parameter>> {
+    fn scaled(&self, scale: Scale) -> ScaledRun {
+        scale.choose(&self.long, &self.full)
+    }
+
+    fn values(&self, scale: Scale) -> Vec<Option<Parameter>> {
         let Some((name, values)) = self.sweep.first_key_value() else { return vec![None] };
-        let values = self.full.sweep.as_ref().filter(|_| full).unwrap_or(values);
+        let values = self.scaled(scale).sweep.unwrap_or_else(|| values.clone());
         values.iter().map(|&value| Some(Parameter { name: name.clone(), value })).collect()
     }
 
-    fn labels(&self, full: bool) -> Vec<String> {
-        let values = self.values(full);
+    fn labels(&self, scale: Scale) -> Vec<String> {
+        let values = self.values(scale);
         values.iter().filter_map(|value| result::column(Some(&self.name), value.as_ref())).collect()
     }
 
-    fn selects(&self, task: &Task, full: bool) -> bool {
-        let select = self.full.select.as_ref().filter(|_| full).unwrap_or(&self.select);
-        is_selected(&task.name, select) && task.is_expected(self.expected)
+    fn selects(&self, task: &Task, scale: Scale) -> bool {
+        let select = self.scaled(scale).select.unwrap_or_else(|| self.select.clone());
+        is_selected(&task.name, &select) && task.is_expected(self.expected)
     }
 }
 
@@ -230,16 +262,28 @@ impl Experiment {
         })
     }
 
-    /// The names of all configurations, with the values of their parameters; with `full`, those of
-    /// `--full`.
-    pub fn columns(&self, full: bool) -> Vec<String> {
-        self.run.iter().flat_map(|run| run.labels(full)).collect()
+    /// The names of all configurations, with the values of their parameters at `scale`.
+    pub fn columns(&self, scale: Scale) -> Vec<String> {
+        self.run.iter().flat_map(|run| run.labels(scale)).collect()
+    }
+
+    fn scaled(&self, scale: Scale) -> Scaled {
+        scale.choose(&self.long, &self.full)
+    }
+
+    fn groups(&self, scale: Scale) -> Vec<Group> {
+        self.scaled(scale).collection.unwrap_or_else(|| self.collection.clone())
+    }
+
+    /// How tasks and limits are chosen at `scale`.
+    pub(crate) fn notes(&self, scale: Scale) -> String {
+        self.scaled(scale).notes.unwrap_or_else(|| self.notes.clone())
     }
 
     /// Whether the experiment asks for tasks of SV-Benchmarks but no task directory was given, so
     /// that its other programs are used instead.
     pub(crate) fn lacks_collection(&self, overrides: &Overrides) -> bool {
-        !self.collection.is_empty() && overrides.collection().is_none()
+        !self.groups(overrides.scale()).is_empty() && overrides.collection().is_none()
     }
 
     /// Builds the jobs. Configurations that fail a smoke test are recorded as unavailable.
@@ -257,7 +301,7 @@ impl Experiment {
             tool.clone().map_err(Error::msg)
         };
         for run in self.run.iter().filter(|run| overrides.selects_configuration(&run.name)) {
-            let labels = run.labels(overrides.full);
+            let labels = run.labels(overrides.scale());
             work.columns.extend(labels.clone());
             let mut skip = |error: &Error| {
                 work.unavailable.extend(labels.iter().map(|l| (l.clone(), format!("{error:#}"))));
@@ -268,14 +312,14 @@ impl Experiment {
             let configure =
                 |value| self.configuration(run, value, &tool, abstractor.as_ref(), overrides);
             let sweep: Vec<_> =
-                run.values(overrides.full).into_iter().map(configure).try_collect()?;
+                run.values(overrides.scale()).into_iter().map(configure).try_collect()?;
             // The first value is representative of the sweep.
             if let Some(Err(error)) = sweep.first().map(Configuration::smoke_test) {
                 skip(&error);
                 continue;
             }
             for configuration in sweep {
-                let chosen = tasks.iter().filter(|task| run.selects(task, overrides.full));
+                let chosen = tasks.iter().filter(|task| run.selects(task, overrides.scale()));
                 work.add(configuration, chosen.cloned());
             }
         }
@@ -284,12 +328,15 @@ impl Experiment {
 
     /// Loads the tasks; generated programs are written below `generated`.
     fn load_tasks(&self, overrides: &Overrides, generated: &Path) -> Result<Vec<Task>> {
-        let mut tasks = match overrides.collection().filter(|_| !self.collection.is_empty()) {
+        let scale = overrides.scale();
+        let groups = self.groups(scale);
+        let mut tasks = match overrides.collection().filter(|_| !groups.is_empty()) {
             Some(collection) => {
                 let property = self.property.as_deref().unwrap_or(task::PROPERTIES[0]);
-                let load =
-                    |group: &Group| group.load(&self.folder, &collection, property, overrides.full);
-                let all: Vec<_> = self.collection.iter().map(load).flatten_ok().try_collect()?;
+                let load = |group: &Group| {
+                    group.load(&self.folder, &collection, property, scale == Scale::Full)
+                };
+                let all: Vec<_> = groups.iter().map(load).flatten_ok().try_collect()?;
                 all.into_iter().unique_by(|task| task.name.clone()).collect()
             }
             None => self.listed_tasks(overrides, generated)?,
@@ -334,15 +381,14 @@ impl Experiment {
             }
         };
         let common = self.options.iter().filter(|_| run.tool == cpa_verify());
-        let own = run.full.options.as_ref().filter(|_| overrides.full).unwrap_or(&run.options);
-        let options = common.chain(own).map(fill).collect();
+        let own = run.scaled(overrides.scale()).options.unwrap_or_else(|| run.options.clone());
+        let options = common.chain(&own).map(fill).collect();
         let mut limits = self.limits.clone().unwrap_or_default();
         limits.time = run.time.clone().unwrap_or(limits.time);
-        if overrides.full {
-            limits.time = self.full.time.clone().unwrap_or(limits.time);
-            limits.memory = self.full.memory.clone().unwrap_or(limits.memory);
-            limits.wall = limits.wall.filter(|_| self.full.time.is_none());
-        }
+        let scaled = self.scaled(overrides.scale());
+        limits.wall = scaled.wall.or(limits.wall.filter(|_| scaled.time.is_none()));
+        limits.time = scaled.time.unwrap_or(limits.time);
+        limits.memory = scaled.memory.unwrap_or(limits.memory);
         let limits = overrides.limits(limits);
         let mut configuration = Configuration::new(tool, options, limits.clone())?;
         if let Some((step, tool)) = run.abstraction.as_ref().zip(abstractor) {

@@ -6,7 +6,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use bench_harness::claims::Claim;
-use bench_harness::experiment::Experiment;
+use bench_harness::experiment::{Experiment, Scale};
 use expect_test::expect;
 
 use crate::{Bench, SAFE, UNSAFE, stderr, stdout};
@@ -38,7 +38,8 @@ fn the_experiments_of_the_repository() {
     let printed = sources(&Path::new(env!("CARGO_MANIFEST_DIR")).join(".."), false);
     for path in experiments() {
         let experiment = Experiment::read(&path).unwrap();
-        let (columns, full) = (experiment.columns(false), experiment.columns(true));
+        let [columns, long, full] =
+            [Scale::Short, Scale::Long, Scale::Full].map(|scale| experiment.columns(scale));
         for file in experiment.tables.iter().filter_map(|table| table.published.as_ref()) {
             // A table without any of our configurations would compare nothing.
             let mut csv = csv::Reader::from_path(experiment.folder.join(file)).unwrap();
@@ -59,7 +60,7 @@ fn the_experiments_of_the_repository() {
         for name in names {
             let is_named =
                 |column: &String| column == name || column.starts_with(&format!("{name} "));
-            let known = columns.iter().any(is_named) && full.iter().any(is_named);
+            let known = [&columns, &long, &full].iter().all(|all| all.iter().any(is_named));
             assert!(known, "{}: no configuration '{name}'", path.display());
         }
         claims.extend(experiment.claims.into_iter().map(|claim| claim.id));
@@ -208,6 +209,7 @@ fn a_collection_replaces_generated_programs() {
         title = "T"
         limits = { time = "5s", memory = "1GB" }
         collection = [{ patterns = ["a/*", "gone/*"], sample = 3 }]
+        long.collection = [{ patterns = ["a/*"], sample = 4 }]
         generate = [{ template = "family.c.in", sizes = [2, 4] }]
         run = [{ name = "ours" }]
         table = [{ title = "T" }]
@@ -220,6 +222,7 @@ fn a_collection_replaces_generated_programs() {
     };
     assert_eq!(tasks(&[]), "family_2 family_4 solved");
     assert_eq!(tasks(&["--tasks", "."]), "1 3 5 solved");
+    assert_eq!(tasks(&["--tasks", "c", "--long"]), "1 2 3 5 solved");
     assert_eq!(tasks(&["--tasks", "c", "--full"]), "1 2 3 4 5 solved");
 }
 
@@ -270,4 +273,38 @@ fn for_cbmc_a_bodyless_function_is_no_violation() {
         a/bound: unknown (unwinding assertion loop 0)
         a/target: correct"#]]
     .assert_eq(&bench.statuses().join("\n"));
+}
+
+#[test]
+fn the_long_run_resumes_within_its_budget() {
+    let bench = Bench::new("reproduce_long");
+    bench.task("a/1", true, SAFE).task("a/2", true, SAFE);
+    let experiment = r#"
+        title = "T"
+        tasks = ["../all.set"]
+        limits = { time = "5s", memory = "1GB" }
+        long = { time = "60s" }
+        run = [{ name = "ours" }]
+        claim = [{ id = "C1", says = "all", check = [{ kind = "solves-all", column = "ours" }] }]
+    "#;
+    write(&bench, "mine/one.toml", experiment);
+    write(&bench, "mine/two.toml", experiment);
+    let long = ["--experiments", "mine", "--long"];
+    let (_, page) = reproduce(&bench, &[&long[..], &["one", "--sample", "1"]].concat());
+    assert!(page.contains("`cpa-bench reproduce one --long --sample 1`"), "{page}");
+
+    // The first run is made to have used all but 30 s of the six hours.
+    let read = |file| fs::read_to_string(bench.folder.join(file)).unwrap();
+    let results = "reproduction/results-long/one.jsonl";
+    let mut record: serde_json::Value = serde_json::from_str(&read(results)).unwrap();
+    record["cpu_s"] = (6 * 3600 - 30).into();
+    write(&bench, results, &format!("{record}\n"));
+    let mut command = bench.command(&["reproduce", "--tool", "./fake-verifier"]);
+    assert_eq!(command.args(long).output().unwrap().status.code(), Some(130));
+    let page = read("reproduction/README.md");
+    assert!(page.contains("Unsettled: 1.") && page.contains("2 more runs of two"), "{page}");
+
+    let (notes, page) = reproduce(&bench, &[&long[..], &["--budget", "7h"]].concat());
+    assert!(notes.contains("1 of 2 tasks are done already"), "{notes}");
+    assert!(page.contains("1 hold.") && page.contains("limit: 60 s"), "{page}");
 }
