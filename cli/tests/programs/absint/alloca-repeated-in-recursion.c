@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --steplimit 100M --verbose
+// run: --preset absint --steplimit 100M --verbose
 // output: repeated stack allocation
 // no-output: proved [use-after-scope] `*first`
 // A return ends all blocks of its activation, not only the latest.

@@ -40,7 +40,8 @@ impl Condition {
             || family.iter().any(|it| self.mentions(it.name))
             || function.is_named(words::REMOVING)
             || function.is_named(words::PEEKING)
-            || function.is_named(words::ADDING) && has_query(words::FULL)
+            || function.is_named(words::ADDING)
+                && (has_query(words::FULL) || has_query(words::COUNTING))
     }
 
     /// Whether another unit seems to know all the names in this condition of `function`.

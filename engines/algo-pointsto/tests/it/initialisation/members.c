@@ -7,9 +7,9 @@ int main(void) {
   pair->set = table[nondet_int() & 3] | cleared->unset;
   if (nondet_int()) pair->unset = 1;
   memcpy(&copy, pair, sizeof copy);
-  char byte;
-  byte = ((char *)pair)[5];
-  if (nondet_int()) return byte; // ALARM
+  char byte[1];
+  byte[0] = ((char *)pair)[5];
+  if (nondet_int()) return byte[0]; // ALARM
   if (nondet_int()) return copy.unset; // ALARM
   if (pair->set) return 1;
   if (pair->unset) return 2; // ALARM
