@@ -49,8 +49,8 @@ pub struct PassResult {
     /// Conditions between the fields of objects, in C, each with a place that it concerns. They hold
     /// except while an object is being changed.
     pub object_invariants: Vec<(cfa::Span, String)>,
-    /// The ranking functions that are proved, as phrases, each with the place of its loop or recursion.
-    pub rankings: Vec<(cfa::Span, String)>,
+    /// The ranking functions that are proved, each with the place of its loop or recursion.
+    pub rankings: Vec<(cfa::Span, cfa::termination::Ranking)>,
     /// The states at the [wanted lines](Wanted::lines).
     pub states: LineStates,
 }
@@ -261,7 +261,7 @@ impl AbstractInterpreter {
         let (alarms, reachable) = (analyser.alarms(), analyser.reachable());
         let doubtful_accesses = analyser.findings.doubtful_accesses(&analyser.functions.cfg);
         let rankings = match &analyser.functions.cfg {
-            Cfg::Module(ir) => analyser.findings.described_rankings(ir),
+            Cfg::Module(ir) => analyser.findings.located_rankings(ir),
             Cfg::Program(_) => Vec::new(),
         };
         let result = Arc::new(PassResult {

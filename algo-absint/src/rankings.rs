@@ -44,13 +44,14 @@ impl Findings {
     }
 
     /// The ranking functions of the cycles that an execution may go around, each with the place of its check.
-    pub(crate) fn described_rankings(&self, ir: &CheckedModule) -> Vec<(Span, String)> {
+    pub(crate) fn located_rankings(&self, ir: &CheckedModule) -> Vec<(Span, Ranking)> {
         let rankings = self.rankings(ir);
-        let described = ir.guards.iter().filter_map(|guard| {
+        let located = ir.guards.iter().filter_map(|guard| {
             let Subject::Cycle(cycle) = guard.subject else { return None };
             let is_reached = self.reached.contains(ir.edge(guard.edge).src.index());
-            Some((guard.span, rankings.get(&cycle).filter(|_| is_reached)?.describe(ir)))
+            Some((guard.span, rankings.get(&cycle).copied().filter(|_| is_reached)?.clone()))
         });
-        described.unique().sorted_by_key(|(span, _)| (span.file, span.start)).collect()
+        let distinct = located.unique_by(|(span, ranking)| (*span, ranking.describe(ir)));
+        distinct.sorted_by_key(|(span, _)| (span.file, span.start)).collect()
     }
 }

@@ -76,6 +76,9 @@ pub(crate) enum WitnessFormat {
     /// YAML, version 2.1.
     #[value(name = "2.1")]
     V2_1,
+    /// YAML, version 2.2.
+    #[value(name = "2.2")]
+    V2_2,
     /// GraphML, version 1.0.
     #[value(name = "graphml")]
     GraphMl,
@@ -225,7 +228,7 @@ pub(crate) struct Args {
     /// Write a correctness or violation witness.
     #[arg(long, value_name = "FILE.yml", help_heading = "Evidence")]
     pub(crate) witness: Option<PathBuf>,
-    /// The version of the witness format.
+    /// The version of the witness format; termination and threads raise it as needed.
     #[arg(long, value_name = "VERSION", default_value = "2.0", help_heading = "Evidence")]
     pub(crate) witness_format: WitnessFormat,
     /// Validate a correctness or violation witness instead of verifying.

@@ -8,9 +8,10 @@ use std::time::{Duration, SystemTime};
 
 use c_sema::substitution::Decisions;
 use cfa::assertions::{self, AssertionFunction};
-use cfa::{CheckedModule, Program, Property};
+use cfa::termination::Ranking;
+use cfa::{CheckedModule, Fault, Program, Property, Span};
 use cfa_analysis::CallGraph;
-use cpa_core::{Counterexample, Stop, Verdict};
+use cpa_core::{Check, CheckKind, Counterexample, Stop, Verdict};
 use report::checks::Status;
 use report::harness::Purpose;
 use report::html::{self, Extras};
@@ -62,6 +63,9 @@ impl Results<'_> {
             self.search.stages.iter().flat_map(|stage| &stage.notes).collect();
         summary.notes.extend(notes.into_iter().cloned());
         summary.contracts = self.contracts();
+        for (span, ranking) in self.rankings() {
+            summary.rankings.push((self.checked.location(span), ranking.describe(self.checked)));
+        }
         summary.warnings.extend(self.unused_bounds());
         if self.args.describe && self.args.report.is_some() {
             summary.coverage = self.ledger.coverage();
@@ -73,17 +77,11 @@ impl Results<'_> {
             Verdict::True => {
                 summary.verdict = VerdictLine::True;
                 summary.warnings.extend(self.unchecked());
-                self.proof(&mut summary)?;
+                self.add_invariants(&mut summary);
+                self.write_witness(&mut summary, || self.correctness_witness());
             }
             Verdict::False(run) => {
-                if self.is_replayed(run) {
-                    self.violation_witness(run, &mut summary)?;
-                } else if self.args.witness.is_some() {
-                    summary.notes.push(
-                        "no witness is written: a run has shown the violation, and its path is not known"
-                            .into(),
-                    );
-                }
+                self.write_witness(&mut summary, || self.violation_witness(run));
                 match self.caller {
                     Caller::Startup => {}
                     Caller::Harness => summary.notes.push(
@@ -194,27 +192,58 @@ impl Results<'_> {
         warnings
     }
 
-    fn violation_witness(
+    /// The ranking functions of the proved termination checks, with their places. Others are
+    /// omitted, because the loops of one macro share a check, and a bound of `--unwind` may make any
+    /// counter look like a ranking function.
+    fn rankings(&self) -> Vec<(Span, Ranking)> {
+        let ledger = self.ledger;
+        let is_proved = |check: &&Check| {
+            check.kind == CheckKind::Fault(Fault::NonTermination)
+                && *ledger.verdict(check.id) == Verdict::True
+        };
+        let proved = Vec::from_iter(ledger.checks.iter().filter(is_proved).map(|check| check.span));
+        let mut rankings = verifier::rankings(&ledger.facts);
+        rankings.retain(|(span, _)| proved.contains(span));
+        rankings
+    }
+
+    /// Writes the witness that `render` returns, if one is requested. A failure is only reported,
+    /// since the verdict does not depend on its witness.
+    fn write_witness(
         &self,
-        run: &Counterexample,
         summary: &mut Summary,
-    ) -> Result<(), Failure> {
-        let program = self.program();
-        if self.args.witness.is_some() && run.interleaving.is_some() {
-            summary.notes.push("no witness is written: it would lack the schedule".into());
-        } else if let Some(path) = &self.args.witness {
-            let write_witness = match self.args.witness_format {
-                WitnessFormat::GraphMl => graphml::violation,
-                WitnessFormat::V2_0 | WitnessFormat::V2_1 => witness::violation,
-            };
-            match write_witness(program, self.property, run, &self.metadata()?) {
-                Some(text) => write(path, &text)?,
-                None => summary
-                    .notes
-                    .push("no witness is written: it is not known where the run ends".to_string()),
+        render: impl FnOnce() -> Result<String, String>,
+    ) {
+        let Some(path) = &self.args.witness else { return };
+        match render().map(|text| fs::write(path, text)) {
+            Ok(Ok(())) => {}
+            Ok(Err(error)) => {
+                summary
+                    .warnings
+                    .push(format!("cannot write the witness {}: {error}", path.display()));
             }
+            Err(why) => summary.notes.push(format!("no witness is written: {why}")),
         }
-        Ok(())
+    }
+
+    fn correctness_witness(&self) -> Result<String, String> {
+        let (program, invariants) = (self.program(), &self.search.invariants);
+        if self.args.witness_format == WitnessFormat::GraphMl {
+            return Ok(graphml::correctness(program, invariants, &self.metadata()?));
+        }
+        let rankings = Vec::from_iter(self.rankings().into_iter().map(|(_, ranking)| ranking));
+        Ok(witness::correctness(program, invariants, &rankings, &self.metadata()?))
+    }
+
+    fn violation_witness(&self, run: &Counterexample) -> Result<String, String> {
+        if !self.is_replayed(run) {
+            return Err("a run has shown the violation, and its path is not known".into());
+        }
+        let render = match self.args.witness_format {
+            WitnessFormat::GraphMl => graphml::violation,
+            WitnessFormat::V2_0 | WitnessFormat::V2_1 | WitnessFormat::V2_2 => witness::violation,
+        };
+        Ok(render(self.program(), self.property, run, &self.metadata()?)?)
     }
 
     /// Writes and runs the harness of each violation, as requested.
@@ -279,19 +308,13 @@ impl Results<'_> {
         Ok(())
     }
 
-    fn proof(&self, summary: &mut Summary) -> Result<(), Failure> {
+    fn add_invariants(&self, summary: &mut Summary) {
         let invariants = &self.search.invariants;
         if invariants.locations().next().is_some() {
             let known = witness::loop_invariants(self.program(), invariants);
             let located = known.into_iter().map(|it| (self.program().location(it.place), it.text));
             summary.invariants.extend(located);
         }
-        let Some(path) = &self.args.witness else { return Ok(()) };
-        let write_witness = match self.args.witness_format {
-            WitnessFormat::GraphMl => graphml::correctness,
-            WitnessFormat::V2_0 | WitnessFormat::V2_1 => witness::correctness,
-        };
-        write(path, &write_witness(self.program(), invariants, &self.metadata()?))
     }
 
     /// Writes the HTML report to `path`.
@@ -325,11 +348,11 @@ impl Results<'_> {
         let verdict = self.search.outcome.verdict();
         let text = match verdict {
             Verdict::True => {
-                Some(witness::correctness(self.program(), &self.search.invariants, &metadata))
+                Some(witness::correctness(self.program(), &self.search.invariants, &[], &metadata))
             }
             Verdict::False(run) if !self.is_replayed(run) => return Ok(()),
             Verdict::False(run) => {
-                witness::violation(self.program(), self.property, run, &metadata)
+                witness::violation(self.program(), self.property, run, &metadata).ok()
             }
             Verdict::Unknown(_) => return Ok(()),
         };
@@ -360,17 +383,17 @@ impl Results<'_> {
         Ok(())
     }
 
-    fn metadata(&self) -> Result<Metadata, Failure> {
+    fn metadata(&self) -> Result<Metadata, String> {
         let file = |path: &std::path::PathBuf| {
             let name = path.display().to_string();
-            let bytes = fs::read(path)
-                .map_err(|error| Failure::Usage(format!("cannot read {name}: {error}")))?;
-            Ok::<_, Failure>((name, file_hash(&bytes)))
+            let bytes = fs::read(path).map_err(|error| format!("cannot read {name}: {error}"))?;
+            Ok::<_, String>((name, file_hash(&bytes)))
         };
         Ok(Metadata {
             version: match self.args.witness_format {
                 WitnessFormat::V2_0 | WitnessFormat::GraphMl => Version::V2_0,
                 WitnessFormat::V2_1 => Version::V2_1,
+                WitnessFormat::V2_2 => Version::V2_2,
             },
             producer: VERSION.to_string(),
             configuration: self.args.preset.clone(),

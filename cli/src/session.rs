@@ -81,7 +81,6 @@ impl Session {
             let missing = "--dump queries requires --output-path".to_owned();
             query_directory = Some(args.output_path.clone().ok_or(missing)?);
         }
-        let asks_for_witness = args.witness.is_some() || args.self_check;
         let samples = Samples::read(args, &config)?;
         let mut args = output::with_default_paths(args);
         let named = args.programs.clone();
@@ -95,12 +94,12 @@ impl Session {
         let mut input =
             Input::read(&args.programs, &args.input, &config, purpose, library.as_ref())
                 .map_err(Failure::Input)?;
-        if input.property.faults.contains(&cfa::Fault::NonTermination) {
-            if args.validate_witness.is_some() || asks_for_witness {
-                let text = "there are no witnesses for termination; omit the option that needs one";
-                return Err(Failure::Usage(text.into()));
-            }
-            args.witness = None;
+        if input.property.faults.contains(&cfa::Fault::NonTermination)
+            && (args.validate_witness.is_some() || args.self_check)
+        {
+            let text =
+                "witnesses for termination cannot be validated; omit the option that asks for it";
+            return Err(Failure::Usage(text.into()));
         }
         input.named_files.take_if(|_| args.programs != named);
         args.programs = input.units.iter().map(|unit| unit.path.clone()).collect();
@@ -515,7 +514,6 @@ impl Session {
         let of_objects = verifier::object_invariants(&ledger.facts).into_iter();
         summary.invariants.extend(of_objects.map(|(span, text)| (checked.location(span), text)));
         summary.notes.extend(ledger.induction_notes());
-        summary.rankings = rankings(ledger);
         let mut races = ledger
             .checks
             .iter()
@@ -702,20 +700,6 @@ fn require_calls(
         }
     }
     Ok(())
-}
-
-/// The ranking functions of the proved termination checks, with their locations. Others are
-/// omitted, because the loops of one macro share a check, and a bound of `--unwind` may make any
-/// counter look like a ranking function.
-fn rankings(ledger: &Ledger) -> Vec<(cfa::Location, String)> {
-    let is_proved = |check: &&Check| {
-        check.kind == cpa_core::CheckKind::Fault(cfa::Fault::NonTermination)
-            && *ledger.verdict(check.id) == Verdict::True
-    };
-    let proved = Vec::from_iter(ledger.checks.iter().filter(is_proved).map(|check| check.span));
-    let all = verifier::rankings(&ledger.facts).into_iter();
-    let shown = all.filter(|(span, _)| proved.contains(span));
-    shown.map(|(span, text)| (ledger.loaded.checked().location(span), text)).collect()
 }
 
 #[cfg(test)]

@@ -41,6 +41,7 @@
 //! | `threads` | the turns of the analyses of a program that starts threads |
 //! | `hypotheses` | the checks that hold under hypotheses; the tests of these |
 //! | `inspection` | its self-check, and its states at a line |
+//! | `invariants` | the loop invariants that a proof exports |
 //! | `trials` | quick analyses for candidate invariants |
 //! | `portfolio` | time slicing of stages, one thread each |
 //! | [`engines`] | builds the engine that a configuration describes |
@@ -62,6 +63,7 @@ mod hypotheses;
 mod incremental;
 mod induction;
 mod inspection;
+mod invariants;
 mod observer;
 mod obstacles;
 mod opening;

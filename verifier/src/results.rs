@@ -63,9 +63,9 @@ pub fn object_invariants(facts: &Facts) -> Vec<(cfa::Span, String)> {
     latest.map(|result| result.object_invariants.clone()).unwrap_or_default()
 }
 
-/// The ranking functions that abstract interpretation has proved in a run with these `facts`: each
-/// a phrase, with the place of its loop or recursion.
-pub fn rankings(facts: &Facts) -> Vec<(cfa::Span, String)> {
+/// The ranking functions that abstract interpretation has proved in a run with these `facts`, each
+/// with the place of its loop or recursion.
+pub fn rankings(facts: &Facts) -> Vec<(cfa::Span, cfa::termination::Ranking)> {
     let latest = facts.results::<algo_absint::PassResult>().last();
     latest.map(|result| result.rankings.clone()).unwrap_or_default()
 }

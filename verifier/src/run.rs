@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use algo_absint::{INVARIANT_PASS, PassResult, SelfCheck, spot_check};
+use algo_absint::{PassResult, SelfCheck, spot_check};
 use cfa::{NodeId, Program, Slice};
 use cfa_passes::Loaded;
 use cpa_core::{CancelToken, Check, Counterexample, Cx, Facts, Outcome, Reason, Stop, Verdict};
-use steps::{Cost, Steps};
+use steps::Cost;
 
 use crate::concretise::SavedRun;
 use crate::decisions::under_assumptions;
@@ -21,9 +21,6 @@ use crate::search::Run;
 use crate::{
     Activity, Config, Error, IncrementalRun, Observer, SearchReport, Testing, Verification,
 };
-
-/// The most work for finding invariants after a proof.
-const INVARIANT_STEPS: Steps = Steps::giga(2);
 
 /// When [`Verifier::verify`] returns.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -243,7 +240,8 @@ impl Run<'_> {
             None => self.search_to_the_end(cx, None)?,
         }
         self.fuzz_to_the_end(cx);
-        self.add_invariants(cx)
+        self.complete_invariants(cx);
+        Ok(())
     }
 
     /// If a limit has cut off the run, records that limit as the reason for the checks that were
@@ -260,7 +258,7 @@ impl Run<'_> {
     }
 
     /// The outcome of the whole run.
-    fn outcome(&self) -> Outcome {
+    pub(crate) fn outcome(&self) -> Outcome {
         let (outcomes, blocked) = (&self.decisions.outcomes, &self.decisions.blocked);
         match self.searches.last() {
             Some(search) if outcomes.is_empty() => search.outcome.clone(),
@@ -269,26 +267,6 @@ impl Run<'_> {
                 outcomes.iter().map(|(id, outcome)| blocked.get(id).unwrap_or(outcome)),
             ),
         }
-    }
-
-    /// Gives the loop invariants of abstract interpretation to a proof that has none which C can
-    /// express, such as one by exhaustive execution or by shapes.
-    fn add_invariants(&mut self, cx: &Cx) -> Result<(), Error> {
-        let is_proof = |outcome: &Outcome| *outcome.verdict() == Verdict::True;
-        if self.verifier.invariants
-            && !self.has_threads()
-            && is_proof(&self.outcome())
-            && self.decisions.checked.flow.loop_heads().next().is_some()
-            && let Some(last) = self.searches.iter().rposition(|search| is_proof(&search.outcome))
-            && self.searches[last].invariants.locations().next().is_none()
-        {
-            self.await_passes(&cx.share(INVARIANT_STEPS), INVARIANT_PASS..=INVARIANT_PASS)?;
-            let mut results = self.facts.results::<PassResult>();
-            if let Some(result) = results.find(|result| result.passes == INVARIANT_PASS) {
-                self.searches[last].invariants = result.invariants(self.program());
-            }
-        }
-        Ok(())
     }
 }
 

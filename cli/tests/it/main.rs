@@ -21,4 +21,5 @@ mod targets;
 mod transcripts;
 mod waypoints;
 mod witness;
+mod witness_contents;
 mod zlib;

@@ -11,7 +11,7 @@ use cpa_core::{Counterexample, Invariants};
 use quick_xml::events::{BytesDecl, BytesText, Event};
 
 use crate::inputs::{decimal, inputs};
-use crate::witness::{Metadata, loop_invariants, target};
+use crate::witness::{Metadata, is_lasso, loop_invariants, target};
 
 /// The `<key>` declarations of a GraphML witness: the name of each attribute, its type, and the
 /// kind of element to which it applies.
@@ -58,15 +58,20 @@ pub fn correctness(program: &Program, invariants: &Invariants, metadata: &Metada
     document("correctness_witness", program, metadata, chain)
 }
 
-/// Renders `counterexample` as a violation witness in GraphML; `None` if the violation has no
-/// source location.
+/// Renders `counterexample` as a violation witness in GraphML.
+///
+/// # Errors
+/// Says why there is no witness for the violation.
 pub fn violation(
     program: &Program,
     property: &Property,
     counterexample: &Counterexample,
     metadata: &Metadata,
-) -> Option<String> {
-    let (_, end) = target(program, property, counterexample)?;
+) -> Result<String, &'static str> {
+    if counterexample.interleaving.is_some() || is_lasso(program, counterexample) {
+        return Err("schedules and non-termination are written only in YAML");
+    }
+    let end = target(program, property, counterexample)?;
     let returns = inputs(program, counterexample).into_iter().filter_map(|input| {
         let value = decimal(program.var(input.var), input.value);
         let edge = vec![
@@ -76,7 +81,7 @@ pub fn violation(
         Some(Transition { span: program.edge(input.edge).span, edge, node: Vec::new() })
     });
     let last = Transition { span: end, edge: Vec::new(), node: vec![("violation", "true".into())] };
-    Some(document("violation_witness", program, metadata, returns.chain([last])))
+    Ok(document("violation_witness", program, metadata, returns.chain([last])))
 }
 
 fn write_data(xml: &mut Writer, data: &[(&str, impl AsRef<str>)]) -> io::Result<()> {

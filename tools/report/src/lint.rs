@@ -95,6 +95,8 @@ pub struct Waypoint {
     /// The text of the waypoint's constraint, if any, such as `\result == 3` for a return or `true`
     /// for a branch.
     pub value: Option<String>,
+    /// The number of the thread that passes the waypoint, if the witness names one.
+    pub thread: Option<u64>,
 }
 
 struct Linter {
@@ -277,10 +279,12 @@ impl Linter {
             let kinds = ["assumption", "branching", "function_enter", "function_return", "target"];
             let kind = self.one_of(&path, waypoint, "type", &kinds);
             let action = self.one_of(&path, waypoint, "action", &["follow", "avoid", "cycle"]);
+            // The last segment of a data race has a target for each access.
+            let is_final = is_final || self.version == "2.2" && kind == "target";
             if (action == "avoid") == is_final {
                 self.error(&path, "exactly the non-final waypoints must have action 'avoid'");
             }
-            if (kind == "target") != (last && is_final) {
+            if (kind == "target") != (last && is_final && action != "cycle") {
                 self.error(&path, "exactly the last waypoint must be the target");
             }
             let location = self.at(&path, waypoint);
@@ -308,7 +312,8 @@ impl Linter {
                 "cycle" => Action::Cycle,
                 _ => Action::Follow,
             };
-            witness.waypoints.push(Waypoint { kind, action, at: location, value });
+            let thread = waypoint["thread_id"].as_u64();
+            witness.waypoints.push(Waypoint { kind, action, at: location, value, thread });
         }
     }
 }

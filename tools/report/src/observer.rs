@@ -21,6 +21,7 @@ use crate::final_state::final_state;
 use crate::instrument::{edited_sources, is_at};
 use crate::lint::{Action, Waypoint, WaypointKind, WitnessLocation};
 use crate::source::SourceMap;
+use crate::witness::positions::Positions;
 
 /// The name of the C variable that holds the number of the current witness segment. Inserted code
 /// accesses the variable through functions, so that accesses in the operands of one expression are
@@ -32,6 +33,8 @@ const ADVANCE: &str = "__cpa_witness_advance";
 /// the count of arguments still to be evaluated.
 const VALUE: &str = "__cpa_witness_value";
 const PENDING: &str = "__cpa_witness_pending";
+
+const NO_CYCLES: &str = "witnesses of non-termination are not supported";
 
 /// The orders in which a product passes the waypoints in the operands of one expression.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -93,7 +96,13 @@ impl Product {
         waypoints: &[Waypoint],
         orders: Orders,
     ) -> Result<Self, String> {
+        if waypoints.iter().any(|waypoint| waypoint.thread.is_some_and(|thread| thread != 0)) {
+            return Err("witnesses with threads are not supported".into());
+        }
         let (target, waypoints) = waypoints.split_last().ok_or("there are no waypoints")?;
+        if target.action == Action::Cycle {
+            return Err(NO_CYCLES.into());
+        }
         let (sites, mut segment) = (Sites::new(program, sources), 0);
         // The code of each segment, by source, anchor and hook.
         let mut hooks = BTreeMap::<_, (&Site, BTreeMap<usize, String>)>::new();
@@ -237,10 +246,12 @@ impl<'p> Sites<'p> {
     }
 
     /// The checks that a target waypoint at `at` denotes: those within the leftmost check,
-    /// statement or condition there that contains any.
+    /// statement or full expression there that contains any.
     fn targets(&self, checks: &[Check], at: &WitnessLocation) -> Vec<(CheckKind, Span)> {
         let range = |span: Span| span.start as usize..span.end as usize;
-        let own = checks.iter().map(|it| (it.span.file, it.span.start as usize, range(it.span)));
+        let positions = Positions::new(self.program);
+        let own = checks.iter().flat_map(|check| [check.span, positions.target(check.span)]);
+        let own = own.map(|span| (span.file, span.start as usize, range(span)));
         let enclosing = self.on_line(at.line).flat_map(|(file, site)| match site.kind {
             SiteKind::Call { .. } => Vec::new(),
             _ => [site.anchor, site.range.start].map(|at| (file, at, site.range.clone())).into(),
@@ -358,7 +369,7 @@ fn observation(
     match waypoint.action {
         Action::Follow => Ok((code, format!("{}; {ADVANCE}(); ", assume(&passes)))),
         Action::Avoid => Ok((code, format!("{}; ", assume(&format!("!({passes})"))))),
-        Action::Cycle => Err("witnesses of non-termination are not supported".into()),
+        Action::Cycle => Err(NO_CYCLES.into()),
     }
 }
 

@@ -1,37 +1,48 @@
 // SPDX-License-Identifier: Apache-2.0
-//! SV-COMP witnesses in YAML, formats 2.0 and 2.1 (Ayaziová et al., 2024).
+//! SV-COMP witnesses in YAML, formats 2.0 to 2.2 (Ayaziová et al., 2024).
 //!
-//! Invariants of `for` and `while` loops are located at the keyword, those of `do` loops at the
-//! first statement of the body. Loops formed by `goto` are omitted. A violation witness lists the
-//! return values of input functions and the target, which determines the execution up to
-//! uninitialised variables.
+//! Invariants of `for` and `while` loops are located at the keyword, those of `do` and `goto` loops
+//! at the first statement of an iteration. A violation witness lists the return values of input
+//! functions and the target, which determines the execution up to uninitialised variables.
+//! Termination (`lassos`, `transitions`) and threads (`schedules`) have witnesses of their own.
+
+mod lassos;
+pub(crate) mod positions;
+mod schedules;
+mod transitions;
+mod waypoints;
 
 use std::collections::BTreeMap;
 use std::time::SystemTime;
 
 use cfa::cexpr::invariant;
 use cfa::ir::Span;
-use cfa::names::LoopKind;
-use cfa::{FloatTy, NodeId, Program, Property, floats};
+use cfa::names::Name;
+use cfa::termination::Ranking;
+use cfa::{Fault, NodeId, Program, Property, VarId};
 use cpa_core::{Counterexample, Invariants};
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
-use crate::inputs::{Input, Origin, inputs};
+use self::positions::{LoopHead, Positions};
+use self::waypoints::{Passage, Segment, Waypoint};
 use crate::source::SourceMap;
+use crate::violation::failed_guard;
 
-/// The limit on inputs listed in a witness.
-const MAX_WAYPOINTS: usize = 1_000_000;
+/// Why a violation without a source location has no witness.
+const NO_END: &str = "it is not known where the run ends";
 
 /// A version of SV-COMP's YAML witness format.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Version {
     /// Witness format 2.0.
     V2_0,
-    /// Witness format 2.1.
+    /// Witness format 2.1, which adds termination and proofs with threads.
     V2_1,
+    /// Witness format 2.2, which adds violations with threads.
+    V2_2,
 }
 
 impl Version {
@@ -39,6 +50,7 @@ impl Version {
         match self {
             Version::V2_0 => "2.0",
             Version::V2_1 => "2.1",
+            Version::V2_2 => "2.2",
         }
     }
 }
@@ -46,7 +58,7 @@ impl Version {
 /// The producer and task of a witness.
 #[derive(Clone, Debug)]
 pub struct Metadata {
-    /// The version of the format.
+    /// The oldest version of the format to use. A witness that needs a later one gets that.
     pub version: Version,
     /// The version of the producer.
     pub producer: String,
@@ -65,20 +77,35 @@ pub fn file_hash(contents: &[u8]) -> String {
     format!("{:x}", Sha256::digest(contents))
 }
 
-/// Renders the loop invariants of a proof as a correctness witness in YAML.
-pub fn correctness(program: &Program, invariants: &Invariants, metadata: &Metadata) -> String {
-    let (invariants, map) =
-        (loop_invariants(program, invariants), SourceMap::new(&program.checked));
-    let content = invariants.iter().map(|known| {
+/// Renders the loop invariants and ranking functions of a proof as a correctness witness in YAML.
+pub fn correctness(
+    program: &Program,
+    invariants: &Invariants,
+    rankings: &[Ranking],
+    metadata: &Metadata,
+) -> String {
+    let (positions, map) = (Positions::new(program), SourceMap::new(&program.checked));
+    let item = |known: &LoopInvariant, kind: &str, format: &str| {
         let at = map.location(known.place.file, known.place.start);
         json!({"invariant": {
-            "type": if known.at_loop { "loop_invariant" } else { "location_invariant" },
-            "location": location(program, at, known.node),
+            "type": format!("{}_{kind}", if known.at_loop { "loop" } else { "location" }),
+            "location": location(&map, at, known.place),
             "value": known.text,
-            "format": "c_expression",
+            "format": format,
         }})
-    });
-    entry("invariant_set", program, metadata, content)
+    };
+    let states = state_invariants(&positions, invariants);
+    let states = states.iter().map(|it| item(it, "invariant", "c_expression"));
+    let transitions = transitions::invariants(&positions, rankings);
+    let transitions =
+        transitions.iter().map(|it| item(it, "transition_invariant", "ext_c_expression"));
+    let mut version = metadata.version;
+    if program.options.faults.contains(&Fault::NonTermination)
+        || program.checked.module.has_threads()
+    {
+        version = version.max(Version::V2_1);
+    }
+    entry("invariant_set", version, program, metadata, states.chain(transitions))
 }
 
 /// An invariant of a loop as C.
@@ -94,106 +121,106 @@ pub struct LoopInvariant {
     pub text: String,
 }
 
+impl LoopInvariant {
+    /// The invariant at `head` that `print` writes with the names in scope there.
+    fn at(
+        program: &Program,
+        head: LoopHead,
+        print: impl FnOnce(&BTreeMap<VarId, Name>) -> Option<String>,
+    ) -> Option<Self> {
+        let LoopHead { node, pre_test_loop, first_statement } = head;
+        let text = print(&program.checked.names_at(first_statement.file, first_statement.start))?;
+        let place = pre_test_loop.unwrap_or(first_statement);
+        Some(Self { node, place, at_loop: pre_test_loop.is_some(), text })
+    }
+}
+
 /// The loop invariants expressible in C, in source order.
 pub fn loop_invariants(program: &Program, invariants: &Invariants) -> Vec<LoopInvariant> {
-    let mut found = Vec::new();
-    let heads: Vec<NodeId> = invariants.locations().collect();
-    for statement in
-        program.loop_statements.iter().filter(|statement| heads.contains(&statement.head))
-    {
-        let at_loop = statement.kind == LoopKind::PreTest;
-        if !program.is_users(statement.span) || (!at_loop && !statement.block) {
-            continue;
-        }
-        // The start of the body has the same scope as the loop head.
-        let names = program.checked.names_at(statement.body.file, statement.body.start);
-        if let Some(text) =
-            invariant(program, &invariants.exprs, invariants.at(statement.head), &names)
-        {
-            let place = if at_loop { statement.span } else { statement.body };
-            found.push(LoopInvariant { node: statement.head, place, at_loop, text });
+    state_invariants(&Positions::new(program), invariants)
+}
+
+fn state_invariants(positions: &Positions<'_>, invariants: &Invariants) -> Vec<LoopInvariant> {
+    let (program, mut found) = (positions.program, Vec::new());
+    for head in positions.loop_heads() {
+        let cases = invariants.at(head.node);
+        if !cases.is_empty() {
+            found.extend(LoopInvariant::at(program, head, |names| {
+                invariant(program, &invariants.exprs, cases, names)
+            }));
         }
     }
     found.sort_by_key(|known| (known.place.file, known.place.start));
     found
 }
 
-/// Renders `counterexample` as a violation witness in YAML; `None` if the violation has no source
-/// location.
+/// Renders `counterexample` as a violation witness in YAML.
+///
+/// # Errors
+/// Says why the format cannot describe the violation.
 pub fn violation(
     program: &Program,
     property: &Property,
     counterexample: &Counterexample,
     metadata: &Metadata,
-) -> Option<String> {
-    let (node, end) = target(program, property, counterexample)?;
-
-    let (inputs, map) = (inputs(program, counterexample), SourceMap::new(&program.checked));
-    let allocates = |input: &Input| {
-        input.origin == Origin::Library(cfa::Choice::AllocationFailure)
-            && program.is_users(program.edge(input.edge).span)
+) -> Result<String, &'static str> {
+    let (positions, map) = (Positions::new(program), SourceMap::new(&program.checked));
+    let (segments, needed) = match (&counterexample.interleaving, is_lasso(program, counterexample))
+    {
+        (Some(_), true) => return Err("the format cannot describe threads that do not end"),
+        (Some(interleaving), false) => {
+            (schedules::segments(&positions, &map, interleaving)?, Version::V2_2)
+        }
+        (None, true) => {
+            let segments = lassos::segments(&positions, counterexample);
+            (segments.ok_or("the cycle starts at no loop, label or call")?, Version::V2_1)
+        }
+        (None, false) => {
+            let end = positions.target(target(program, property, counterexample)?);
+            let returns = waypoints::returns(program, counterexample).into_iter();
+            let mut segments = Vec::from_iter(returns.map(|(_, waypoint)| vec![waypoint]));
+            segments.push(vec![Waypoint::new(Passage::Target, end)]);
+            let has_threads = program.checked.module.has_threads();
+            (segments, if has_threads { Version::V2_2 } else { Version::V2_0 })
+        }
     };
-    // If one allocation fails, all are listed, to distinguish the calls at one location.
-    let lists_allocations = inputs.iter().any(|input| allocates(input) && input.value != 0);
-    let returns = inputs.iter().take(MAX_WAYPOINTS).filter_map(|input| {
-        if input.called(program).is_none() && !(lists_allocations && allocates(input)) {
-            return None;
-        }
-        let edge = program.edge(input.edge);
-        let var = program.var(input.var);
-        let value = match var.float {
-            // ACSL integers are unbounded and need no suffix.
-            None => input.value.to_string(),
-            Some(format) => match floats::hexadecimal(format, input.value) {
-                text if text.contains("nan") || text.contains("inf") => return None,
-                text if format == FloatTy::F32 => format!("{text}f"),
-                text => text,
-            },
-        };
-        // The code for contracts is in no file.
-        let call = program.text(edge.span);
-        if !call.ends_with(')') || call.starts_with("__cpa_havoc") {
-            return None;
-        }
-        let test = match (allocates(input), input.value) {
-            (true, 0) => "!= 0",
-            (true, _) => "== 0",
-            (false, _) => &format!("== {value}"),
-        };
-        Some(json!({
-            "type": "function_return",
-            "action": "follow",
-            "location": location(program, map.end_of_call(edge.span), edge.src),
-            "constraint": {"value": format!("\\result {test}"), "format": "acsl_expression"},
-        }))
-    });
-    let end = location(program, map.location(end.file, end.start), node);
-    let end = json!({"type": "target", "action": "follow", "location": end});
-    let segments = returns.chain([end]).map(|point| json!({"segment": [{"waypoint": point}]}));
-    Some(entry("violation_sequence", program, metadata, segments))
+    let version = metadata.version.max(needed);
+    let item = |segment: &Segment| {
+        let waypoints = segment.iter().map(|waypoint| waypoint.render(&map, version));
+        json!({"segment": Value::from_iter(waypoints)})
+    };
+    Ok(entry("violation_sequence", version, program, metadata, segments.iter().map(item)))
 }
 
-/// Where a run violates the property.
+/// Whether a run fails a check of termination.
+pub(crate) fn is_lasso(program: &Program, run: &Counterexample) -> bool {
+    failed_guard(program, run).is_some_and(|guard| guard.fault == Fault::NonTermination)
+}
+
+/// The operation at which a run violates the property.
 pub(crate) fn target(
     program: &Program,
     property: &Property,
     counterexample: &Counterexample,
-) -> Option<(NodeId, Span)> {
+) -> Result<Span, &'static str> {
     let node = counterexample.end(program);
-    if let Some(guard) = crate::violation::failed_guard(program, counterexample) {
-        return Some((guard.node.unwrap_or(node), guard.span));
+    if let Some(guard) = failed_guard(program, counterexample) {
+        return Ok(guard.span);
     }
     let violates = |name: &str| property.calls.iter().any(|call| call == name);
     let call = program.calls.iter().find(|(name, at, _)| *at == node && violates(name));
     let after = || program.node(node).leaving.first().map(|&edge| program.edge(edge).span);
     let before = || counterexample.steps.last().map(|step| program.edge(step.edge()).span);
-    let span = call.map(|(_, _, span)| *span).or_else(after).or_else(before)?;
-    Some((node, span))
+    call.map(|(_, _, span)| *span).or_else(after).or_else(before).ok_or(NO_END)
 }
 
-fn location(program: &Program, at: cfa::Location, node: NodeId) -> Value {
-    let function = &*program.func(program.node(node).func).name;
-    json!({"file_name": at.file, "line": at.line, "column": at.column, "function": function})
+/// The location `at`, which lies within `span`.
+fn location(map: &SourceMap<'_>, at: cfa::Location, span: Span) -> Value {
+    let mut location = json!({"file_name": at.file, "line": at.line, "column": at.column});
+    if let Some(func) = map.function_at(span) {
+        location["function"] = cfa::plain_name(&map.checked.func(func).name).into();
+    }
+    location
 }
 
 #[derive(Serialize)]
@@ -203,7 +230,7 @@ struct Entry<'a, C> {
     content: C,
 }
 
-/// A sequence that is serialised lazily, since a witness may have [`MAX_WAYPOINTS`] items.
+/// A sequence that is serialised lazily, since a witness may have [`waypoints::MAX_INPUTS`] items.
 struct Streamed<I>(I);
 
 impl<I: Iterator<Item = Value> + Clone> Serialize for Streamed<I> {
@@ -214,11 +241,12 @@ impl<I: Iterator<Item = Value> + Clone> Serialize for Streamed<I> {
 
 fn entry(
     entry_type: &str,
+    version: Version,
     program: &Program,
     metadata: &Metadata,
     content: impl Iterator<Item = Value> + Clone,
 ) -> String {
-    let Metadata { version, producer, configuration, created, files, specification } = metadata;
+    let Metadata { producer, configuration, created, files, specification, .. } = metadata;
     let metadata = json!({
         "format_version": version.name(),
         "uuid": Uuid::new_v4().to_string(),

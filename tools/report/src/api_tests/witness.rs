@@ -41,7 +41,9 @@ fn witnesses_round_trip() {
     assert_eq!(parsed.waypoints[0].at.file, name);
     assert_eq!(parsed.waypoints[0].value.as_deref(), Some("\\result == -5"));
     assert!(lint::read(&yaml.replace("uuid: ", "uuid: x")).is_err());
-    assert!(lint::read(&witness::correctness(&program, &Invariants::default(), &metadata)).is_ok());
+    assert!(
+        lint::read(&witness::correctness(&program, &Invariants::default(), &[], &metadata)).is_ok()
+    );
 
     let xml = graphml::violation(&program, &property, &run, &metadata).unwrap();
     for text in [">\\result == -5;<", "&lt;b&gt; &amp;", ">1970-01-01T00:00:00Z<", "target=\"N2\""]

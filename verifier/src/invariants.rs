@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Collects the loop invariants that a proof exports.
+//!
+//! The last search knows only its own slice, and a proof by execution or by shapes has no invariant
+//! that C can express. The remaining loops get theirs from the earlier searches, or else from
+//! abstract interpretation.
+
+use algo_absint::{INVARIANT_PASS, PassResult};
+use cfa::{NodeId, Program};
+use cpa_core::{Cx, Invariants, Outcome, Verdict};
+use steps::Steps;
+
+use crate::search::Run;
+
+/// The most work for finding invariants after a proof.
+const INVARIANT_STEPS: Steps = Steps::giga(2);
+/// The depth up to which conjuncts are copied, which takes exponential time if they share operands.
+const MAX_DEPTH: u32 = 12;
+
+impl Run<'_> {
+    /// Gives the invariants of the whole run to the last search of a proof, if they are wanted.
+    pub(crate) fn complete_invariants(&mut self, cx: &Cx) {
+        let is_proof = |outcome: &Outcome| *outcome.verdict() == Verdict::True;
+        let is_wanted = self.verifier.invariants
+            && !self.has_threads()
+            && is_proof(&self.outcome())
+            && self.decisions.checked.flow.loop_heads().next().is_some();
+        let last = self.searches.iter().rposition(|search| is_proof(&search.outcome));
+        let Some(last) = last.filter(|_| is_wanted) else { return };
+        let (program, own) = (self.program(), &self.searches[last].invariants);
+        let mut all = own.relocated(|head| says_something(program, own, head).then_some(head));
+        for search in self.searches[..last].iter().rev() {
+            fill_gaps(program, &mut all, &search.invariants);
+        }
+        let mut gaps = program.loops.heads.iter().filter(|&&head| all.at(head).is_empty());
+        if gaps.any(|&head| program.is_users(program.func(program.node(head).func).span)) {
+            let share = cx.share(INVARIANT_STEPS);
+            // The verdict does not depend on this pass.
+            if let Err(error) = self.await_passes(&share, INVARIANT_PASS..=INVARIANT_PASS) {
+                self.log(&format!("Abstract interpretation exports no invariants: {error}"));
+            }
+            let mut results = self.facts.results::<PassResult>();
+            if let Some(result) = results.find(|result| result.passes == INVARIANT_PASS) {
+                fill_gaps(program, &mut all, &result.invariants(program));
+            }
+        }
+        self.searches[last].invariants = all;
+    }
+}
+
+/// Copies the invariants of `source` to the loop heads where `all` has none.
+fn fill_gaps(program: &Program, all: &mut Invariants, source: &Invariants) {
+    for head in source.locations() {
+        if !all.at(head).is_empty() || !says_something(program, source, head) {
+            continue;
+        }
+        for case in source.at(head) {
+            let shallow = case.iter().filter(|&&it| source.exprs.depth(it) <= MAX_DEPTH);
+            let copies = shallow.map(|&it| all.exprs.import(&source.exprs, it, &|var| var));
+            let conjuncts = Vec::from_iter(copies);
+            all.add_case(head, conjuncts);
+        }
+    }
+}
+
+/// Whether the invariant at `head` is more than "true" when it is written in C. The scope of a loop
+/// of `goto` is taken to be that of its first operation.
+fn says_something(program: &Program, invariants: &Invariants, head: NodeId) -> bool {
+    let statement = program.loop_statements.iter().find(|statement| statement.head == head);
+    let operation = program.node(head).leaving.first().map(|&edge| program.edge(edge).span);
+    statement.map(|statement| statement.body).or(operation).is_some_and(|place| {
+        let names = program.checked.names_at(place.file, place.start);
+        cfa::cexpr::invariant(program, &invariants.exprs, invariants.at(head), &names).is_some()
+    })
+}
