@@ -27,7 +27,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: rustup toolchain install stable --profile minimal
-      - run: scripts/setup && cargo xtask dist
+      - run: scripts/setup && cargo xtask dist && cargo xtask sv-comp
       - name: Install the archive and verify an example without the checkout's solver
         run: |
           rm -r third_party

@@ -3,7 +3,7 @@
 
 use std::ffi::OsStr;
 use std::fmt::Write;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs};
 
@@ -21,20 +21,14 @@ const COMPLETIONS: [(&str, &str); 3] = [
 
 /// Writes `target/dist/cpa-tools-VERSION-HOST.tar.gz`, and a wheel with the same files beside it.
 pub(crate) fn build(root: &Path) -> Result<String, String> {
-    run(system::cargo(root, "build --release --locked").env("CPA_RELOCATABLE", "1"))?;
+    let binaries = compile(root)?;
     let name = format!("cpa-tools-{}-{}", env!("CARGO_PKG_VERSION"), licences::host(root)?);
     let (target, scratch) = (system::target_dir(root), system::temp_dir()?);
     let stage = scratch.path().join(&name);
 
-    let solver = env::var_os("Z3_LIBRARY_PATH_OVERRIDE").ok_or("the folder of libz3 is unknown")?;
-    let library = Path::new(&solver).join("libz3.so");
-    // The link names the file by its SONAME, which the dynamic loader looks up.
-    let library = fs::read_link(&library).map_or(library.clone(), |to| library.with_file_name(to));
-    copy(&library, &stage.join("lib/cpa-tools").join(library.file_name().unwrap_or_default()))?;
+    add_solver(&stage)?;
     for tool in TOOLS {
-        let program = stage.join("bin").join(tool);
-        copy(&target.join("release").join(tool), &program)?;
-        run(Command::new("strip").arg(&program))?;
+        let program = add_tool(&stage, &binaries, tool)?;
         let generate = |arguments: &[&str], file: &str| {
             let mut command = Command::new(&program);
             command.args(arguments);
@@ -60,6 +54,29 @@ pub(crate) fn build(root: &Path) -> Result<String, String> {
     run(Command::new("tar").args(options).arg(&archive).arg("-C").arg(scratch.path()).arg(&name))?;
     pack_wheel(&stage, &target.join("dist"))?;
     Ok(format!("dist: wrote {} and a wheel", archive.display()))
+}
+
+/// Builds the tools so that they do not refer to the checkout, and returns their directory.
+pub(crate) fn compile(root: &Path) -> Result<PathBuf, String> {
+    run(system::cargo(root, "build --release --locked").env("CPA_RELOCATABLE", "1"))?;
+    Ok(system::target_dir(root).join("release"))
+}
+
+/// Copies the solver to where the tools in `stage` look for it.
+pub(crate) fn add_solver(stage: &Path) -> Result<(), String> {
+    let solver = env::var_os("Z3_LIBRARY_PATH_OVERRIDE").ok_or("the folder of libz3 is unknown")?;
+    let library = Path::new(&solver).join("libz3.so");
+    // The link names the file by its SONAME, which the dynamic loader looks up.
+    let library = fs::read_link(&library).map_or(library.clone(), |to| library.with_file_name(to));
+    copy(&library, &stage.join("lib/cpa-tools").join(library.file_name().unwrap_or_default()))
+}
+
+/// Copies a tool from `binaries` into `stage` without its symbols, and returns the new path.
+pub(crate) fn add_tool(stage: &Path, binaries: &Path, tool: &str) -> Result<PathBuf, String> {
+    let program = stage.join("bin").join(tool);
+    copy(&binaries.join(tool), &program)?;
+    run(Command::new("strip").arg(&program))?;
+    Ok(program)
 }
 
 /// The tag of PEP 600 for this machine, whose C library is the oldest that the programs run with.
@@ -101,7 +118,8 @@ fn pack_wheel(stage: &Path, destination: &Path) -> Result<(), String> {
         .map_err(|error| format!("{error}; it needs the package `wheel` of Python"))
 }
 
-fn third_party_licences(root: &Path) -> Result<String, String> {
+/// The licence texts of all crates that the tools contain.
+pub(crate) fn third_party_licences(root: &Path) -> Result<String, String> {
     let mut text = String::new();
     for package in licences::packages(root)? {
         // Writing to a String cannot fail.
@@ -115,7 +133,8 @@ fn third_party_licences(root: &Path) -> Result<String, String> {
     Ok(text)
 }
 
-fn run(command: &mut Command) -> Result<(), String> {
+/// Runs a command that must succeed.
+pub(crate) fn run(command: &mut Command) -> Result<(), String> {
     let status = command.status().map_err(|error| format!("cannot run {command:?}: {error}"))?;
     status.success().then_some(()).ok_or(format!("{command:?} failed"))
 }
@@ -127,7 +146,8 @@ fn create(path: &Path, text: impl AsRef<str>) -> Result<(), String> {
     system::write(path, text.as_ref())
 }
 
-fn copy(from: &Path, to: &Path) -> Result<(), String> {
+/// Copies a file with its permissions, creating the directory of the copy.
+pub(crate) fn copy(from: &Path, to: &Path) -> Result<(), String> {
     create(to, "")?;
     fs::copy(from, to).map(drop).map_err(|error| format!("cannot copy {}: {error}", from.display()))
 }

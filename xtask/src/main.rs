@@ -5,6 +5,7 @@
 //! reports and differential testing. See [`USAGE`].
 
 mod bench_report;
+mod competition;
 mod dist;
 mod docs;
 mod execute;
@@ -32,6 +33,9 @@ use std::{
 
 const USAGE: &str = "usage: cargo xtask tidy           check the rules of docs/ARCHITECTURE.md
        cargo xtask dist           build the release archive and the wheel in target/dist
+       cargo xtask sv-comp [--bin-dir DIR]
+                                  build the archive for SV-COMP in target/dist and run its
+                                  smoke test; DIR has a cpa-verify that is already built
        cargo xtask docs           write docs/options.md and docs/results.md
        cargo xtask docs --check   say whether they are up to date
        cargo xtask bench-report [--quick] [CRATE...]
@@ -102,6 +106,8 @@ fn main() -> ExitCode {
         }
         ["tidy"] => tidy(&root()),
         ["dist"] => dist::build(&root()),
+        ["sv-comp"] => dist::compile(&root()).and_then(|dir| competition::build(&root(), &dir)),
+        ["sv-comp", "--bin-dir", dir] => competition::build(&root(), Path::new(dir)),
         ["docs"] => docs::write(&root()),
         ["docs", "--check"] => docs::check(&root()),
         ["fuzz", count] => fuzz(count, "0", &[]),

@@ -24,11 +24,16 @@ def split_input_files(task):
 class Tool(benchexec.tools.template.BaseTool2):
     """Parses the verdict line or else the error."""
 
+    REQUIRED_PATHS = ["bin/cpa-verify", "lib/cpa-tools"]
+
     def name(self):
         return "cpa-verify"
 
     def executable(self, tool_locator):
         return tool_locator.find_executable("cpa-verify", subdir="bin")
+
+    def program_files(self, executable):
+        return self._program_files_from_executable(executable, self.REQUIRED_PATHS, parent_dir=True)
 
     def version(self, executable):
         return self._version_from_tool(executable, line_prefix="cpa-verify")
