@@ -2,6 +2,9 @@
 //! The command `cpa-loopabs`: reports which strategies apply to the loops of a program, and writes
 //! abstracted programs and patches. Everything that it writes has passed `validation`.
 
+mod houdini;
+mod program;
+mod search;
 mod validation;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,19 +16,20 @@ use std::thread;
 use std::time::Duration;
 
 use cfa::encoding::encode;
-use cfa::{Category, Program};
+use cfa::{Category, Program, Source};
 use cfa_c::LoadError;
 use clap::Parser;
 use cli_docs::SelfDescription;
-use cpa_core::{CancelToken, Check, Cx, Engine, Stop, Verdict};
+use cpa_core::{CancelToken, Check, Cx, Stop, Verdict};
 use loopabs::{
-    Builtins, Emitter, Loops, Obligations, Purpose, Report, Strategy, same_tokens, unified_diff,
+    Dialect, Emitter, Guesses, Loops, Obligations, Purpose, Report, Strategy, same_tokens,
+    unified_diff,
 };
 use report::verdict::VerdictLine;
 use steps::Steps;
-use verifier::engines::{InductionProof, LoopAbstraction};
+use verifier::engines::InductionProof;
 use verifier::resources::{context, stack_size};
-use verifier::{Config, Task, Until, Verifier};
+use verifier::{Config, Task, Until, Verification, Verifier};
 
 use self::validation::{Destination, Emitted, Unit};
 use crate::args::InputArgs;
@@ -58,7 +62,7 @@ struct LoopArgs {
     #[arg(long, value_name = "DIR")]
     emit_patches: Option<PathBuf>,
     /// Write a program with all loops replaced: by the strategies of --strategies, or else by those
-    /// that lead to a proof.
+    /// that lead to a proof. If the name ends in .patch, write one patch for all files.
     #[arg(long, value_name = "FILE")]
     emit_program: Option<PathBuf>,
     /// The strategies, separated by commas. For --emit-program each loop gets the first one that
@@ -74,12 +78,15 @@ struct LoopArgs {
     /// Let strategy m use only the functions of SV-COMP, as with --spec, in place of those of CBMC.
     #[arg(long)]
     sv_comp: bool,
+    /// Leave the loops in place, and write the frames and invariants of strategy m as their contracts.
+    #[arg(long, value_name = "LANGUAGE", conflicts_with_all = ["check", "sv_comp"])]
+    annotate: Option<Annotation>,
     /// Only assume the invariants and assertions that have been proved here. By default the emitted
     /// program also asserts that they are inductive, for the other verifier to check.
     #[arg(long)]
     trust_invariants: bool,
     /// The analysis that looks for a proof and that verifies emitted programs [default: bmc for the
-    /// search, and the default of cpa-verify for m and for --check]
+    /// search, bmc-sat for m, and the default of cpa-verify for --check]
     #[arg(long, value_name = "NAME")]
     preset: Option<String>,
     /// Limit for the CPU time of the whole run: loading, searches, output and --check.
@@ -95,12 +102,30 @@ struct LoopArgs {
     description: SelfDescription,
 }
 
+/// A language for loop contracts.
+#[derive(Clone, Copy, clap::ValueEnum, Debug)]
+enum Annotation {
+    /// For `goto-instrument --apply-loop-contracts` and `cpa-verify --apply-loop-contracts`
+    Cbmc,
+    /// For Frama-C
+    Acsl,
+}
+
 impl LoopArgs {
-    fn configuration(&self) -> Result<Config, Failure> {
-        let mut config = Config::preset(self.preset.as_deref().unwrap_or("bmc"))?;
+    fn dialect(&self) -> Dialect {
+        match self.annotate {
+            Some(Annotation::Cbmc) => Dialect::CbmcContract,
+            Some(Annotation::Acsl) => Dialect::Acsl,
+            None if self.sv_comp || self.input.spec.is_some() => Dialect::Competition,
+            None => Dialect::Cbmc,
+        }
+    }
+
+    /// The analysis of `--preset`, or else the named one, with the limits of the run.
+    fn analysis(&self, default: &str) -> Result<Config, Failure> {
+        let mut config = Config::preset(self.preset.as_deref().unwrap_or(default))?;
         config.set("limits.time.cpu", &self.timelimit)?;
         self.steplimit.iter().try_for_each(|limit| config.set("limits.steps", limit))?;
-        config.loop_steps = PHASE_STEPS;
         Ok(config)
     }
 
@@ -109,15 +134,8 @@ impl LoopArgs {
     }
 }
 
-/// The step budget for the loop strategies that are tried before memory abstraction.
-const SHARE_BEFORE_MEMORY: Steps = Steps::giga(2);
-/// The steps for the proof of the program with memory abstraction.
-const SHARE_OF_MEMORY: Steps = Steps::giga(20);
 /// The value of the option `loopabs.steps`. Only an abstraction can be emitted, so each is tried for long.
 const PHASE_STEPS: Steps = Steps::giga(30);
-
-/// A strategy for each loop, and the summaries that they refer to.
-type Abstraction = (Vec<Strategy>, Loops);
 
 /// How often the watchdog looks at the time limit.
 const TICK: Duration = Duration::from_millis(20);
@@ -225,7 +243,7 @@ fn exit(code: Result<i32, Failure>) -> ! {
 
 /// Runs the job on a thread with a large stack, and acts as its watchdog. Returns the exit code.
 fn supervise(mut args: LoopArgs) -> Result<i32, Failure> {
-    let config = args.configuration()?;
+    let config = Config { loop_steps: PHASE_STEPS, ..args.analysis("bmc")? };
     let clock = Arc::new(Clock {
         limits: Limits::new(&config),
         is_checked: args.check,
@@ -301,6 +319,18 @@ impl<'a> Job<'a> {
         {
             print(&format!("Assumed: {assumption}"))?;
         }
+        if !skip && !self.program.checked.undefined.is_empty() {
+            print(
+                "Assumed: a function without a body starts no thread and installs no handler, unless \
+                 it is given the address of a function",
+            )?;
+        }
+        if self.loops.has_missing_code() {
+            print(
+                "Assumed: missing code defines no function of the C library, and its definition of an \
+                 inline function does what the given one does",
+            )?;
+        }
         if args.trust_invariants {
             print("Assumed: the invariants that cpa-loopabs has proved (--trust-invariants)")?;
         }
@@ -310,7 +340,7 @@ impl<'a> Job<'a> {
                 print(&report.to_string())?;
             }
             if reports.is_empty() {
-                print("There is no loop statement.")?;
+                print("There is no loop statement that repeats.")?;
             }
         }
         if let Some(folder) = &args.emit_patches {
@@ -322,8 +352,12 @@ impl<'a> Job<'a> {
     fn new(args: &'a LoopArgs, config: Config, clock: &'a Clock) -> Result<Self, Failure> {
         let wanted = match &args.strategies {
             Some(list) => list.split(',').map(strategy).collect::<Result<_, _>>()?,
+            None if args.annotate.is_some() => vec![Strategy::Memory],
             None => config.loop_strategies.clone(),
         };
+        if args.annotate.is_some() && wanted != [Strategy::Memory] {
+            Err("--annotate: only strategy m has contracts".to_owned())?;
+        }
         let mut selection = args.input.clone();
         if selection.checks.is_empty() {
             selection.checks.push([Category::Assertions].into());
@@ -361,14 +395,15 @@ impl<'a> Job<'a> {
                 None => print("There are no invariants: k-induction has no proof.")?,
             }
         }
-        let is_competition = args.sv_comp || args.input.spec.is_some();
-        let builtins = if is_competition { Builtins::Competition } else { Builtins::Cbmc };
-        let loops = loops.with_memory(&program, &task.targets, builtins);
+        let loops = loops.with_memory(&program, &task.targets, args.dialect(), &Guesses::Reliable);
         Ok(Self { args, input, config, clock, wanted, program, originals, loops })
     }
 
     fn is_wanted(&self, report: &Report) -> bool {
-        self.args.loops.is_empty() || self.args.loops.iter().any(|name| is_named(report, name))
+        if self.args.loops.is_empty() {
+            return report.repeats;
+        }
+        self.args.loops.iter().any(|name| is_named(report, name))
     }
 
     /// Emits and validates one file with the given strategies.
@@ -433,152 +468,20 @@ impl<'a> Job<'a> {
         print(&format!("Apply one with `patch -p1` in {}", root.display()))
     }
 
-    /// Writes the abstracted program to `path`. Returns false if an abstraction that leads to a
-    /// proof is required and none is found.
-    fn program(&self, path: &Path, reports: &[Report]) -> Result<bool, Failure> {
-        if self.input.units.len() != 1 {
-            Err("--emit-program: the program must be one file; use --emit-patches for several"
-                .to_string())?;
-        }
-        let found = match &self.args.strategies {
-            Some(_) => Some((self.first_applicable(), self.loops.clone())),
-            None => self.proving(reports)?,
-        };
-        let Some((strategies, loops)) = found else {
-            print("No program is written: no abstraction leads to a proof; see --strategies")?;
-            return Ok(false);
-        };
-        let emit = |chosen: &BTreeMap<usize, Strategy>| {
-            self.emit(&loops, 0, chosen, Destination::File(path))
-        };
-        let mut chosen: BTreeMap<_, _> =
-            reports.iter().map(|report| (report.site, strategies[report.site])).collect();
-        let emitted = emit(&chosen).or_else(|_| {
-            // Adds the replacements one by one, to find those that fail validation.
-            chosen.values_mut().for_each(|strategy| *strategy = Strategy::Base);
-            for report in reports.iter().filter(|report| strategies[report.site] != Strategy::Base)
-            {
-                chosen.insert(report.site, strategies[report.site]);
-                if let Err(reason) = emit(&chosen) {
-                    chosen.insert(report.site, Strategy::Base);
-                    print(&format!("loop {} is left alone: {reason}", report.location))?;
-                }
-            }
-            emit(&chosen)
-                .map_err(|why| Failure::Usage(format!("cannot write {}: {why}", path.display())))
-        })?;
-        self.clock.write(path, &emitted.text)?;
-        let name = path.display().to_string();
-        let used = |Report { site, location, .. }: &Report| {
-            format!("{} at {}:{}", chosen[site], location.file, location.line)
-        };
-        print(&format!(
-            "program {name}: {}",
-            reports.iter().map(used).collect::<Vec<_>>().join(", ")
-        ))?;
-        emitted.notes.iter().try_for_each(|note| print(&format!("{name}: {note}")))?;
-        if self.args.check {
-            *self.clock.progress() = Progress::Checking(name.clone());
-            self.verify(&name, emitted.preprocessed)?;
-        }
-        Ok(true)
-    }
-
-    fn first_applicable(&self) -> Vec<Strategy> {
-        let wanted = &self.wanted;
-        let first = |site: usize| {
-            let applies = |strategy: &&Strategy| self.loops.is_emittable(site, **strategy);
-            wanted.iter().find(applies).copied().unwrap_or(Strategy::Base)
-        };
-        (0..self.program.loop_sites.sites.len()).map(first).collect()
-    }
-
-    /// Searches for a strategy for each loop with which the abstracted program passes its checks.
-    /// Returns `None` if no such abstraction is found within the limits.
-    fn proving(&self, reports: &[Report]) -> Result<Option<Abstraction>, Failure> {
-        if let Some(chosen) = self.with_memory(reports) {
-            let mut simple = Config {
-                loop_fallback: false,
-                loop_steps: SHARE_BEFORE_MEMORY,
-                ..self.clock.share(&self.config, SHARE_BEFORE_MEMORY)
-            };
-            simple.loop_strategies.retain(|strategy| *strategy != Strategy::Invariant);
-            if let Some(found) = self.search(&simple, &mut context(&simple))? {
-                return Ok(Some(found));
-            }
-            if self.is_proved(&chosen)? {
-                return Ok(Some((chosen, self.loops.clone())));
-            }
-        }
-        self.search(&self.config, &mut self.clock.search(&self.config))
-    }
-
-    /// Chooses a strategy for each loop: constant extrapolation if it applies, otherwise memory
-    /// abstraction, otherwise none. Returns `None` if no loop needs memory abstraction.
-    fn with_memory(&self, reports: &[Report]) -> Option<Vec<Strategy>> {
-        let mut chosen = vec![Strategy::Base; self.program.loop_sites.sites.len()];
-        for &Report { site, .. } in reports {
-            let applies = |strategy: &Strategy| {
-                self.wanted.contains(strategy) && self.loops.is_emittable(site, *strategy)
-            };
-            chosen[site] = [Strategy::Constant, Strategy::Memory]
-                .into_iter()
-                .find(applies)
-                .unwrap_or(Strategy::Base);
-        }
-        let is_needed =
-            |site: usize| chosen[site] == Strategy::Memory && self.loops.needs_memory(site);
-        (0..chosen.len()).any(is_needed).then_some(chosen)
-    }
-
-    /// Emits the program with the strategy `chosen` for each loop, and returns whether its checks
-    /// and proof obligations are proved.
-    fn is_proved(&self, chosen: &[Strategy]) -> Result<bool, Failure> {
-        let emitter = Emitter::new(&self.program, &self.loops, 0, |site| chosen[site]);
-        let Ok(text) = emitter.checked_by(&self.input.property).preprocessed() else {
-            return Ok(false);
-        };
-        let Ok(program) = self.load_emitted(&self.program.checked.sources[0].name, text) else {
-            return Ok(false);
-        };
-        Ok(self.verdict(&program, &self.clock.share(&self.config, SHARE_OF_MEMORY))?
-            == Verdict::True)
-    }
-
-    /// Searches for an abstraction that leads to a proof, among the strategies that can be inserted
-    /// into the CFA in the form in which they are emitted.
-    fn search(&self, config: &Config, cx: &mut Cx) -> Result<Option<Abstraction>, Failure> {
-        let targets = self.program.targets(&self.input.property);
-        let task = Task::new(self.program.clone(), targets, config.clone());
-        let mut analysis = LoopAbstraction::new(&task, Purpose::Emission)?
-            .with_obligations(self.args.obligations());
-        analysis.run(cx);
-        Ok(analysis.proof().map(|chosen| (chosen.to_vec(), analysis.loops().clone())))
-    }
-
-    fn load_emitted(&self, name: &str, text: String) -> Result<Arc<Program>, Failure> {
+    fn load_emitted(&self, sources: &[Source]) -> Result<Arc<Program>, Failure> {
         let options = cfa::Options { loop_sites: false, ..self.program.options.clone() };
-        input::load(&[cfa::Source { name: name.into(), text }], &options)
+        input::load(sources, &options)
     }
 
-    /// Verifies an emitted program within the time of `limit`.
-    fn verdict(&self, program: &Arc<Program>, limit: &Config) -> Result<Verdict, Failure> {
-        let preset = Config::preset(self.args.preset.as_deref().unwrap_or("default"))?;
-        let verifier = Verifier {
-            until: Until::FirstViolation,
-            ..Verifier::new(Config { time_cpu: limit.time_cpu, steps: limit.steps, ..preset })
-        };
+    /// The verdict on the selected checks of an emitted program.
+    fn verdict(&self, program: &Arc<Program>, analysis: Config) -> Result<Verdict, Failure> {
         let checks = Check::all(&program.checked, &self.input.property);
-        Ok(verifier
-            .verify(&program.into(), &checks, &CancelToken::new())?
-            .outcome
-            .verdict()
-            .clone())
+        Ok(decide(program, &checks, analysis, Until::FirstViolation)?.outcome.verdict().clone())
     }
 
-    fn verify(&self, name: &str, text: String) -> Result<(), Failure> {
-        let program = self.load_emitted(name, text)?;
-        let line = match self.verdict(&program, &self.clock.rest(&self.config))? {
+    fn verify(&self, name: &str, sources: &[Source]) -> Result<(), Failure> {
+        let program = self.load_emitted(sources)?;
+        let line = match self.verdict(&program, self.clock.rest(&self.args.analysis("default")?))? {
             Verdict::True => VerdictLine::True,
             Verdict::False(run) => self.input.violated(&program, run.end(&program)),
             Verdict::Unknown(reason) => {
@@ -588,6 +491,17 @@ impl<'a> Job<'a> {
         };
         print(&format!("{name}: {line}"))
     }
+}
+
+/// Decides checks of an emitted program.
+fn decide(
+    program: &Arc<Program>,
+    checks: &[Check],
+    analysis: Config,
+    until: Until,
+) -> Result<Verification, Failure> {
+    let verifier = Verifier { until, invariants: false, ..Verifier::new(analysis) };
+    Ok(verifier.verify(&program.into(), checks, &CancelToken::new())?)
 }
 
 /// Loads the program. Without `main` and `--function` it is a library.
@@ -609,7 +523,7 @@ fn load(
         ));
     }
     let assumption = "there is no 'main': the client calls any functions with any arguments, but no \
-        thread or handler of it accesses the data of a running loop";
+        thread or handler that missing code starts accesses the data of a running loop";
     input.remarks.assumptions.insert(assumption.into());
     input.load(options, cfa_c::load_library)
 }

@@ -29,6 +29,12 @@ const TERMINATORS: [&str; 8] = [
     "__builtin_unreachable",
 ];
 
+/// The models that install a signal handler. Other functions that do are unsupported.
+const INSTALLERS: [&str; 2] = ["signal", "sigaction"];
+
+/// The entry function that the front end gives to files without one.
+const LIBRARY_ENTRY: &str = "__cpa_library";
+
 /// What a loop may do, including the functions that it calls.
 #[derive(Debug)]
 pub(crate) struct Effects {
@@ -66,7 +72,9 @@ pub(crate) struct Facts<'p> {
     /// Reachable code that is missing from the CFA. It may create aliases and call back, so
     /// points-to sets and invariants of the CFA need not hold in the C program.
     pub(crate) missing_code: Option<String>,
-    /// A called function without a body that may obtain the address of a function of the program.
+    /// Whether a valid pointer to a function can only come from code that the CFA has.
+    pub(crate) knows_callees: bool,
+    /// A called function that may start a thread or install a handler.
     pub(crate) asynchronous: Option<String>,
     /// An unsupported attribute or pragma, which may affect any statement.
     pub(crate) pervasive: Option<String>,
@@ -120,6 +128,7 @@ impl<'p> Facts<'p> {
             files,
             unknown,
             missing_code: None,
+            knows_callees: false,
             asynchronous: None,
             pervasive,
             ghost_reads,
@@ -157,14 +166,32 @@ impl<'p> Facts<'p> {
         let missing =
             self.unknown.iter().find(|(node, _)| live.contains(&program.node(**node).func));
         self.missing_code = missing.map(|(_, what)| what.clone());
+        let is_invalid_call = |node: &NodeId| {
+            let mut ops = program.node(*node).leaving.iter().map(|edge| &program.edge(*edge).op);
+            ops.any(|op| matches!(op, Op::Unsupported { construct: cfa::Construct::InvalidCallee }))
+        };
+        let mut reached = self.unknown.keys().filter(|it| live.contains(&program.node(**it).func));
+        let entry = program.func(program.main);
+        self.knows_callees =
+            reached.all(is_invalid_call) && (&*entry.name == "main" || entry.params.is_empty());
+        // What is assumed about the client of a library holds for all code that is missing.
+        let is_client = |construct: &cfa::Construct| {
+            matches!(construct.innermost(), cfa::Construct::Callback { function, .. } | cfa::Construct::UndefinedCall(function)
+                if &*entry.name == LIBRARY_ENTRY && !c_libc::names::is_function(function))
+        };
+        let interferes = |edge: &&cfa::Edge| {
+            let Op::Unsupported { construct } = &edge.op else { return false };
+            construct.may_interfere()
+                && !is_client(construct)
+                && live.contains(&program.node(edge.src).func)
+        };
+        let spans = Vec::from_iter(program.edges.iter().filter(interferes).map(|edge| edge.span));
         // Functions are objects, of size 0, only if their address is taken.
-        if program.objects.iter().any(|object| object.size == 0) {
-            let external = |node: &NodeId| {
-                self.unknown.contains_key(node) && live.contains(&program.node(*node).func)
-            };
-            self.asynchronous =
-                program.calls.iter().find(|call| external(&call.1)).map(|call| call.0.to_string());
-        }
+        let has_handlers = program.objects.iter().any(|object| object.size == 0);
+        let call = program.calls.iter().find(|(name, _, span)| {
+            spans.contains(span) || has_handlers && INSTALLERS.contains(&&**name)
+        });
+        self.asynchronous = call.map(|(name, ..)| name.to_string());
         self.add_library_effects();
         for (node, name) in &program.loop_sites.opaque_accesses {
             self.unknown
@@ -200,20 +227,21 @@ impl<'p> Facts<'p> {
         }
     }
 
-    /// The text of an assumption on which the lowering of some construct in `statement` or in
-    /// `funcs` relies, such as a volatile access; `None` if there is none.
-    pub(crate) fn assumption(&self, statement: Span, funcs: &BTreeSet<FuncId>) -> Option<&'p str> {
-        let mut spans = funcs.iter().map(|func| self.program.func(*func).span).chain([statement]);
-        spans.find_map(|span| {
-            let within =
-                |at: &Span| at.file == span.file && (span.start..span.end).contains(&at.start);
-            self.program
-                .loop_sites
-                .assumptions
-                .iter()
-                .find(|(at, _)| within(at))
-                .map(|(_, text)| text.as_str())
-        })
+    /// The places and texts of the assumptions on which the lowering of constructs in `statement` or in `funcs`
+    /// relies, such as volatile accesses.
+    pub(crate) fn assumptions(
+        &self,
+        statement: Span,
+        funcs: &BTreeSet<FuncId>,
+    ) -> Vec<&'p (Span, String)> {
+        let spans = funcs.iter().map(|func| self.program.func(*func).span).chain([statement]);
+        let within = |span: Span| {
+            let all = self.program.loop_sites.assumptions.iter();
+            all.filter(move |(at, _)| {
+                at.file == span.file && (span.start..span.end).contains(&at.start)
+            })
+        };
+        spans.flat_map(within).collect()
     }
 
     /// The operation of an edge; for emission, as it was before dead-store elimination.

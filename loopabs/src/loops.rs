@@ -8,7 +8,7 @@ use cpa_core::Invariants;
 
 use crate::context::Site;
 use crate::effects::Facts;
-use crate::emit::{self, Builtins, Template};
+use crate::emit::{self, Dialect, GuessId, Guesses, Template};
 use crate::strategy::Strategy;
 use crate::summary::{Fidelity, Summary};
 
@@ -41,7 +41,9 @@ type Entry = (Summary, Option<Template>);
 pub struct Loops {
     summaries: Vec<BTreeMap<Strategy, Result<Entry, String>>>,
     has_invariants: bool,
+    has_missing_code: bool,
     needs_memory: Vec<bool>,
+    is_reachable: Vec<bool>,
     /// The code of [`Strategy::Memory`] for each loop; empty unless it was asked for.
     memory: Vec<Result<Template, String>>,
 }
@@ -85,7 +87,7 @@ impl Loops {
         let summarize = |statement: &LoopSite| {
             let mut site = Site::new(facts, statement, invariants);
             if emitted {
-                site = site.and_then(|site| emit::check_preconditions(&site).map(|()| site));
+                site = site.and_then(|site| emit::check_preconditions(&site, true).map(|()| site));
             }
             let apply = |strategy: Strategy| {
                 if strategy == Strategy::Base {
@@ -108,18 +110,45 @@ impl Loops {
             })
         };
         let needs_memory = facts.program.loop_sites.sites.iter().map(needs_memory).collect();
-        Self { summaries, has_invariants, needs_memory, memory: Vec::new() }
+        let called = facts.reachable([facts.program.main]);
+        let is_reachable =
+            facts.program.loop_sites.sites.iter().map(|site| called.contains(&site.func)).collect();
+        Self {
+            summaries,
+            has_invariants,
+            has_missing_code: facts.missing_code.is_some(),
+            needs_memory,
+            is_reachable,
+            memory: Vec::new(),
+        }
     }
 
-    /// Adds the C code of [`Strategy::Memory`], which uses the given built-in functions.
+    /// Adds the C code of [`Strategy::Memory`] in a dialect, with the given guesses.
     pub fn with_memory(
         self,
         program: &Program,
         targets: &BTreeSet<NodeId>,
-        builtins: Builtins,
+        dialect: Dialect,
+        guesses: &Guesses,
     ) -> Self {
         let facts = Facts::new(program, targets, Purpose::Emission);
-        Self { memory: emit::memory::templates(&facts, builtins), ..self }
+        Self { memory: emit::memory::templates(&facts, dialect, guesses), ..self }
+    }
+
+    /// The guesses that are emitted if each loop gets its strategy in `chosen`.
+    pub fn guesses(&self, chosen: &[Strategy]) -> BTreeSet<GuessId> {
+        let templates = chosen.iter().enumerate().filter_map(|(site, it)| self.template(site, *it));
+        templates.flat_map(|template| &template.guesses).copied().collect()
+    }
+
+    /// Whether the program may run code that is not among its sources, such as the client of a library.
+    pub fn has_missing_code(&self) -> bool {
+        self.has_missing_code
+    }
+
+    /// Whether the entry function may call the function of a loop.
+    pub fn is_reachable(&self, site: usize) -> bool {
+        self.is_reachable[site]
     }
 
     /// Whether a loop accesses memory, or modifies what only [`Strategy::Memory`] can havoc.
@@ -174,7 +203,20 @@ impl Loops {
                 Some(Err(reason)) => refused.push((Strategy::Memory, reason.clone())),
                 None => {}
             }
-            Report { site, location: program.location(statement.span), applicable, refused }
+            let memory = self.template(site, Strategy::Memory);
+            let calls = memory.into_iter().flat_map(|it| &it.opaque_calls);
+            let opaque_calls = calls.map(|call| program.location(*call)).collect();
+            Report {
+                site,
+                location: program.location(statement.span),
+                repeats: statement
+                    .graph
+                    .as_ref()
+                    .is_some_and(|graph| crate::context::repeats(program, graph)),
+                applicable,
+                opaque_calls,
+                refused,
+            }
         };
         program.loop_sites.sites.iter().enumerate().map(report).collect()
     }
@@ -187,8 +229,12 @@ pub struct Report {
     pub site: usize,
     /// The source location of the loop.
     pub location: cfa::Location,
+    /// Whether it may have a second iteration, unlike `do { .. } while (0)`.
+    pub repeats: bool,
     /// The strategies that apply, the most abstract one first.
     pub applicable: Vec<(Strategy, Fidelity)>,
+    /// The calls with unknown effects. [`Strategy::Memory`] keeps a loop for the iterations that make one.
+    pub opaque_calls: Vec<cfa::Location>,
     /// The strategies that do not apply, each with the reason.
     pub refused: Vec<(Strategy, String)>,
 }
@@ -199,6 +245,12 @@ impl std::fmt::Display for Report {
             self.applicable.iter().map(|(strategy, _)| strategy.to_string()).collect();
         let letters = if letters.is_empty() { "none".to_owned() } else { letters.join(" ") };
         write!(f, "loop {}:{} strategies: {letters}", self.location.file, self.location.line)?;
+        if !self.opaque_calls.is_empty() {
+            let mut lines =
+                Vec::from_iter(self.opaque_calls.iter().map(|call| call.line.to_string()));
+            lines.dedup();
+            write!(f, "; m keeps the iterations with an opaque call (line {})", lines.join(", "))?;
+        }
         if !self.refused.is_empty() {
             let mut grouped: Vec<(&str, Vec<String>)> = Vec::new();
             for (strategy, reason) in &self.refused {

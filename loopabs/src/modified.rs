@@ -74,7 +74,8 @@ impl Site<'_> {
         }
     }
 
-    fn object_outlives_iteration(&self, index: usize) -> bool {
+    /// Whether an object exists before and after an iteration.
+    pub(crate) fn object_outlives_iteration(&self, index: usize) -> bool {
         match self.program.objects[index].scope {
             Scope::Global => true,
             Scope::Local(func) if func == self.statement.func => {

@@ -67,11 +67,14 @@ impl Unit<'_> {
                 line.split_once("error: ").map_or(&*line, |(_, rest)| rest).to_owned()
             })
         };
-        let mut notes = Vec::new();
+        let mut notes =
+            Vec::from_iter(emitter.assumptions().iter().map(|it| format!("Assumed: {it}")));
         if emitter.uses_nondet_memory() {
             notes.push(NONDET_MEMORY_NOTE.to_owned());
         }
-        if let Err(error) = compiler(Mode::CheckSyntax, &preprocessed) {
+        if !emitter.keeps_loops()
+            && let Err(error) = compiler(Mode::CheckSyntax, &preprocessed)
+        {
             match compiler(Mode::CheckSyntax, &self.source.text) {
                 Ok(_) => return Err(format!("the replacement does not compile: {error}")),
                 Err(error) => {
@@ -84,6 +87,9 @@ impl Unit<'_> {
         }
         let is_valid = |text: &String| {
             let Ok(read) = compiler(Mode::Preprocess, text) else { return false };
+            if same_tokens(&read, &preprocessed) {
+                return true;
+            }
             let mut sources = self.input.sources.clone();
             sources[self.index] = cfa::Source { name: self.source.name.clone(), text: read };
             let printed = self.input.printed(&sources, &self.input.options);

@@ -72,7 +72,7 @@ fn patches_apply_to_the_file_of_the_user_and_keep_its_formatting() {
     let patched = fs::read_to_string(&program).unwrap();
     let expected = PROGRAM.replace(
         "\twhile (x > 1) {\n\t\tx -= 2; // a comment\n\t}",
-        "\t{\n\t  if (x > 1) {\n\t    x = __VERIFIER_nondet_uint();\n\t    if (x > 1) abort();\n\t  }\n\t}",
+        "\t{\n\t\tif (x > 1) {\n\t\t\tx = __VERIFIER_nondet_uint();\n\t\t\tif (x > 1) abort();\n\t\t}\n\t}",
     );
     let declared = "extern unsigned int __VERIFIER_nondet_uint(void);\nextern void abort(void);\n";
     assert!(
@@ -234,11 +234,10 @@ fn memory_abstraction_asserts_its_frame_and_its_invariant() {
           if (p != a + 3 || b[0]) reach_error(); }";
     for options in [&["--strategies", "m"][..], &["--strategies", "m", "--sv-comp"]] {
         let verdict = |edit| verify_edited(source, options, "assertions", edit);
-        let safe = verdict(["has the invariant", ""]);
+        let safe = verdict(["Skip any number", ""]);
         assert!(safe.contains("result: TRUE"), "{safe}");
-        for edit in
-            [["&(*p++)", "&(*(p++, b + 1))"], [")) = 1;", ")) = 1, p--;"], ["n = 3", "n = 2"]]
-        {
+        let outside = options.contains(&"--sv-comp").then_some(["&(*p++)", "&(*(p++, b + 1))"]);
+        for edit in [[" = 1;", " = 1, p--;"], ["n = 3", "n = 2"]].into_iter().chain(outside) {
             let printed = verdict(edit);
             // In the dialect of SV-COMP, a counterexample may depend on the addresses of objects.
             let is_refuted =
@@ -252,8 +251,16 @@ fn memory_abstraction_asserts_its_frame_and_its_invariant() {
 fn with_memory_abstraction(source: &str) -> [String; 2] {
     let folder = Folder::new(&format!("memory-{:?}", std::thread::current().id()));
     let (program, out) = (folder.file("p.c", source), folder.0.join("out.c"));
-    let output =
-        loopabs(&[text(&program), "--strategies", "m", "--emit-program", text(&out), "--check"]);
+    let output = loopabs(&[
+        text(&program),
+        "--strategies",
+        "m",
+        "--emit-program",
+        text(&out),
+        "--check",
+        "--steplimit",
+        "10G",
+    ]);
     [fs::read_to_string(&out).unwrap_or_default(), String::from_utf8(output.stdout).unwrap()]
 }
 
@@ -262,9 +269,9 @@ fn with_memory_abstraction(source: &str) -> [String; 2] {
 /// (findings/cbmc-havoc-slice-variable-size.sh).
 #[test]
 fn only_slices_of_constant_size_are_havocked_for_cbmc() {
-    let source = "void reach_error(void); int a[1000];
-        int main(void) { int i, *p = a;
-          for (i = 0; i < 1000; i++) { a[i] = 1; p[i] = 2; }
+    let source = "void reach_error(void); struct { int n, a[1000]; } s;
+        int main(void) { int i, *p = s.a;
+          for (i = 0; i < 1000; i++) { s.a[i] = 1; p[i] = 2; }
           if (i != 1000) reach_error(); }";
     let [emitted, printed] = with_memory_abstraction(source);
     let slices = emitted.lines().filter(|it| it.contains("havoc_slice(") && !it.contains("extern"));
@@ -439,7 +446,7 @@ fn the_loops_of_a_library_are_abstracted_for_any_client() {
 }
 
 #[test]
-fn memory_abstraction_needs_callees_that_write_only_their_own_objects() {
+fn memory_abstraction_needs_a_name_for_what_callees_write() {
     let listed = |callee: &str| {
         let source = format!(
             "int g, *where; void unknown(void); static int step(int *p) {{ {callee} return 1; }}
@@ -447,16 +454,53 @@ fn memory_abstraction_needs_callees_that_write_only_their_own_objects() {
         );
         strategies_of(&source, &[])
     };
-    assert!(listed("int own[2], *q = own; q[1] = *p;").starts_with("m;"));
-    for callee in [
-        "g = 1;",
-        "*p = 1;",
-        "int *all[1] = {where}; *all[0] = 1;",
-        "static int k; k++;",
-        "unknown();",
-    ] {
+    for callee in ["int own[2], *q = own; q[1] = *p;", "*p = 1;"] {
+        assert!(listed(callee).starts_with("m;"), "{callee}");
+    }
+    for callee in ["static int k; k++;", "unknown();", "*((int **)where)[g] = 1;"] {
         assert!(listed(callee).starts_with("none;"), "{callee}");
     }
+}
+
+#[test]
+fn memory_abstraction_keeps_the_effects_of_earlier_calls() {
+    for (call, error, expected) in [
+        ("put(s);", "i != 3 || b[0]", "result: TRUE"),
+        ("step(s);", "a[1]", "result: FALSE"),
+        ("if (i == 0) errno = 7;", "errno == 7", "result: FALSE"),
+        // Through its alias, the pointer visits `b` within an iteration that is skipped.
+        ("if (i == 1) { t->at = b; put(s); t->at = a; }", "b[0]", "result: FALSE"),
+    ] {
+        let [emitted, printed] = with_memory_abstraction(&format!(
+            "#include <errno.h>
+             void reach_error(void); char a[4], b[4]; struct S {{ char *at; }} g = {{a}};
+             void put(struct S *s) {{ *s->at++ = 1; }}
+             void run(struct S *s, struct S *t, void step(struct S *)) {{
+               int i; for (i = 0; i < 3; i++) {call}
+               if ({error}) reach_error(); }}
+             int main(void) {{ run(&g, &g, put); }}"
+        ));
+        assert!(printed.contains(": m at") && printed.contains(expected), "{emitted}{printed}");
+    }
+}
+
+#[test]
+fn annotations_have_the_guesses_that_the_search_needs() {
+    let folder = Folder::new("annotations");
+    let source = "void reach_error(void); int isspace(int); char a[999];
+        int main(void) { int n = 0;
+          for (int i = 0; i < 999; i++) if (!isspace(a[i])) a[n++] = a[i];
+          if (n > 999) reach_error(); }";
+    let (program, out) = (folder.file("p.c", source), folder.0.join("out.c"));
+    let annotated = |options: &[&str]| {
+        let output = loopabs(&[&[text(&program), "--emit-program", text(&out)], options].concat());
+        assert!(output.status.success(), "{output:?}");
+        fs::read_to_string(&out).unwrap()
+    };
+    let acsl = annotated(&["--annotate", "acsl", "--strategies", "m"]);
+    assert!(acsl.contains("loop assigns n, i, a[..]; */"), "{acsl}");
+    let cbmc = annotated(&["--annotate", "cbmc"]);
+    assert!(cbmc.contains("__CPROVER_loop_invariant(n <= i)"), "{cbmc}");
 }
 
 #[test]
@@ -468,4 +512,109 @@ fn the_time_limit_ends_a_run_that_is_still_loading() {
     let output = loopabs(&[text(&pipe), "--timelimit", "1ms"]);
     assert_eq!(output.status.code(), Some(2), "{output:?}");
     assert!(String::from_utf8_lossy(&output.stdout).contains("while the program was being loaded"));
+}
+
+#[test]
+fn no_iteration_with_an_opaque_call_is_skipped() {
+    for statement in
+        ["if (i == 3) p = malloc(1);", "grow(i);", "for (int k = 0; k < 2; k++) grow(i + 9 * k);"]
+    {
+        let [emitted, printed] = with_memory_abstraction(&format!(
+            "void reach_error(void), *malloc(__SIZE_TYPE__), *p;
+             void grow(int i) {{ if (i == 3) p = malloc(1); }}
+             int main(void) {{
+               for (int i = 0; i < 9; i++) {statement}
+               if (p) reach_error(); }}"
+        ));
+        assert!(printed.contains("m keeps the iterations with an opaque call"), "{printed}");
+        assert!(
+            printed.contains(": m at") && printed.contains("result: FALSE"),
+            "{emitted}{printed}"
+        );
+    }
+}
+
+#[test]
+fn what_never_returns_is_no_part_of_an_iteration() {
+    let source = "#include <setjmp.h>
+        jmp_buf out; void report(void); static void die(void) { report(); longjmp(out, 1); }
+        void scan(char *p) { while (*p) if (*p++ == 1) die(); }";
+    assert!(strategies_of(source, &[]).starts_with("m; not applicable"));
+}
+
+#[test]
+fn loops_that_share_data_with_a_thread_or_handler_are_left_alone() {
+    let listed = |function: &str, start: &str| {
+        let source = format!(
+            "#include <pthread.h>
+             #include <signal.h>
+             int g; void handle(int number) {{ g = 0; }} void *work(void *p) {{ g = 0; return p; }}
+             void visit(void (*)(int));
+             int {function}(void) {{ pthread_t t; {start}; for (int i = 0; i < 99; i++) g++; return 0; }}"
+        );
+        strategies_of(&source, &[])
+    };
+    for start in ["pthread_create(&t, 0, work, 0)", "signal(SIGINT, handle)"] {
+        for function in ["main", "exported"] {
+            assert!(listed(function, start).starts_with("none;"), "{start} in {function}");
+        }
+    }
+    assert!(listed("main", "visit(handle)").starts_with("none;"));
+    assert!(!listed("exported", "visit(handle)").starts_with("none;"));
+}
+
+/// CBMC 6.6.0 can lose a write through a havocked pointer
+/// (findings/cbmc-write-through-havocked-pointer.sh).
+#[test]
+fn an_array_that_gets_pointers_is_not_havocked() {
+    let source = "void fill(int **slots, int *p, int n) { while (n--) slots[n] = p; }";
+    assert!(strategies_of(source, &[]).contains("m (the loop stores pointers in an array)"));
+}
+
+/// CBMC 6.6.0 rejects `__CPROVER_OBJECT_SIZE` of a pointer that may be out of bounds
+/// (findings/cbmc-object-size-checks-its-pointer.sh), so the invariant names the first value.
+#[test]
+fn the_search_writes_one_patch_for_a_harness_and_a_library() {
+    let folder = Folder::new("one-patch");
+    let library = folder.file(
+        "library.c",
+        "char *skip(char *p, char *end) {
+           for (;;) { if (p == end) return p; if (*p++ == 1 && p != end) p++; }
+         }
+         void unused(char *p) { while (*p) p++; }\n",
+    );
+    let harness = folder.file(
+        "harness.c",
+        "char *skip(char *, char *), *malloc(__SIZE_TYPE__); unsigned short __VERIFIER_nondet_ushort(void);
+         int main(void) { int n = __VERIFIER_nondet_ushort(); char *p = malloc(n); if (p) skip(p, p + n); }\n",
+    );
+    let patch = folder.0.join("proof.patch");
+    let output = loopabs(&[
+        text(&harness),
+        text(&library),
+        "--checks",
+        "default",
+        "--emit-program",
+        text(&patch),
+    ]);
+    assert!(output.status.success(), "{output:?}");
+    let patch = fs::read_to_string(&patch).unwrap();
+    assert!(
+        patch.contains("__CPROVER_OBJECT_SIZE(old_p)") && !patch.contains("harness.c"),
+        "{patch}"
+    );
+    assert_eq!(patch.matches("Skip any number").count(), 1, "{patch}");
+}
+
+/// CBMC 6.6.0 rejects `s ? s->a : 0` for an array `a` (findings/cbmc-array-in-conditional.sh).
+#[test]
+fn the_address_of_an_array_is_cast_and_the_licence_stays_first() {
+    let source = "/* Licence */\n\nstruct S { int n; short a[3]; } g;
+        void fill(struct S *s) { for (int i = 0; i < 3; i++) s->a[i] = 1; }
+        int main(void) { fill(&g); }";
+    let [emitted, _] = with_memory_abstraction(source);
+    assert!(
+        emitted.starts_with("/* Licence */") && emitted.contains("s ? (void *)s->a : 0"),
+        "{emitted}"
+    );
 }

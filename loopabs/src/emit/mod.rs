@@ -5,6 +5,7 @@
 //! the original. An edit of the file as the user wrote it is only a candidate: it is valid if the
 //! preprocessor turns it into the tokens of the reference form ([`same_tokens`]).
 
+mod lines;
 pub(crate) mod memory;
 mod obligations;
 mod preconditions;
@@ -22,7 +23,7 @@ use thiserror::Error;
 use crate::loops::Loops;
 use crate::strategy::Strategy;
 
-pub use memory::Builtins;
+pub use memory::{Dialect, GuessId, Guesses};
 use obligations::Violation;
 pub(crate) use obligations::check_function;
 pub(crate) use preconditions::check_preconditions;
@@ -30,6 +31,13 @@ pub(crate) use template::{Piece, Printer, Template};
 use tokens::Clauses;
 pub(crate) use tokens::File;
 pub use tokens::same_tokens;
+
+/// The variable in which an emitted file counts its opaque calls.
+const OPAQUE_CALLS: &str = "la_opaque_calls";
+
+/// What counting relies on, since patches are validated one by one.
+const COUNTING_ASSUMPTION: &str =
+    "no further patch, except of strategy m, replaces a loop that makes one of the counted calls";
 
 /// Why an emitted program was rejected.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
@@ -46,6 +54,9 @@ pub enum EmitError {
     /// A summary drops a store that the summary of an enclosing loop checks.
     #[error("a store would no longer be checked against the frame of an enclosing loop")]
     UncheckedStore,
+    /// A summary may skip a call that the summary of another loop must notice.
+    #[error("it may skip a call that the summary of another loop must notice")]
+    UnnoticedCall,
 }
 
 /// Prints one source file as C, with each loop replaced by the summary of the strategy that is
@@ -56,6 +67,10 @@ pub struct Emitter<'a> {
     file: File<'a>,
     /// The loops to replace, in textual order.
     plan: Vec<(Span, &'a Template)>,
+    /// The name of the function that counts a call. Each patch has its own.
+    counter: String,
+    /// The calls of that function, around the opaque calls of all replaced loops.
+    counted: Vec<Wrapper>,
     violation: Option<Violation>,
 }
 
@@ -80,8 +95,26 @@ impl<'a> Emitter<'a> {
             .collect();
         plan.sort_by_key(|(span, _)| span.start);
         let source = &program.checked.sources[file];
+        let line = plan.first().map_or(0, |(span, _)| program.location(*span).line);
+        let counter = format!("la_count_{line}");
+        let calls = plan.iter().flat_map(|(_, template)| &template.opaque_calls);
+        let calls = BTreeSet::from_iter(calls.map(|call| (call.start as usize, call.end as usize)));
+        let count = |(start, end)| Wrapper {
+            range: start..end,
+            open: format!("({counter}(), "),
+            close: ")".to_owned(),
+        };
+        let counted = calls.into_iter().map(count).collect();
         let violation = Some(Violation::Assertion);
-        Self { program, name: &source.name, file: File::new(&source.text), plan, violation }
+        Self {
+            program,
+            name: &source.name,
+            file: File::new(&source.text),
+            plan,
+            counter,
+            counted,
+            violation,
+        }
     }
 
     /// Makes a failed proof obligation violate `property`. By default it is a failed assertion.
@@ -106,8 +139,19 @@ impl<'a> Emitter<'a> {
                 return Err(EmitError::UncheckedStore);
             }
         }
+        for (statement, code) in &self.plan {
+            let skipped = code.skips_calls_in.iter().filter(|span| span.file == statement.file);
+            if skipped
+                .map(|span| bytes(*span))
+                .any(|text| self.counted.iter().any(|call| encloses(&text, &call.range)))
+            {
+                return Err(EmitError::UnnoticedCall);
+            }
+        }
         let layout = self.reference();
-        layout.validate()?;
+        if !self.keeps_loops() {
+            layout.validate()?;
+        }
         Ok(self.printed(&layout))
     }
 
@@ -120,15 +164,29 @@ impl<'a> Emitter<'a> {
         let file = File::new(original);
         let locate = |&(span, template)| Some((self.locate(&file, span)?, template));
         match self.plan.iter().map(locate).collect() {
-            Some(loops) if self.wrappers().next().is_none() => {
-                let plain = Layout { text: original, loops, pinned: None };
-                vec![
-                    self.printed(&plain),
-                    self.printed(&Layout { pinned: Some(self.name), ..plain }),
-                ]
+            Some(loops) if self.wrappers().next().is_none() && self.counted.is_empty() => {
+                let mut layout =
+                    Layout { text: original, loops, name: self.name, pins: Pins::None };
+                let print = |pins| {
+                    layout.pins = pins;
+                    self.printed(&layout)
+                };
+                [Pins::None, Pins::Surroundings, Pins::Bodies, Pins::Clauses].map(print).into()
             }
             _ => [false, true].into_iter().filter_map(|pin| self.expanded(&file, pin)).collect(),
         }
+    }
+
+    /// Whether the loops stay in place and get contracts, which a compiler need not understand.
+    pub fn keeps_loops(&self) -> bool {
+        let mut pieces = self.plan.iter().flat_map(|(_, template)| &template.pieces);
+        pieces.any(|piece| matches!(piece, Piece::Header))
+    }
+
+    /// What the emitted code assumes about the program and about the other verifier.
+    pub fn assumptions(&self) -> BTreeSet<&'static str> {
+        let own = self.plan.iter().flat_map(|(_, template)| &template.assumptions).copied();
+        own.chain((!self.counted.is_empty()).then_some(COUNTING_ASSUMPTION)).collect()
     }
 
     /// Whether the emitted code calls `__VERIFIER_nondet_memory`.
@@ -146,11 +204,19 @@ impl<'a> Emitter<'a> {
         let locate = |&(span, template)| {
             (clauses_at(&self.file, span).expect("checked as a precondition"), template)
         };
-        Layout { text: self.file.text, loops: self.plan.iter().map(locate).collect(), pinned: None }
+        Layout {
+            text: self.file.text,
+            loops: self.plan.iter().map(locate).collect(),
+            name: self.name,
+            pins: Pins::None,
+        }
     }
 
     fn printed(&self, layout: &Layout<'_>) -> String {
-        self.prelude() + &layout.edited(&(0..layout.text.len()), &[])
+        let (notice, end) = (lines::leading_notice(layout.text), layout.text.len());
+        let code = layout.edited(&(0..end), &Vec::from_iter(&self.counted));
+        let pin = layout.pin(Pins::Surroundings, notice.len());
+        [notice, &self.prelude(), pin.trim_start(), &code[notice.len()..]].concat()
     }
 
     /// The `original` file, in which only the lines that contain replaced loops are taken from the
@@ -166,7 +232,10 @@ impl<'a> Emitter<'a> {
         };
         // The tokens of whole lines, as ranges of indices.
         let mut regions: Vec<Range<usize>> = Vec::new();
-        for (Clauses { whole, .. }, _) in &layout.loops {
+        let mut edited = Vec::from_iter(layout.loops.iter().map(|(clauses, _)| &clauses.whole));
+        edited.extend(self.counted.iter().map(|call| &call.range));
+        edited.sort_by_key(|range| range.start);
+        for whole in edited {
             let (mut start, mut end) =
                 (self.file.index_at(whole.start), self.file.index_at(whole.end));
             let (first, last) = (line_of(start)?, line_of(end - 1)?);
@@ -184,11 +253,12 @@ impl<'a> Emitter<'a> {
         let line_ends = original.text.match_indices('\n').map(|(at, _)| at + 1);
         let starts: Vec<usize> =
             [0].into_iter().chain(line_ends).chain([original.text.len()]).collect();
-        let (mut text, mut done) = (self.prelude(), 0);
+        let notice = lines::leading_notice(original.text);
+        let (mut text, mut done) = (notice.to_owned() + &self.prelude(), notice.len());
         let pin = |line: usize| {
             if pin_lines { format!("\n#line {line} {:?}\n", self.name) } else { String::new() }
         };
-        text += &pin(1);
+        text += &pin(notice.lines().count() + 1);
         for region in regions {
             let (first, last) = (line_of(region.start)?, line_of(region.end - 1)?);
             let replaced =
@@ -196,7 +266,8 @@ impl<'a> Emitter<'a> {
             text += original.text.get(done..replaced.first()?.start)?;
             done = replaced.last().map(|token| token.start + token.text.len())?;
             let end = tokens[region.end - 1].start + tokens[region.end - 1].text.len();
-            let edited = layout.edited(&(tokens[region.start].start..end), &[]);
+            let edited =
+                layout.edited(&(tokens[region.start].start..end), &Vec::from_iter(&self.counted));
             text.extend(edited.split_inclusive('\n').filter(|line| !line.starts_with("# ")));
             text += &pin(last);
         }
@@ -230,6 +301,9 @@ impl<'a> Emitter<'a> {
     /// The C text that precedes the emitted program: a `_Static_assert` of the data model, the
     /// prototypes that the summaries need, and the functions that check their obligations.
     fn prelude(&self) -> String {
+        if self.keeps_loops() {
+            return String::new();
+        }
         let model = self.program.machine;
         let [int, long, pointer] =
             [model.int_bits, model.long_bits, model.pointer_bits].map(|bits| bits / 8);
@@ -245,6 +319,11 @@ impl<'a> Emitter<'a> {
         let prototypes: BTreeSet<&String> =
             self.plan.iter().flat_map(|(_, template)| &template.prototypes).collect();
         prelude.extend(prototypes.into_iter().map(String::as_str));
+        if !self.counted.is_empty() {
+            // Unlike increments, calls are sequenced if an expression has several.
+            prelude += &format!("static unsigned long long {OPAQUE_CALLS};\n");
+            prelude += &format!("static void {}(void) {{ {OPAQUE_CALLS}++; }}\n", self.counter);
+        }
         if let Some(violation) = &self.violation {
             let checked = self.plan.iter().filter(|(_, template)| template.has_obligations);
             prelude += &violation.definitions(self.program, checked.map(|(span, _)| *span));
@@ -259,8 +338,17 @@ struct Layout<'l> {
     text: &'l str,
     /// The loops in textual order, with their summaries.
     loops: Vec<(Clauses, &'l Template)>,
-    /// The name of the file, if `#line` directives are to keep its lines.
-    pinned: Option<&'l str>,
+    name: &'l str,
+    pins: Pins,
+}
+
+/// Which text keeps its line numbers by `#line` directives. Each level includes the previous ones.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Pins {
+    None,
+    Surroundings,
+    Bodies,
+    Clauses,
 }
 
 impl Layout<'_> {
@@ -272,7 +360,13 @@ impl Layout<'_> {
         let (mut replacements, mut done) = (Vec::new(), range.start);
         for (clauses, template) in &self.loops {
             if encloses(&(done..range.end), &clauses.whole) {
-                let text = self.summary(clauses, template, wrappers) + &self.pin(clauses.whole.end);
+                let mut text = self.summary(clauses, template, wrappers);
+                let end = clauses.whole.end;
+                if self.text[end..range.end].starts_with('\n') {
+                    text += self.pin(Pins::Surroundings, end + 1).trim_end();
+                } else {
+                    text += &self.pin(Pins::Surroundings, end);
+                }
                 let (at, replaced) = (clauses.whole.start, clauses.whole.len());
                 replacements.push(Edit { at, replaced, text });
                 outside.retain(|wrapper| !encloses(&clauses.whole, &wrapper.range));
@@ -282,33 +376,57 @@ impl Layout<'_> {
         let mut edits = wrapping(outside);
         edits.extend(replacements);
         edits.iter_mut().for_each(|edit| edit.at -= range.start);
-        let edited = self.pin(range.start) + &applied(&self.text[range.clone()], edits);
+        let edited = applied(&self.text[range.clone()], edits);
         // A directive must begin its line.
         if range.start > 0 && edited.starts_with('#') { format!("\n{edited}") } else { edited }
     }
 
-    /// A `#line` directive that restores the original line number at `offset`; empty unless line
-    /// numbers are to be preserved.
-    fn pin(&self, offset: usize) -> String {
-        let Some(name) = self.pinned else { return String::new() };
+    /// A `#line` directive that restores the original line number at `offset`; empty unless the
+    /// line numbers of that `level` are to be preserved.
+    fn pin(&self, level: Pins, offset: usize) -> String {
+        if self.pins < level {
+            return String::new();
+        }
+        let name = self.name;
         format!("\n#line {} {name:?}\n", self.text[..offset].matches('\n').count() + 1)
     }
 
     /// The C code that replaces a loop: `template` with the loop's own clauses filled in. `outer`
     /// has the checks that the summaries of enclosing loops wrap around stores.
     fn summary(&self, clauses: &Clauses, template: &Template, outer: &[&Wrapper]) -> String {
-        let line = self.text[..clauses.whole.start].rsplit('\n').next().unwrap_or("");
-        let newline = format!("\n{}", &line[..line.len() - line.trim_start().len()]);
+        let margin = lines::indentation(&self.text[..clauses.whole.start]);
         let all = Vec::from_iter(outer.iter().copied().chain(&template.wrappers));
-        let print = |piece: &Piece| match piece {
-            Piece::Text(text) => text.replace('\n', &newline),
-            Piece::Init => self.edited(&clauses.init, outer),
-            Piece::Cond if clauses.cond.is_empty() => "1".to_owned(),
-            Piece::Cond => self.edited(&clauses.cond, &all),
-            Piece::Step => self.edited(&clauses.step, &all),
-            Piece::Body => self.edited(&clauses.body, &all),
-        };
-        template.pieces.iter().map(print).collect()
+        let mut code = String::new();
+        for piece in &template.pieces {
+            let clause = |range: &Range<usize>, level, wrappers| {
+                // A block is aligned by its closing brace, since it may open on a continuation line.
+                let is_block = self.text[range.clone()].starts_with('{');
+                let anchor = if is_block { range.end } else { range.start };
+                let (from, to) =
+                    (lines::indentation(&self.text[..anchor]), lines::indentation(&code));
+                let pin = self.pin(level, range.start);
+                let margin = if pin.is_empty() { "" } else { to };
+                pin + margin + &lines::reindented(&self.edited(range, wrappers), from, to)
+            };
+            let text = match piece {
+                Piece::Text(text) => lines::wrapped(&lines::indented(text, margin)),
+                Piece::Init => clause(&clauses.init, Pins::Clauses, outer),
+                Piece::Cond if clauses.cond.is_empty() => "1".to_owned(),
+                Piece::Cond => clause(&clauses.cond, Pins::Clauses, &all),
+                Piece::Step => clause(&clauses.step, Pins::Clauses, &all),
+                Piece::Body => clause(&clauses.body, Pins::Bodies, &all),
+                Piece::Header => {
+                    self.pin(Pins::Clauses, clauses.whole.start)
+                        + &self.text[clauses.whole.start..clauses.header_end]
+                }
+                Piece::Rest => {
+                    self.pin(Pins::Bodies, clauses.header_end)
+                        + &self.edited(&(clauses.header_end..clauses.whole.end), &[])
+                }
+            };
+            code += &text;
+        }
+        code
     }
 
     /// Checks that each replacement is one statement, and leaves the syntax tree around it as it is.

@@ -60,7 +60,7 @@ impl Violation {
                 Self::NullWrite => "*(volatile char *)0 = 0;".to_owned(),
                 Self::Overflow => "{ int greatest = (int)(~0u >> 1); greatest++; }".to_owned(),
             };
-            text += &format!("static void {name}(_Bool holds) {{ if (!holds) {failure} }}\n");
+            text += &format!("static void {name}(_Bool holds) {{\n  if (!holds) {failure}\n}}\n");
         }
         text
     }

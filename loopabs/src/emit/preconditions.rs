@@ -4,8 +4,9 @@
 use super::clauses_at;
 use crate::context::Site;
 
-/// Fails with the reason if no summary of the loop may be emitted.
-pub(crate) fn check_preconditions(site: &Site<'_>) -> Result<(), String> {
+/// Fails with the reason if no summary of the loop may be emitted. One that `uses_values` relies on
+/// the values that the loop computes, and not only on where it writes.
+pub(crate) fn check_preconditions(site: &Site<'_>, uses_values: bool) -> Result<(), String> {
     let (facts, file, span) = (site.facts, site.file(), site.statement.span);
     if let Some(what) = &facts.pervasive {
         return Err(format!("the loop may be affected by {what}"));
@@ -17,7 +18,10 @@ pub(crate) fn check_preconditions(site: &Site<'_>) -> Result<(), String> {
             "'{name}' may start a thread or install a handler that shares data with the loop"
         ));
     }
-    if let Some(assumption) = facts.assumption(span, &site.effects.callees) {
+    let mut assumptions = facts.assumptions(span, &site.effects.callees).into_iter();
+    // A frame relies only on the calls that `memory::obstacles` accepts.
+    let is_call = |at: &cfa::Span| site.program.calls.iter().any(|(.., call)| call == at);
+    if let Some((_, assumption)) = assumptions.find(|(at, _)| uses_values || !is_call(at)) {
         return Err(format!("a summary would assume that {assumption}"));
     }
     if file.mentions("__builtin_LINE") {

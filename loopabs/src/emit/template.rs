@@ -4,11 +4,11 @@
 use std::collections::BTreeSet;
 
 use c_syntax::edit::Wrapper;
-use cfa::{ExprId, IntTy, Part, ScalarType, SiteKind};
+use cfa::{ExprId, IntTy, Part, ScalarType, SiteKind, Span};
 
-use super::clauses_at;
 use super::obligations::check_function;
 use super::subtraction::c_expression;
+use super::{GuessId, clauses_at};
 use crate::context::Site;
 use crate::modified::Modified;
 use crate::summary::{Guard, Stmt, Summary};
@@ -25,6 +25,10 @@ pub(crate) enum Piece {
     Cond,
     Step,
     Body,
+    /// The text of the loop before its body.
+    Header,
+    /// The text of the loop after its header.
+    Rest,
 }
 
 /// The C code of a summary, with placeholders for the clauses and the body of the original loop.
@@ -37,6 +41,14 @@ pub(crate) struct Template {
     pub(super) has_obligations: bool,
     /// The checks of the stores in the loop, at their bytes in the preprocessed file.
     pub(super) wrappers: Vec<Wrapper>,
+    /// The guesses that the code asserts.
+    pub(crate) guesses: Vec<GuessId>,
+    /// The calls that no skipped iteration makes, and that the program must therefore count.
+    pub(crate) opaque_calls: Vec<Span>,
+    /// The text in which calls are skipped even if they are opaque.
+    pub(super) skips_calls_in: Vec<Span>,
+    /// What the code assumes about the program and about the other verifier.
+    pub(super) assumptions: BTreeSet<&'static str>,
 }
 
 impl Template {
@@ -45,7 +57,11 @@ impl Template {
     pub(crate) fn new(site: &Site<'_>, summary: &Summary) -> Result<Self, String> {
         let mut printer = Printer::open(site);
         summary.stmts.iter().try_for_each(|stmt| printer.stmt(summary, stmt))?;
-        Ok(printer.close())
+        let callees = site.effects.callees.iter().map(|callee| site.program.func(*callee).span);
+        Ok(Self {
+            skips_calls_in: callees.chain([site.statement.span]).collect(),
+            ..printer.close()
+        })
     }
 }
 
@@ -72,14 +88,9 @@ impl<'a> Printer<'a> {
         printer
     }
 
-    fn close(mut self) -> Template {
+    pub(crate) fn close(mut self) -> Template {
         self.text("\n}");
         self.template
-    }
-
-    /// Finishes the template, and marks it as calling the loop's [`check_function`].
-    pub(crate) fn close_with_obligations(self) -> Template {
-        Template { has_obligations: true, ..self.close() }
     }
 
     pub(crate) fn declare(&mut self, prototype: String) {
@@ -92,7 +103,7 @@ impl<'a> Printer<'a> {
 
     /// Appends the third clause of a `for` and a comma, as in `i++, `. Appends nothing if the loop
     /// has no such clause.
-    pub(crate) fn step(&mut self) -> &mut Self {
+    fn step(&mut self) -> &mut Self {
         if self.has_step { self.hole(Piece::Step).text(", ") } else { self }
     }
 
@@ -102,6 +113,10 @@ impl<'a> Printer<'a> {
     }
 
     pub(crate) fn text(&mut self, text: &str) -> &mut Self {
+        if let Some(Piece::Text(last)) = self.template.pieces.last_mut() {
+            *last += text;
+            return self;
+        }
         self.hole(Piece::Text(text.to_owned()))
     }
 
@@ -109,11 +124,26 @@ impl<'a> Printer<'a> {
         self.text(&format!("\n{}{text}", "  ".repeat(self.depth)))
     }
 
-    fn block(&mut self, summary: &Summary, stmts: &[Stmt]) -> Result<(), String> {
-        self.text("{").depth += 1;
-        stmts.iter().try_for_each(|stmt| self.stmt(summary, stmt))?;
+    pub(crate) fn lines(&mut self, lines: &[String]) -> &mut Self {
+        lines.iter().fold(self, |printer, line| printer.line(line))
+    }
+
+    /// Begins a block on the current line.
+    pub(crate) fn begin(&mut self) -> &mut Self {
+        self.depth += 1;
+        self.text("{")
+    }
+
+    /// Ends a block.
+    pub(crate) fn end(&mut self) -> &mut Self {
         self.depth -= 1;
-        self.line("}");
+        self.line("}")
+    }
+
+    fn block(&mut self, summary: &Summary, stmts: &[Stmt]) -> Result<(), String> {
+        self.begin();
+        stmts.iter().try_for_each(|stmt| self.stmt(summary, stmt))?;
+        self.end();
         Ok(())
     }
 

@@ -16,6 +16,8 @@ pub(super) struct Clauses {
     pub(super) whole: Range<usize>,
     /// The offset of the loop's keyword.
     pub(super) keyword: usize,
+    /// The end of the last token before the body.
+    pub(super) header_end: usize,
     pub(super) init: Range<usize>,
     pub(super) cond: Range<usize>,
     pub(super) step: Range<usize>,
@@ -115,6 +117,7 @@ impl<'t> File<'t> {
         Some(Clauses {
             whole,
             keyword: self.tokens[keyword].start,
+            header_end: bytes(keyword..body.start)?.end,
             init: bytes(init)?,
             cond: bytes(cond)?,
             step: bytes(step)?,

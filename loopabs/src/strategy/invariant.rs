@@ -36,8 +36,10 @@ pub(super) fn apply(site: &Site<'_>) -> Result<Summary, String> {
         return Err(format!("the invariant may be broken by {what}"));
     }
     if site.facts.purpose == Purpose::Emission
-        && let Some(assumption) =
-            site.facts.assumption(site.statement.span, &site.facts.reachable([site.program.main]))
+        && let Some((_, assumption)) = site
+            .facts
+            .assumptions(site.statement.span, &site.facts.reachable([site.program.main]))
+            .first()
     {
         return Err(format!("the invariant assumes that {assumption}"));
     }

@@ -95,7 +95,8 @@ fn figure_1c_constant_extrapolation() {
                 if (x > 0) {
                   unsigned int la_distance = -x;
                   if (la_distance & 1U) abort();
-                  unsigned long long la_count = (unsigned long long)(((la_distance >> 1U) * 2147483647U) & 2147483647U);
+                  unsigned long long la_count =
+                      (unsigned long long)(((la_distance >> 1U) * 2147483647U) & 2147483647U);
                   unsigned int la_final = x - (unsigned int)la_count * 2U;
                   x = la_final;
                 }
@@ -123,8 +124,8 @@ fn figure_1d_naive() {
                   x = __VERIFIER_nondet_uint();
                   if (!(x > 0)) abort();
                   do {
-                x -= 2;
-              } while ((x > 0) && (abort(), 0));
+                    x -= 2;
+                  } while ((x > 0) && (abort(), 0));
                 }
               }
               return 0;
@@ -164,7 +165,10 @@ fn figure_2_constant_extrapolation() {
                 if (i < N) {
                   unsigned int la_distance = (unsigned int)N - (unsigned int)i;
                   unsigned long long la_count = (unsigned long long)(la_distance - 1U + 1U);
-                  unsigned int la_final = (unsigned int)s + (unsigned int)la_count * (unsigned int)i + (unsigned int)(la_count % 2ULL ? la_count * ((la_count - 1ULL) / 2ULL) : la_count / 2ULL * (la_count - 1ULL));
+                  unsigned int la_final =
+                      (unsigned int)s + (unsigned int)la_count * (unsigned int)i +
+                      (unsigned int)(la_count % 2ULL ?
+                      la_count * ((la_count - 1ULL) / 2ULL) : la_count / 2ULL * (la_count - 1ULL));
                   unsigned int la_final_2 = (unsigned int)i + (unsigned int)la_count;
                   s = la_final;
                   i = la_final_2;
@@ -395,8 +399,8 @@ int main(void) {
               if (!(0 <= i)) abort();
               if (!(i < 6)) abort();
               do {
-            i += 2;
-          } while ((i < 6) && (abort(), 0));
+                i += 2;
+              } while ((i < 6) && (abort(), 0));
               if (!(0 <= i)) abort();
             }
           }
@@ -405,8 +409,8 @@ int main(void) {
             /* Proved by cpa-loopabs: a loop invariant. */
             if (!(1 <= i)) abort();
             do {
-            i--;
-          } while ((i > 0) && (abort(), 0));
+              i--;
+            } while ((i > 0) && (abort(), 0));
           }
           {
             if (i++ < 5) {

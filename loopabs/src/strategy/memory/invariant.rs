@@ -10,7 +10,7 @@ use super::iteration::{Alternative, Branch, Change, Iteration};
 use crate::builder::{Builder, COUNT, Term};
 
 /// A sum of terms with their factors. The term `None` is 1.
-type Sum = BTreeMap<Option<ExprId>, i128>;
+pub(crate) type Sum = BTreeMap<Option<ExprId>, i128>;
 
 /// A loop-carried variable or cell: the value that one iteration leaves in it is still there in the
 /// next.
@@ -25,8 +25,8 @@ pub(crate) struct Carried<'b> {
 /// The guessed invariant J(k) of a loop head after k > 0 iterations: the instances of the
 /// templates, without the claims that have been refuted.
 pub(crate) struct Invariant<'b> {
-    builder: &'b Builder<'b>,
-    pub(super) iteration: &'b Iteration<'b>,
+    pub(crate) builder: &'b Builder<'b>,
+    pub(crate) iteration: &'b Iteration<'b>,
     /// The auxiliary variable k, the number of completed iterations.
     pub(crate) counter: VarId,
     pub(crate) carried: BTreeMap<VarId, Carried<'b>>,
@@ -60,7 +60,7 @@ impl<'b> Invariant<'b> {
         Self { builder, iteration, counter: builder.auxiliary("count"), carried, refuted, steps }
     }
 
-    fn count(&self) -> Term<'b> {
+    pub(crate) fn count(&self) -> Term<'b> {
         self.builder.read(self.counter, COUNT)
     }
 
@@ -70,7 +70,7 @@ impl<'b> Invariant<'b> {
     }
 
     /// The closed form `first + k * step` of an induction variable after k iterations.
-    pub(crate) fn induction(&self, var: VarId) -> Term<'b> {
+    fn induction(&self, var: VarId) -> Term<'b> {
         let first = self.carried[&var].first;
         first + self.count().cast(first.ty()) * self.steps[&var]
     }
@@ -303,7 +303,7 @@ fn signed(ty: IntTy) -> IntTy {
 
 /// Adds `factor * term` to `sum`, expanding sums, differences and constant multiples, and ignoring
 /// casts.
-fn add(sum: &mut Sum, term: Term<'_>, factor: i128) {
+pub(crate) fn add(sum: &mut Sum, term: Term<'_>, factor: i128) {
     let (base, offset) = split(term);
     let mut add_atom = |atom, amount: i128| {
         let total = sum.entry(atom).or_default();
@@ -333,7 +333,7 @@ fn ratio(multiple: &Sum, unit: &Sum) -> Option<i128> {
 
 /// The least and the greatest amount that an assignment adds to its variable; `None` unless the
 /// amount consists of constants and at most one value of a narrower type.
-fn increment(Change { old, new }: Change<'_>) -> Option<(i128, i128)> {
+pub(crate) fn increment(Change { old, new }: Change<'_>) -> Option<(i128, i128)> {
     let (old_base, old_offset) = split(old);
     let (mut base, offset) = split(new);
     let (mut low, mut high) = (0, 0);

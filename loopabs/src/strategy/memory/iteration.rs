@@ -30,6 +30,15 @@ pub(crate) struct Cell<'b> {
     region: RegionId,
     /// Whether the first access to the cell loads a pointer.
     is_pointer: bool,
+    /// Whether each complete iteration accesses the cell.
+    pub(crate) is_certain: bool,
+}
+
+/// A load outside of nested loops.
+pub(crate) struct Read<'b> {
+    pub(crate) addr: Term<'b>,
+    /// Whether it takes place whenever the loop comes to its head.
+    pub(crate) precedes_branches: bool,
 }
 
 /// An assignment to a variable or a cell within an iteration, given by the values before and after
@@ -69,6 +78,7 @@ pub(crate) struct Iteration<'b> {
     pub(crate) cells: Vec<Cell<'b>>,
     /// Outside of nested loops, the address of each store and the first argument of each call.
     pub(crate) destinations: Vec<(EdgeId, Term<'b>)>,
+    pub(crate) reads: Vec<Read<'b>>,
     pub(crate) branches: Vec<Branch<'b>>,
     pub(crate) changes: BTreeMap<VarId, Vec<Change<'b>>>,
     /// The values when the next iteration begins.
@@ -76,6 +86,8 @@ pub(crate) struct Iteration<'b> {
     /// The locations that each complete iteration visits.
     certain: BTreeSet<NodeId>,
     unknowns: usize,
+    /// Whether the execution has passed a branch other than a check.
+    has_branched: bool,
 }
 
 impl<'b> Iteration<'b> {
@@ -88,6 +100,8 @@ impl<'b> Iteration<'b> {
             cells: Vec::new(),
             destinations: Vec::new(),
             branches: Vec::new(),
+            reads: Vec::new(),
+            has_branched: false,
             changes: BTreeMap::new(),
             end: Values::new(),
             certain: certain(site, &repeating),
@@ -123,6 +137,25 @@ impl<'b> Iteration<'b> {
     /// Whether each complete iteration comes to the source of an edge.
     pub(crate) fn is_certain(&self, edge: EdgeId) -> bool {
         self.certain.contains(&self.builder.site.program.edge(edge).src)
+    }
+
+    /// The conditions of the loop and of its nested loops, as if they were evaluated at the head.
+    pub(crate) fn conditions(&self) -> Vec<Term<'b>> {
+        let site = self.builder.site;
+        let condition = |edge: &cfa::Edge| match edge.op {
+            Op::Assume { cond, truth: true }
+                if site.program.exprs.depth(cond) <= MAX_DEPTH && leaves(site, edge.dst) =>
+            {
+                Some(without_conversions(self.import(cond)))
+            }
+            _ => None,
+        };
+        site.edges().filter_map(condition).collect()
+    }
+
+    /// The cell that a variable of a term stands for.
+    pub(crate) fn cell_of(&self, var: VarId) -> Option<&Cell<'b>> {
+        self.cells.iter().find(|cell| cell.var == var)
     }
 
     /// Whether a term can be evaluated at the loop head.
@@ -211,7 +244,8 @@ impl<'b> Iteration<'b> {
             }
             Op::Load { var, addr, region } if is_tracked => {
                 let (ty, addr) = (program.var(var).ty, self.evaluate(values, addr));
-                let value = match self.cell(addr, region, ty, self.is_pointer(var)) {
+                self.reads.push(Read { addr, precedes_branches: !self.has_branched });
+                let value = match self.cell(edge, addr, region, ty, self.is_pointer(var)) {
                     Some((cell, cell_ty)) => self.value(values, cell, cell_ty).cast(ty),
                     None => self.unknown(ty),
                 };
@@ -219,10 +253,16 @@ impl<'b> Iteration<'b> {
             }
             Op::Store { addr, value, region } if is_tracked => {
                 let (addr, value) = (self.evaluate(values, addr), self.evaluate(values, value));
-                if let Some((cell, cell_ty)) = self.cell(addr, region, value.ty(), false) {
+                if let Some((cell, cell_ty)) = self.cell(edge, addr, region, value.ty(), false) {
                     self.assign(values, cell, value.cast(cell_ty));
                 }
             }
+            // The order of two pointers is computed, and then forgotten in case their objects differ.
+            Op::Havoc {
+                var,
+                origin: cfa::HavocOrigin::Unmodelled { .. } | cfa::HavocOrigin::Placement,
+            } if self.builder.site.facts.purpose == crate::Purpose::Emission
+                && values.contains_key(&var) => {}
             ref op => {
                 if let Some(var) = op.written() {
                     let value = self.unknown(program.var(var).ty);
@@ -237,6 +277,7 @@ impl<'b> Iteration<'b> {
     /// there are too many cells.
     fn cell(
         &mut self,
+        edge: EdgeId,
         addr: Term<'b>,
         region: RegionId,
         ty: IntTy,
@@ -253,9 +294,13 @@ impl<'b> Iteration<'b> {
                 addr,
                 region,
                 is_pointer,
+                is_certain: false,
             });
         }
-        cell.map(|index| (self.cells[index].var, self.cells[index].ty))
+        let is_certain = self.is_certain(edge);
+        let cell = &mut self.cells[cell?];
+        cell.is_certain |= is_certain;
+        Some((cell.var, cell.ty))
     }
 
     fn record_branch(&mut self, edge: EdgeId, values: &Values<'b>, repeating: &BTreeSet<NodeId>) {
@@ -274,7 +319,9 @@ impl<'b> Iteration<'b> {
         } else {
             Alternative::Fails
         };
+        self.has_branched |= alternative != Alternative::Fails;
         let cond = self.evaluate(values, cond);
+        let cond = without_conversions(cond);
         let cond = match cond.kind() {
             ExprKind::Cmp(op, left, right) => {
                 let (op, left, right) = op.holding(left, right, truth);
@@ -315,6 +362,16 @@ pub(crate) fn object_of(var: VarId) -> Option<ObjectId> {
     (FIRST_OBJECT..FIRST_UNKNOWN)
         .contains(&var.index())
         .then(|| ObjectId::new(var.index() - FIRST_OBJECT))
+}
+
+/// The comparison `c` if a condition is `(T)c`, and otherwise the condition.
+fn without_conversions(cond: Term<'_>) -> Term<'_> {
+    match cond.kind() {
+        ExprKind::Cast(inner) if matches!(cond.at(inner).kind(), ExprKind::Cmp(..)) => {
+            cond.at(inner)
+        }
+        _ => cond,
+    }
 }
 
 fn in_order(site: &Site<'_>, nodes: &BTreeSet<NodeId>) -> Vec<NodeId> {

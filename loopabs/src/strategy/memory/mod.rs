@@ -2,8 +2,8 @@
 //! Memory abstraction, for loops that move pointers or write to memory: guesses at their invariants.
 //!
 //! The pass for loop contracts ([`cfa_passes::iteration`]) infers the frames and asserts the guesses.
-//! The caller drops those that fail, as in Houdini (Flanagan and Leino, 2001). `emit::memory` prints
-//! the reliable ones as C.
+//! The caller drops those that fail, as in Houdini (Flanagan and Leino, 2001). `emit::memory` restates
+//! them for people.
 
 pub(crate) mod invariant;
 pub(crate) mod iteration;
@@ -133,7 +133,7 @@ fn quantity(invariant: &Invariant<'_>, module: &mut Module, var: VarId) -> Optio
         Some(Quantity::First(quantity(invariant, module, current)?.into()))
     } else if let Some(object) = object_of(var) {
         Some(Quantity::Pointer(Base::Object(object)))
-    } else if let Some(cell) = iteration.cells.iter().find(|cell| cell.var == var) {
+    } else if let Some(cell) = iteration.cell_of(var) {
         let (pointer, offset) = iteration.split(cell.addr)?;
         let Quantity::Pointer(base) = quantity(invariant, module, pointer)? else { return None };
         let bytes = offset.as_const()?.try_into().ok()?;

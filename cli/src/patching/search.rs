@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The search for abstractions of all loops with which a program passes its checks.
+
+use cpa_core::{Cx, Engine};
+use loopabs::{Loops, Purpose, Report, Strategy};
+use steps::Steps;
+use verifier::engines::LoopAbstraction;
+use verifier::resources::context;
+use verifier::{Config, Task};
+
+use super::Job;
+use super::houdini::Houdini;
+use crate::Failure;
+
+/// The step budget for the loop strategies that are tried before memory abstraction.
+const SHARE_BEFORE_MEMORY: Steps = Steps::giga(2);
+
+/// A strategy for each loop, and the summaries that they refer to.
+type Abstraction = (Vec<Strategy>, Loops);
+
+impl Job<'_> {
+    /// Searches for a strategy for each loop with which the abstracted program passes its checks.
+    /// Returns `None` if no such abstraction is found within the limits.
+    pub(super) fn proving(&self, reports: &[Report]) -> Result<Option<Abstraction>, Failure> {
+        let chosen = self.with_memory(reports);
+        if self.args.annotate.is_some() {
+            return self.prove_with_guesses(chosen);
+        }
+        let is_needed =
+            |site: usize| chosen[site] == Strategy::Memory && self.loops.needs_memory(site);
+        if (0..chosen.len()).any(is_needed) {
+            let mut simple = Config {
+                loop_fallback: false,
+                loop_steps: SHARE_BEFORE_MEMORY,
+                ..self.clock.share(&self.config, SHARE_BEFORE_MEMORY)
+            };
+            simple.loop_strategies.retain(|strategy| *strategy != Strategy::Invariant);
+            if let Some(found) = self.search(&simple, &mut context(&simple))? {
+                return Ok(Some(found));
+            }
+            if let Some(found) = self.prove_with_guesses(chosen)? {
+                return Ok(Some(found));
+            }
+        }
+        self.search(&self.config, &mut self.clock.search(&self.config))
+    }
+
+    /// Chooses a strategy for each loop: constant extrapolation if it applies, otherwise memory
+    /// abstraction, otherwise none.
+    fn with_memory(&self, reports: &[Report]) -> Vec<Strategy> {
+        let mut chosen = vec![Strategy::Base; self.program.loop_sites.sites.len()];
+        for site in reports.iter().map(|report| report.site) {
+            if !self.loops.is_reachable(site) {
+                continue;
+            }
+            let applies = |strategy: &Strategy| {
+                self.wanted.contains(strategy) && self.loops.is_emittable(site, *strategy)
+            };
+            chosen[site] = [Strategy::Constant, Strategy::Memory]
+                .into_iter()
+                .find(applies)
+                .unwrap_or(Strategy::Base);
+        }
+        chosen
+    }
+
+    fn prove_with_guesses(&self, chosen: Vec<Strategy>) -> Result<Option<Abstraction>, Failure> {
+        let analysis = self.args.analysis("bmc-sat")?;
+        let loops = Houdini { job: self, chosen: &chosen, analysis }.run()?;
+        Ok(loops.map(|loops| (chosen, loops)))
+    }
+
+    /// Searches for an abstraction that leads to a proof, among the strategies that can be inserted
+    /// into the CFA in the form in which they are emitted.
+    fn search(&self, config: &Config, cx: &mut Cx) -> Result<Option<Abstraction>, Failure> {
+        let targets = self.program.targets(&self.input.property);
+        let task = Task::new(self.program.clone(), targets, config.clone());
+        let mut analysis = LoopAbstraction::new(&task, Purpose::Emission)?
+            .with_obligations(self.args.obligations());
+        analysis.run(cx);
+        Ok(analysis.proof().map(|chosen| (chosen.to_vec(), analysis.loops().clone())))
+    }
+}

@@ -1,0 +1,351 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Prints guesses as side-effect-free conditions. The text is what the other verifier checks, so it
+//! need not mean exactly what was guessed.
+
+use std::collections::BTreeMap;
+
+use c_sema::types::Type;
+use cfa::names::Name;
+use cfa::{ExprId, ExprKind, Op, VarId};
+
+use super::code::Code;
+use super::guesses::{Fact, Guesser, base_of, place_of};
+use super::names::{Named, Names};
+use super::{Dialect, GuessId, Guesses};
+use crate::builder::{COUNT, Term};
+use crate::emit::subtraction::c_expression;
+use crate::strategy::memory::invariant::{Invariant, Sum};
+
+/// The most edges before a loop that are searched for the first value of a variable.
+const LOOK_BACK: usize = 64;
+
+/// A conjunct of the emitted invariant.
+pub(super) struct Conjunct {
+    pub(super) id: GuessId,
+    pub(super) text: String,
+    /// For an equation that can replace a havoc, the variable and its assignment.
+    pub(super) definition: Option<(VarId, String)>,
+    /// The variables and cells whose current values it may read.
+    pub(super) vars: Vec<VarId>,
+}
+
+/// The printer of the guesses for one loop.
+pub(super) struct Conditions<'a> {
+    code: &'a Code<'a>,
+    pub(super) names: &'a Names<'a>,
+    pub(super) invariant: &'a Invariant<'a>,
+    pub(super) guesser: Guesser<'a>,
+}
+
+/// The C for a variable of a term. A cell needs a fixed address that each iteration accesses.
+fn current(names: &Names<'_>, invariant: &Invariant<'_>, var: VarId) -> Option<Named> {
+    let iteration = invariant.iteration;
+    let cell = iteration.cell_of(var);
+    if cell.is_some_and(|cell| !cell.is_certain || invariant.slope(cell.addr) != Some(0)) {
+        return None;
+    }
+    if iteration.is_pointer(var) {
+        return names.source(&base_of(iteration, var)?);
+    }
+    let Some(cell) = cell else {
+        return names.variable(var).filter(|named| matches!(named.ty, Type::Int(_)));
+    };
+    let (base, start) = place_of(iteration, cell)?;
+    names.integer(&base, start, cell.ty)
+}
+
+impl<'a> Conditions<'a> {
+    pub(super) fn new(
+        code: &'a Code<'a>,
+        names: &'a Names<'a>,
+        invariant: &'a Invariant<'a>,
+    ) -> Self {
+        let guesser =
+            Guesser::new(invariant, names.frame, &|var| current(names, invariant, var).is_some());
+        Self { code, names, invariant, guesser }
+    }
+
+    /// The `wanted` guesses that the dialect can express. `site` is the index of the loop.
+    pub(super) fn conjuncts(&self, site: usize, wanted: &Guesses) -> Vec<Conjunct> {
+        let mut found = Vec::<Conjunct>::new();
+        for (index, guess) in self.guesser.guesses.iter().enumerate() {
+            let is_basic = guess.is_reliable || matches!(guess.fact, Fact::InBounds(_));
+            let id = GuessId { site, index, is_basic };
+            let is_wanted = match wanted {
+                Guesses::Reliable => guess.is_reliable,
+                Guesses::All => true,
+                Guesses::Only(ids) | Guesses::OnTrial(ids) => ids.contains(&id),
+            };
+            if is_wanted
+                && let Some(conjunct) = self.conjunct(id, &guess.fact)
+                && found.iter().all(|known| known.text != conjunct.text)
+            {
+                found.push(conjunct);
+            }
+        }
+        if let Guesses::Only(_) = wanted {
+            let strict = found.iter().filter(|it| it.text.contains(" < "));
+            let implied = Vec::from_iter(strict.map(|it| it.text.replace(" < ", " <= ")));
+            found.retain(|conjunct| !implied.contains(&conjunct.text));
+        }
+        found
+    }
+
+    fn conjunct(&self, id: GuessId, fact: &Fact) -> Option<Conjunct> {
+        let vars_of =
+            |sum: &Sum| sum.keys().flatten().flat_map(|&it| self.term(it).vars()).collect();
+        let mut definition = None;
+        let (text, vars) = match *fact {
+            // A contract must also hold if the loop is not entered.
+            Fact::Bound(ref sum, var) if self.names.is_contract() => {
+                let (bound, now) = (self.comparison(sum, "<=")?, self.named(var)?.text);
+                (format!("{bound} || {now} == {}", self.first(var)?), vars_of(sum))
+            }
+            Fact::AtMost(ref sum) | Fact::Bound(ref sum, _) => {
+                (self.comparison(sum, "<=")?, vars_of(sum))
+            }
+            Fact::Zero(ref sum) => (self.comparison(sum, "==")?, vars_of(sum)),
+            Fact::Strides(var) => {
+                let step = self.invariant.steps[&var].abs();
+                (format!("{} % {step} == 0", self.distance(var)?), vec![var])
+            }
+            Fact::Follows(var) => {
+                let (now, value) = (self.named(var)?.text, self.follower(var)?);
+                if self.names.frame.variables.contains_key(&var) {
+                    definition = Some((var, format!("{now} = {value};")));
+                }
+                (format!("{now} == {value}"), vec![var, self.guesser.leader?])
+            }
+            Fact::InBounds(var) => (
+                format!("{} <= {}", self.number(&self.named(var)?), self.object_size(var)?),
+                vec![var],
+            ),
+            Fact::Readable(pointer, index) => {
+                (self.readable(pointer, index)?, index.into_iter().chain([pointer]).collect())
+            }
+        };
+        Some(Conjunct { id, text, definition, vars })
+    }
+
+    fn term(&self, id: ExprId) -> Term<'a> {
+        self.invariant.count().at(id)
+    }
+
+    /// The variable whose first value an auxiliary variable stands for.
+    fn saved_by(&self, var: VarId) -> Option<VarId> {
+        self.invariant.carried.iter().find(|(_, carried)| carried.saved == var).map(|it| *it.0)
+    }
+
+    /// Whether the C for a variable of a term reads memory.
+    pub(super) fn reads_memory(&self, var: VarId) -> bool {
+        self.invariant.iteration.cell_of(var).is_some() && !self.is_read_at_entry(var)
+    }
+
+    /// Whether a cell is a limit that must be known before a range that it limits is havocked.
+    fn is_read_at_entry(&self, var: VarId) -> bool {
+        self.names.dialect == Dialect::Competition && self.invariant.steps.get(&var) == Some(&0)
+    }
+
+    pub(super) fn named(&self, var: VarId) -> Option<Named> {
+        match self.saved_by(var).or(self.is_read_at_entry(var).then_some(var)) {
+            Some(var) => Some(self.names.first(&current(self.names, self.invariant, var)?)),
+            None => current(self.names, self.invariant, var),
+        }
+    }
+
+    /// The small constant that the straight code before the loop assigns to a local integer.
+    fn initial(&self, var: VarId) -> Option<i128> {
+        let site = self.names.site;
+        let (program, mut node) = (site.program, site.graph.head);
+        if site.facts.is_pointer(var) || program.vars.get(var.index())?.scope == cfa::Scope::Global
+        {
+            return None;
+        }
+        // After an opaque call, the loop is entered anew.
+        if !self.code.opaque_calls.is_empty() {
+            return None;
+        }
+        for _ in 0..LOOK_BACK {
+            let mut entering = program.node(node).entering.to_vec();
+            entering.retain(|edge| !site.graph.nodes.contains(&program.edge(*edge).src));
+            let [edge] = entering[..] else { return None };
+            match *site.facts.op(edge) {
+                Op::Assign { var: assigned, value } if assigned == var => {
+                    return program.exprs.as_const(value).filter(|it| i32::try_from(*it).is_ok());
+                }
+                ref op if op.written() == Some(var) => return None,
+                _ => node = program.edge(edge).src,
+            }
+        }
+        None
+    }
+
+    fn first(&self, var: VarId) -> Option<String> {
+        match self.initial(var) {
+            Some(value) => Some(value.to_string()),
+            None => Some(self.named(self.invariant.carried.get(&var)?.saved)?.text),
+        }
+    }
+
+    /// An integer as it is, and a pointer as a number.
+    fn number(&self, named: &Named) -> String {
+        if named.is_pointer() { self.names.offset(&named.text) } else { named.text.clone() }
+    }
+
+    /// A term as a unary expression.
+    pub(super) fn atom(&self, term: Term<'_>) -> Option<Named> {
+        if let ExprKind::Var(var) = term.kind() {
+            return self.named(var);
+        }
+        let mut names = BTreeMap::new();
+        for var in term.vars() {
+            names.insert(var, Name { text: self.number(&self.named(var)?), pointer: false });
+        }
+        let exprs = self.invariant.builder.exprs();
+        let text = c_expression(self.names.site.program, &exprs, term.id, &names)?;
+        Some(Named { text: format!("({text})"), ty: Type::Int(term.ty()), guard: None })
+    }
+
+    /// A cast that keeps C from overflowing. ACSL computes with mathematical integers.
+    fn cast(&self, ty: &str) -> String {
+        if self.names.dialect == Dialect::Acsl { String::new() } else { format!("({ty})") }
+    }
+
+    /// `sum <= 0` or `sum == 0`, with the negative terms on the right; `None` if it is trivial.
+    fn comparison(&self, sum: &Sum, mut relation: &'static str) -> Option<String> {
+        let (mut left, mut right, mut constant) = (Vec::new(), Vec::new(), 0);
+        let mut right_moves = false;
+        for (atom, &factor) in sum.iter().filter(|(_, factor)| **factor != 0) {
+            let Some(term) = atom.map(|atom| self.term(atom)) else {
+                constant += factor;
+                continue;
+            };
+            if let ExprKind::Var(var) = term.kind()
+                && let Some(value) = self.saved_by(var).and_then(|var| self.initial(var))
+            {
+                constant += factor * value;
+            } else if factor > 0 {
+                left.push((factor, self.atom(term)?));
+            } else {
+                right.push((-factor, self.atom(term)?));
+                right_moves |= self.invariant.slope(term) != Some(0);
+            }
+        }
+        let is_unsigned = right.iter().all(|(_, named)| !named.ty.is_signed());
+        if relation == "<=" && left.is_empty() && constant <= 0 && is_unsigned {
+            return None;
+        }
+        if relation == "<=" && constant == 1 {
+            (relation, constant) = ("<", 0);
+        }
+        if let ([(1, one)], [(1, other)], 0) = (&left[..], &right[..], constant)
+            && self.names.dialect == Dialect::Acsl
+            && one.ty == other.ty
+        {
+            return Some(format!("{} {relation} {}", one.text, other.text));
+        }
+        // A constant beside a havocked variable could wrap around.
+        let is_left = left.is_empty() || right_moves && constant > 0;
+        let (first, second) = if is_left { (constant, 0) } else { (0, -constant) };
+        Some(format!("{} {relation} {}", self.side(&left, first), self.side(&right, second)))
+    }
+
+    fn side(&self, terms: &[(i128, Named)], constant: i128) -> String {
+        let computes = terms.len() > 1 || constant != 0;
+        let print = |(factor, named): &(i128, Named)| {
+            let mut text = self.number(named);
+            if (computes || *factor > 1) && named.ty.integer().is_some_and(|ty| ty.bits == 32) {
+                text = self.cast("long long") + &text;
+            }
+            if *factor > 1 { format!("{factor} * {text}") } else { text }
+        };
+        let text = Vec::from_iter(terms.iter().map(print)).join(" + ");
+        match constant {
+            _ if terms.is_empty() => constant.to_string(),
+            0 => text,
+            1.. => format!("{text} + {constant}"),
+            _ => format!("{text} - {}", -constant),
+        }
+    }
+
+    /// How far an induction variable has moved in its direction, as a unary expression.
+    fn distance(&self, var: VarId) -> Option<String> {
+        let (named, first) = (self.named(var)?, self.first(var)?);
+        let now = self.number(&named);
+        let first = self.number(&Named { text: first, ..named.clone() });
+        let (high, low) = if self.invariant.steps[&var] > 0 { (now, first) } else { (first, now) };
+        let cast = match named.ty.integer() {
+            _ if low == "0" => return Some(high),
+            Some(ty) if ty.signed && ty.bits == 64 => self.cast(COUNT.c_name()),
+            Some(ty) if ty.signed => self.cast("long long"),
+            _ => String::new(),
+        };
+        Some(format!("({cast}{high} - {low})"))
+    }
+
+    /// The number of complete iterations times a positive `factor`.
+    pub(super) fn iterations(&self, factor: i128) -> Option<String> {
+        let leader = self.guesser.leader?;
+        let (distance, pace) = (self.distance(leader)?, self.invariant.steps[&leader].abs());
+        let wide = if self.names.dialect == Dialect::Acsl { "" } else { "LL" };
+        Some(if factor == pace {
+            distance
+        } else if factor % pace == 0 {
+            format!("{distance} * {}{wide}", factor / pace)
+        } else if pace % factor == 0 {
+            format!("{distance} / {}", pace / factor)
+        } else {
+            format!("{distance} / {pace} * {factor}{wide}")
+        })
+    }
+
+    /// The value of an induction variable in terms of the leader.
+    fn follower(&self, var: VarId) -> Option<String> {
+        let (named, first, step) = (self.named(var)?, self.first(var)?, self.invariant.steps[&var]);
+        let sign = if step < 0 { '-' } else { '+' };
+        let Some(ty) = named.ty.integer() else {
+            let stride = i128::from(self.names.stride(&named)?);
+            let elements = (step % stride == 0).then_some(step.abs() / stride)?;
+            return Some(format!("{first} {sign} {}", self.iterations(elements)?));
+        };
+        let moved = self.iterations(step.abs())?;
+        let value = if first == "0" && step > 0 {
+            moved
+        } else if ty.signed {
+            format!("{}{first} {sign} {moved}", self.cast(COUNT.c_name()))
+        } else {
+            format!("{first} {sign} {moved}")
+        };
+        Some(if ty == COUNT { value } else { format!("{}({value})", self.cast(ty.c_name())) })
+    }
+
+    /// The size of the object into which a pointer points at the entry of the loop. CBMC 6.6 reports
+    /// an error if it is asked about a pointer that has left its object, as a havocked one may have.
+    fn object_size(&self, pointer: VarId) -> Option<String> {
+        let first = self.names.base(&base_of(self.invariant.iteration, pointer)?)?.text;
+        match self.names.dialect {
+            Dialect::Cbmc | Dialect::CbmcContract => {
+                Some(format!("__CPROVER_OBJECT_SIZE({first})"))
+            }
+            Dialect::Acsl => Some(format!("\\block_length({first})")),
+            Dialect::Competition => None,
+        }
+    }
+
+    fn readable(&self, pointer: VarId, index: Option<VarId>) -> Option<String> {
+        let (size, pointer) = (self.object_size(pointer)?, self.named(pointer)?);
+        let (text, stride) = (&pointer.text, self.names.stride(&pointer)?);
+        let offset = self.names.offset(text);
+        let index = match index {
+            Some(index) => Some(self.named(index)?.text),
+            None => None,
+        };
+        Some(match (self.names.dialect, index) {
+            (Dialect::Acsl, None) => format!("\\valid_read({text})"),
+            (Dialect::Acsl, Some(index)) => format!("\\valid_read({text} + {index})"),
+            (_, None) => format!("{offset} < {size}"),
+            (_, Some(index)) if stride == 1 => format!("{index} < {size} - {offset}"),
+            (_, Some(index)) => format!("{index} < ({size} - {offset}) / {stride}"),
+        })
+    }
+}

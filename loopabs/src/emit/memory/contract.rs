@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Prints the frame and the invariant of a loop as a loop contract of CBMC or as ACSL.
+//!
+//! The loop stays as it is, and the other verifier checks all clauses.
+
+use c_sema::types::Type;
+use cfa::Scope;
+
+use super::Dialect;
+use super::code::Code;
+use super::conditions::Conjunct;
+use super::frame::{Base, Extent, Values};
+use super::names::{Named, Names};
+use crate::emit::{Piece, Template};
+use crate::modified::out_of_scope;
+
+pub(super) fn print(
+    code: &Code<'_>,
+    names: &Names<'_>,
+    conjuncts: &[Conjunct],
+) -> Result<Template, String> {
+    let (site, mut targets, mut invariants) = (code.site, Vec::new(), Vec::new());
+    let function = &code.functions.bodies[site.statement.func.index()];
+    for (&var, target) in &names.frame.variables {
+        let declared = site.program.var(var);
+        let (owner, _) = site.owner_of_var(var).ok_or_else(|| out_of_scope(&declared.name))?;
+        targets.push(names.variable(var).map_or(owner.name.clone(), |named| named.text));
+        if declared.scope == Scope::Global || code.is_live(var, function) {
+            invariants.extend(objects(names, &Base::Value(var), &target.values));
+        }
+    }
+    for (base, parts) in &names.frame.memory {
+        for (&extent, target) in parts {
+            targets.push(assigned(names, base, extent).ok_or_else(|| names.unnamed(base))?);
+            match extent {
+                Extent::Whole => break,
+                Extent::Bytes(start, _) if target.holds_pointer => {
+                    let own = Base::Loaded(base.clone().into(), start);
+                    invariants.extend(objects(names, &own, &target.values));
+                }
+                Extent::Array(..) | Extent::Bytes(..) => {}
+            }
+        }
+    }
+    targets.dedup();
+    invariants.extend(conjuncts.iter().map(|conjunct| conjunct.text.clone()));
+
+    let targets = targets.join(", ");
+    let pieces = if names.dialect == Dialect::Acsl {
+        let mut text = "/*@ ".to_owned();
+        text.extend(invariants.iter().map(|holds| format!("loop invariant {holds};\n    ")));
+        let targets = if targets.is_empty() { "\\nothing" } else { &targets };
+        text += &format!("loop assigns {targets}; */\n");
+        vec![Piece::Text(text), Piece::Header, Piece::Rest]
+    } else {
+        if invariants.is_empty() {
+            invariants.push("1".to_owned());
+        }
+        let mut text = format!("\n  __CPROVER_assigns({targets})");
+        text.extend(
+            invariants.iter().map(|holds| format!("\n  __CPROVER_loop_invariant({holds})")),
+        );
+        vec![Piece::Header, Piece::Text(text), Piece::Rest]
+    };
+    Ok(Template { pieces, ..Template::default() })
+}
+
+/// The condition that the pointer whose first value is `own` is in an object of that or of `values`.
+fn objects(names: &Names<'_>, own: &Base, values: &Values) -> Option<String> {
+    let pointer = names.source(own).filter(|_| !values.is_unknown)?.text;
+    let mut cases = Vec::from_iter(values.may_be_null.then(|| format!("!{pointer}")));
+    for base in [own].into_iter().chain(values.offsets.keys().filter(|base| *base != own)) {
+        let other = names.base(base)?.text;
+        cases.push(if names.dialect == Dialect::Acsl {
+            let other = if names.object(base).is_some() { format!("&({other})[0]") } else { other };
+            format!("\\base_addr({pointer}) == \\base_addr({other})")
+        } else {
+            format!("__CPROVER_same_object({pointer}, {other})")
+        });
+    }
+    Some(cases.join(" || "))
+}
+
+/// A target of the clause `assigns`.
+fn assigned(names: &Names<'_>, base: &Base, extent: Extent) -> Option<String> {
+    let is_acsl = names.dialect == Dialect::Acsl;
+    let (start, end) = extent.bounds();
+    if extent == Extent::Whole {
+        if !is_acsl {
+            return Some(format!("__CPROVER_object_whole({})", names.source(base)?.text));
+        }
+        let pointer = names.base(base)?;
+        return Some(match (names.object(base), names.stride(&pointer)) {
+            (Some(object), _) => all_elements(&object),
+            (None, Some(_)) => format!("{}[..]", pointer.operand()),
+            (None, None) => format!("((char *){})[..]", pointer.text),
+        });
+    }
+    let size = end - start;
+    Some(match names.typed(base, start, size) {
+        Some(lvalue) if is_acsl || !matches!(lvalue.ty, Type::Array(..)) => all_elements(&lvalue),
+        _ if is_acsl => format!("((char *){})[{start} .. {}]", names.base(base)?.text, end - 1),
+        _ => format!("__CPROVER_object_upto({}, {size})", names.address(base, start, size)?.text),
+    })
+}
+
+/// An lvalue, or in ACSL the set of its elements if it is an array.
+fn all_elements(lvalue: &Named) -> String {
+    let (Type::Array(element, _) | Type::Vla(element, _)) = &lvalue.ty else {
+        return lvalue.text.clone();
+    };
+    let text = format!("{}[..]", lvalue.operand());
+    all_elements(&Named { text, ty: (**element).clone(), guard: None })
+}

@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Whether the edges of the module show all that an operation does.
+//!
+//! The models of the C library omit some of its state, so only functions without state qualify.
+
+use std::collections::{BTreeSet, VecDeque};
+
+use cfa::{Construct, NodeId, Op, UndefinedFunctions, plain_name};
+
+use super::functions::Functions;
+use crate::context::Site;
+
+/// Functions of the library and of verifiers that write at most through their arguments.
+const STATELESS: &str = "abort abs bswap16 bswap32 bswap64 clz clzl clzll constant_p ctz ctzl ctzll \
+    exit expect fabs ffs htonl htons isalnum isalpha isascii isblank iscntrl isdigit isgraph islower \
+    isprint ispunct isspace isupper isxdigit labs llabs memchr memcmp memcpy memmove memrchr memset \
+    ntohl ntohs popcount popcountl popcountll reach_error strcasecmp strcat strchr strcmp strcpy \
+    strcspn strlen strncasecmp strncat strncmp strncpy strnlen strpbrk strrchr strspn strstr tolower \
+    toupper trap unreachable __assert_fail __ctype_b_loc __ctype_tolower_loc __ctype_toupper_loc \
+    __CPROVER_assert __CPROVER_assume __VERIFIER_assume __VERIFIER_error add_overflow \
+    mul_overflow sub_overflow assume_aligned prefetch";
+
+/// Functions that may also change `errno`.
+const WITH_ERRNO: &str = "atof atoi atol atoll snprintf sprintf strtod strtof strtol strtoll \
+    strtoul strtoull strcoll __errno_location acos asin atan atan2 ceil ceilf cos \
+    cosf exp expf fabsf floor floorf fmax fmin fmod frexp hypot ldexp log log10 log2 logf lrint \
+    lround modf pow powf round roundf sin sinf sqrt sqrtf tan tanh trunc";
+
+/// Functions that may also change `errno` and a stream.
+const WITH_STREAMS: &str = "feof ferror fflush fgetc fgets fprintf fputc fputs fread fwrite getc \
+    getchar perror printf putc putchar puts";
+
+const STREAMS_ASSUMPTION: &str =
+    "the other verifier lets each operation on a stream have any result, whatever came before";
+const CALLEES_ASSUMPTION: &str =
+    "each call through a pointer reaches a function of the given files that has a compatible type";
+
+const SKIPPED_CALLEES_ASSUMPTION: &str = "a call through a pointer has no effect, unless it reaches \
+    a function whose address the given files take";
+
+/// The name of the module's variable for `errno`.
+pub(super) const ERRNO: &str = "(errno)";
+
+/// The search for effects that no frame can describe, and what it has seen on the way.
+pub(super) struct Obstacles<'a> {
+    site: &'a Site<'a>,
+    functions: &'a Functions<'a>,
+
+    pub(super) sets_errno: bool,
+    /// What must hold for the edges to show all effects.
+    pub(super) assumptions: BTreeSet<&'static str>,
+}
+
+impl<'a> Obstacles<'a> {
+    pub(super) fn new(site: &'a Site<'a>, functions: &'a Functions<'a>) -> Self {
+        Self { site, functions, sets_errno: false, assumptions: BTreeSet::new() }
+    }
+
+    /// Checks an edge, and the functions that it calls as far as they return.
+    pub(super) fn check_with_callees(&mut self, edge: usize) -> Result<(), String> {
+        let (mut callees, mut worklist) = (BTreeSet::new(), VecDeque::from([edge]));
+        while let Some(at) = worklist.pop_front() {
+            self.check(at)?;
+            if let Op::Call { callee, .. } = self.functions.edges[at].op
+                && callees.insert(callee)
+            {
+                worklist.extend(&self.functions.returning[callee.index()]);
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks an edge, but not the body of a function that it calls.
+    pub(super) fn check(&mut self, edge: usize) -> Result<(), String> {
+        let edge = &self.functions.edges[edge];
+        if let Some(node) = self.site.program.derivation.nodes[edge.src.index()] {
+            self.check_location(node)?;
+        }
+        self.check_operation(&edge.op)
+    }
+
+    fn check_location(&mut self, node: NodeId) -> Result<(), String> {
+        let program = self.site.program;
+        for &(name, span) in self.functions.calls.get(&node).into_iter().flatten() {
+            // The front end composes calls such as `sprintf` from parts that the program never names.
+            let file = self.site.facts.files.get(span.file as usize);
+            let is_part =
+                name.starts_with("__") && file.is_some_and(|file| !file.text.contains(name));
+            if !is_part {
+                self.check_call(name)?;
+            }
+        }
+        match program.loop_sites.opaque_accesses.get(&node) {
+            Some(name) if !program.checked.module.is_model(program.node(node).func) => Err(
+                format!("the loop accesses '{name}', whose type is incomplete or not supported"),
+            ),
+            _ => Ok(()),
+        }
+    }
+
+    fn check_operation(&mut self, op: &Op) -> Result<(), String> {
+        let program = self.site.program;
+        let vars = &program.checked.module.vars;
+        self.sets_errno |= op.written().is_some_and(|var| &*vars[var.index()].name == ERRNO);
+        let Op::Unsupported { construct } = op else { return Ok(()) };
+        if *construct != Construct::InvalidCallee {
+            return Err(format!("the loop contains an unsupported construct: {construct}"));
+        }
+        if self.site.facts.knows_callees {
+            self.assumptions.insert(CALLEES_ASSUMPTION);
+        } else if program.options.undefined_functions == UndefinedFunctions::Skip {
+            self.assumptions.insert(SKIPPED_CALLEES_ASSUMPTION);
+        } else {
+            return Err(
+                "the loop calls a pointer that missing code may have set; add the callers, \
+                 or see --undefined-functions"
+                    .to_owned(),
+            );
+        }
+        Ok(())
+    }
+
+    /// Fails if a function may have effects that no edge shows.
+    pub(super) fn check_call(&mut self, name: &str) -> Result<(), String> {
+        let (program, defined) = (self.site.program, &self.functions.defined);
+        let is_in = |list: &str| list.split_whitespace().any(|known| known == plain_name(name));
+        let is_skipped = program.options.undefined_functions == UndefinedFunctions::Skip
+            && program.checked.undefined.iter().any(|undefined| &**undefined == name);
+        let is_input = name.starts_with("__VERIFIER_nondet_");
+        if program.loop_sites.weak.contains(name) {
+            return Err(format!(
+                "the loop calls the weak '{name}', which another file may override"
+            ));
+        }
+        if defined.contains(name) || is_skipped || is_input || is_in(STATELESS) {
+            return Ok(());
+        }
+        if !c_libc::names::is_function(name)
+            && program.checked.undefined.iter().any(|it| &**it == name)
+        {
+            return Err(format!(
+                "the loop calls '{name}', which has no body; add its file, or see --undefined-functions"
+            ));
+        }
+        if is_in("malloc calloc realloc free strdup") {
+            return Err(format!("the loop allocates or frees memory with '{name}'"));
+        }
+        // The library may call the program's own allocator.
+        if !(is_in(WITH_ERRNO) || is_in(WITH_STREAMS)) || defined.contains("malloc") {
+            return Err(format!("the loop calls '{name}', which may have a state of its own"));
+        }
+        self.sets_errno = true;
+        self.assumptions.extend(is_in(WITH_STREAMS).then_some(STREAMS_ASSUMPTION));
+        Ok(())
+    }
+}
