@@ -106,7 +106,8 @@ impl Verifier {
         for_branches: Steps,
         cancel: &CancelToken,
     ) -> Result<Vacuity, Error> {
-        if loaded.checked().calls.iter().all(|call| &*call.0 != "__VERIFIER_assume") {
+        let assumes = |name: &str| matches!(name, "__VERIFIER_assume" | "__cpa_assume");
+        if !loaded.checked().calls.iter().any(|(name, ..)| assumes(name)) {
             return Ok(Vacuity::default());
         }
         let program = loaded.program();

@@ -1,5 +1,6 @@
 // expect: TRUE
 // run: --enforce-contract clear --apply-loop-contracts
+// no-output: nothing checks it
 #include <cpa.h>
 #include <stddef.h>
 void clear(char *data, size_t size)

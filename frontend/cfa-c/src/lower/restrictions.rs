@@ -36,7 +36,8 @@ impl<'a> Lower<'a> {
             return Some(Val::Void);
         }
         let cond = self.truth_argument(call, cond);
-        self.call_site("__VERIFIER_assume", range);
+        // What a contract assumes is no assumption that the program states.
+        self.call_site(if name == "__cpa_assume" { name } else { "__VERIFIER_assume" }, range);
         match mark {
             Some(mark) => self.marked_assumption(cond, mark, range),
             None => self.only_if(cond, range),
