@@ -326,10 +326,7 @@ impl<'a> Job<'a> {
             )?;
         }
         if self.loops.has_missing_code() {
-            print(
-                "Assumed: missing code defines no function of the C library, and its definition of an \
-                 inline function does what the given one does",
-            )?;
+            print("Assumed: missing code gives no function such as memcpy a state of its own")?;
         }
         if args.trust_invariants {
             print("Assumed: the invariants that cpa-loopabs has proved (--trust-invariants)")?;

@@ -74,6 +74,9 @@ pub(crate) struct Facts<'p> {
     pub(crate) missing_code: Option<String>,
     /// Whether a valid pointer to a function can only come from code that the CFA has.
     pub(crate) knows_callees: bool,
+    /// The functions of which another file may have the definition that is called, each with the word
+    /// that allows it.
+    pub(crate) overridable: BTreeMap<&'p str, &'static str>,
     /// A called function that may start a thread or install a handler.
     pub(crate) asynchronous: Option<String>,
     /// An unsupported attribute or pragma, which may affect any statement.
@@ -129,6 +132,7 @@ impl<'p> Facts<'p> {
             unknown,
             missing_code: None,
             knows_callees: false,
+            overridable: BTreeMap::new(),
             asynchronous: None,
             pervasive,
             ghost_reads,
@@ -141,18 +145,37 @@ impl<'p> Facts<'p> {
         facts
     }
 
+    /// A call may use either an inline definition or the external one (C17 6.7.4).
+    fn find_overridable(&mut self) {
+        let program = self.program;
+        self.overridable.extend(program.loop_sites.weak.iter().map(|name| (&**name, "weak")));
+        if &*program.func(program.main).name != LIBRARY_ENTRY {
+            return;
+        }
+        for func in program.funcs.iter().filter(|func| func.body.is_some()) {
+            let Some(file) = self.files.get(func.span.file as usize) else { continue };
+            let tokens = file.within(&(func.span.start as usize..func.span.end as usize)).iter();
+            let words = tokens.map(|token| token.text.trim_matches('_'));
+            let head = Vec::from_iter(words.take_while(|word| *word != "{"));
+            if head.contains(&"inline") && !head.contains(&"static") {
+                self.overridable.insert(&func.name, "inline");
+            }
+        }
+    }
+
     fn add_source_effects(&mut self) {
         let program = self.program;
+        self.find_overridable();
         if program.options.undefined_functions != UndefinedFunctions::Skip {
             for (name, node, _) in
                 program.calls.iter().filter(|(_, node, _)| !self.targets.contains(node))
             {
                 let noreturn =
                     program.node(*node).leaving.is_empty() && !TERMINATORS.contains(&&**name);
-                if program.loop_sites.weak.contains(&**name) {
+                if let Some(kind) = self.overridable.get(&**name) {
                     self.unknown.insert(
                         *node,
-                        format!("a call of the weak '{name}', which another file may override"),
+                        format!("a call of the {kind} '{name}', which another file may override"),
                     );
                 } else if noreturn || program.checked.undefined.contains(name) {
                     self.unknown.insert(

@@ -618,3 +618,11 @@ fn the_address_of_an_array_is_cast_and_the_licence_stays_first() {
         "{emitted}"
     );
 }
+
+#[test]
+fn a_client_may_define_what_a_library_calls() {
+    for declaration in ["int putchar(int);\n#define step putchar", "inline void step(int c) {}"] {
+        let source = format!("{declaration}\nvoid repeat(int n) {{ while (n--) step(n); }}");
+        assert!(strategies_of(&source, &[]).starts_with("none;"), "{declaration}");
+    }
+}

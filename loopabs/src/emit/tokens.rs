@@ -47,7 +47,7 @@ impl<'t> File<'t> {
         self.tokens.partition_point(|token| token.start < offset)
     }
 
-    pub(super) fn within(&self, bytes: &Range<usize>) -> &[Token<'t>] {
+    pub(crate) fn within(&self, bytes: &Range<usize>) -> &[Token<'t>] {
         &self.tokens[self.index_at(bytes.start)..self.index_at(bytes.end)]
     }
 

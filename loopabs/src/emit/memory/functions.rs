@@ -6,7 +6,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use c_libc::names::LONGJMP;
-use cfa::{Edge, NodeId, Op, Program, Span, plain_name};
+use cfa::{Edge, NodeId, Op, Span, plain_name};
+
+use crate::effects::Facts;
 
 /// The functions of a program, in the graph that includes the stores that no load observes.
 pub(super) struct Functions<'p> {
@@ -25,7 +27,8 @@ pub(super) struct Functions<'p> {
 }
 
 impl<'p> Functions<'p> {
-    pub(super) fn new(program: &'p Program) -> Self {
+    pub(super) fn new(facts: &Facts<'p>) -> Self {
+        let program = facts.program;
         let graph = &program.checked.replay_graph;
         let mut bodies = vec![Vec::new(); program.checked.module.funcs.len()];
         for (at, edge) in graph.edges.iter().enumerate() {
@@ -47,20 +50,21 @@ impl<'p> Functions<'p> {
             dead_ends: BTreeSet::new(),
             defined: own.map(|func| &*func.name).collect(),
         };
-        while functions.find_dead_ends(program) {}
+        while functions.find_dead_ends(facts) {}
         functions
     }
 
     /// Takes one step towards the fixpoint of `returning` and `dead_ends`. Returns whether it has
     /// found another dead end.
-    fn find_dead_ends(&mut self, program: &Program) -> bool {
+    fn find_dead_ends(&mut self, facts: &Facts<'_>) -> bool {
+        let program = facts.program;
         let mut never_returning = BTreeSet::new();
         for (index, func) in program.checked.module.funcs.iter().enumerate() {
             let Some(body) = &func.body else { continue };
             let edges = self.leading_to(&self.returning[index], |node| node == body.exit);
             let returns =
                 body.entry == body.exit || edges.iter().any(|&at| self.edges[at].src == body.entry);
-            if !returns && !program.loop_sites.weak.contains(&*func.name) {
+            if !returns && !facts.overridable.contains_key(&*func.name) {
                 never_returning.insert(index);
             }
             self.returning[index] = edges;

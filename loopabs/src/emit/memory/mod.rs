@@ -112,7 +112,7 @@ pub(crate) fn templates(
     let invariants = cpa_core::Invariants::new();
     let hints = Hints { arrays: program.loop_sites.arrays.clone(), ..Hints::default() };
     let mut writes = Writes::new(module, replay_graph, &hints).with_simple_bases();
-    let functions = Functions::new(program);
+    let functions = Functions::new(facts);
     let template = |(index, statement): (usize, &LoopSite)| {
         if !program.is_exact {
             return Err("the program has been transformed".to_owned());

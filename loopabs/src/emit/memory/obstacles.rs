@@ -127,9 +127,9 @@ impl<'a> Obstacles<'a> {
         let is_skipped = program.options.undefined_functions == UndefinedFunctions::Skip
             && program.checked.undefined.iter().any(|undefined| &**undefined == name);
         let is_input = name.starts_with("__VERIFIER_nondet_");
-        if program.loop_sites.weak.contains(name) {
+        if let Some(kind) = self.site.facts.overridable.get(name) {
             return Err(format!(
-                "the loop calls the weak '{name}', which another file may override"
+                "the loop calls the {kind} '{name}', which another file may override"
             ));
         }
         if defined.contains(name) || is_skipped || is_input || is_in(STATELESS) {
@@ -148,6 +148,15 @@ impl<'a> Obstacles<'a> {
         // The library may call the program's own allocator.
         if !(is_in(WITH_ERRNO) || is_in(WITH_STREAMS)) || defined.contains("malloc") {
             return Err(format!("the loop calls '{name}', which may have a state of its own"));
+        }
+        // Firmware commonly has its own `putchar`.
+        if is_in(WITH_STREAMS)
+            && !self.site.facts.knows_callees
+            && program.options.undefined_functions != UndefinedFunctions::Skip
+        {
+            return Err(format!(
+                "the loop calls '{name}', whose stream missing code may implement; see --undefined-functions"
+            ));
         }
         self.sets_errno = true;
         self.assumptions.extend(is_in(WITH_STREAMS).then_some(STREAMS_ASSUMPTION));
