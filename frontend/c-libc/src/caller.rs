@@ -151,6 +151,11 @@ pub trait Caller: Emitter + Sized {
     /// Whether the preconditions of this call are checked for a fault. Unlike
     /// [`Emitter::is_checked`], this may hold for a call in a model.
     fn is_selected(&self, fault: Fault) -> bool;
+
+    /// Whether a selected check concerns the memory that this call reads.
+    fn checks_reads(&self) -> bool {
+        self.is_selected(Fault::OutOfBoundsRead) || self.is_selected(Fault::UninitializedRead)
+    }
     /// Appends a check operation, such as the validity of an access, if the user has selected that
     /// kind of check.
     fn check(&mut self, check: Check);

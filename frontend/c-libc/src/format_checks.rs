@@ -133,7 +133,7 @@ pub(crate) fn check_format(out: &mut impl Caller, call: &Call<'_>, values: &[Val
         [Val::Int(list, Type::VaList)] => Source::List(list),
         _ => Source::Call,
     };
-    let checks_memory = out.is_selected(Fault::OutOfBoundsRead);
+    let checks_memory = out.checks_reads();
     let printing = Printing { call, values, at, source, checks_memory };
     let format =
         Format { pointer: word_argument(out, values, at), possible: out.possible_formats(format) };

@@ -129,7 +129,7 @@ pub fn check_preconditions(out: &mut impl Caller, call: &Call<'_>, values: &[Val
         }
         return;
     };
-    let checks_memory = out.is_selected(Fault::OutOfBoundsRead);
+    let checks_memory = out.checks_reads();
     for &requirement in requirements {
         let is_selected = match requirement {
             Requirement::Negatable => out.is_checked(Fault::SignedOverflow),

@@ -234,7 +234,7 @@ impl<'e, 'c, C: Caller> Expansion<'e, 'c, C> {
         Expansion {
             name: plain_name(called_name(call.name)),
             declared: out.prototype().or_else(|| call.declared.clone()),
-            checks_memory: out.is_selected(Fault::OutOfBoundsRead),
+            checks_memory: out.checks_reads(),
             out,
             call,
             entry,

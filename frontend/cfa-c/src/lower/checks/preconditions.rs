@@ -18,7 +18,8 @@ impl<'a> Lower<'a> {
 
     /// Whether the preconditions of a function need the address of a string literal argument.
     pub(in crate::lower) fn needs_literal(&self, name: &str, position: usize) -> bool {
-        self.checks.has_memory() && c_libc::reads_argument(name, position)
+        (self.checks.has_memory() || self.checks.has(Fault::UninitializedRead))
+            && c_libc::reads_argument(name, position)
     }
 
     /// Whether a call of the library has its preconditions checked here.
