@@ -1,5 +1,5 @@
 // expect: FALSE
-// run: --function depth
+// run: --function depth --stop-on-fail
 // depth(4) reads table[4]; UBSan reports it. The loop only keeps the first search from getting there.
 static int table[4];
 

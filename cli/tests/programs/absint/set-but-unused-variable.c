@@ -1,4 +1,5 @@
 // expect: FALSE
+// run: --stop-on-fail
 // The index has bit 2 set; UBSan reports it. The loop only keeps the first search from getting there.
 struct link { struct link *previous; int index; };
 static int table[4];

@@ -1,5 +1,5 @@
 // expect: FALSE
-// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000 --stop-on-fail
+// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000 --stop-on-fail --preset bmc-sat
 // output: read of memory that a device may write
 #include <stdint.h>
 #define REG(address) (*(volatile uint32_t *)(address))

@@ -1,4 +1,5 @@
 // expect: FALSE
+// run: --stop-on-fail
 // The environment keeps the buffer, and each search reads it.
 #include <stdlib.h>
 static void define(void) {

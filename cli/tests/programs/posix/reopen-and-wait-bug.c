@@ -1,4 +1,5 @@
 // expect: FALSE
+// run: --stop-on-fail
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/select.h>

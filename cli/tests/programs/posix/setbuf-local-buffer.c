@@ -1,4 +1,5 @@
 // expect: FALSE
+// run: --stop-on-fail
 // output: use-after-scope
 // The manual page of setbuf calls this invalid: `exit` flushes the buffer after `main` has returned.
 #include <stdio.h>

@@ -1,4 +1,5 @@
 // expect: FALSE
+// run: --stop-on-fail
 // output: use-after-free
 // The first of six buffers is gone when its stream is closed.
 #include <stdio.h>

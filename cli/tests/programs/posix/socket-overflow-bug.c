@@ -1,4 +1,5 @@
 // expect: FALSE
+// run: --stop-on-fail
 #include <arpa/inet.h>
 #include <limits.h>
 #include <stdio.h>

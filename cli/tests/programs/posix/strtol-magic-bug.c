@@ -1,4 +1,5 @@
 // expect: FALSE
+// run: --stop-on-fail
 #include <stdio.h>
 #include <stdlib.h>
 int main(void) {

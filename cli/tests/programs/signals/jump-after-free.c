@@ -1,4 +1,5 @@
 // expect: FALSE
+// run: --stop-on-fail
 #include <setjmp.h>
 #include <signal.h>
 #include <stdlib.h>

@@ -1,4 +1,5 @@
 // expect: FALSE
+// run: --stop-on-fail
 // output: signal 10 arrives after `pause()`
 #include <assert.h>
 #include <signal.h>
