@@ -103,15 +103,15 @@ impl Houdini<'_> {
             Verdict::Unknown(reason) => Some(reason.to_string()),
             Verdict::False(run) => {
                 // The lines of the emitted text would mean nothing to the user.
-                let spans = run.steps.iter().rev().map(|step| program.edge(step.edge()));
-                let last = spans.filter(|edge| program.is_users(edge.span)).map(|edge| {
+                let mut edges = run.steps.iter().rev().map(|step| program.edge(step.edge()));
+                let last = edges.find(|edge| program.is_users(edge.span)).map(|edge| {
                     let function = &program.func(program.node(edge.src).func).name;
                     let code = program.checked.text(edge.span).lines().next().unwrap_or_default();
                     format!(" at `{code}` in '{function}'")
                 });
                 Some(format!(
                     "a check may fail{}, by a bug or for lack of an invariant",
-                    String::from_iter(last.take(1))
+                    last.unwrap_or_default()
                 ))
             }
         })

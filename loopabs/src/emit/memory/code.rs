@@ -92,15 +92,7 @@ impl<'a> Code<'a> {
         (self.edges, self.callees) = (own.edges, callees);
 
         let mut remaining = Obstacles::new(self.site, self.functions);
-        let (mut called, mut worklist) = (BTreeSet::new(), self.edges.clone());
-        while let Some(at) = worklist.pop() {
-            remaining.check(at)?;
-            if let Op::Call { callee, .. } = self.functions.edges[at].op
-                && called.insert(callee)
-            {
-                worklist.extend(self.edges_of(callee));
-            }
-        }
+        remaining.check_with_callees(self, &self.edges)?;
         self.check_expressions(unit, &mut remaining)?;
         (self.sets_errno, self.assumptions) = (remaining.sets_errno, remaining.assumptions);
         Ok(())

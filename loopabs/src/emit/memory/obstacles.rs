@@ -7,6 +7,7 @@ use std::collections::{BTreeSet, VecDeque};
 
 use cfa::{Construct, NodeId, Op, UndefinedFunctions, plain_name};
 
+use super::code::Code;
 use super::functions::Functions;
 use crate::context::Site;
 
@@ -56,15 +57,19 @@ impl<'a> Obstacles<'a> {
         Self { site, functions, sets_errno: false, assumptions: BTreeSet::new() }
     }
 
-    /// Checks an edge, and the functions that it calls as far as they return.
-    pub(super) fn check_with_callees(&mut self, edge: usize) -> Result<(), String> {
-        let (mut callees, mut worklist) = (BTreeSet::new(), VecDeque::from([edge]));
+    /// Checks `edges`, and all that `code` may run of the functions that they call.
+    pub(super) fn check_with_callees(
+        &mut self,
+        code: &Code<'_>,
+        edges: &[usize],
+    ) -> Result<(), String> {
+        let (mut callees, mut worklist) = (BTreeSet::new(), VecDeque::from(edges.to_vec()));
         while let Some(at) = worklist.pop_front() {
             self.check(at)?;
             if let Op::Call { callee, .. } = self.functions.edges[at].op
                 && callees.insert(callee)
             {
-                worklist.extend(&self.functions.returning[callee.index()]);
+                worklist.extend(code.edges_of(callee));
             }
         }
         Ok(())
@@ -124,8 +129,9 @@ impl<'a> Obstacles<'a> {
     pub(super) fn check_call(&mut self, name: &str) -> Result<(), String> {
         let (program, defined) = (self.site.program, &self.functions.defined);
         let is_in = |list: &str| list.split_whitespace().any(|known| known == plain_name(name));
-        let is_skipped = program.options.undefined_functions == UndefinedFunctions::Skip
-            && program.checked.undefined.iter().any(|undefined| &**undefined == name);
+        let skips_undefined = program.options.undefined_functions == UndefinedFunctions::Skip;
+        let is_undefined = program.checked.undefined.iter().any(|undefined| &**undefined == name);
+        let is_skipped = is_undefined && skips_undefined;
         let is_input = name.starts_with("__VERIFIER_nondet_");
         if let Some(kind) = self.site.facts.overridable.get(name) {
             return Err(format!(
@@ -135,9 +141,7 @@ impl<'a> Obstacles<'a> {
         if defined.contains(name) || is_skipped || is_input || is_in(STATELESS) {
             return Ok(());
         }
-        if !c_libc::names::is_function(name)
-            && program.checked.undefined.iter().any(|it| &**it == name)
-        {
+        if !c_libc::names::is_function(name) && is_undefined {
             return Err(format!(
                 "the loop calls '{name}', which has no body; add its file, or see --undefined-functions"
             ));
@@ -150,10 +154,7 @@ impl<'a> Obstacles<'a> {
             return Err(format!("the loop calls '{name}', which may have a state of its own"));
         }
         // Firmware commonly has its own `putchar`.
-        if is_in(WITH_STREAMS)
-            && !self.site.facts.knows_callees
-            && program.options.undefined_functions != UndefinedFunctions::Skip
-        {
+        if is_in(WITH_STREAMS) && !self.site.facts.knows_callees && !skips_undefined {
             return Err(format!(
                 "the loop calls '{name}', whose stream missing code may implement; see --undefined-functions"
             ));
