@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Leak checks. A leaked object stays leaked, so it suffices to look where executions end and in
-//! loops that have no exit. A counter of live objects lets any analysis prove that there are none, or
-//! that variables point to all of them.
+//! loops and recursions that have no exit. A counter of live objects lets any analysis prove that
+//! there are none, or that variables point to all of them.
 
 use std::collections::BTreeSet;
 
 use cfa::objects::Check;
 use cfa::{
-    AllocKind, BinOp, CmpOp, ExprId, Fault, FuncId, HavocOrigin, Op, Operands, Roots, Scope, VarId,
+    AllocKind, BinOp, CmpOp, ExprId, Fault, FuncId, HavocOrigin, NodeId, Op, Operands, Roots,
+    Scope, VarId,
 };
+use cfa_analysis::CallGraph;
 use cfa_analysis::memory::Tag;
 use rustc_hash::FxHashSet;
 
@@ -24,8 +26,8 @@ struct Site {
     /// The edge before which leaks are checked.
     edge: usize,
     roots: Roots,
-    /// Whether the execution continues, in a loop without an exit.
-    is_loop: bool,
+    /// Whether the execution continues, so that objects may still be freed.
+    continues: bool,
 }
 
 /// A root of the leak check: a variable that may keep a heap object reachable.
@@ -44,14 +46,16 @@ impl Instrumenter {
             return;
         }
         let counter = self.count_live_objects();
+        let callers = super::lifetimes::callers(&self.module, &self.edges);
         let mut sites = self.endless_loops();
+        sites.extend(self.endless_recursions(&callers));
         sites.extend(self.edges.iter().filter_map(|&edge| match self.check(edge)? {
-            Check::NoLeaks(roots) => Some(Site { edge, roots, is_loop: false }),
+            Check::NoLeaks(roots) => Some(Site { edge, roots, continues: false }),
             _ => None,
         }));
         let with_stack = sites.iter().filter(|site| site.roots == Roots::StaticAndStack);
-        let active = super::lifetimes::callers(&self.module, &self.edges)
-            .reachable(with_stack.map(|site| self.module.func_of(site.edge)));
+        let active = callers.reachable(with_stack.map(|site| self.module.func_of(site.edge)));
+        sites.extend(self.calls_after_main(&active));
         let roots = self.root_variables(&active);
         for at in self.edges.clone() {
             if matches!(self.op(at), Op::Call { callee, .. } if active.contains(&callee)) {
@@ -69,7 +73,7 @@ impl Instrumenter {
                 };
                 ops.extend(self.leak_guard(site.edge, Fault::MemoryLeak, site.roots, is_possible));
             }
-            if site.is_loop {
+            if site.continues {
                 let node = self.module.graph.edges[site.edge].src;
                 self.at_nodes.entry(node).or_default().extend(ops);
                 continue;
@@ -272,10 +276,7 @@ impl Instrumenter {
             Some(graph.edges[*self.leaving.of(node).get(at)? as usize].dst.index())
         };
         let component = cfa::components(graph.len(), successor);
-        let mut predecessors = vec![Vec::new(); graph.len()];
-        graph.edges.iter().for_each(|edge| predecessors[edge.dst.index()].push(edge.src));
-        let returns = self.annotations.scopes.returns.iter().copied();
-        let returning = cfa::reachable(returns, |node| predecessors[node.index()].iter().copied());
+        let returning = self.returning_nodes(|_| true);
         let (mut seen, mut endless) = (FxHashSet::default(), Vec::new());
         for &at in &self.edges {
             let edge = &graph.edges[at];
@@ -284,12 +285,71 @@ impl Instrumenter {
                 && seen.insert(cycle)
                 && !returning.contains(&edge.src)
             {
-                endless.push(Site { edge: at, roots: Roots::StaticAndStack, is_loop: true });
+                endless.push(Site { edge: at, roots: Roots::StaticAndStack, continues: true });
             }
         }
         if seen.len() > endless.len() && self.has(Fault::MemoryLeak) {
             self.assumptions.push("after a leak, loops that have an exit can terminate".into());
         }
         endless
+    }
+
+    /// The sites for leak checks in endless recursions: each recursive call of a function that cannot
+    /// return. Other recursions are assumed to end.
+    fn endless_recursions(&mut self, callers: &CallGraph) -> Vec<Site> {
+        let recursive_callee = |at: usize| match self.op(at) {
+            Op::Call { callee, .. } if callers.same_component(callee, self.module.func_of(at)) => {
+                Some(callee)
+            }
+            _ => None,
+        };
+        let mut endless = BTreeSet::from_iter(self.edges.iter().copied());
+        endless.retain(|&at| recursive_callee(at).is_some());
+        let recursive_calls = endless.len();
+        while !endless.is_empty() {
+            let (returning, before) =
+                (self.returning_nodes(|at| !endless.contains(&at)), endless.len());
+            endless.retain(|&at| {
+                let body =
+                    recursive_callee(at).and_then(|callee| self.module.funcs[callee.index()].body);
+                body.is_some_and(|body| !returning.contains(&body.entry))
+            });
+            if endless.len() == before {
+                break;
+            }
+        }
+        if recursive_calls > endless.len() && self.has(Fault::MemoryLeak) {
+            self.assumptions
+                .push("after a leak, recursions that have a base case can terminate".into());
+        }
+        let site = |edge| Site { edge, roots: Roots::StaticAndStack, continues: true };
+        endless.into_iter().map(site).collect()
+    }
+
+    /// The sites for leak checks before the exit handlers that may not return, which are `active`.
+    /// A check within such a handler still takes the locals of `main` for roots.
+    fn calls_after_main(&self, active: &BTreeSet<FuncId>) -> Vec<Site> {
+        let edges = &self.module.graph.edges;
+        let successors =
+            |node: NodeId| self.leaving.of(node.index()).iter().map(|&at| edges[at as usize].dst);
+        let returned = cfa::reachable(self.annotations.scopes.returns.iter().copied(), successors);
+        let calls = self.edges.iter().filter(|&&at| {
+            returned.contains(&edges[at].src)
+                && matches!(self.op(at), Op::Call { callee, .. } if active.contains(&callee))
+        });
+        calls.map(|&edge| Site { edge, roots: Roots::Static, continues: true }).collect()
+    }
+
+    /// The nodes from which a function can return along the edges that are passable.
+    fn returning_nodes(&self, is_passable: impl Fn(usize) -> bool) -> FxHashSet<NodeId> {
+        let graph = &self.module.graph;
+        let mut predecessors = vec![Vec::new(); graph.len()];
+        for (at, edge) in graph.edges.iter().enumerate() {
+            if is_passable(at) {
+                predecessors[edge.dst.index()].push(edge.src);
+            }
+        }
+        let returns = self.annotations.scopes.returns.iter().copied();
+        cfa::reachable(returns, |node| predecessors[node.index()].iter().copied())
     }
 }

@@ -1,0 +1,11 @@
+// expect: FALSE
+// run: --checks leaks
+// output: memory leak
+#include <stdlib.h>
+void serve(void);
+void reply(void) {
+  malloc(1);
+  serve();
+}
+void serve(void) { reply(); }
+int main(void) { serve(); }
