@@ -59,7 +59,7 @@ fn decide<T>(
 ) -> Result<Answer<T>, Stop> {
     cx.check()?;
     let formula = manager.terms.and_all(formulas);
-    let formula = smt_algebra::by_cases(&mut manager.terms, formula);
+    let formula = smt_algebra::by_cases(&mut manager.terms, formula, &limits(cx));
     solver.assert(&manager.terms, formula);
     let limits = match max_steps {
         Some(max_steps) => limits(cx).at_most(max_steps),

@@ -8,6 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rustc_hash::FxHashMap;
+use smt::solver::Limits;
 use smt::term::polynomial::{Monomial, Polynomial};
 use smt::{Sort, Term, TermId, Terms};
 
@@ -24,9 +25,9 @@ const MIN_ITES: usize = 4;
 const MAX_ITERATIONS: usize = 4;
 
 /// Simplifies a formula by case splitting. The result is equivalent, and `false` if every case is
-/// refuted.
-pub fn by_cases(terms: &mut Terms, formula: TermId) -> TermId {
-    cases(terms, formula).map_or(formula, |left| terms.or_all(&left))
+/// refuted. It is the formula itself if `limits` interrupt the work.
+pub fn by_cases(terms: &mut Terms, formula: TermId, limits: &Limits) -> TermId {
+    cases(terms, formula, limits).map_or(formula, |left| terms.or_all(&left))
 }
 
 /// Whether a formula is small and has an equation that is hard to bit-blast.
@@ -35,8 +36,8 @@ fn is_hard(terms: &mut Terms, nodes: &[TermId]) -> bool {
 }
 
 /// Splits a formula into unrefuted cases whose disjunction is equivalent to it. `None` if it is
-/// easy to bit-blast, has too many cases, or is neither split nor refuted.
-pub fn cases(terms: &mut Terms, formula: TermId) -> Option<Vec<TermId>> {
+/// easy to bit-blast, has too many cases for `limits`, or is neither split nor refuted.
+pub fn cases(terms: &mut Terms, formula: TermId, limits: &Limits) -> Option<Vec<TermId>> {
     let nodes = terms.subterms(formula);
     if !is_hard(terms, &nodes) {
         return None;
@@ -46,7 +47,7 @@ pub fn cases(terms: &mut Terms, formula: TermId) -> Option<Vec<TermId>> {
     let mut cases = 0;
     while let Some(case) = open.pop() {
         cases += 1;
-        if cases > MAX_CASES {
+        if cases > MAX_CASES || limits.interrupted() {
             return None;
         }
         let case = simplify_case(terms, case);

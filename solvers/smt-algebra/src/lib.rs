@@ -2,6 +2,7 @@
 //! Reasons at word level about bit-vector formulas that are hard to bit-blast.
 //!
 //! ```
+//! use smt::solver::Limits;
 //! use smt::{BvBin, Sort, TermId, Terms};
 //!
 //! let mut terms = Terms::new();
@@ -10,7 +11,7 @@
 //! let (xz, yz) = (terms.bv_bin(BvBin::Mul, x, z), terms.bv_bin(BvBin::Mul, y, z));
 //! let (equal, different) = (terms.eq(x, y), terms.ne(xz, yz));
 //! let formula = terms.and(equal, different);
-//! assert_eq!(smt_algebra::by_cases(&mut terms, formula), TermId::FALSE);
+//! assert_eq!(smt_algebra::by_cases(&mut terms, formula, &Limits::none()), TermId::FALSE);
 //! ```
 //!
 //! | Module | Contents |

@@ -15,7 +15,7 @@ fn proves(n: &mut Builder, facts: &[TermId], goal: TermId) -> bool {
     let not = n.terms.not(goal);
     let all: Vec<TermId> = facts.iter().copied().chain([not]).collect();
     let formula = n.terms.and_all(&all);
-    by_cases(&mut n.terms, formula) == Terms::fls()
+    by_cases(&mut n.terms, formula, &Limits::none()) == Terms::fls()
 }
 
 #[test]
@@ -36,6 +36,19 @@ fn a_step_of_euclid_keeps_the_sum_of_products() {
     assert!(proves(&mut n, &[before], after));
     let wrong = same(&mut n, [x2, y2, u, v2]);
     assert!(!proves(&mut n, &[before], wrong));
+}
+
+#[test]
+fn case_splitting_ends_when_it_is_interrupted() {
+    let mut n = Builder::new(64);
+    let [x, y, z] = ["x", "y", "z"].map(|name| n.var(name));
+    let (xz, yz) = (n.mul(x, z), n.mul(y, z));
+    let (equal, different) = (n.terms.eq(x, y), n.terms.ne(xz, yz));
+    let formula = n.terms.and(equal, different);
+    let interrupted =
+        Limits { interrupt: Some(std::sync::Arc::new(true.into())), ..Limits::none() };
+    assert_eq!(by_cases(&mut n.terms, formula, &interrupted), formula);
+    assert_eq!(by_cases(&mut n.terms, formula, &Limits::none()), TermId::FALSE);
 }
 
 #[test]
@@ -82,7 +95,7 @@ fn follows(n: &mut Builder, facts: &[TermId], goal: TermId) -> bool {
     let not = n.terms.not(goal);
     let all: Vec<TermId> = facts.iter().copied().chain([not]).collect();
     let formula = n.terms.and_all(&all);
-    let simpler = by_cases(&mut n.terms, formula);
+    let simpler = by_cases(&mut n.terms, formula, &Limits::none());
     let free = without_products(&mut n.terms, simpler).unwrap_or(simpler);
     let mut solver = Z3Solver::new(&Z3Config { logic: Some(Z3Logic::QfBv), ..Z3Config::default() });
     solver.assert(&n.terms, free);
@@ -312,7 +325,7 @@ proptest! {
         let mut maker = Maker { bytes: bytes.iter(), terms: Terms::new(), reads: false };
         let formula = maker.formula();
         let mut terms = maker.terms;
-        let simpler = by_cases(&mut terms, formula);
+        let simpler = by_cases(&mut terms, formula, &Limits::none());
         if simpler != formula {
             let vars = NAMES.map(|name| terms.symbol(name, Sort::Bv(NARROW)));
             for bits in 0..1u128 << (3 * NARROW) {

@@ -125,7 +125,7 @@ impl LayeredSolver {
                 return decision;
             }
         }
-        let reduced = smt_algebra::by_cases(terms, conjunction);
+        let reduced = smt_algebra::by_cases(terms, conjunction, limits);
         if reduced == TermId::FALSE {
             return Some(whole_core(formulas));
         }

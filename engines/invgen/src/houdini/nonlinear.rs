@@ -6,6 +6,7 @@
 use algo_bmc::query::{Answer, ask};
 use cpa_core::{Cx, Stop};
 use cpa_predicate::Manager;
+use cpa_predicate::manager::limits;
 use smt::{TermId, Terms};
 use steps::Steps;
 
@@ -33,7 +34,8 @@ fn refuted(cx: &Cx, manager: &mut Manager, case: TermId) -> Result<bool, Stop> {
 /// If the budget runs out.
 pub fn is_unsat(cx: &Cx, manager: &mut Manager, formula: TermId) -> Result<bool, Stop> {
     cx.check()?;
-    let cases = smt_algebra::cases(&mut manager.terms, formula).unwrap_or_else(|| vec![formula]);
+    let cases = smt_algebra::cases(&mut manager.terms, formula, &limits(cx))
+        .unwrap_or_else(|| vec![formula]);
     if cases.len() > CASES {
         return Ok(false);
     }
