@@ -219,9 +219,12 @@ impl Engine for Cegar {
 
     fn statistics(&self) -> Statistics {
         let Counters { refinements, refuted, max_reached, refining, total, .. } = self.counters;
+        let explored = self.exploration.statistics();
         Statistics::default()
             .with("Size of reached set", self.arg().len())
-            .and(self.exploration.statistics().report())
+            // As Stieglmaier (2014) counts them in table 3.1.
+            .with("Number of created states", explored.successors + explored.merges)
+            .and(explored.report())
             .with("Number of CEGAR refinements", refinements)
             .with("Number of successful refinements", refuted)
             .with("Number of failed refinements", refinements - refuted)
