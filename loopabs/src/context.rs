@@ -47,10 +47,20 @@ impl<'p> Site<'p> {
         statement: &'p LoopSite,
         invariants: &'p Invariants,
     ) -> Result<Self, String> {
-        let program = facts.program;
         if statement.syntax.labels {
             return Err("the loop contains labels".to_owned());
         }
+        Self::with_labels(facts, statement, invariants)
+    }
+
+    /// Like [`Site::of_statement`], but also accepts a loop with labels. The caller must check that no
+    /// jump leads into the loop, and must not copy its body.
+    pub(crate) fn with_labels(
+        facts: &'p Facts<'p>,
+        statement: &'p LoopSite,
+        invariants: &'p Invariants,
+    ) -> Result<Self, String> {
+        let program = facts.program;
         // Compilers disagree on which loop a `break` in the header of a loop leaves.
         if within(program, statement).any(|other| other.syntax.header_statements) {
             return Err("a loop header contains a statement expression".to_owned());

@@ -32,6 +32,9 @@ const TERMINATORS: [&str; 8] = [
 /// The models that install a signal handler. Other functions that do are unsupported.
 const INSTALLERS: [&str; 2] = ["signal", "sigaction"];
 
+/// The functions that start a process which may share memory with this one.
+const FORKS: [&str; 6] = ["fork", "vfork", "_Fork", "forkpty", "daemon", "clone"];
+
 /// The entry function that the front end gives to files without one.
 const LIBRARY_ENTRY: &str = "__cpa_library";
 
@@ -58,6 +61,24 @@ pub(crate) struct Effects {
     pub(crate) globals: bool,
 }
 
+/// Something that may start a thread or install a handler.
+pub(crate) struct Asynchronous {
+    /// The called function in quotes, or the place of another construct.
+    cause: String,
+    /// Whether nothing but signal handlers may run.
+    pub(crate) is_signal: bool,
+}
+
+impl Asynchronous {
+    /// The reason for leaving a loop alone that accesses shared storage.
+    pub(crate) fn refusal(&self) -> String {
+        format!(
+            "{} may start a thread or install a handler that shares data with the loop",
+            self.cause
+        )
+    }
+}
+
 /// Whole-program facts that the analyses of all loops share.
 pub(crate) struct Facts<'p> {
     pub(crate) program: &'p Program,
@@ -77,8 +98,10 @@ pub(crate) struct Facts<'p> {
     /// The functions of which another file may have the definition that is called, each with the word
     /// that allows it.
     pub(crate) overridable: BTreeMap<&'p str, &'static str>,
-    /// A called function that may start a thread or install a handler.
-    pub(crate) asynchronous: Option<String>,
+    /// The functions outside the C library of which another file has, or may have, the definition.
+    pub(crate) missing_functions: BTreeSet<&'p str>,
+    /// Why other code may run while a loop does.
+    pub(crate) asynchronous: Option<Asynchronous>,
     /// An unsupported attribute or pragma, which may affect any statement.
     pub(crate) pervasive: Option<String>,
     /// The locations at which each ghost variable is read.
@@ -133,6 +156,7 @@ impl<'p> Facts<'p> {
             missing_code: None,
             knows_callees: false,
             overridable: BTreeMap::new(),
+            missing_functions: BTreeSet::new(),
             asynchronous: None,
             pervasive,
             ghost_reads,
@@ -166,6 +190,10 @@ impl<'p> Facts<'p> {
     fn add_source_effects(&mut self) {
         let program = self.program;
         self.find_overridable();
+        let bodiless = program.funcs.iter().filter(|func| func.body.is_none());
+        let undefined =
+            bodiless.map(|func| &*func.name).filter(|name| !c_libc::names::is_function(name));
+        self.missing_functions = undefined.chain(self.overridable.keys().copied()).collect();
         if program.options.undefined_functions != UndefinedFunctions::Skip {
             for (name, node, _) in
                 program.calls.iter().filter(|(_, node, _)| !self.targets.contains(node))
@@ -189,38 +217,75 @@ impl<'p> Facts<'p> {
         let missing =
             self.unknown.iter().find(|(node, _)| live.contains(&program.node(**node).func));
         self.missing_code = missing.map(|(_, what)| what.clone());
-        let is_invalid_call = |node: &NodeId| {
-            let mut ops = program.node(*node).leaving.iter().map(|edge| &program.edge(*edge).op);
-            ops.any(|op| matches!(op, Op::Unsupported { construct: cfa::Construct::InvalidCallee }))
-        };
-        let mut reached = self.unknown.keys().filter(|it| live.contains(&program.node(**it).func));
-        let entry = program.func(program.main);
-        self.knows_callees =
-            reached.all(is_invalid_call) && (&*entry.name == "main" || entry.params.is_empty());
-        // What is assumed about the client of a library holds for all code that is missing.
-        let is_client = |construct: &cfa::Construct| {
-            matches!(construct.innermost(), cfa::Construct::Callback { function, .. } | cfa::Construct::UndefinedCall(function)
-                if &*entry.name == LIBRARY_ENTRY && !c_libc::names::is_function(function))
-        };
-        let interferes = |edge: &&cfa::Edge| {
-            let Op::Unsupported { construct } = &edge.op else { return false };
-            construct.may_interfere()
-                && !is_client(construct)
-                && live.contains(&program.node(edge.src).func)
-        };
-        let spans = Vec::from_iter(program.edges.iter().filter(interferes).map(|edge| edge.span));
-        // Functions are objects, of size 0, only if their address is taken.
-        let has_handlers = program.objects.iter().any(|object| object.size == 0);
-        let call = program.calls.iter().find(|(name, _, span)| {
-            spans.contains(span) || has_handlers && INSTALLERS.contains(&&**name)
-        });
-        self.asynchronous = call.map(|(name, ..)| name.to_string());
+        self.knows_callees = self.is_closed(&live);
+        self.asynchronous = self.find_asynchronous(&live);
         self.add_library_effects();
         for (node, name) in &program.loop_sites.opaque_accesses {
             self.unknown
                 .entry(*node)
                 .or_insert_with(|| format!("an access to '{name}', whose type is not supported"));
         }
+    }
+
+    /// Whether the `live` functions run no missing code but that of the C library.
+    fn is_closed(&self, live: &BTreeSet<FuncId>) -> bool {
+        let program = self.program;
+        let is_live = |node: NodeId| live.contains(&program.node(node).func);
+        let calls_missing = program.calls.iter().any(|(name, node, _)| {
+            is_live(*node)
+                && self.unknown.contains_key(node)
+                && self.missing_functions.contains(&**name)
+        });
+        let runs_foreign = program.edges.iter().any(|edge| {
+            let Op::Unsupported { construct } = &edge.op else { return false };
+            is_live(edge.src)
+                && construct.is_foreign()
+                && *construct != cfa::Construct::InvalidCallee
+        });
+        let entry = program.func(program.main);
+        let has_callers =
+            &*entry.name == LIBRARY_ENTRY || (&*entry.name != "main" && !entry.params.is_empty());
+        !(calls_missing || runs_foreign || has_callers)
+    }
+
+    /// What may start a thread or install a handler in the `live` functions.
+    fn find_asynchronous(&self, live: &BTreeSet<FuncId>) -> Option<Asynchronous> {
+        let program = self.program;
+        let entry = program.func(program.main);
+        // What is assumed about the client of a library holds for all code that is missing.
+        let is_client = |construct: &cfa::Construct| {
+            matches!(construct.innermost(), cfa::Construct::Callback { function, .. } | cfa::Construct::UndefinedCall(function)
+        if &*entry.name == LIBRARY_ENTRY && !c_libc::names::is_function(function))
+        };
+        let forks = program.calls.iter().any(|(name, ..)| FORKS.contains(&&**name));
+        let installer = program.calls.iter().find(|(name, ..)| INSTALLERS.contains(&&**name));
+        // The front end reports at the entry function that it runs no signal handlers and no tasks.
+        let is_about_signals =
+            |span| span == entry.span && installer.is_some() && !program.checked.module.has_kernel;
+        for edge in program.edges.iter().filter(|edge| live.contains(&program.node(edge.src).func))
+        {
+            let Op::Unsupported { construct } = &edge.op else { continue };
+            if !construct.may_interfere() || is_client(construct) || is_about_signals(edge.span) {
+                continue;
+            }
+            let cause = match program.calls.iter().find(|(.., span)| *span == edge.span) {
+                Some((name, ..)) => format!("'{name}'"),
+                None if program.is_users(edge.span) => {
+                    format!("the code at {}", program.location(edge.span))
+                }
+                // Without a second process, the library acts only during its calls, as `glob` does.
+                None if matches!(construct, cfa::Construct::Interfering(_)) && !forks => continue,
+                None => "the library".to_owned(),
+            };
+            return Some(Asynchronous { cause, is_signal: false });
+        }
+        self.taken_functions().next()?;
+        installer.map(|(name, ..)| Asynchronous { cause: format!("'{name}'"), is_signal: true })
+    }
+
+    /// The names of the functions whose addresses are taken. Only these are objects, of size 0.
+    pub(crate) fn taken_functions(&self) -> impl Iterator<Item = &'p str> {
+        self.program.objects.iter().filter(|object| object.size == 0).map(|object| &*object.name)
     }
 
     /// Marks calls of the C library as having unknown effects if code outside the CFA may observe

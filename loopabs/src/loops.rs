@@ -87,7 +87,7 @@ impl Loops {
         let summarize = |statement: &LoopSite| {
             let mut site = Site::new(facts, statement, invariants);
             if emitted {
-                site = site.and_then(|site| emit::check_preconditions(&site, true).map(|()| site));
+                site = site.and_then(|site| emit::check_preconditions(&site).map(|()| site));
             }
             let apply = |strategy: Strategy| {
                 if strategy == Strategy::Base {
@@ -209,10 +209,10 @@ impl Loops {
             Report {
                 site,
                 location: program.location(statement.span),
-                repeats: statement
-                    .graph
-                    .as_ref()
-                    .is_some_and(|graph| crate::context::repeats(program, graph)),
+                // The graph of a loop may lack the paths through its labels.
+                repeats: statement.graph.as_ref().is_some_and(|graph| {
+                    statement.syntax.labels || crate::context::repeats(program, graph)
+                }),
                 applicable,
                 opaque_calls,
                 refused,

@@ -563,6 +563,57 @@ fn loops_that_share_data_with_a_thread_or_handler_are_left_alone() {
     assert!(!listed("exported", "visit(handle)").starts_with("none;"));
 }
 
+#[test]
+fn a_signal_handler_only_concerns_the_loops_whose_frames_it_can_notice() {
+    let is_abstracted = |handler: &str, body: &str| {
+        let source = format!(
+            "#include <signal.h>
+             #include <stdlib.h>
+             int count, flag; char buffer[99], other[99], *out = buffer; void missing(void);
+             void note(void) {{ flag += count; }}
+             void handle(int number) {{ {handler}; }}
+             int main(void) {{ signal(SIGINT, handle); for (int i = 0; i < 99; i++) {body}; }}"
+        );
+        !strategies_of(&source, &[]).starts_with("none;")
+    };
+    assert!(is_abstracted("exit(count + buffer[0])", "out[i] = count++"));
+    assert!(is_abstracted("flag = 1; signal(number, handle)", "out[i] = count++"));
+    assert!(is_abstracted("missing()", "if (!out[i]) break"));
+    assert!(!is_abstracted("note()", "count++"));
+    assert!(!is_abstracted("note()", "if (flag) count++"));
+    assert!(!is_abstracted("missing()", "count++"));
+    assert!(!is_abstracted(
+        "static int *const cells[] = { &count, 0 }; flag += *cells[number]",
+        "count++"
+    ));
+    assert!(!is_abstracted("out = other", "out[i] = 0"));
+    assert!(!is_abstracted("flag += buffer[flag]", "out[i] = 1"));
+}
+
+#[test]
+fn a_loop_that_shares_data_with_an_interrupt_handler_is_left_alone() {
+    let source = "int ticks, sum; __attribute__((interrupt)) void timer(void) { sum += ticks; }
+        int main(void) { for (int i = 0; i < 99; i++) ticks++; }";
+    assert!(strategies_of(source, &[]).starts_with("none;"));
+}
+
+#[test]
+fn a_loop_may_jump_to_its_own_labels() {
+    let listed = |before: &str| {
+        let source = format!(
+            "void f(char *s, int i) {{
+               {before};
+               for (; s[i]; i++) {{ if (s[i] == 1) goto next; s[i] = 2; next:; }}
+             }}"
+        );
+        strategies_of(&source, &[])
+    };
+    assert!(listed("").starts_with("m;"));
+    assert!(listed("if (i) goto next").starts_with("none;"));
+    let duff = "void f(char *s, int n) { switch (n % 2) do { case 0: *s++ = 0; case 1: *s++ = 0; } while (n--); }";
+    assert!(strategies_of(duff, &[]).starts_with("none;"));
+}
+
 /// CBMC 6.6.0 can lose a write through a havocked pointer
 /// (findings/cbmc-write-through-havocked-pointer.sh).
 #[test]

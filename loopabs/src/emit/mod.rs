@@ -26,7 +26,7 @@ use crate::strategy::Strategy;
 pub use memory::{Dialect, GuessId, Guesses};
 use obligations::Violation;
 pub(crate) use obligations::check_function;
-pub(crate) use preconditions::check_preconditions;
+pub(crate) use preconditions::{check_preconditions, check_text};
 pub(crate) use template::{Piece, Printer, Template};
 use tokens::Clauses;
 pub(crate) use tokens::File;

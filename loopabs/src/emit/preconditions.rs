@@ -4,25 +4,26 @@
 use super::clauses_at;
 use crate::context::Site;
 
-/// Fails with the reason if no summary of the loop may be emitted. One that `uses_values` relies on
-/// the values that the loop computes, and not only on where it writes.
-pub(crate) fn check_preconditions(site: &Site<'_>, uses_values: bool) -> Result<(), String> {
+/// Fails with the reason if no summary of the loop may be emitted that relies on the values that the
+/// loop computes.
+pub(crate) fn check_preconditions(site: &Site<'_>) -> Result<(), String> {
+    check_text(site)?;
+    if let Some(asynchronous) = &site.facts.asynchronous
+        && (site.effects.globals || site.effects.memory)
+    {
+        return Err(asynchronous.refusal());
+    }
+    match site.facts.assumptions(site.statement.span, &site.effects.callees).first() {
+        Some((_, assumption)) => Err(format!("a summary would assume that {assumption}")),
+        None => Ok(()),
+    }
+}
+
+/// Fails with the reason if the text of the loop may not be rewritten.
+pub(crate) fn check_text(site: &Site<'_>) -> Result<(), String> {
     let (facts, file, span) = (site.facts, site.file(), site.statement.span);
     if let Some(what) = &facts.pervasive {
         return Err(format!("the loop may be affected by {what}"));
-    }
-    if let Some(name) = &facts.asynchronous
-        && (site.effects.globals || site.effects.memory)
-    {
-        return Err(format!(
-            "'{name}' may start a thread or install a handler that shares data with the loop"
-        ));
-    }
-    let mut assumptions = facts.assumptions(span, &site.effects.callees).into_iter();
-    // A frame relies only on the calls that `memory::obstacles` accepts.
-    let is_call = |at: &cfa::Span| site.program.calls.iter().any(|(.., call)| call == at);
-    if let Some((_, assumption)) = assumptions.find(|(at, _)| uses_values || !is_call(at)) {
-        return Err(format!("a summary would assume that {assumption}"));
     }
     if file.mentions("__builtin_LINE") {
         return Err("the value of __builtin_LINE would change".to_owned());

@@ -92,7 +92,8 @@ impl<'a> Code<'a> {
         (self.edges, self.callees) = (own.edges, callees);
 
         let mut remaining = Obstacles::new(self.site, self.functions);
-        remaining.check_with_callees(self, &self.edges)?;
+        let called = remaining.check_with_callees(self, &self.edges)?;
+        self.check_assumptions(&called)?;
         self.check_expressions(unit, &mut remaining)?;
         (self.sets_errno, self.assumptions) = (remaining.sets_errno, remaining.assumptions);
         Ok(())
@@ -108,6 +109,17 @@ impl<'a> Code<'a> {
         let keeping = edges.iter().copied().filter(|&at| keeps(&all[at].op));
         let live = self.functions.reaching(keeping, uses.collect());
         live.iter().any(|node| self.is_head(*node))
+    }
+
+    /// Fails if the edges of the loop or of the `called` functions rely on an assumption, other than
+    /// one about a call that [`Obstacles`] accepts.
+    fn check_assumptions(&self, called: &BTreeSet<FuncId>) -> Result<(), String> {
+        let Site { program, facts, statement, .. } = self.site;
+        let is_call = |at: &Span| program.calls.iter().any(|(.., call)| call == at);
+        match facts.assumptions(statement.span, called).into_iter().find(|(at, _)| !is_call(at)) {
+            Some((_, assumption)) => Err(format!("a summary would assume that {assumption}")),
+            None => Ok(()),
+        }
     }
 
     /// Checks the expressions of the loop that the automaton may have no trace of.

@@ -9,6 +9,7 @@
 //! | `code`, `functions` | the edges of skipped iterations |
 //! | `obstacles`, `opaque_calls` | effects that no edge shows, and the calls that have them |
 //! | `frame`, `stores` | what these edges write; the stores whose ranges are guessed |
+//! | `labels`, `interference` | jumps into the loop; threads and handlers that run beside it |
 //! | `guesses` | the invariant |
 //! | `names`, `conditions` | C for places and for guesses |
 //! | `replacement`, `contract` | one arbitrary iteration in place of the loop; or an annotation |
@@ -19,6 +20,8 @@ mod contract;
 mod frame;
 mod functions;
 mod guesses;
+mod interference;
+mod labels;
 mod names;
 mod obstacles;
 mod opaque_calls;
@@ -35,6 +38,7 @@ use self::code::Code;
 use self::conditions::Conditions;
 use self::frame::Frame;
 use self::functions::Functions;
+use self::interference::Interference;
 use self::names::Names;
 use crate::builder::Builder;
 use crate::context::Site;
@@ -113,14 +117,16 @@ pub(crate) fn templates(
     let hints = Hints { arrays: program.loop_sites.arrays.clone(), ..Hints::default() };
     let mut writes = Writes::new(module, replay_graph, &hints).with_simple_bases();
     let functions = Functions::new(facts);
+    let interference = Interference::of(facts, &functions);
     let template = |(index, statement): (usize, &LoopSite)| {
         if !program.is_exact {
             return Err("the program has been transformed".to_owned());
         }
-        let site = Site::of_statement(facts, statement, &invariants)?;
-        emit::check_preconditions(&site, false)?;
         let file = statement.span.file as usize;
         let ast = trees[file].as_ref().ok_or("a function of the file cannot be parsed")?;
+        labels::check(program, statement, ast)?;
+        let site = Site::with_labels(facts, statement, &invariants)?;
+        emit::check_text(&site)?;
         if program.options.faults.contains(&Fault::UninitializedRead) {
             return Err("initialisation is checked".to_owned());
         }
@@ -135,6 +141,9 @@ pub(crate) fn templates(
         }
         let stores = stores::checkable(&code, unit, &mut writes);
         let frame = Frame::of(&code, &stores)?;
+        if let Some(interference) = &interference {
+            interference.check(&code, &frame)?;
+        }
         let names = Names::new(&site, unit, &frame, dialect, model.has_packed_fields());
 
         let builder = Builder::new(&site);

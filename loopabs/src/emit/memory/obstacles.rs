@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use cfa::{Construct, NodeId, Op, UndefinedFunctions, plain_name};
+use cfa::{Construct, FuncId, NodeId, Op, UndefinedFunctions, plain_name};
 
 use super::code::Code;
 use super::functions::Functions;
@@ -19,17 +19,19 @@ const STATELESS: &str = "abort abs bswap16 bswap32 bswap64 clz clzl clzll consta
     strcspn strlen strncasecmp strncat strncmp strncpy strnlen strpbrk strrchr strspn strstr tolower \
     toupper trap unreachable __assert_fail __ctype_b_loc __ctype_tolower_loc __ctype_toupper_loc \
     __CPROVER_assert __CPROVER_assume __VERIFIER_assume __VERIFIER_error add_overflow \
-    mul_overflow sub_overflow assume_aligned prefetch";
+    mul_overflow sub_overflow assume_aligned prefetch bcmp bcopy bzero index rindex mempcpy stpcpy \
+    strchrnul toascii wcschr wcscmp wcslen";
 
 /// Functions that may also change `errno`.
 const WITH_ERRNO: &str = "atof atoi atol atoll snprintf sprintf strtod strtof strtol strtoll \
     strtoul strtoull strcoll __errno_location acos asin atan atan2 ceil ceilf cos \
     cosf exp expf fabsf floor floorf fmax fmin fmod frexp hypot ldexp log log10 log2 logf lrint \
-    lround modf pow powf round roundf sin sinf sqrt sqrtf tan tanh trunc";
+    lround modf pow powf round roundf sin sinf sqrt sqrtf tan tanh trunc cbrt cbrtf sscanf vsnprintf vsprintf";
 
 /// Functions that may also change `errno` and a stream.
 const WITH_STREAMS: &str = "feof ferror fflush fgetc fgets fprintf fputc fputs fread fwrite getc \
-    getchar perror printf putc putchar puts";
+    getchar perror printf putc putchar puts clearerr fileno fscanf fseek ftell rewind scanf vfprintf \
+    vprintf";
 
 const STREAMS_ASSUMPTION: &str =
     "the other verifier lets each operation on a stream have any result, whatever came before";
@@ -57,12 +59,12 @@ impl<'a> Obstacles<'a> {
         Self { site, functions, sets_errno: false, assumptions: BTreeSet::new() }
     }
 
-    /// Checks `edges`, and all that `code` may run of the functions that they call.
+    /// Checks `edges`, and all that `code` may run of the functions that they call. Returns these functions.
     pub(super) fn check_with_callees(
         &mut self,
         code: &Code<'_>,
         edges: &[usize],
-    ) -> Result<(), String> {
+    ) -> Result<BTreeSet<FuncId>, String> {
         let (mut callees, mut worklist) = (BTreeSet::new(), VecDeque::from(edges.to_vec()));
         while let Some(at) = worklist.pop_front() {
             self.check(at)?;
@@ -72,7 +74,7 @@ impl<'a> Obstacles<'a> {
                 worklist.extend(code.edges_of(callee));
             }
         }
-        Ok(())
+        Ok(callees)
     }
 
     /// Checks an edge, but not the body of a function that it calls.

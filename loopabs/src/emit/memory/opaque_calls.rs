@@ -128,7 +128,7 @@ impl Search<'_> {
 
     fn check(&mut self, edge: usize) -> Result<(), String> {
         let Some(callee) = self.local_callee(edge) else {
-            return self.obstacles.check_with_callees(self.code, &[edge]);
+            return self.obstacles.check_with_callees(self.code, &[edge]).map(drop);
         };
         match self.opaque_functions.get(&callee) {
             Some(reason) => Err(reason.clone()),

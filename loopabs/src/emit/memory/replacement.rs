@@ -483,6 +483,7 @@ impl Replacement<'_> {
         if test == Test::Last
             && site.require_pure_condition().is_ok()
             && self.code.opaque_calls.is_empty()
+            && site.facts.asynchronous.is_none()
         {
             out.line(&format!("{assume}((")).hole(Piece::Cond).text("));");
         }

@@ -1,0 +1,294 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Whether a thread or a signal handler could tell that iterations have been skipped.
+//!
+//! A handler that cleans up and calls `exit` sees a single state of the loop, and the arbitrary
+//! iteration has all of them. A handler that sets a flag and returns may run in every iteration, so
+//! the flag must have no part in the frame. A thread may access all globals and memory.
+
+use std::collections::BTreeSet;
+
+use cfa::objects::PointerExpr;
+use cfa::{ExprId, ExprKind, FuncId, Module, ObjectId, ObjectOp, Op, Role, Scope, VarId};
+
+use super::code::Code;
+use super::frame::{Base, Frame};
+use super::functions::Functions;
+use crate::effects::{Asynchronous, Facts};
+
+/// The code that may run while a loop does.
+pub(super) struct Interference<'p> {
+    cause: &'p Asynchronous,
+    /// What that code may access before it lets the loop continue; `None` if that is unknown.
+    footprint: Option<Footprint<'p>>,
+    /// The declared objects that a pointer may point into.
+    pointees: BTreeSet<ObjectId>,
+}
+
+impl<'p> Interference<'p> {
+    /// Returns `None` if the program has no threads and no handlers.
+    pub(super) fn of(facts: &'p Facts<'p>, functions: &Functions<'_>) -> Option<Self> {
+        let cause = facts.asynchronous.as_ref()?;
+        let footprint =
+            if cause.is_signal { Footprint::of_handlers(facts, functions) } else { None };
+        let cfa::CheckedModule { module, replay_graph, .. } = &*facts.program.checked;
+        let with_dead_stores = Module { graph: replay_graph.clone(), ..module.clone() };
+        let mut pointees =
+            BTreeSet::from_iter(cfa_analysis::copied_addresses(&with_dead_stores, []));
+        if !facts.knows_callees {
+            let objects = (0..module.objects.len()).map(ObjectId::new);
+            pointees.extend(objects.filter(|object| module.objects[object.index()].is_exposed));
+        }
+        Some(Self { cause, footprint, pointees })
+    }
+
+    /// Fails with the reason if the other code may access what `frame` writes or relies on.
+    pub(super) fn check(&self, code: &Code<'_>, frame: &Frame) -> Result<(), String> {
+        let own = Footprint::of_frame(code, frame);
+        let is_shared = match &self.footprint {
+            Some(other) => self.may_reach(&own, other) || self.may_reach(other, &own),
+            None => !own.places.is_empty(),
+        };
+        let races_on_counter = !self.cause.is_signal && !code.opaque_calls.is_empty();
+        if is_shared || races_on_counter { Err(self.cause.refusal()) } else { Ok(()) }
+    }
+
+    fn may_reach(&self, from: &Footprint<'_>, to: &Footprint<'_>) -> bool {
+        let is_pointee = |place: &Place| matches!(place, Place::Object(object) if self.pointees.contains(object));
+        !from.places.is_disjoint(&to.places)
+            || (from.places.contains(&Place::Pointee) && to.places.iter().any(is_pointee))
+    }
+}
+
+/// Storage that the functions of a program can share.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Place {
+    Global(VarId),
+    Object(ObjectId),
+    /// Whatever a pointer may point into.
+    Pointee,
+    Errno,
+}
+
+/// The places that some code accesses.
+struct Footprint<'p> {
+    module: &'p Module,
+    places: BTreeSet<Place>,
+}
+
+impl<'p> Footprint<'p> {
+    fn new(facts: &Facts<'p>) -> Self {
+        Self { module: &facts.program.checked.module, places: BTreeSet::new() }
+    }
+
+    /// What skipped iterations write, and the storage of the pointers by which that is described.
+    fn of_frame(code: &Code<'p>, frame: &Frame) -> Self {
+        let mut footprint = Self::new(code.site.facts);
+        if code.sets_errno {
+            footprint.places.insert(Place::Errno);
+        }
+        for &var in frame.variables.keys() {
+            footprint.add_variable(var);
+        }
+        for base in frame.memory.keys() {
+            footprint.add_target_of(base);
+        }
+        let cells = frame.memory.values().flat_map(|parts| parts.values());
+        for target in frame.variables.values().chain(cells) {
+            for base in target.values.offsets.keys() {
+                footprint.add_source_of(base);
+            }
+        }
+        footprint
+    }
+
+    /// What the runs of signal handlers that return may access; `None` if that is unknown.
+    fn of_handlers(facts: &Facts<'p>, functions: &Functions<'_>) -> Option<Self> {
+        let (mut footprint, mut visited) = (Self::new(facts), BTreeSet::new());
+        let mut worklist = possible_handlers(facts, functions);
+        while let Some(func) = worklist.pop() {
+            if !visited.insert(func) {
+                continue;
+            }
+            if may_return_from_missing_code(facts, functions, func) {
+                return None;
+            }
+            for &at in &functions.returning[func.index()] {
+                let op = &functions.edges[at].op;
+                if let Op::Call { callee, .. } = *op {
+                    worklist.push(callee);
+                }
+                // The library reaches the storage of the program only through its arguments.
+                if !footprint.module.is_model(func) {
+                    footprint.add_operation(op)?;
+                }
+            }
+        }
+        Some(footprint)
+    }
+
+    /// Returns `None` if the effects of the operation are unknown.
+    fn add_operation(&mut self, op: &Op) -> Option<()> {
+        let (module, operands) = (self.module, op.operands());
+        for var in operands.iter().flat_map(|&expr| module.exprs.vars(expr)).chain(op.written()) {
+            self.add_variable(var);
+        }
+        match *op {
+            Op::Unsupported { .. } => return None,
+            Op::Call { callee, ref args, .. } if module.is_model(callee) => {
+                if args.iter().any(|&arg| may_lead_to_storage(module, arg)) {
+                    self.places.insert(Place::Pointee);
+                }
+            }
+            Op::Load { addr, .. }
+            | Op::Store { addr, .. }
+            | Op::Zero { addr, .. }
+            | Op::Free { addr } => self.add_access(addr),
+            Op::Object(ref op) => match **op {
+                ObjectOp::Copy { to, from, .. } => {
+                    self.add_access(to);
+                    self.add_access(from);
+                }
+                ObjectOp::Fill { to: addr, .. } | ObjectOp::Query { pointer: addr, .. } => {
+                    self.add_access(addr)
+                }
+                ObjectOp::When(_, ref op) | ObjectOp::UnlessSameObject(_, ref op) => {
+                    self.add_operation(op)?
+                }
+                ObjectOp::Check(_)
+                | ObjectOp::StorageLive(_)
+                | ObjectOp::StorageDead(_)
+                | ObjectOp::Close(_) => {}
+            },
+            Op::Skip
+            | Op::Assume { .. }
+            | Op::Assign { .. }
+            | Op::Havoc { .. }
+            | Op::Alloc { .. }
+            | Op::Call { .. } => {}
+        }
+        Some(())
+    }
+
+    fn add_access(&mut self, address: ExprId) {
+        match self.module.exprs.get(address).kind {
+            ExprKind::Pointer(PointerExpr::Address(object, _)) => self.add_object(object),
+            ExprKind::Pointer(PointerExpr::Offset { base, .. }) => self.add_access(base),
+            _ => {
+                self.places.insert(Place::Pointee);
+                // An address may also occur in a choice, without being copied.
+                self.add_objects_in(address);
+            }
+        }
+    }
+
+    fn add_objects_in(&mut self, expr: ExprId) {
+        let exprs = &self.module.exprs;
+        for part in cfa::reachable([expr], |expr| exprs.operands(expr)) {
+            if let ExprKind::Pointer(PointerExpr::Address(object, _)) = exprs.get(part).kind {
+                self.add_object(object);
+            }
+        }
+    }
+
+    /// Adds the object that `base` points into, and the storage from which `base` is read.
+    fn add_target_of(&mut self, base: &Base) {
+        if let Base::Object(object) = base {
+            self.add_object(*object);
+        } else {
+            self.places.insert(Place::Pointee);
+            self.add_source_of(base);
+        }
+    }
+
+    /// Adds the storage from which `base` is read.
+    fn add_source_of(&mut self, base: &Base) {
+        match base {
+            Base::Value(var) => self.add_variable(*var),
+            Base::Loaded(holder, _) => self.add_target_of(holder),
+            Base::Object(_) | Base::Allocated(_) => {}
+        }
+    }
+
+    fn add_object(&mut self, object: ObjectId) {
+        let declared = &self.module.objects[object.index()];
+        if declared.role == Role::Errno {
+            self.places.insert(Place::Errno);
+        } else if !declared.constant {
+            self.places.insert(Place::Object(object));
+        }
+    }
+
+    fn add_variable(&mut self, var: VarId) {
+        let declared = &self.module.vars[var.index()];
+        if declared.role == Role::Errno {
+            self.places.insert(Place::Errno);
+        } else if declared.scope == Scope::Global {
+            self.places.insert(Place::Global(var));
+        }
+    }
+}
+
+/// Whether a value may be a pointer, other than to a string literal or a function.
+fn may_lead_to_storage(module: &Module, value: ExprId) -> bool {
+    match module.exprs.get(value).kind {
+        ExprKind::Const(_) => false,
+        ExprKind::Pointer(PointerExpr::Address(object, _)) => {
+            let object = &module.objects[object.index()];
+            object.role != Role::StringLiteral && object.size != 0
+        }
+        _ => module.exprs.ty(value).bits == module.machine.size_type().bits,
+    }
+}
+
+/// The functions that may be installed as signal handlers.
+fn possible_handlers(facts: &Facts<'_>, functions: &Functions<'_>) -> Vec<FuncId> {
+    let module = &facts.program.checked.module;
+    let (named, taken) =
+        (named_handlers(module, functions), BTreeSet::from_iter(facts.taken_functions()));
+    let may_be_handler = |id: &FuncId| {
+        let function = &module.funcs[id.index()];
+        if let Some(named) = &named {
+            return named.contains(&*function.name);
+        }
+        // The parameters are those of `sa_handler` or `sa_sigaction`, or none as in old code.
+        let first = function.params.first().map(|param| module.vars[param.index()].ty);
+        taken.contains(&*function.name)
+            && matches!(function.params.len(), 0 | 1 | 3)
+            && first.is_none_or(|ty| ty.bits <= module.machine.int_bits)
+    };
+    (0..module.funcs.len()).map(FuncId::new).filter(may_be_handler).collect()
+}
+
+/// The names of the handlers, if each installation has the form `signal(number, name)`.
+fn named_handlers<'p>(module: &'p Module, functions: &Functions<'_>) -> Option<BTreeSet<&'p str>> {
+    let mut names = BTreeSet::new();
+    for edge in functions.edges {
+        let Op::Call { callee, args, .. } = &edge.op else { continue };
+        match &*module.funcs[callee.index()].name {
+            "sigaction" => return None,
+            "signal" if module.exprs.as_const(*args.get(1)?).is_none() => {
+                let (handler, _) = module.exprs.as_address(args[1])?;
+                names.insert(&*module.objects[handler.index()].name);
+            }
+            _ => {}
+        }
+    }
+    Some(names)
+}
+
+/// Whether a function is missing, or may return and names one that is. The automaton delivers no
+/// signals, so it need not list the calls of a handler.
+fn may_return_from_missing_code(
+    facts: &Facts<'_>,
+    functions: &Functions<'_>,
+    func: FuncId,
+) -> bool {
+    let function = &facts.program.checked.module.funcs[func.index()];
+    if facts.missing_functions.contains(&*function.name) {
+        return true;
+    }
+    let Some(file) = facts.files.get(function.span.file as usize) else { return false };
+    let tokens = file.within(&(function.span.start as usize..function.span.end as usize));
+    !functions.returning[func.index()].is_empty()
+        && tokens.iter().any(|token| facts.missing_functions.contains(token.text))
+}
