@@ -606,7 +606,10 @@ impl Interpreter {
                 }
                 Instr::FindLeak(d, roots, func) => {
                     reg!(d) = self.find_leak(roots, func);
-                    *fuel = fuel.saturating_sub(64 * self.memory.allocated.len() as u64);
+                    let stack = self.calls.len() + self.saved.len();
+                    let work = 64 * self.memory.allocated.len() + 4 * stack;
+                    steps::charge(Cost::INSTRUCTION, work);
+                    *fuel = fuel.saturating_sub(work as u64);
                 }
                 Instr::Alloc(d, size, on_heap) => {
                     reg!(d) = or_end!(self.alloc(at, reg!(size), on_heap, inputs));

@@ -1,5 +1,5 @@
 // expect: FALSE
-// run: --checks leaks
+// run: --checks leaks --stop-on-fail
 // output: memory leak
 #include <stdlib.h>
 void serve(void);

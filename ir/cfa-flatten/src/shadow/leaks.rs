@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 
 use cfa::objects::Check;
 use cfa::{
-    AllocKind, BinOp, CmpOp, ExprId, Fault, FuncId, HavocOrigin, NodeId, Op, Operands, Roots,
-    Scope, VarId,
+    AllocKind, BinOp, CmpOp, Construct, ExprId, Fault, FuncId, HavocOrigin, NodeId, Op, Operands,
+    Roots, Scope, VarId,
 };
 use cfa_analysis::CallGraph;
 use cfa_analysis::memory::Tag;
@@ -55,7 +55,10 @@ impl Instrumenter {
         }));
         let with_stack = sites.iter().filter(|site| site.roots == Roots::StaticAndStack);
         let active = callers.reachable(with_stack.map(|site| self.module.func_of(site.edge)));
-        sites.extend(self.calls_after_main(&active));
+        for edge in self.calls_after_main(&active) {
+            self.end_frame_before(edge);
+            sites.push(Site { edge, roots: Roots::Static, continues: true });
+        }
         let roots = self.root_variables(&active);
         for at in self.edges.clone() {
             if matches!(self.op(at), Op::Call { callee, .. } if active.contains(&callee)) {
@@ -294,8 +297,8 @@ impl Instrumenter {
         endless
     }
 
-    /// The sites for leak checks in endless recursions: each recursive call of a function that cannot
-    /// return. Other recursions are assumed to end.
+    /// The sites for leak checks in endless recursions: the entry of each recursive function that
+    /// cannot return. Other recursions are assumed to end.
     fn endless_recursions(&mut self, callers: &CallGraph) -> Vec<Site> {
         let recursive_callee = |at: usize| match self.op(at) {
             Op::Call { callee, .. } if callers.same_component(callee, self.module.func_of(at)) => {
@@ -307,8 +310,11 @@ impl Instrumenter {
         endless.retain(|&at| recursive_callee(at).is_some());
         let recursive_calls = endless.len();
         while !endless.is_empty() {
-            let (returning, before) =
-                (self.returning_nodes(|at| !endless.contains(&at)), endless.len());
+            let is_invalid_call =
+                |at| matches!(self.op(at), Op::Unsupported { construct: Construct::InvalidCallee });
+            let returning =
+                self.returning_nodes(|at| !endless.contains(&at) && !is_invalid_call(at));
+            let before = endless.len();
             endless.retain(|&at| {
                 let body =
                     recursive_callee(at).and_then(|callee| self.module.funcs[callee.index()].body);
@@ -318,17 +324,42 @@ impl Instrumenter {
                 break;
             }
         }
+        // At the call, an object may be held by an argument alone, which is no root.
+        let first_edge = |&at: &usize| {
+            let entry = self.module.funcs[recursive_callee(at)?.index()].body?.entry;
+            Some(*self.leaving.of(entry.index()).first()? as usize)
+        };
+        let first_edges = BTreeSet::from_iter(endless.iter().filter_map(first_edge));
         if recursive_calls > endless.len() && self.has(Fault::MemoryLeak) {
             self.assumptions
                 .push("after a leak, recursions that have a base case can terminate".into());
         }
         let site = |edge| Site { edge, roots: Roots::StaticAndStack, continues: true };
-        endless.into_iter().map(site).collect()
+        first_edges.into_iter().map(site).collect()
     }
 
-    /// The sites for leak checks before the exit handlers that may not return, which are `active`.
-    /// A check within such a handler still takes the locals of `main` for roots.
-    fn calls_after_main(&self, active: &BTreeSet<FuncId>) -> Vec<Site> {
+    /// Clears the local variables of `main` before the edge `call`, which runs exit handlers. A check
+    /// within a handler would otherwise take them for roots.
+    fn end_frame_before(&mut self, call: usize) {
+        let scope = Scope::Local(self.module.func_of(call));
+        for var in (0..self.module.vars.len()).map(VarId::new) {
+            let cfa::Var { scope: own, temporary, ty, .. } = self.module.vars[var.index()];
+            if own == scope && !temporary && self.may_hold_heap_object(var) {
+                let value = self.module.exprs.constant(ty, 0);
+                self.before(call, Op::Assign { var, value });
+            }
+        }
+        let assumption = "an exit handler that does not return loses no object that a local of 'main' \
+                          has pointed to, if that local is an array or has its address taken";
+        if self.has(Fault::MemoryLeak) && !self.assumptions.iter().any(|known| known == assumption)
+        {
+            self.assumptions.push(assumption.into());
+        }
+    }
+
+    /// The calls of exit handlers that follow the end of `main` and may not return, since they are
+    /// `active` at a check.
+    fn calls_after_main(&self, active: &BTreeSet<FuncId>) -> Vec<usize> {
         let edges = &self.module.graph.edges;
         let successors =
             |node: NodeId| self.leaving.of(node.index()).iter().map(|&at| edges[at as usize].dst);
@@ -337,7 +368,7 @@ impl Instrumenter {
             returned.contains(&edges[at].src)
                 && matches!(self.op(at), Op::Call { callee, .. } if active.contains(&callee))
         });
-        calls.map(|&edge| Site { edge, roots: Roots::Static, continues: true }).collect()
+        calls.copied().collect()
     }
 
     /// The nodes from which a function can return along the edges that are passable.
