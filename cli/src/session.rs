@@ -237,6 +237,7 @@ impl Session {
             config: self.limits.remaining(&self.config, self.output_time()),
             until: Until::FirstViolation,
             invariants: false,
+            inductive_invariants: false,
             finds_dead_code: false,
             shutdown_grace: Some(Duration::ZERO),
             observer: self.monitor.clone(),
@@ -438,6 +439,7 @@ impl Session {
             }
         }
         let exports = args.witness.is_some() || args.report.is_some() || args.json;
+        verifier.inductive_invariants = args.witness.is_some();
         verifier.invariants = exports || args.self_check || args.dump == Some(Dump::Invariants);
         if args.stats || args.report.is_some() {
             verifier.shutdown_grace = Some(STATISTICS_GRACE);

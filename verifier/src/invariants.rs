@@ -3,7 +3,8 @@
 //!
 //! The last search knows only its own slice, and a proof by execution or by shapes has no invariant
 //! that C can express. The remaining loops get theirs from the earlier searches, or else from
-//! abstract interpretation.
+//! abstract interpretation. For a witness, two analyses whose proofs are inductive invariants try
+//! briefly to prove the program again.
 
 use algo_absint::{INVARIANT_PASS, PassResult};
 use cfa::{NodeId, Program};
@@ -11,6 +12,7 @@ use cpa_core::{Cx, Invariants, Outcome, Verdict};
 use steps::Steps;
 
 use crate::search::Run;
+use crate::{Config, Error, Task};
 
 /// The most work for finding invariants after a proof.
 const INVARIANT_STEPS: Steps = Steps::giga(2);
@@ -32,8 +34,17 @@ impl Run<'_> {
         for search in self.searches[..last].iter().rev() {
             fill_gaps(program, &mut all, &search.invariants);
         }
-        let mut gaps = program.loops.heads.iter().filter(|&&head| all.at(head).is_empty());
-        if gaps.any(|&head| program.is_users(program.func(program.node(head).func).span)) {
+        if self.verifier.inductive_invariants && has_gaps(program, &all) {
+            match self.inductive_invariants(cx) {
+                Ok(inductive) => {
+                    let partial = std::mem::replace(&mut all, Invariants::new());
+                    fill_gaps(program, &mut all, &inductive);
+                    fill_gaps(program, &mut all, &partial);
+                }
+                Err(error) => self.log(&format!("The program is not proved again: {error}")),
+            }
+        }
+        if has_gaps(program, &all) {
             let share = cx.share(INVARIANT_STEPS);
             // The verdict does not depend on this pass.
             if let Err(error) = self.await_passes(&share, INVARIANT_PASS..=INVARIANT_PASS) {
@@ -46,6 +57,31 @@ impl Run<'_> {
         }
         self.searches[last].invariants = all;
     }
+
+    /// The invariants of a proof by 1-induction or by predicate analysis; none if neither has one soon.
+    fn inductive_invariants(&self, cx: &Cx) -> Result<Invariants, Error> {
+        let program = self.program();
+        let targets = crate::run::targets(program, &Vec::from_iter(self.decisions.checks));
+        let induction = Config {
+            max_iterations_upper: 1,
+            bounding_assertions: false,
+            ..Config::single_analysis("kinduction")?
+        };
+        for config in [induction, Config::single_analysis("predicate")?] {
+            let mut engine =
+                crate::engines::build(&Task::new(program.clone(), targets.clone(), config))?;
+            if *engine.run(&mut cx.share(INVARIANT_STEPS / 2)).verdict() == Verdict::True {
+                return Ok(engine.invariants());
+            }
+        }
+        Ok(Invariants::new())
+    }
+}
+
+/// Whether a loop of the user's code has no invariant.
+fn has_gaps(program: &Program, invariants: &Invariants) -> bool {
+    let mut gaps = program.loops.heads.iter().filter(|&&head| invariants.at(head).is_empty());
+    gaps.any(|&head| program.is_users(program.func(program.node(head).func).span))
 }
 
 /// Copies the invariants of `source` to the loop heads where `all` has none.

@@ -41,6 +41,9 @@ pub struct Verifier {
     pub until: Until,
     /// Whether proofs export their invariants, as they do by default.
     pub invariants: bool,
+    /// Whether a proof that lacks invariants is attempted again by analyses that have them, so that the
+    /// validator of a witness need not find them. Off by default.
+    pub inductive_invariants: bool,
     /// Whether to find out which of the checks that a search has proved lie in dead code.
     pub finds_dead_code: bool,
     /// How long to wait for cancelled stages after a verdict before detaching their threads. By
@@ -67,6 +70,7 @@ impl Verifier {
             config,
             until: Until::AllDecided,
             invariants: true,
+            inductive_invariants: false,
             finds_dead_code: false,
             shutdown_grace: None,
             observer: Arc::new(()),

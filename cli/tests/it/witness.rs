@@ -248,6 +248,17 @@ fn graphml_says_the_same() {
 }
 
 #[test]
+fn a_proof_without_invariants_gets_inductive_ones() {
+    let folder = Folder::with_program(
+        "extern void reach_error(void);\n\
+         int main(void) {\n  int i = 0;\n  while (i < 100000) i += 2;\n  if (i != 100000) reach_error();\n}\n",
+    );
+    verify(&folder, &["--witness", "w.yml"]);
+    let output = verify(&folder, &["--validate-witness", "w.yml"]);
+    assert!(output.contains("its invariants are inductive"), "{output}");
+}
+
+#[test]
 fn invariants_are_in_scope() {
     // Names that are hidden and visible again, in all kinds of loops.
     let folder = Folder::with_program(
