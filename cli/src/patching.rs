@@ -334,6 +334,8 @@ impl<'a> Job<'a> {
         self.input.notes().iter().try_for_each(|note| print(&format!("Note: {note}")))?;
         if !args.quiet {
             for report in &reports {
+                let mut report = report.clone();
+                report.refused.retain(|(strategy, _)| self.wanted.contains(strategy));
                 print(&report.to_string())?;
             }
             if reports.is_empty() {
@@ -429,6 +431,7 @@ impl<'a> Job<'a> {
         let wanted = &self.wanted;
         let (root, paths) = relative_paths(&self.input)?;
         let mut names = BTreeSet::new();
+        let mut notes = BTreeMap::<String, Vec<String>>::new();
         for Report { site, location, applicable, .. } in reports {
             let file = self.program.loop_sites.sites[*site].span.file as usize;
             let base = paths[file].replace('/', "-");
@@ -458,11 +461,17 @@ impl<'a> Job<'a> {
                 }
                 let patch = unified_diff(&paths[file], &self.originals[file], &emitted.text);
                 self.clock.write(&folder.join(&name), &patch)?;
-                emitted.notes.iter().try_for_each(|note| print(&format!("{name}: {note}")))?;
+                for note in emitted.notes {
+                    notes.entry(note).or_default().push(name.clone());
+                }
             }
         }
         print(&format!("{} patches in {}", names.len(), folder.display()))?;
-        print(&format!("Apply one with `patch -p1` in {}", root.display()))
+        for (note, patches) in notes {
+            print(&format!("{}: {note}", patches.join(", ")))?;
+        }
+        print(&format!("Apply one with `patch -p1` in {}", root.display()))?;
+        print("For several loops of a file in one patch, use --loops and --emit-program FILE.patch")
     }
 
     fn load_emitted(&self, sources: &[Source]) -> Result<Arc<Program>, Failure> {

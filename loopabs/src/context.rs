@@ -33,7 +33,7 @@ impl<'p> Site<'p> {
         let site = Self::of_statement(facts, statement, invariants)?;
         if facts.changes_shadow_state(site.graph, &site.effects) {
             return Err(
-                "the loop changes provenance, lifetimes or initialisation, which are checked"
+                "the loop changes what is tracked about pointers, lifetimes or initialisation"
                     .to_owned(),
             );
         }

@@ -18,7 +18,7 @@ use crate::emit::File;
 use crate::loops::{Obligations, Purpose};
 
 /// Functions of the C library and the compiler that end the execution.
-const TERMINATORS: [&str; 8] = [
+pub(crate) const TERMINATORS: [&str; 8] = [
     "abort",
     "exit",
     "_exit",

@@ -101,9 +101,7 @@ impl Site<'_> {
             return Ok(vec![object.index()]);
         }
         if let Some(what) = &self.facts.missing_code {
-            return Err(format!(
-                "the loop writes through a pointer, and aliases may be hidden by {what}"
-            ));
+            return Err(format!("the loop writes to memory, and aliases may be hidden by {what}"));
         }
         let region = program.region(region);
         if region.others || program.loop_sites.dead_stores.contains_key(&edge) {

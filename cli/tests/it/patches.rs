@@ -569,6 +569,7 @@ fn a_signal_handler_only_concerns_the_loops_whose_frames_it_can_notice() {
         let source = format!(
             "#include <signal.h>
              #include <stdlib.h>
+             #include <unistd.h>
              int count, flag; char buffer[99], other[99], *out = buffer; void missing(void);
              void note(void) {{ flag += count; }}
              void handle(int number) {{ {handler}; }}
@@ -586,6 +587,8 @@ fn a_signal_handler_only_concerns_the_loops_whose_frames_it_can_notice() {
         "static int *const cells[] = { &count, 0 }; flag += *cells[number]",
         "count++"
     ));
+    assert!(!is_abstracted("write(1, &count, 4)", "count++"));
+    assert!(!is_abstracted(r#"__asm__("" : : "m"(count))"#, "count++"));
     assert!(!is_abstracted("out = other", "out[i] = 0"));
     assert!(!is_abstracted("flag += buffer[flag]", "out[i] = 1"));
 }
@@ -595,6 +598,36 @@ fn a_loop_that_shares_data_with_an_interrupt_handler_is_left_alone() {
     let source = "int ticks, sum; __attribute__((interrupt)) void timer(void) { sum += ticks; }
         int main(void) { for (int i = 0; i < 99; i++) ticks++; }";
     assert!(strategies_of(source, &[]).starts_with("none;"));
+}
+
+/// The patch of memory abstraction for the loop in the first line of `source`.
+fn memory_patch(source: &str) -> String {
+    let folder = Folder::new(&format!("memory-{:?}", std::thread::current().id()));
+    let program = folder.file("p.c", source);
+    let output = loopabs(&[text(&program), "--strategies", "m", "--emit-patches", text(&folder.0)]);
+    fs::read_to_string(folder.0.join("p.c.1.memory.patch")).unwrap_or_else(|_| panic!("{output:?}"))
+}
+
+#[test]
+fn code_that_only_a_goto_reaches_is_in_the_frame() {
+    let source = "int f(int x) { for (int i = 0; i < 9; i++) { if (i == 3) goto rare; continue; rare: x *= 3; } return x; }";
+    assert!(memory_patch(source).contains("x = __VERIFIER_nondet_int();"));
+}
+
+#[test]
+fn a_loop_may_write_one_row_of_a_table() {
+    let source = |body| format!("void f(int **rows, int i, int n) {{ while (n--) {{ {body}; }} }}");
+    let patch = memory_patch(&source("rows[i][n] = 0"));
+    assert!(patch.contains("= rows ? rows[i] : 0;"), "{patch}");
+    assert!(patch.contains("!__CPROVER_same_object(rows, "), "{patch}");
+    for body in [
+        "rows[i][n] = 0; i++",
+        "rows[i][n] = 0; rows++",
+        "rows[i][n] = 0; *rows = &n",
+        "rows[(char)i][n] = 0",
+    ] {
+        assert!(strategies_of(&source(body), &[]).starts_with("none;"), "{body}");
+    }
 }
 
 #[test]

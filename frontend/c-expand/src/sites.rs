@@ -124,14 +124,23 @@ impl Sites {
         let map = |node: NodeId| graph.map[node.index()];
         let raw: FxHashMap<NodeId, usize> =
             graph.map.iter().enumerate().filter_map(|(raw, node)| Some(((*node)?, raw))).collect();
-        let subgraph = |(header, end): &(Header, usize)| {
+        let subgraph = |site: &LoopSite, (header, end): &(Header, usize)| {
+            // The paths of `goto` statements are added at the end of their function.
+            let is_on_own_jump = |node: NodeId| {
+                let mut spans =
+                    graph.nodes[node.index()].leaving.iter().map(|id| graph.edges[id.index()].span);
+                site.syntax.labels
+                    && raw[&node] >= *end
+                    && spans.any(|span| site.span.start <= span.start && span.end <= site.span.end)
+            };
             let first = if header.kind == SiteKind::DoWhile { header.start } else { header.test };
             let (head, exit) = (map(first)?, map(header.after));
             let mut nodes = BTreeSet::new();
             let mut worklist = vec![head];
             while let Some(node) = worklist.pop() {
                 let inside = (first.index()..*end).contains(&raw[&node])
-                    || raw[&node] >= self.first_inserted;
+                    || raw[&node] >= self.first_inserted
+                    || is_on_own_jump(node);
                 if inside && Some(node) != exit && nodes.insert(node) {
                     worklist.extend(
                         graph.nodes[node.index()]
@@ -144,7 +153,7 @@ impl Sites {
             Some(LoopGraph { head, test: map(header.test)?, body: map(header.start)?, exit, nodes })
         };
         for (site, extent) in self.result.sites.iter_mut().zip(&self.extents) {
-            site.graph = subgraph(extent);
+            site.graph = subgraph(site, extent);
         }
         let stores =
             dead_stores.into_iter().filter_map(|(edge, op)| Some((graph.edge_map[edge]?, op)));

@@ -24,7 +24,7 @@ pub(super) fn leading_notice(text: &str) -> &str {
         };
         let Some(end) = end else { return notice };
         rest = &start[end..];
-        if let Some(code) = rest.strip_prefix("\n\n") {
+        if let Some(code) = rest.strip_prefix("\n\n").or(rest.strip_prefix("\r\n\r\n")) {
             notice = &text[..text.len() - code.len()];
         }
     }

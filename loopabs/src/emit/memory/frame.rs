@@ -34,6 +34,8 @@ pub(super) enum Base {
     Value(VarId),
     /// The pointer that is then stored at a distance in bytes from another one.
     Loaded(Box<Base>, i64),
+    /// The pointer `holder[index]`, where the loop changes neither the array nor the variable.
+    Element { holder: Box<Base>, index: VarId },
     /// The objects that an iteration allocates on the stack for a variable.
     Allocated(VarId),
 }
@@ -41,7 +43,9 @@ pub(super) enum Base {
 impl Base {
     /// The bases in whose objects the pointers are stored that lead to this one.
     pub(super) fn holders(&self) -> Vec<&Base> {
-        let Base::Loaded(holder, _) = self else { return Vec::new() };
+        let (Base::Loaded(holder, _) | Base::Element { holder, .. }) = self else {
+            return Vec::new();
+        };
         [vec![&**holder], holder.holders()].concat()
     }
 }
@@ -163,6 +167,20 @@ impl Frame {
     }
 }
 
+/// The variable that an index consists of, apart from the conversion that C applies to it.
+fn widened_variable(exprs: &cfa::Exprs, index: ExprId) -> Option<VarId> {
+    match exprs.get(index).kind {
+        ExprKind::Var(var) => Some(var),
+        ExprKind::Cast(operand)
+            if let ExprKind::Var(var) = exprs.get(operand).kind
+                && exprs.ty(operand).bits <= exprs.ty(index).bits =>
+        {
+            Some(var)
+        }
+        _ => None,
+    }
+}
+
 /// The index of the context of the loop itself, which also has the global variables.
 const LOOP: usize = 0;
 
@@ -213,7 +231,7 @@ impl Analysis<'_> {
     fn is_older(&self, base: &Base) -> bool {
         match base {
             Base::Object(object) => self.code.site.object_outlives_iteration(object.index()),
-            Base::Value(_) | Base::Loaded(..) => true,
+            Base::Value(_) | Base::Loaded(..) | Base::Element { .. } => true,
             Base::Allocated(_) => false,
         }
     }
@@ -318,6 +336,7 @@ impl Analysis<'_> {
             && self.code.site.outlives_iteration(var)
             && &*self.module.vars[var.index()].name != ERRNO
         {
+            self.has_changed |= !self.frame.variables.contains_key(&var);
             let target = self.frame.variables.entry(var).or_default();
             target.values.join(&result);
             target.is_written_by_callee |= at.context != LOOP;
@@ -346,7 +365,35 @@ impl Analysis<'_> {
         function.ret.map_or(Values::UNKNOWN, |ret| self.variable(callee, ret).clone())
     }
 
+    /// The base that a load from `address` yields, if that has the form `&rows[i]` and is the same in
+    /// each iteration.
+    fn element(&mut self, context: usize, address: ExprId) -> Option<Base> {
+        let exprs = &self.module.exprs;
+        let ExprKind::Pointer(PointerExpr::Offset { base, index, scale }) = exprs.get(address).kind
+        else {
+            return None;
+        };
+        let is_word = exprs.ty(index).bits == exprs.ty(address).bits;
+        let index = widened_variable(exprs, index).filter(|_| is_word)?;
+        let is_fixed = (context == LOOP || self.is_global(index))
+            && self.code.site.outlives_iteration(index)
+            && !self.frame.variables.contains_key(&index);
+        let mut holders = self.evaluate(context, base).offsets;
+        let (holder, offset) = holders.pop_first()?;
+        let is_array = holders.is_empty()
+            && offset == Some(0)
+            && scale == i64::from(exprs.ty(address).bits / 8);
+        let is_unchanged = self.is_older(&holder) && !self.frame.memory.contains_key(&holder);
+        (is_fixed && is_array && is_unchanged && holder.holders().len() < MAX_LINKS)
+            .then(|| Base::Element { holder: holder.into(), index })
+    }
+
     fn load(&mut self, at: Point, address: ExprId, ty: IntTy) -> Values {
+        if ty.bits == self.module.exprs.ty(address).bits
+            && let Some(element) = self.element(at.context, address)
+        {
+            return Values::at(element, 0);
+        }
         let (address, mut values) = (self.evaluate(at.context, address), Values::default());
         if address.is_unknown {
             return Values::UNKNOWN;

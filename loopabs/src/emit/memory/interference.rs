@@ -7,13 +7,20 @@
 
 use std::collections::BTreeSet;
 
+use c_libc::names::LONGJMP;
+use c_syntax::tokens::Token;
 use cfa::objects::PointerExpr;
-use cfa::{ExprId, ExprKind, FuncId, Module, ObjectId, ObjectOp, Op, Role, Scope, VarId};
+use cfa::{
+    ExprId, ExprKind, FuncId, Module, ObjectId, ObjectOp, Op, Role, Scope, VarId, plain_name,
+};
 
 use super::code::Code;
 use super::frame::{Base, Frame};
 use super::functions::Functions;
-use crate::effects::{Asynchronous, Facts};
+use crate::effects::{Asynchronous, Facts, TERMINATORS};
+
+/// What the choice of [`possible_handlers`] relies on.
+const HANDLERS_ASSUMPTION: &str = "each signal handler has the type that its installation demands";
 
 /// The code that may run while a loop does.
 pub(super) struct Interference<'p> {
@@ -42,12 +49,16 @@ impl<'p> Interference<'p> {
     }
 
     /// Fails with the reason if the other code may access what `frame` writes or relies on.
-    pub(super) fn check(&self, code: &Code<'_>, frame: &Frame) -> Result<(), String> {
+    /// Adds to `code` what the answer assumes.
+    pub(super) fn check(&self, code: &mut Code<'_>, frame: &Frame) -> Result<(), String> {
         let own = Footprint::of_frame(code, frame);
         let is_shared = match &self.footprint {
             Some(other) => self.may_reach(&own, other) || self.may_reach(other, &own),
             None => !own.places.is_empty(),
         };
+        if !own.places.is_empty() {
+            code.assumptions.insert(HANDLERS_ASSUMPTION);
+        }
         let races_on_counter = !self.cause.is_signal && !code.opaque_calls.is_empty();
         if is_shared || races_on_counter { Err(self.cause.refusal()) } else { Ok(()) }
     }
@@ -109,7 +120,7 @@ impl<'p> Footprint<'p> {
             if !visited.insert(func) {
                 continue;
             }
-            if may_return_from_missing_code(facts, functions, func) {
+            if may_hide_accesses(facts, functions, func) {
                 return None;
             }
             for &at in &functions.returning[func.index()] {
@@ -117,7 +128,7 @@ impl<'p> Footprint<'p> {
                 if let Op::Call { callee, .. } = *op {
                     worklist.push(callee);
                 }
-                // The library reaches the storage of the program only through its arguments.
+                // The library has been given nothing but literals.
                 if !footprint.module.is_model(func) {
                     footprint.add_operation(op)?;
                 }
@@ -134,11 +145,6 @@ impl<'p> Footprint<'p> {
         }
         match *op {
             Op::Unsupported { .. } => return None,
-            Op::Call { callee, ref args, .. } if module.is_model(callee) => {
-                if args.iter().any(|&arg| may_lead_to_storage(module, arg)) {
-                    self.places.insert(Place::Pointee);
-                }
-            }
             Op::Load { addr, .. }
             | Op::Store { addr, .. }
             | Op::Zero { addr, .. }
@@ -205,6 +211,10 @@ impl<'p> Footprint<'p> {
         match base {
             Base::Value(var) => self.add_variable(*var),
             Base::Loaded(holder, _) => self.add_target_of(holder),
+            Base::Element { holder, index, .. } => {
+                self.add_target_of(holder);
+                self.add_variable(*index);
+            }
             Base::Object(_) | Base::Allocated(_) => {}
         }
     }
@@ -225,18 +235,6 @@ impl<'p> Footprint<'p> {
         } else if declared.scope == Scope::Global {
             self.places.insert(Place::Global(var));
         }
-    }
-}
-
-/// Whether a value may be a pointer, other than to a string literal or a function.
-fn may_lead_to_storage(module: &Module, value: ExprId) -> bool {
-    match module.exprs.get(value).kind {
-        ExprKind::Const(_) => false,
-        ExprKind::Pointer(PointerExpr::Address(object, _)) => {
-            let object = &module.objects[object.index()];
-            object.role != Role::StringLiteral && object.size != 0
-        }
-        _ => module.exprs.ty(value).bits == module.machine.size_type().bits,
     }
 }
 
@@ -276,19 +274,33 @@ fn named_handlers<'p>(module: &'p Module, functions: &Functions<'_>) -> Option<B
     Some(names)
 }
 
-/// Whether a function is missing, or may return and names one that is. The automaton delivers no
-/// signals, so it need not list the calls of a handler.
-fn may_return_from_missing_code(
-    facts: &Facts<'_>,
-    functions: &Functions<'_>,
-    func: FuncId,
-) -> bool {
+/// Whether a run of a function that returns may access storage without an edge that shows it. For
+/// example, `write(1, &count, 4);` has no load.
+fn may_hide_accesses(facts: &Facts<'_>, functions: &Functions<'_>, func: FuncId) -> bool {
     let function = &facts.program.checked.module.funcs[func.index()];
     if facts.missing_functions.contains(&*function.name) {
         return true;
     }
     let Some(file) = facts.files.get(function.span.file as usize) else { return false };
     let tokens = file.within(&(function.span.start as usize..function.span.end as usize));
-    !functions.returning[func.index()].is_empty()
-        && tokens.iter().any(|token| facts.missing_functions.contains(token.text))
+    let may_hide = |(at, token): (usize, &Token<'_>)| {
+        let name = token.text;
+        if facts.missing_functions.contains(name) || name.trim_matches('_') == "asm" {
+            return true;
+        }
+        let is_harmless =
+            name == "signal" || TERMINATORS.contains(&name) || LONGJMP.contains(&name);
+        c_libc::names::is_function(plain_name(name))
+            && !is_harmless
+            && !begins_with_literal_arguments(&tokens[at + 1..])
+    };
+    !functions.returning[func.index()].is_empty() && tokens.iter().enumerate().any(may_hide)
+}
+
+/// Whether `tokens` begin with a list of arguments such as `(2, "bye", 3)`.
+fn begins_with_literal_arguments(tokens: &[Token<'_>]) -> bool {
+    let mut texts = tokens.iter().map(|token| token.text).take_while(|text| *text != ")");
+    let is_literal =
+        |text: &str| text.starts_with(|first: char| first.is_ascii_digit() || first == '"');
+    texts.next() == Some("(") && texts.all(|text| text == "," || is_literal(text))
 }

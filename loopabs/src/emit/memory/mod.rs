@@ -142,7 +142,7 @@ pub(crate) fn templates(
         let stores = stores::checkable(&code, unit, &mut writes);
         let frame = Frame::of(&code, &stores)?;
         if let Some(interference) = &interference {
-            interference.check(&code, &frame)?;
+            interference.check(&mut code, &frame)?;
         }
         let names = Names::new(&site, unit, &frame, dialect, model.has_packed_fields());
 

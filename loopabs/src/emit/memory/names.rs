@@ -166,7 +166,7 @@ impl<'a> Names<'a> {
         self.declared(match base {
             Base::Object(object) => self.site.owner_of_object(*object)?,
             Base::Value(var) => self.site.owner_at(*var)?,
-            Base::Loaded(..) | Base::Allocated(_) => return None,
+            Base::Loaded(..) | Base::Element { .. } | Base::Allocated(_) => return None,
         })
     }
 
@@ -184,6 +184,15 @@ impl<'a> Names<'a> {
                     self.cast(holder, *start, "char **", Type::Pointer(byte.into()))
                 })
             }
+            Base::Element { holder, index } => {
+                let (array, subscript) = (self.base(holder)?, self.variable(*index)?);
+                let Type::Pointer(element) = &array.ty else { return None };
+                let text = format!("{}[{}]", array.operand(), subscript.text);
+                let guard = self.object(holder).is_none().then(|| array.text.clone());
+                let is_plain = subscript.ty == Type::Int(self.site.program.var(*index).ty);
+                Some(Named { text, ty: (**element).clone(), guard })
+                    .filter(|it| is_plain && it.is_pointer())
+            }
             Base::Object(_) | Base::Allocated(_) => None,
         }
     }
@@ -200,6 +209,7 @@ impl<'a> Names<'a> {
                 let cell = Extent::Bytes(*start, start.saturating_add(self.pointer_size()));
                 !self.is_contract() || self.frame.overlapping(holder, cell).next().is_some()
             }
+            Base::Element { .. } => !self.is_contract(),
             Base::Object(_) | Base::Allocated(_) => false,
         };
         let source = self.source(base)?;
@@ -296,7 +306,7 @@ impl<'a> Names<'a> {
             Base::Value(var) | Base::Allocated(var) => {
                 format!("the object of '{}' has no name at the loop", program.var(*var).name)
             }
-            Base::Loaded(holder, _) => self.unnamed(holder),
+            Base::Loaded(holder, _) | Base::Element { holder, .. } => self.unnamed(holder),
         }
     }
 }

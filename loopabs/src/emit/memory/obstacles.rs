@@ -20,7 +20,8 @@ const STATELESS: &str = "abort abs bswap16 bswap32 bswap64 clz clzl clzll consta
     toupper trap unreachable __assert_fail __ctype_b_loc __ctype_tolower_loc __ctype_toupper_loc \
     __CPROVER_assert __CPROVER_assume __VERIFIER_assume __VERIFIER_error add_overflow \
     mul_overflow sub_overflow assume_aligned prefetch bcmp bcopy bzero index rindex mempcpy stpcpy \
-    strchrnul toascii wcschr wcscmp wcslen";
+    strchrnul toascii wcschr wcscmp wcslen iswalnum iswalpha iswdigit iswlower iswprint \
+    iswspace iswupper towlower towupper";
 
 /// Functions that may also change `errno`.
 const WITH_ERRNO: &str = "atof atoi atol atoll snprintf sprintf strtod strtof strtol strtoll \

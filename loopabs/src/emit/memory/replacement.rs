@@ -346,7 +346,12 @@ impl Replacement<'_> {
             if names.dialect == Dialect::Competition {
                 return Err(format!("'{one}' and '{other}' may point into the same object"));
             }
-            Ok(format!("{}(!{other} || !__CPROVER_same_object({one}, {other}));", self.assert))
+            let unless_null = if names.object(pair[1]).is_some() {
+                String::new()
+            } else {
+                format!("!{other} || ")
+            };
+            Ok(format!("{}({unless_null}!__CPROVER_same_object({one}, {other}));", self.assert))
         };
         pairs.into_iter().map(assertion).collect()
     }

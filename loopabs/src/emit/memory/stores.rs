@@ -56,7 +56,9 @@ pub(super) fn checkable(code: &Code<'_>, unit: UnitModel<'_>, writes: &mut Write
         {
             let is_whole = |(base, bytes): &(Base, Range<i64>)| match base {
                 Base::Object(id) => program.object(*id).size == bytes.end.abs_diff(bytes.start),
-                Base::Value(_) | Base::Loaded(..) | Base::Allocated(_) => false,
+                Base::Value(_) | Base::Loaded(..) | Base::Element { .. } | Base::Allocated(_) => {
+                    false
+                }
             };
             let array = base_of(code, &access.pointer.base).zip(access.pointer.array.clone());
             store.array = array.filter(|array| !is_whole(array));
