@@ -66,7 +66,8 @@ struct Producer {
     /// The sequence of rounds. Created only when the first round is computed, since many proofs
     /// need no round.
     refinement: Option<Refinement>,
-    rounds_left: u32,
+    /// `None` if the analysis is refined without end.
+    rounds_left: Option<u32>,
     steps: Steps,
     /// The steps of the last attempt at the next round, which was interrupted and is lost.
     lost: Steps,
@@ -78,9 +79,13 @@ impl Producer {
     /// Computes and sends a round. Returns whether there may be another.
     fn advance(&mut self, cx: &Cx) -> Result<bool, Stop> {
         let begin = cx.steps();
-        let refinement = self
-            .refinement
-            .get_or_insert_with(|| Refinement::new(self.program.clone(), self.targets.clone()));
+        let refinement = self.refinement.get_or_insert_with(|| {
+            let refinement = Refinement::new(self.program.clone(), self.targets.clone());
+            match self.rounds_left {
+                Some(rounds) => refinement.with_limited_rounds(rounds),
+                None => refinement,
+            }
+        });
         let round = refinement.next_round(cx);
         let spent = cx.steps().saturating_sub(begin);
         self.steps += spent;
@@ -89,17 +94,21 @@ impl Producer {
         if round.is_safe {
             self.proof.get_or_init(|| round.clone());
         }
-        self.rounds_left -= 1;
+        self.rounds_left = self.rounds_left.map(|rounds| rounds - 1);
         let is_wanted = self.rounds.send(Report { round, steps: self.steps }).is_ok();
-        Ok(is_wanted && self.rounds_left > 0 && self.proof.get().is_none())
+        Ok(is_wanted && self.rounds_left != Some(0) && self.proof.get().is_none())
     }
 }
 
 impl DataFlow {
-    /// An analysis of at most `max_rounds` rounds, which has not started.
-    pub(crate) fn new(program: &Arc<Program>, targets: &BTreeSet<NodeId>, max_rounds: u32) -> Self {
+    /// An analysis that has not started. With `max_rounds`, the work of each round is limited too.
+    pub(crate) fn new(
+        program: &Arc<Program>,
+        targets: &BTreeSet<NodeId>,
+        max_rounds: Option<u32>,
+    ) -> Self {
         let ((sender, rounds), proof) = (mpsc::channel(), Arc::default());
-        let producer = (max_rounds > 0).then(|| Producer {
+        let producer = (max_rounds != Some(0)).then(|| Producer {
             program: Arc::clone(program),
             targets: targets.clone(),
             refinement: None,

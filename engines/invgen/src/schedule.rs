@@ -12,6 +12,10 @@ use crate::houdini::Candidates;
 use crate::houdini::loops::Arithmetic;
 use crate::system::TransitionSystem;
 
+/// The rounds of the interval analysis under [`Strategy::Induction`]. The last one keeps states apart
+/// by up to 26 variables, as a state machine needs.
+const FIRST_ROUNDS: u32 = 5;
+
 /// Which generators run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Strategy {
@@ -39,9 +43,9 @@ impl InvariantGenerator {
     /// Schedules the generators of a strategy.
     pub fn new(system: TransitionSystem, strategy: Strategy) -> Self {
         let rounds = match strategy {
-            Strategy::Nothing => 0,
-            Strategy::DataFlow => u32::MAX,
-            Strategy::Induction => BASIC_ROUNDS,
+            Strategy::Nothing => Some(0),
+            Strategy::DataFlow => None,
+            Strategy::Induction => Some(FIRST_ROUNDS),
         };
         let data_flow = DataFlow::new(&system.program, &system.targets, rounds);
         let context = LoopContext::new(system, data_flow);

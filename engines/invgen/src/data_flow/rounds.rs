@@ -41,6 +41,8 @@ pub struct Refinement {
     tested: Vec<VarId>,
     /// The number of the next round; `None` after the last.
     next: Option<u32>,
+    /// The number of rounds that give up after [`MAX_STEPS`].
+    limited_rounds: u32,
 }
 
 impl Refinement {
@@ -48,7 +50,12 @@ impl Refinement {
     pub fn new(program: Arc<Program>, targets: BTreeSet<NodeId>) -> Self {
         let tested = tested_variables(&program, &targets);
         let transfer = Transfer::new(Arc::clone(&program), targets).into();
-        Self { program, transfer, tested, next: Some(0) }
+        Self { program, transfer, tested, next: Some(0), limited_rounds: BASIC_ROUNDS }
+    }
+
+    /// Lets the first `limited_rounds` rounds give up as the basic ones do.
+    pub(crate) fn with_limited_rounds(self, limited_rounds: u32) -> Self {
+        Self { limited_rounds, ..self }
     }
 
     /// The precisions of the domain and of the iterator in a round.
@@ -62,7 +69,7 @@ impl Refinement {
             ),
         };
         let important = self.tested.iter().copied().take(variables).collect();
-        let max_steps = if round < BASIC_ROUNDS { MAX_STEPS } else { u64::MAX };
+        let max_steps = if round < self.limited_rounds { MAX_STEPS } else { u64::MAX };
         (
             SetPrecision { parts, widenings: delay, important },
             Precision { delay, max_steps, ..INLINING },
