@@ -84,7 +84,7 @@ pub struct LoopGraph {
     pub body: NodeId,
     /// The location after the statement, if it is reachable.
     pub exit: Option<NodeId>,
-    /// The locations of the statement; incomplete if it has [`LoopSyntax::labels`].
+    /// The locations of the statement; incomplete if a jump leads to its [`LoopSyntax::labels`] from outside.
     pub nodes: BTreeSet<NodeId>,
 }
 
