@@ -181,7 +181,11 @@ impl RunOptions {
         let output = self.output.clone().unwrap_or(Path::new(&stem(name)).with_extension("jsonl"));
         let Workload { jobs, cores, generated: _generated, .. } = work;
         let plan = self.plan(cores, &output, jobs.len());
-        let jobs = Vec::from_iter(self.shard.unwrap_or(Shard::ALL).select(jobs));
+        let mut jobs = Vec::from_iter(self.shard.unwrap_or(Shard::ALL).select(jobs));
+        // Task by task, so that a change in the load of the machine affects all configurations alike.
+        let tasks =
+            indexmap::IndexSet::<_>::from_iter(jobs.iter().map(|job| job.task.name.clone()));
+        jobs.sort_by_cached_key(|job| tasks.get_index_of(&job.task.name));
         for tool in jobs.iter().map(|job| &job.configuration.tool).filter(|_| self.validate) {
             ensure!(tool.description.validation.is_some(), "{} has no validator", tool.name);
         }

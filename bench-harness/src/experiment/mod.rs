@@ -323,9 +323,6 @@ impl Experiment {
                 work.add(configuration, chosen.cloned());
             }
         }
-        // Task by task, so that a change in the load of the machine affects all configurations alike.
-        work.jobs
-            .sort_by_cached_key(|job| tasks.iter().position(|task| task.name == job.task.name));
         Ok(work)
     }
 

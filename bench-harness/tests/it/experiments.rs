@@ -105,15 +105,15 @@ fn tools_configurations_and_parameters() {
         .collect();
     expect![[r#"
         "checker" 1.0 "a/t1" "correct" {"Size":10.0}
-        "checker" 1.0 "a/t2" "unknown" {"Size":10.0}
-        "checker" 1.0 "a/t3" "unknown" {"Size":10.0}
         "checker" 2.0 "a/t1" "correct" {"Size":20.0}
-        "checker" 2.0 "a/t2" "correct" {"Size":20.0}
-        "checker" 2.0 "a/t3" "unknown" {"Size":20.0}
         "checker" 3.0 "a/t1" "correct" {"Size":30.0}
+        "ours" null "a/t1" "correct" null
+        "checker" 1.0 "a/t2" "unknown" {"Size":10.0}
+        "checker" 2.0 "a/t2" "correct" {"Size":20.0}
         "checker" 3.0 "a/t2" "correct" {"Size":30.0}
-        "checker" 3.0 "a/t3" "wrong" {"Size":30.0}
-        "ours" null "a/t1" "correct" null"#]]
+        "checker" 1.0 "a/t3" "unknown" {"Size":10.0}
+        "checker" 2.0 "a/t3" "unknown" {"Size":20.0}
+        "checker" 3.0 "a/t3" "wrong" {"Size":30.0}"#]]
     .assert_eq(&lines.join("\n"));
     let setup: serde_json::Value =
         serde_json::from_str(&fs::read_to_string(bench.folder.join("two.setup.json")).unwrap())

@@ -55,12 +55,12 @@ fn evidence_is_about_the_program() {
     let (printed, log, folder) = run(text, &["--witness", "w.yml"]);
     assert!(log.contains("The slice leaves out"), "{log}");
     assert!(printed.contains("Verification result: TRUE"), "{printed}\n{log}");
-    let witness = folder.read("w.yml");
+    // The witness may have the invariants of a second proof, so those of the slice are dumped.
+    let dump =
+        folder.run(&["--checks", "assertions", "--steplimit", "60G"], &["--dump", "invariants"]);
+    let dump = String::from_utf8(dump.stdout).unwrap();
     // Of these variables the slice knows nothing, but that its calls of the function pass 0.
-    assert!(
-        !witness.contains("seen") && !witness.contains(" l == 0") && witness.contains("x "),
-        "{witness}"
-    );
+    assert!(!dump.contains("seen") && !dump.contains(" l == 0") && dump.contains("x <"), "{dump}");
     let mut check = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
     check.args(["--steplimit", "60G", "--validate-witness", "w.yml", "p.c"]).current_dir(&*folder);
     let printed = String::from_utf8(check.output().unwrap().stdout).unwrap();
