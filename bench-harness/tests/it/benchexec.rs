@@ -59,9 +59,9 @@ fn a_definition_is_run() {
         .collect();
     expect![[r#"
         "all.t" "a/1" ["--stats"] 7.0 1000000000
+        "safe.t" "a/1" ["--stats","--name","safe"] 7.0 1000000000
         "all.t" "a/2" ["--stats"] 7.0 1000000000
         "all.u" "b/3" ["--stats"] 7.0 1000000000
-        "safe.t" "a/1" ["--stats","--name","safe"] 7.0 1000000000
         "safe.u" "b/3" ["--stats","--name","safe"] 7.0 1000000000"#]]
     .assert_eq(&lines.join("\n"));
 }
