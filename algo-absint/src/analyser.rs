@@ -12,7 +12,6 @@ use cpa_core::{Cx, Invariants, Stop, Workers};
 use rustc_hash::FxHashSet;
 
 use crate::blocks::Functions;
-use crate::conditional::CopyFixpoint;
 use crate::erased::{AnyDomain, State};
 use crate::findings::{Findings, Log, Visit};
 use crate::iterator::{Pass, Watched};
@@ -63,10 +62,6 @@ pub struct Analyser<D: ?Sized> {
     pub(crate) functions: Arc<Functions>,
     /// The fixpoint of the last pass, if that has found one for the whole program.
     fixpoint: Option<Solver>,
-    /// The fixpoint under hypotheses from which the next pass continues.
-    pub(crate) started: Option<Solver>,
-    /// `None` unless the domain may state hypotheses.
-    pub(crate) copy_fixpoint: Option<CopyFixpoint>,
     pub(crate) findings: Findings,
     steps: u64,
     self_check: Option<Arc<SelfCheck>>,
@@ -95,8 +90,6 @@ impl<D: Interpretable> Analyser<D> {
         let functions = Functions::new(domain.cfg().clone());
         Self {
             fixpoint: None,
-            started: None,
-            copy_fixpoint: None,
             findings: Findings::new(&functions.cfg),
             domain,
             functions: Arc::new(functions),
@@ -201,8 +194,6 @@ impl<D: ?Sized> Analyser<D> {
             domain,
             functions: Arc::clone(&self.functions),
             fixpoint: None,
-            started: None,
-            copy_fixpoint: None,
             findings: self.findings.clone(),
             steps: 0,
             self_check: self.self_check.clone(),
@@ -338,10 +329,6 @@ impl Analyser<dyn AnyDomain> {
             resume(self, cx, &fixpoint, precision)?;
             return Ok(Exports::nothing());
         }
-        if let Some(mut solver) = self.started.take() {
-            solver.units.unknowns(&mut self.domain).retract_hypotheses();
-            return self.solve(cx, solver, precision, request);
-        }
         let solver = self.start(precision);
         let exports = self.solve(cx, solver, precision, request)?;
         if let Some(fixpoint) = &self.fixpoint {
@@ -360,7 +347,7 @@ impl Analyser<dyn AnyDomain> {
     }
 
     /// Saves `fixpoint` for a later run, if it is that of a pass with one precision everywhere.
-    pub(crate) fn save(&self, fixpoint: &Solver) {
+    fn save(&self, fixpoint: &Solver) {
         let is_uniform = fixpoint.precision.extent == Extent::Whole && fixpoint.focus.is_none();
         if let Some(store) = self.store.as_ref().filter(|_| is_uniform) {
             store.save(&self.domain, fixpoint);
@@ -390,7 +377,7 @@ impl Analyser<dyn AnyDomain> {
     }
 
     /// Analyses the stale units of `solver` until none is left.
-    pub(crate) fn run_solver(
+    fn run_solver(
         &mut self,
         cx: &Cx,
         solver: &mut Solver,

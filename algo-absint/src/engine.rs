@@ -12,9 +12,8 @@ use cpa_core::{
 use steps::Cost;
 
 use crate::analyser::Request;
-use crate::conditional::ConditionalResult;
 use crate::erased::AnyDomain;
-use crate::floor::{ConditionalFloor, Floor};
+use crate::floor::Floor;
 use crate::lines::{LineStates, Lines};
 use crate::{Alarm, Analyser, Extent, PRECISIONS, Precision, Reachable};
 
@@ -22,12 +21,8 @@ use crate::{Alarm, Analyser, Extent, PRECISIONS, Precision, Reachable};
 /// whole program.
 pub const INVARIANT_PASS: usize = 3;
 
-/// The name, in statistics, of the part of a pass that follows its result under hypotheses.
-const RETRACTION: &str = "without hypotheses";
-
-/// The names of the floor in statistics, without and with hypotheses.
+/// The name of the floor in statistics.
 const FLOOR: &str = "points-to";
-const CONDITIONAL_FLOOR: &str = "points-to with hypotheses";
 
 /// The combined results of all passes up to a given pass. [`AbstractInterpreter`] publishes one in
 /// its [`Facts`] after each pass.
@@ -90,8 +85,6 @@ pub struct Wanted {
     pub all_passes: bool,
     /// Whether the [`INVARIANT_PASS`] exports loop invariants.
     pub invariants: bool,
-    /// Whether the passes over the whole program also publish a [`ConditionalResult`].
-    pub hypotheses: bool,
     /// The lines at which each pass describes its states.
     pub lines: Option<Lines>,
 }
@@ -162,7 +155,7 @@ impl AbstractInterpreter {
 
     fn prove(&mut self, cx: &mut Cx) -> Result<Verdict, Stop> {
         if let Some(floor) = self.floor.take().filter(|_| self.next == 0) {
-            match self.run_floor(cx, floor) {
+            match self.run_floor(cx, &*floor) {
                 Ok(()) | Err(Stop::GaveUp(_)) => {}
                 Err(stop) => return Err(stop),
             }
@@ -185,23 +178,14 @@ impl AbstractInterpreter {
         Err(Stop::GaveUp(format!("the invariants do not exclude {place}")))
     }
 
-    /// Publishes the proofs of `floor`, and then what it adds under hypotheses.
-    fn run_floor(&mut self, cx: &mut Cx, floor: Arc<dyn Floor>) -> Result<(), Stop> {
+    /// Publishes the proofs of `floor`.
+    fn run_floor(&mut self, cx: &mut Cx, floor: &dyn Floor) -> Result<(), Stop> {
         cx.report(&Progress::Interpreting { pass: FLOOR });
-        let functions = Arc::clone(&self.analyser.functions);
+        let functions = &self.analyser.functions;
         let mut findings = self.analyser.findings.clone();
-        let survey = floor.survey(cx, &functions, None)?;
-        let is_conditional = self.wanted.hypotheses && survey.could_suppose;
-        survey.add_to(&mut findings, &functions, &*floor);
-        self.analyser.adopt_floor(cx, findings.clone())?;
+        floor.survey(cx, functions)?.add_to(&mut findings, functions, floor);
+        self.analyser.adopt_floor(cx, findings)?;
         self.publish(cx, 0, Invariants::new(), LineStates::new());
-        if is_conditional {
-            cx.report(&Progress::Interpreting { pass: CONDITIONAL_FLOOR });
-            let analysis =
-                ConditionalFloor { floor, functions, findings, refuted: BTreeSet::new() };
-            self.facts.publish(Arc::new(ConditionalResult::of(cx, Box::new(analysis), &[])?));
-            cx.report(&Progress::Interpreted { passes: 0 });
-        }
         Ok(())
     }
 
@@ -216,9 +200,6 @@ impl AbstractInterpreter {
         };
         // No later pass would find code on the lines either.
         self.wanted.all_passes &= lines.is_none() || !request.described.is_empty();
-        if precision.extent == Extent::Whole && self.wanted.hypotheses {
-            self.publish_conditional_result(cx, precision, &request)?;
-        }
         let (invariants, mut states, ended) = match self.analyser.pass(cx, precision, &request) {
             Ok(exports) => (exports.invariants, exports.described, Ok(())),
             Err(stop) if precision.extent == Extent::Modular => {
@@ -232,26 +213,6 @@ impl AbstractInterpreter {
         }
         self.publish(cx, passes, invariants, states);
         ended
-    }
-
-    /// Begins a pass under hypotheses, and publishes the result if it needs any or replaces an earlier
-    /// result.
-    fn publish_conditional_result(
-        &mut self,
-        cx: &mut Cx,
-        precision: Precision,
-        request: &Request,
-    ) -> Result<(), Stop> {
-        if let Some(result) = self.analyser.solve_under_hypotheses(cx, precision, request)? {
-            steps::charge(Cost::PUBLISHED_NODE, self.analyser.functions.cfg.node_count());
-            self.facts.publish(Arc::new(result));
-            cx.report(&Progress::Interpreted { passes: self.next });
-            cx.report(&Progress::Interpreting { pass: RETRACTION });
-        } else if self.facts.results::<ConditionalResult>().next().is_some() {
-            let result = ConditionalResult::new(Vec::new(), self.analyser.reachable());
-            self.facts.publish(Arc::new(result));
-        }
-        Ok(())
     }
 
     /// Publishes the findings so far as the result of the pass with a number.

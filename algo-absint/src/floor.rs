@@ -5,30 +5,22 @@
 //! only add to its proofs. They also skip the code that it has found to be dead.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
-use cfa::{EdgeId, Fault, FuncId, NodeId, Span};
-use cpa_core::domain::{Cause, Hypothesis, Known};
+use cfa::{EdgeId, Fault, FuncId, NodeId};
+use cpa_core::domain::{Cause, Known};
 use cpa_core::{Cx, Stop};
 use rustc_hash::FxHashMap;
 
 use crate::blocks::Functions;
-use crate::conditional::{ConditionalResult, Revisable};
 use crate::findings::{Findings, Log, Obligation, Raised};
 
 /// An analysis of a module that needs neither the iterator nor a domain.
 pub trait Floor: Send + Sync {
-    /// Analyses the `functions`. If `refuted` is given, the analysis may state hypotheses at all
-    /// other operations.
+    /// Analyses the `functions`.
     ///
     /// # Errors
     /// If the budget of `cx` is exhausted, or the analysis does not cover the program.
-    fn survey(
-        &self,
-        cx: &Cx,
-        functions: &Functions,
-        refuted: Option<&BTreeSet<Span>>,
-    ) -> Result<Survey, Stop>;
+    fn survey(&self, cx: &Cx, functions: &Functions) -> Result<Survey, Stop>;
 
     /// Whether the analysis raises an alarm wherever `fault` may occur.
     fn decides(&self, fault: Fault) -> bool;
@@ -42,10 +34,6 @@ type Operation = (EdgeId, Option<EdgeId>);
 pub struct Survey {
     log: Log,
     alarms: FxHashMap<Operation, Vec<(Fault, Cause)>>,
-    /// What the analysis has supposed.
-    pub hypotheses: Vec<Hypothesis>,
-    /// Whether the analysis has met a pointer or a call that a hypothesis would confine.
-    pub could_suppose: bool,
 }
 
 impl Survey {
@@ -77,13 +65,13 @@ impl Survey {
         self.alarms.keys().map(|&(edge, call)| call.unwrap_or(edge)).collect()
     }
 
-    /// Adds the proofs of this survey by `floor` to `findings`. Returns its hypotheses.
+    /// Adds the proofs of this survey by `floor` to `findings`.
     pub(crate) fn add_to(
         mut self,
         findings: &mut Findings,
         functions: &Functions,
         floor: &dyn Floor,
-    ) -> Vec<Hypothesis> {
+    ) {
         for ((edge, call), alarms) in self.alarms {
             let call = call.map(|call| functions.cfg.edge(call).span);
             for (fault, cause) in alarms {
@@ -92,27 +80,5 @@ impl Survey {
             }
         }
         findings.add(functions, |fault| floor.decides(fault), &self.log);
-        self.hypotheses
-    }
-}
-
-/// What it takes to compute the result of a floor under hypotheses.
-pub(crate) struct ConditionalFloor {
-    pub(crate) floor: Arc<dyn Floor>,
-    pub(crate) functions: Arc<Functions>,
-    /// What is proved without hypotheses.
-    pub(crate) findings: Findings,
-    pub(crate) refuted: BTreeSet<Span>,
-}
-
-impl Revisable for ConditionalFloor {
-    fn without(&mut self, cx: &Cx, refuted: &[EdgeId]) -> Result<ConditionalResult, Stop> {
-        self.refuted.extend(refuted.iter().map(|&edge| self.functions.cfg.edge(edge).span));
-        let survey = self.floor.survey(cx, &self.functions, Some(&self.refuted))?;
-        let mut findings = self.findings.clone();
-        let hypotheses = survey.add_to(&mut findings, &self.functions, &*self.floor);
-        let mut result = ConditionalResult::new(hypotheses, findings.reachable(&self.functions));
-        result.covers_dead_code = false;
-        Ok(result)
     }
 }

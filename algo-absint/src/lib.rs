@@ -27,7 +27,6 @@
 //! | `fixpoint`, `candidate` | loop invariants; when to join and when to widen |
 //! | `calls`, `inlining` | how a call is analysed |
 //! | `orders` | operands that a compiler may evaluate before those to their left |
-//! | `conditional` | results under hypotheses |
 //! | `units`, `solver` | the entry states and summaries of functions; their fixpoint |
 //! | `floor`, `modular`, `focus` | what precedes the passes; the first pass; more precision where checks are open |
 //! | `rounds`, `forks`, `saved` | rounds on several threads; their merge; fixpoints for later runs |
@@ -42,7 +41,6 @@ mod analyser;
 pub mod blocks;
 mod calls;
 mod candidate;
-mod conditional;
 mod configurable;
 mod engine;
 mod erased;
@@ -71,7 +69,6 @@ mod threads;
 mod units;
 
 pub use analyser::Analyser;
-pub use conditional::ConditionalResult;
 pub use configurable::{ModuleCpa, ModuleState};
 pub use cpa_core::domain::Cause;
 pub use engine::{AbstractInterpreter, INVARIANT_PASS, PassResult, Wanted};

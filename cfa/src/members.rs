@@ -7,7 +7,7 @@ use rustc_hash::FxHashMap;
 use crate::{ExprId, Span};
 
 /// Where a member lies in the outermost structure that its expression names.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Member {
     /// The distance in bytes from the start of the structure.
     pub offset: u32,

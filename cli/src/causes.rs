@@ -36,9 +36,6 @@ causes! {
          executions for one that does.";
     SMALL_EXCESS: "small-excess", "an access is bounded, but may end a few bytes after its object",
         "look for a size, capacity or bound that is off by one.";
-    HYPOTHESIS: "hypothesis", "a statement about a pointer or a call is not proved",
-        "review these first, since the conditional lines hold if all these statements do. A comment \
-         cpa-reviewed(hypothesis) accepts one.";
     UNDEFINED_FUNCTION: "undefined-function", "a called function has no definition or model",
         "add the file that defines it, or describe it with --specifications FILE, for which \
          --list-open prints a draft if it takes a pointer. --replace-function OLD=NEW puts a stub in its place.";
@@ -109,8 +106,6 @@ causes! {
          bound the loops with --unwind N.";
     INTERRUPTED: "interrupted", "the run was interrupted",
         "let it run until it ends by itself, or give it a --timelimit.";
-    CONDITIONAL: "conditional", "a check holds if the hypotheses do",
-        "review the hypotheses.";
     BLOCKED: "blocked", "another operation cuts off every execution, or has unknown effects",
         "fix or review the operation at the named place, and verify again.";
     SKIPPED: "skipped", "the run stopped at the violation of another check",
@@ -151,16 +146,6 @@ pub(crate) fn cause(
 /// The cause of an open check that has a possible violation.
 pub(crate) fn of_possible_violation() -> &'static Cause {
     &POSSIBLE_VIOLATION
-}
-
-/// The cause of the open check that a hypothesis is.
-pub(crate) fn of_hypothesis() -> &'static Cause {
-    &HYPOTHESIS
-}
-
-/// The cause of a check that holds under hypotheses.
-pub(crate) fn of_conditional_check() -> &'static Cause {
-    &CONDITIONAL
 }
 
 /// The cause of an unknown verdict.

@@ -90,7 +90,7 @@ pub(crate) fn settle(
         _ if *ledger.verdict(other.id) == Verdict::True => false,
         CheckKind::Call(_) | CheckKind::Label(_) => harness.fault.is_none(),
         CheckKind::Fault(fault) => sanitizers::report(fault, &run.messages).is_ok(),
-        CheckKind::Unsupported(_) | CheckKind::Hypothesis => false,
+        CheckKind::Unsupported(_) => false,
     };
     let there = lines.iter().filter(|(_, at)| at.line == line && is_file(file, &at.file));
     let meant = Vec::from_iter(there.filter(|(other, _)| may_be_meant(other)).map(|(it, _)| it.id));

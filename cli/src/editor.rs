@@ -210,8 +210,7 @@ fn severity(summary: &Summary, result: &CheckResult) -> Option<Severity> {
         Status::Violated(_) => Some(Severity::Violated),
         Status::Unknown(_) | Status::Bounded(_) if is_suspect => Some(Severity::Suspect),
         Status::Unknown(_) | Status::Bounded(_) => Some(Severity::Open),
-        Status::Conditional { .. } | Status::Blocked(_) => None,
-        Status::Proved | Status::Dead | Status::Unreachable => None,
+        Status::Blocked(_) | Status::Proved | Status::Dead | Status::Unreachable => None,
     }
 }
 

@@ -21,14 +21,12 @@ use report::type_invariant::describe_failed_step;
 use report::verdict::VerdictLine;
 use report::violation::Violation;
 use verifier::{
-    Alarm, CallStatus, CampaignResults, Conditional, DeadCode, Outlook, PossibleViolation,
-    Reachable,
+    Alarm, CallStatus, CampaignResults, DeadCode, Outlook, PossibleViolation, Reachable,
 };
 
 use crate::causes::{self, cause};
 use crate::efforts::Efforts;
 use crate::entry::Caller;
-use crate::hypotheses;
 use crate::input::Input;
 use crate::patience::{Patience, stall};
 use crate::stated_assumptions::{self, Assumption};
@@ -75,9 +73,6 @@ pub(crate) struct Ledger {
     pub(crate) dead: BTreeMap<CheckId, DeadCode>,
     pub(crate) reachable: Option<Reachable>,
     pub(crate) alarms: BTreeMap<CheckId, Alarm>,
-    conditional: Arc<Conditional>,
-    /// Why the `conditional` checks hold, as a clause.
-    condition: String,
     pub(crate) possible: BTreeMap<CheckId, Arc<PossibleViolation>>,
     /// The result of `--confirm` for each check with a possible violation: the observed failure, or
     /// why the run decides nothing.
@@ -132,8 +127,6 @@ impl Ledger {
             dead: BTreeMap::new(),
             reachable: None,
             alarms: BTreeMap::new(),
-            conditional: Arc::default(),
-            condition: String::new(),
             possible: BTreeMap::new(),
             settled: BTreeMap::new(),
             campaign: CampaignResults::default(),
@@ -177,12 +170,6 @@ impl Ledger {
                 self.violations -= usize::from(old.is_some_and(|old| old.is_violation()));
             }
         }
-    }
-
-    /// Records which checks hold under which hypotheses.
-    pub(crate) fn suppose(&mut self, conditional: &Arc<Conditional>) {
-        self.condition = hypotheses::condition(self.loaded.checked(), &conditional.hypotheses);
-        self.conditional = Arc::clone(conditional);
     }
 
     /// Replaces the reason "cancelled" in all outcomes by `limit`, the resource limit that caused
@@ -383,16 +370,6 @@ impl Ledger {
                     Status::Violated(violation.into())
                 }
                 Verdict::False(_) => Status::Violated(Box::default()),
-                Verdict::Unknown(_) if self.conditional.checks.contains(&check.id) => {
-                    let doubt = Doubt {
-                        reason: self.condition.clone(),
-                        ..Doubt::new(causes::of_conditional_check())
-                    };
-                    Status::Conditional {
-                        doubt,
-                        is_dead: self.conditional.dead.contains(&check.id),
-                    }
-                }
                 Verdict::Unknown(why @ Reason::Bounded(_)) => {
                     Status::Bounded(self.doubt(sources, check, why))
                 }
@@ -427,13 +404,9 @@ impl Ledger {
         let sources = SourceMap::new(checked);
         let results = self.checks.iter().map(|check| self.result(&sources, check, explain));
         let mut results = Vec::from_iter(results);
-        let mut spans = Vec::from_iter(self.checks.iter().map(|check| check.span));
-        if results.iter().any(CheckResult::is_conditional) {
-            self.insert_hypotheses(&sources, &mut spans, &mut results);
-        }
         let is_identified = self.identifies_findings || !self.assumptions.is_empty();
         if is_identified {
-            summary.stated_assumptions = self.identify(&sources, &spans, &mut results);
+            summary.stated_assumptions = self.identify(&sources, &mut results);
         }
         self.reviews.apply(&mut results, &mut summary);
         if is_identified {
@@ -455,49 +428,19 @@ impl Ledger {
         summary
     }
 
-    /// Inserts an open check for each hypothesis into `results`, and its span into `spans`. Both stay
-    /// in source order.
-    fn insert_hypotheses(
-        &self,
-        sources: &SourceMap<'_>,
-        spans: &mut Vec<cfa::Span>,
-        results: &mut Vec<CheckResult>,
-    ) {
-        let (checked, first) = (self.loaded.checked(), CheckId(self.checks.len() as u32));
-        let checks = hypotheses::checks(sources, checked, &self.conditional.hypotheses, first);
-        let result = |(check, doubt): (Check, Doubt)| {
-            let mut result = CheckResult {
-                id: check.id,
-                kind: check.kind,
-                source: sources.excerpt(check.span),
-                subject: None,
-                function: sources.function_at(check.span).map(|func| checked.function_key(func)),
-                status: Status::Unknown(doubt),
-                findings: Vec::new(),
-                accepted_because: None,
-            };
-            result.findings.extend(anonymous_finding(&result, None));
-            (check.span, result)
-        };
-        let others = std::iter::zip(std::mem::take(spans), std::mem::take(results));
-        let all = others.merge_by(checks.into_iter().map(result), |one, other| one.0 <= other.0);
-        (*spans, *results) = all.unzip();
-    }
-
-    /// Adds to the `results` of all checks, which have these `spans`, what identifies their findings in
-    /// other runs. Returns the stated assumptions, identified in the same way.
+    /// Adds to the `results` of all checks what identifies their findings in other runs. Returns the
+    /// stated assumptions, identified in the same way.
     fn identify(
         &self,
         sources: &SourceMap<'_>,
-        spans: &[cfa::Span],
         results: &mut [CheckResult],
     ) -> Vec<StatedAssumption> {
-        let places = spans.iter().copied().zip(results.iter().map(|result| &result.source));
+        let places = self.checks.iter().zip(&*self.sites).map(|(it, site)| (it.span, &site.source));
         let mut identities = Identities::new(sources, places);
-        for (&span, result) in spans.iter().zip(results) {
+        for (check, result) in self.checks.iter().zip(results) {
             let values = self.alarms.get(&result.id).map(|alarm| alarm.values);
             result.findings =
-                identities.findings(span, result, &self.open_calls(result.id), values);
+                identities.findings(check.span, result, &self.open_calls(result.id), values);
         }
         self.assumptions.iter().map(|assumption| assumption.identified(&identities)).collect()
     }

@@ -21,7 +21,6 @@
 //! | `monitor`, `progress`, `queries` | the observer: status line, graphs, SMT logs |
 //! | `live`, `patience` | prints violations as they are found; ends a run that has stopped improving |
 //! | `ledger` | the outcomes of the checks so far |
-//! | `hypotheses` | the hypotheses of abstract interpretation as open checks |
 //! | `stated_assumptions` | the assumptions outside the harness |
 //! | `causes`, `timeline` | why checks are open and what to do next; where the time went |
 //! | `results`, `output`, `dump`, `explain` | printed results and output files |
@@ -44,7 +43,6 @@ mod efforts;
 mod entry;
 mod explain;
 mod help;
-mod hypotheses;
 mod input;
 mod ledger;
 mod library;

@@ -115,10 +115,6 @@ impl Observer for Monitor {
         });
     }
 
-    fn supposed(&self, conditional: &Arc<verifier::Conditional>) {
-        self.record(|ledger| ledger.suppose(conditional));
-    }
-
     fn possibly_violated(&self, check: &Check, possible: &Arc<PossibleViolation>) {
         self.record(|ledger| {
             ledger.path_steps += possible.run.steps.len();

@@ -106,7 +106,6 @@ fn open_checks(ledger: &Ledger, summary: &Summary) -> Vec<(Line, Check)> {
     for result in &summary.checks {
         if result.doubt().is_some()
             && result.accepted_because.is_none()
-            && !result.is_conditional()
             && let Ok(index) = ledger.checks.binary_search_by_key(&result.id, |check| check.id)
         {
             let at = &result.source.location;

@@ -31,18 +31,15 @@ pub enum CheckKind {
     Fault(Fault),
     /// Reaching the described construct, which cannot be checked for run-time errors.
     Unsupported(cfa::Construct),
-    /// An execution in which a [hypothesis](crate::domain::Hypothesis) is false. Only reports have
-    /// such checks.
-    Hypothesis,
 }
 
 impl CheckKind {
-    /// The category; `None` for an unsupported construct or a hypothesis.
+    /// The category; `None` for an unsupported construct.
     pub fn category(&self) -> Option<Category> {
         match self {
             CheckKind::Call(_) | CheckKind::Label(_) => Some(Category::Assertions),
             CheckKind::Fault(fault) => Some(fault.category()),
-            CheckKind::Unsupported(_) | CheckKind::Hypothesis => None,
+            CheckKind::Unsupported(_) => None,
         }
     }
 

@@ -57,7 +57,7 @@
 //! | `join` | anti-unification |
 //! | `keys`, `units` | the calls that share a unit; the entry and exit states of functions |
 //! | `forks`, `saved` | the merge of copies of the fixpoint; its use for an edited program |
-//! | `unanalysed`, `hypotheses` | code that is not analysed; what is supposed where C gives no bound |
+//! | `unanalysed` | code that is not analysed |
 //! | `export` | states as text, and as conditions |
 //! | `membership` | for the self-check: the meaning of states |
 
@@ -68,7 +68,6 @@ mod export;
 mod fields;
 mod forks;
 mod frames;
-mod hypotheses;
 mod initialisation;
 mod join;
 mod keys;

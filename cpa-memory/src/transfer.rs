@@ -8,7 +8,7 @@ use cfa::{
 };
 use cfa_analysis::stack_slots::slot_of;
 use cfa_analysis::{Damage, Interference};
-use cpa_core::domain::{Alarms, Detail, Env, HypothesisKind};
+use cpa_core::domain::{Alarms, Detail, Env};
 use mem_numbers::form::Form;
 use mem_numbers::numbers::{Infeasible, Range};
 use mem_unknowns::{Heap, Kind, Release, Site};
@@ -198,9 +198,6 @@ impl Transfer<'_, '_> {
                 if may_stray && value.object.is_none() && !is_pointer {
                     value = state.any_number(ty);
                 }
-                if is_pointer && !state.object(object).flags.intersects(Flags::WILD) {
-                    state.suppose_pointer(heap, value);
-                }
                 let location = Location { object, offset, bytes: value.bytes() };
                 if !value.is_initialised
                     && !may_stray
@@ -353,18 +350,6 @@ impl Transfer<'_, '_> {
                 // It is no function, so the call is undefined.
                 return Err(Infeasible);
             }
-            let (object, _) = state.as_pointer(heap, pointer);
-            if !may_be_code && !may_be_rom && state.suppose_known_callee(heap, object) {
-                return Err(Infeasible);
-            }
-        }
-        // The edges that follow such a call write to its arguments. One that is known to keep an
-        // argument, or to get a function, would contradict the hypothesis.
-        let is_plain_call = construct.is_call()
-            && !construct.may_interfere()
-            && *construct != Construct::InvalidCallee;
-        if is_plain_call && heap.suppose(HypothesisKind::KeepsToArguments, None) {
-            return Ok(());
         }
         if Interference::is_start(construct) {
             heap.note_unanalysed_start();

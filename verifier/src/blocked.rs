@@ -157,31 +157,6 @@ impl<'a> Run<'a> {
         hiding
     }
 
-    /// Of the checks `holding`, whose targets `reachable` excludes, those that one of the `open` checks
-    /// cuts off, or may hide in another operand.
-    pub(crate) fn blocked_under(
-        &self,
-        reachable: &Reachable,
-        holding: &[&'a Check],
-        open: &[&'a Check],
-    ) -> BTreeSet<CheckId> {
-        let checked = self.decisions.checked;
-        let paths = Paths::new(checked, |point| reachable.reaches(point));
-        let continuations = continuations(checked, reachable, open);
-        let cut_off = paths.following_within(continuations, |point| !reachable.reaches(point));
-        let blockers = self.blockers(open);
-        let blockers = blockers.iter().filter(|blocker| blocker.cause != Cause::Undecided);
-        let after_blocker = paths.following(blockers.map(|blocker| (blocker.point, blocker)));
-        let is_cut_off = |check: &&&Check| {
-            let is_behind = |&test| cut_off.of(test).is_some() || after_blocker.of(test).is_some();
-            !check.tests.iter().any(|&test| reachable.reaches(test))
-                && check.tests.iter().any(is_behind)
-        };
-        let hidden = hiding_checks(checked, holding, open, |it| reachable.covers_both_orders(it))
-            .into_keys();
-        holding.iter().filter(is_cut_off).map(|check| check.id).chain(hidden).collect()
-    }
-
     /// Makes the final decision on which proved checks are reported as blocked. If there is time,
     /// searches for executions that reach the checks which a violation may cut off, and restores
     /// the proofs of those that are reached.

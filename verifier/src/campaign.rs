@@ -11,7 +11,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
 
-use algo_campaign::{Campaign, Conjecture, Finding, Plan, Report};
+use algo_campaign::{Campaign, Finding, Plan, Report};
 use cfa::{Fault, Span};
 use cfa_vm::{Failure, FailureKind};
 use cpa_core::{Assurance, Check, CheckId, CheckKind, Counterexample, Cx, Outcome, Verdict};
@@ -46,8 +46,6 @@ const DELAY_WITHOUT_INPUT: Steps = Steps::giga(2);
 /// The percentage by which the number of checks that the campaign aims at must shrink before the
 /// program is recompiled with fewer guards.
 const REFOCUS_PERCENTAGE: usize = 10;
-/// The most steps for one test of the hypotheses on the test cases that are new to them.
-const REFUTATION_STEPS: Steps = Steps::mega(150);
 
 /// How a run searches for test cases.
 pub struct Testing {
@@ -80,7 +78,7 @@ pub struct CampaignResults {
 pub(crate) struct Tests {
     /// The campaign; `None` until its first turn, and if the program cannot be started.
     campaign: Option<Campaign>,
-    /// The limits of the whole run; `None` if the program cannot be started.
+    /// The limits of the whole run, kept here until the campaign starts.
     limits: Option<Cx>,
     /// The number of checks that the campaign has aimed at since the program was last compiled.
     aimed_at: Option<usize>,
@@ -183,11 +181,10 @@ impl<'a> Run<'a> {
         let observer = &self.verifier.observer;
         observer.begins(Activity::Search);
         let (start, mut watch) = (thread_time(), Stopwatch::start());
-        if let (None, Some(limits)) = (&self.campaign.campaign, &self.campaign.limits) {
-            match Campaign::new(limits, &testing.plan) {
+        if let Some(limits) = self.campaign.limits.take() {
+            match Campaign::new(&limits, &testing.plan) {
                 Ok(campaign) => self.campaign.campaign = Some(campaign),
                 Err(ending) => {
-                    self.campaign.limits = None;
                     let report = Report { obstacle: Some((ending, 0)), ..Report::default() };
                     self.campaign.results.report = Some(report.into());
                     observer.tested(&self.campaign.results);
@@ -217,23 +214,6 @@ impl<'a> Run<'a> {
             self.campaign.results.takes_input && !campaign.has_stalled();
         self.campaign.campaign = Some(campaign);
         self.update_outlook();
-        self.test_hypotheses();
-    }
-
-    /// A budget of at most `steps` within the limits of the campaign; `None` if there is no campaign.
-    pub(crate) fn budget_of_tests(&self, steps: Steps) -> Option<Cx> {
-        Some(self.campaign.limits.as_ref()?.share(steps))
-    }
-
-    /// Tests `conjectures` on the test cases that the hypotheses of the run have not met yet. Returns
-    /// the operations whose conjectures are false.
-    pub(crate) fn refute(&mut self, conjectures: Vec<Conjecture>) -> Vec<Span> {
-        let Tests { campaign: Some(campaign), limits: Some(limits), .. } = &mut self.campaign
-        else {
-            return Vec::new();
-        };
-        let first = std::mem::replace(&mut self.hypotheses.tested, campaign.kept());
-        campaign.refute(&limits.share(REFUTATION_STEPS), conjectures, first)
     }
 
     /// Tells the campaign which checks are left, if they have become noticeably fewer.
@@ -296,12 +276,6 @@ impl<'a> Run<'a> {
         if is_proved(check) && is_exact(check, &finding.failure) && self.is_within_proofs(&finding)
         {
             self.campaign.results.contradicted.insert(check.id);
-        }
-        if self.hypotheses.conditional.checks.contains(&check.id)
-            && is_exact(check, &finding.failure)
-            && self.is_within_proofs(&finding)
-        {
-            self.drop_conditional_results();
         }
         self.campaign.results.findings.insert(check.id, finding);
         self.verifier.observer.tested(&self.campaign.results);

@@ -92,11 +92,6 @@ impl<'a> Decisions<'a> {
         self.settled.contains(&check.id)
     }
 
-    /// The unproved checks on which the proofs of later code depend, such as unwinding bounds.
-    pub(crate) fn obstacles(&self) -> &[Check] {
-        &self.obstacles
-    }
-
     /// The checks that are not settled.
     pub(crate) fn open(&self) -> impl Iterator<Item = &'a Check> {
         self.checks.iter().filter(|check| !self.is_settled(check))

@@ -39,7 +39,6 @@
 //! | `campaign`, `attribution` | the turns of the search for test cases; the check that a failure of a test case belongs to |
 //! | `induction` | the turn that proves a sequence of calls by induction |
 //! | `threads` | the turns of the analyses of a program that starts threads |
-//! | `hypotheses` | the checks that hold under hypotheses; the tests of these |
 //! | `inspection` | its self-check, and its states at a line |
 //! | `invariants` | the loop invariants that a proof exports |
 //! | `trials` | quick analyses for candidate invariants |
@@ -59,7 +58,6 @@ pub mod domains;
 pub mod engines;
 mod error;
 pub mod features;
-mod hypotheses;
 mod incremental;
 mod induction;
 mod inspection;
@@ -89,7 +87,6 @@ pub use cfa_interp::{Need, PossibleViolation};
 pub use config::Config;
 pub use cpa_memory::debug_info;
 pub use error::Error;
-pub use hypotheses::Conditional;
 pub use incremental::{IncrementalRun, Record};
 pub use induction::InductionFailures;
 pub use observer::{Activity, Observer, QueryLog, Work};

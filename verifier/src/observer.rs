@@ -9,7 +9,7 @@ use cfa::Program;
 use cpa_core::{Check, CheckId, Engine, Facts, Outcome, Progress};
 use steps::Steps;
 
-use crate::{Alarm, CampaignResults, Conditional, Outlook, PossibleViolation};
+use crate::{Alarm, CampaignResults, Outlook, PossibleViolation};
 
 /// Creates the sink for the SMT-LIB script of a solver, given the role of that solver.
 pub type QueryLog = std::rc::Rc<dyn Fn(&str) -> Box<dyn FnMut(&str)>>;
@@ -59,9 +59,6 @@ pub trait Observer: Send + Sync {
         _facts: &Facts,
     ) {
     }
-
-    /// The checks that hold under hypotheses have changed. Called on the caller's thread.
-    fn supposed(&self, _conditional: &Arc<Conditional>) {}
 
     /// A check has its first possible violation. Called on the caller's thread.
     fn possibly_violated(&self, _check: &Check, _possible: &Arc<PossibleViolation>) {}

@@ -10,7 +10,7 @@ use cfa::NodeId;
 use cfa_interp::PossibleViolation;
 use cpa_core::{CheckId, Convergence, Facts, Invariants, Outcome, Statistics};
 
-use crate::{CampaignResults, Conditional};
+use crate::CampaignResults;
 
 /// In which sense no execution gets to a proved check.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -36,8 +36,6 @@ pub struct Verification {
     /// What abstract interpretation knows about the checks that it did not prove. A search may have
     /// decided such a check since.
     pub alarms: BTreeMap<CheckId, Alarm>,
-    /// The checks that hold under hypotheses. Their outcomes do not depend on that.
-    pub conditional: Arc<Conditional>,
     /// For each check that has one, an execution that fails the check for suitable unmodelled
     /// values. A search may have found a counterexample for such a check since.
     pub possible: BTreeMap<CheckId, Arc<PossibleViolation>>,

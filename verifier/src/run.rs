@@ -195,7 +195,6 @@ impl Run<'_> {
         if *outcome.verdict() == Verdict::True {
             self.test_interpreted_proofs()?;
         }
-        let conditional = Arc::clone(&self.hypotheses.conditional);
         let Run { decisions, mut searches, dead, facts, passes, possible, outlook, .. } = self;
         let is_proved = *outcome.verdict() == Verdict::True && decisions.blocked.is_empty();
         let reachable = passes.latest.filter(|_| is_proved).map(|result| result.reachable.clone());
@@ -207,7 +206,6 @@ impl Run<'_> {
             dead,
             reachable,
             alarms: passes.alarms,
-            conditional,
             possible,
             campaign,
             outlook,

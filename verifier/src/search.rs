@@ -23,7 +23,6 @@ use crate::campaign::Tests;
 use crate::config::Technique;
 use crate::decisions::{Decisions, under_assumptions};
 use crate::features::Feature;
-use crate::hypotheses::Hypotheses;
 use crate::incremental::Expectations;
 use crate::opening::Passes;
 use crate::portfolio::{Ending, Fallback, Portfolio, Problem, Runner};
@@ -86,7 +85,6 @@ pub(crate) struct Run<'a> {
     /// The results that the resident stage is to publish in `facts`.
     pub(crate) wanted: Wanted,
     pub(crate) passes: Passes<'a>,
-    pub(crate) hypotheses: Hypotheses,
     /// The resident stage, while no portfolio has it.
     pub(crate) resident: Option<Runner>,
     pub(crate) fallback: Fallback,
@@ -130,13 +128,7 @@ impl<'a> Run<'a> {
             ),
             searches: Vec::new(),
             facts: known.with_targets([]),
-            wanted: Wanted {
-                all_passes: true,
-                invariants: verifier.invariants,
-                hypotheses: true,
-                lines: None,
-            },
-            hypotheses: Hypotheses::default(),
+            wanted: Wanted { all_passes: true, invariants: verifier.invariants, lines: None },
             passes: Passes::default(),
             resident: None,
             fallback: Fallback::default(),

@@ -28,7 +28,6 @@ use crate::comparisons::{Recorder, Replacement};
 use crate::corpus::{Corpus, Novelty, Probe, Seed, SeedId, cost};
 use crate::dictionary::Dictionary;
 use crate::guidance::Guidance;
-use crate::hypotheses::{Conjecture, Refuter};
 use crate::minimisation::{Verdict, minimise};
 use crate::mutation::Mutator;
 use crate::probes::{Prober, with_variable};
@@ -275,25 +274,6 @@ impl Campaign {
                 return;
             }
         }
-    }
-
-    /// The number of test cases that the campaign has kept so far, the samples included.
-    pub fn kept(&self) -> usize {
-        self.corpus.len()
-    }
-
-    /// Tests `conjectures` on the kept test cases from the position `first` on, until `cx` ends.
-    /// Returns the operations whose conjectures are false.
-    pub fn refute(&mut self, cx: &Cx, conjectures: Vec<Conjecture>, first: usize) -> Vec<Span> {
-        let refuter = Rc::new(RefCell::new(Refuter::new(conjectures)));
-        let mut seeds = Vec::from_iter((first..self.corpus.len()).map(|at| self.corpus.at(at)));
-        // Later seeds tend to get further into the program.
-        seeds.reverse();
-        seeds.sort_by_key(|seed| !seed.is_sample);
-        for seed in seeds.into_iter().take_while(|_| cx.check().is_ok()) {
-            run_traced(&mut self.complete, &seed.case, refuter.clone());
-        }
-        std::mem::take(&mut refuter.borrow_mut().refuted)
     }
 
     /// Whether two thirds of the campaign's steps have passed since a run last covered a new block

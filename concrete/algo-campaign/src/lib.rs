@@ -29,7 +29,6 @@
 //! | `comparisons`, `probes` | changes that the comparisons and the requests of a run suggest |
 //! | `checksums` | repairs the checksums that a mutation has broken |
 //! | `mutation`, `havoc`, `dictionary` | random changes of test cases and of bytes; tokens and sizes for them |
-//! | `hypotheses` | tests what a conditional proof has supposed about pointers and calls |
 //! | `minimisation` | makes the test case of a failure small |
 //! | `report` | what the user is told |
 
@@ -40,7 +39,6 @@ mod corpus;
 mod dictionary;
 mod guidance;
 mod havoc;
-mod hypotheses;
 mod minimisation;
 mod mutation;
 mod probes;
@@ -54,7 +52,6 @@ use concrete_libc::Options;
 use test_case::{Bytes, Entry, TestCase};
 
 pub use campaign::Campaign;
-pub use hypotheses::Conjecture;
 pub use report::{Finding, Report, SampleRun, Severity};
 
 /// What a campaign starts from.

@@ -289,11 +289,6 @@ impl Memory {
         }
     }
 
-    /// Whether `pointer` is derived from an object or a function. The object may be dead.
-    pub fn has_object(&self, pointer: Address) -> bool {
-        self.window_of_object(pointer).is_some()
-    }
-
     /// The address, the size in bytes and the kind of the live object that a pointer is derived from.
     pub fn extent(&self, pointer: Address) -> Option<(Address, u64, Kind)> {
         let object = &self.objects[self.window_of_object(pointer)?];

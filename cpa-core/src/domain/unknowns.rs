@@ -4,11 +4,11 @@
 //! Transfers read and extend them. A unit is *stale* if something has grown that its latest analysis
 //! has read. Once no unit is stale, those analyses cover all executions.
 
-use cfa::{EdgeId, Span};
+use cfa::Span;
 use cfa_analysis::outline::Correspondence;
 use serde::{Deserialize, Serialize};
 
-use super::{AdoptedAnalyses, Calls, Hypothesis, Schedule, Unit};
+use super::{AdoptedAnalyses, Calls, Schedule, Unit};
 
 /// The flow-insensitive unknowns of a domain, as the solver sees them.
 pub trait Unknowns {
@@ -23,19 +23,6 @@ pub trait Unknowns {
 
     /// Ends a round, in which each stale unit was analysed. That may make further units stale.
     fn end_round(&mut self) {}
-
-    /// Lets the following analyses rely on a [`Hypothesis`] at any edge other than the `refuted`.
-    /// The units that have relied on a refuted hypothesis become stale.
-    fn allow_hypotheses(&mut self, _refuted: &[EdgeId]) {}
-
-    /// The hypotheses that analyses have relied on, in the order of their edges.
-    fn hypotheses(&self) -> Vec<Hypothesis> {
-        Vec::new()
-    }
-
-    /// Forbids hypotheses again. The units that have relied on one become stale, so that the next
-    /// fixpoint holds without any.
-    fn retract_hypotheses(&mut self) {}
 
     /// How often the domain has begun to track a new kind of fact. States from before that lack it.
     fn refinements(&self) -> usize {

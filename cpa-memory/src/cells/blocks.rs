@@ -107,17 +107,6 @@ impl Length {
     }
 }
 
-/// Whether a hypothesis says that a block of some `length` at `start` misses `field`. That is stated if
-/// the block may run from a member of a structure into a part of a later member that is a pointer.
-fn is_spared(heap: &mut Heap, start: Target, length: Length, field: FieldId) -> bool {
-    let place = heap.field(field).place;
-    let may_overrun = place.is_scalar()
-        && (1..place.first.into()).contains(&start.offsets.range.low)
-        && length.bounds.as_constant().is_none()
-        && length.coverage(start.offsets, place) == Coverage::Fragments;
-    may_overrun && heap.suppose_spared(heap.users_edge, field)
-}
-
 impl State {
     /// Whether `part` certainly lies within `whole`.
     pub(crate) fn contains(&self, whole: &Block, part: &Block) -> bool {
@@ -245,7 +234,6 @@ impl State {
         }
         let (is_zero, object) = (byte.flags == Flags::ZERO, *self.object(block.object));
         let (starts, extents) = self.extents(heap, &block, length);
-        self.note_change(heap, block.object);
         self.clear(heap, &block, &extents, if is_zero { Flags::empty() } else { Flags::CLOBBERED });
         if byte.flags.contains(Flags::UNINITIALISED) {
             self.note_uninitialised(heap, block);
@@ -277,7 +265,7 @@ impl State {
             let covered = Vec::from_iter(fields.iter().copied().filter(is_covered));
             for field in fields {
                 let place = heap.field(field).place;
-                if !place.overlaps(extent) || is_spared(heap, start, length, field) {
+                if !place.overlaps(extent) {
                     continue;
                 }
                 let coverage = length.coverage(start.offsets, place);
@@ -362,12 +350,11 @@ impl State {
             terminator = self.copied_terminator(heap, &from).filter(|_| is_indivisible);
         }
         let (starts, extents) = self.extents(heap, &to, length);
-        self.note_change(heap, to.object);
         let mut writes = Vec::new();
         for (start, extent) in starts.iter().zip(&extents) {
             for field in heap.fields_with_extents(start.class) {
                 let place = heap.field(field).place;
-                if !place.overlaps(*extent) || is_spared(heap, *start, length, field) {
+                if !place.overlaps(*extent) {
                     continue;
                 }
                 let (coverage, mut values) =

@@ -555,9 +555,6 @@ impl State {
         values.flags |= pending.map_or(Flags::empty(), |pending| pending.flags);
         for &place in places.iter().filter(|_| pending.is_none_or(|pending| pending.has_spilled)) {
             let (mut own, field) = self.values_at(heap, place);
-            if let Some(field) = field.filter(|_| is_pointer) {
-                heap.fields[field.index()].is_read_as_pointer = true;
-            }
             if let Some(field) = field.filter(|_| heap.class(place.class).is_vector)
                 && self.precedes_last_word(heap, object, (&offset, &extent))
             {
@@ -689,7 +686,6 @@ impl State {
         let (offset, bytes) = (self.numbers.folded(&offset), value.bytes());
         let location = Location { object, offset, bytes };
         self.announce_use(heap, location);
-        self.note_change(heap, object);
         self.unpack(heap, location)?;
         let places = self.places(heap, object, &offset, bytes);
         let extent = Form::constant(bytes.into());

@@ -108,12 +108,7 @@ impl State {
             heap.has_given_up |= heap.tables.startup.contains(heap.edge.index());
             return;
         }
-        let mut fields = heap.fields_over(place);
-        let is_number = cell.value.object.is_none() && values.flags != Flags::ZERO;
-        if let Some(store) = how.store.filter(|_| is_number && !place.is_scalar()) {
-            heap.spare_pointers(store, place, &mut fields);
-        }
-        for field in fields {
+        for field in heap.fields_over(place) {
             let own = heap.field(field).place;
             if own.is_aligned_with(place) {
                 self.update(

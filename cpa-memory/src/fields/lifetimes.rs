@@ -222,7 +222,8 @@ impl State {
         }
         self.abandon_parts(heap, index);
         self.announce_access(heap, index);
-        let (object, wild) = (*self.object(index), self.wild_reach(heap, index));
+        let object = *self.object(index);
+        let wild = object.flags & Flags::WILD;
         let mut classes = self.classes_of(heap, index);
         let is_certain = !object.flags.intersects(Flags::WILD | Flags::DANGLING)
             && classes.iter().all(|&class| heap.is_released_by(release, class));
@@ -343,7 +344,7 @@ impl State {
         object: ObjectIndex,
         source: Flags,
     ) {
-        let wild = self.wild_reach(heap, object);
+        let wild = self.object(object).flags & Flags::WILD;
         if wild.is_empty() {
             return;
         }

@@ -2,7 +2,6 @@
 //! Comparisons of numbers and of pointers, and the states in which they hold.
 
 use cfa::{CmpOp, ExprId, ExprKind, MARGIN, ObjectOp};
-use cpa_core::domain::HypothesisKind;
 use mem_numbers::form::Form;
 use mem_numbers::generalisation::Purpose;
 use mem_numbers::numbers::{Infeasible, Range};
@@ -328,13 +327,12 @@ impl State {
         let (class, pointer) = (Class::declared(function), self.evaluate(heap, pointer)?);
         let (object, _) = self.as_pointer(heap, pointer);
         let Object { flags, targets, .. } = *self.object(object);
-        heap.note_targets(HypothesisKind::CallsKnownFunction, targets);
-        if !heap.sets.has_class(targets, class) && !heap.sets.is_anonymous(targets) {
-            let may_be_address = flags.contains(Flags::FOREIGN)
-                || flags.contains(Flags::NUMBER) && heap.is_exposed(class);
-            if !may_be_address || self.suppose_known_callee(heap, object) {
-                return Err(Infeasible);
-            }
+        let may_be_callee = heap.sets.has_class(targets, class)
+            || heap.sets.is_anonymous(targets)
+            || flags.contains(Flags::FOREIGN)
+            || flags.contains(Flags::NUMBER) && heap.is_exposed(class);
+        if !may_be_callee {
+            return Err(Infeasible);
         }
         let may_hold = |_: &Self, heap: &Heap, _: &Cell, values: &Values| {
             values.flags.contains(Flags::VALUE)

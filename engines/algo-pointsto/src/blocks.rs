@@ -44,7 +44,6 @@ impl Solver<'_> {
     ) -> Result<(), Infeasible> {
         let length = self.bits(&mut path.state, length, self.memory.word)?;
         let (word, most) = (size_of(self.memory.word), path.state[length].numbers.high);
-        let [to, from] = self.confine_block(path, [to, from]);
         let source = path.state[from].as_pointer(self.memory.word);
         let unit = self.unit_of(&path.state[length], unit);
         let period = self
@@ -55,12 +54,6 @@ impl Solver<'_> {
         for first in (0..period).step_by(unit as usize) {
             let place = elements(first, period, unit, most);
             writes.extend(place.map(|place| (place, self.fetch(path, &source, place))));
-        }
-        // The bytes of a pointer are a number that may be its address. The targets are not needed
-        // for soundness, but a hypothesis should list them.
-        if let Some(place) = elements(0, word, word, most).filter(|_| unit < word) {
-            let value = self.fetch(path, &source, place);
-            writes.extend((!value.targets.is_empty()).then_some((place, value)));
         }
         for (place, value) in writes {
             self.write(path, to, place, value);
@@ -126,7 +119,6 @@ impl Solver<'_> {
         value: impl Fn(IntTy) -> Value,
     ) -> Result<(), Infeasible> {
         let length = self.bits(&mut path.state, length, self.memory.word)?;
-        let [to] = self.confine_block(path, [to]);
         if let Some(place) = elements(0, unit, unit, path.state[length].numbers.high) {
             self.write(path, to, place, value(place.ty));
         }

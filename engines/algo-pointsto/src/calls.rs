@@ -132,11 +132,6 @@ impl<'m> Solver<'m> {
             && !path.state[to].as_pointer(self.memory.word).flags.contains(Flags::SHARED);
         match cfa::plain_name(&function.name) {
             "memcpy" | "memmove" if is_plain => Some(self.copy(path, [to, source], length, 1)),
-            "memcpy" | "memmove" => {
-                // The body copies bytes, which would hide from a hypothesis which pointers they are.
-                _ = self.copy(&mut path.clone(), [to, source], length, 1);
-                None
-            }
             "memset" if is_plain || is_unobserved => {
                 Some(self.fill_with_byte(path, to, path.state[source], length))
             }

@@ -3,7 +3,7 @@
 
 use cfa::objects::Check;
 use cfa::{BinOp, ExprId, ExprKind, Fault, Operands};
-use cpa_core::domain::{Cause, HypothesisKind};
+use cpa_core::domain::Cause;
 use numeric::Interval;
 
 use crate::accesses::Address;
@@ -31,20 +31,20 @@ impl Solver<'_> {
     }
 
     /// The value of `slot` as a pointer, with the best bounds that are known.
-    fn pointer(&self, path: &Path, slot: Slot) -> Value {
+    pub(crate) fn pointer(&self, path: &Path, slot: Slot) -> Value {
         let mut pointer = path.state[slot].as_pointer(self.memory.word);
         pointer.tighten(&self.memory.sets);
         pointer
     }
 
-    /// Checks an access of some `bytes` at `address`. Returns whether it has raised an alarm.
+    /// Checks an access of some `bytes` at `address`.
     pub(crate) fn check_access(
         &mut self,
         path: &mut Path,
         address: Address,
         bytes: Interval,
         is_write: bool,
-    ) -> Result<bool, Infeasible> {
+    ) -> Result<(), Infeasible> {
         let Address { base, offset: start } = address;
         let pointer = self.pointer(path, base);
         let traits = self.memory.sets.digest(pointer.targets).traits;
@@ -68,7 +68,7 @@ impl Solver<'_> {
         for &(_, faults, cause) in alarms.iter().filter(|alarm| alarm.0) {
             self.raise_about(path, &pointer, faults, cause);
         }
-        let mut valid = self.confine(path, base, HypothesisKind::AccessesKnownObjects);
+        let mut valid = pointer;
         valid.assume_object();
         valid.flags -= Flags::DANGLING;
         if is_write || !valid.is_wild() {
@@ -77,18 +77,11 @@ impl Solver<'_> {
         if is_outside || is_constant {
             valid = self.fitting(valid, start, at_least(i128::from(start) + bytes.low), is_write);
         }
-        self.refine(&mut path.state, base, valid)?;
-        Ok(alarms.iter().any(|alarm| alarm.0))
+        self.refine(&mut path.state, base, valid)
     }
 
     /// The part of `pointer` through which the bytes from `start` to `end` can be accessed.
-    pub(crate) fn fitting(
-        &mut self,
-        mut pointer: Value,
-        start: Bytes,
-        end: Bytes,
-        is_write: bool,
-    ) -> Value {
+    fn fitting(&mut self, mut pointer: Value, start: Bytes, end: Bytes, is_write: bool) -> Value {
         pointer.targets =
             self.memory.sets.apply(pointer.targets, Operation::Access { start, end, is_write });
         pointer.before = pointer.before.max(-start);
@@ -119,7 +112,7 @@ impl Solver<'_> {
         {
             self.raise_about(path, &pointer, &[Fault::InvalidFree], Cause::SeveralObjects);
         }
-        let mut valid = self.confine(path, slot, HypothesisKind::AccessesKnownObjects);
+        let mut valid = pointer;
         valid.flags -= Flags::STRAY | Flags::DANGLING;
         valid.targets = self.memory.sets.apply(valid.targets, Operation::Freeable);
         self.refine(&mut path.state, slot, valid)?;

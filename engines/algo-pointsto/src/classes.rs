@@ -113,6 +113,4 @@ pub(crate) enum Source {
     /// A global variable, whose address is never taken.
     Variable(VarId),
     Literals,
-    /// The objects that are none of the program's, such as the strings of the environment.
-    Outside,
 }

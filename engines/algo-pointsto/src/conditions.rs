@@ -2,7 +2,6 @@
 //! Conditions: their truth, and the restriction of a state to one outcome.
 
 use cfa::{BinOp, CmpOp, EdgeId, ExprId, ExprKind, IntTy};
-use cpa_core::domain::HypothesisKind;
 use numeric::Interval;
 use smallvec::SmallVec;
 
@@ -37,7 +36,7 @@ impl Solver<'_> {
     /// Whether a call through `pointer` may reach `function`. As in an access, an indeterminate
     /// pointer has no object, and a number can only have an exposed one.
     fn may_call(&mut self, path: &mut Path, pointer: Slot, function: cfa::ObjectId) -> bool {
-        let pointer = self.confine(path, pointer, HypothesisKind::CallsKnownFunction);
+        let pointer = self.pointer(path, pointer);
         let function = self.memory.address(function).targets;
         self.memory.escape_reach(pointer.flags);
         self.memory.sets.intersect(pointer.targets, function)

@@ -27,7 +27,7 @@
 //! let tables = Arc::new(mem_tables::Tables::new(loaded.checked()));
 //! let floor = algo_pointsto::PointsTo::new(loaded.checked(), tables).expect("memory is checked");
 //! let functions = Functions::new(Cfg::Module(Arc::clone(loaded.checked())));
-//! let survey = floor.survey(&cpa_core::Cx::unlimited(), &functions, None).expect("it ends");
+//! let survey = floor.survey(&cpa_core::Cx::unlimited(), &functions).expect("it ends");
 //! assert!(survey.alarms().is_empty());
 //! # Ok::<(), cfa_c::LoadError>(())
 //! ```
@@ -39,7 +39,7 @@
 //! | `memory` | the values of fields; the objects that wild pointers may reach |
 //! | `solver`, `units`, `calls`, `effects` | the fixpoint; calling contexts; what calls change |
 //! | `transfer`, `expressions`, `conditions`, `accesses`, `blocks`, `lifetimes`, `initialisation` | the meaning of operations |
-//! | `checks`, `hypotheses` | alarms; what is supposed where C gives no bound |
+//! | `checks` | alarms |
 //! | `syntax` | variables with a special role |
 
 mod accesses;
@@ -50,7 +50,6 @@ mod classes;
 mod conditions;
 mod effects;
 mod expressions;
-mod hypotheses;
 mod initialisation;
 mod lifetimes;
 mod memory;
@@ -63,16 +62,14 @@ mod transfer;
 mod units;
 mod values;
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use algo_absint::blocks::Functions;
 use algo_absint::{Floor, Survey};
-use cfa::{CheckedModule, Fault, Span};
+use cfa::{CheckedModule, Fault};
 use cpa_core::{Cx, Stop};
 use mem_tables::Tables;
 
-use crate::hypotheses::Hypotheses;
 use crate::solver::Solver;
 
 /// The faults at which the analysis takes an execution to end.
@@ -105,16 +102,9 @@ impl PointsTo {
 }
 
 impl Floor for PointsTo {
-    fn survey(
-        &self,
-        cx: &Cx,
-        functions: &Functions,
-        refuted: Option<&BTreeSet<Span>>,
-    ) -> Result<Survey, Stop> {
-        let hypotheses = refuted.cloned().map(Hypotheses::allowed_except).unwrap_or_default();
-        let mut solver = Solver::new(cx, functions, &self.tables, hypotheses);
+    fn survey(&self, cx: &Cx, functions: &Functions) -> Result<Survey, Stop> {
+        let mut solver = Solver::new(cx, functions, &self.tables);
         solver.solve()?;
-        solver.survey.hypotheses = solver.stated_hypotheses();
         Ok(solver.survey)
     }
 

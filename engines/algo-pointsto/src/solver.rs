@@ -15,7 +15,6 @@ use smallvec::SmallVec;
 use steps::Cost;
 
 use crate::effects::{Effect, Effects, Exit, Question};
-use crate::hypotheses::Hypotheses;
 use crate::memory::Memory;
 use crate::state::State;
 use crate::syntax::Syntax;
@@ -116,7 +115,6 @@ pub(crate) struct Solver<'m> {
     pub(crate) memory: Memory<'m>,
     pub(crate) effects: Effects,
     pub(crate) units: Units<'m>,
-    pub(crate) hypotheses: Hypotheses,
     /// The reached blocks and the alarms so far. Both only grow.
     pub(crate) survey: Survey,
     /// Why the analysis cannot go on.
@@ -134,12 +132,7 @@ pub(crate) struct Solver<'m> {
 }
 
 impl<'m> Solver<'m> {
-    pub(crate) fn new(
-        cx: &'m Cx,
-        functions: &'m Functions,
-        tables: &'m Tables,
-        hypotheses: Hypotheses,
-    ) -> Self {
+    pub(crate) fn new(cx: &'m Cx, functions: &'m Functions, tables: &'m Tables) -> Self {
         let checked = &**functions.cfg.checked();
         let mut solver = Self {
             cx,
@@ -151,7 +144,6 @@ impl<'m> Solver<'m> {
             memory: Memory::new(&checked.module, tables),
             effects: Effects::default(),
             units: Units::new(functions, tables),
-            hypotheses,
             survey: Survey::default(),
             stop: None,
             callers: FxHashMap::default(),
@@ -189,10 +181,6 @@ impl<'m> Solver<'m> {
             if self.pending.is_empty() || self.visits - last_review > self.effects.questions() {
                 last_review = self.visits;
                 let readers = self.effects.review(&mut self.memory);
-                self.wake(readers);
-            }
-            if self.pending.is_empty() {
-                let readers = self.hypotheses.weaken_vacuous();
                 self.wake(readers);
             }
             if self.pending.is_empty() {

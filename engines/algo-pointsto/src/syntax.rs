@@ -12,8 +12,6 @@ pub(crate) struct Syntax {
     pub(crate) jump: Option<VarId>,
     /// The numbers in [`Globals`] of some global pointers that start as null.
     pub(crate) null_pointers: FxHashMap<VarId, usize>,
-    /// The variables that may get the result of an allocation, directly or by copies.
-    pub(crate) new_objects: FxHashSet<VarId>,
     /// The local variables of each function.
     pub(crate) locals: Vec<Vec<VarId>>,
 }
@@ -48,32 +46,6 @@ impl Syntax {
                 locals[func.index()].push(VarId::new(index));
             }
         }
-        Self {
-            jump,
-            null_pointers: pointers.zip(0..Globals::CAPACITY).collect(),
-            new_objects: new_objects(module, tables),
-            locals,
-        }
+        Self { jump, null_pointers: pointers.zip(0..Globals::CAPACITY).collect(), locals }
     }
-}
-
-fn new_objects(module: &Module, tables: &Tables) -> FxHashSet<VarId> {
-    let (mut results, mut copies) = (Vec::new(), FxHashMap::<VarId, Vec<VarId>>::default());
-    for edge in &module.graph.edges {
-        match edge.op {
-            Op::Alloc { var, .. } => results.push(var),
-            Op::Call { callee, result, .. } if tables.allocators.contains(&callee) => {
-                results.extend(result)
-            }
-            Op::Assign { var, value } => {
-                if let Some(source) = module.exprs.converted_var(value) {
-                    copies.entry(source).or_default().push(var);
-                }
-            }
-            _ => {}
-        }
-    }
-    cfa::reachable(results, |var| copies.get(&var).into_iter().flatten().copied())
-        .into_iter()
-        .collect()
 }

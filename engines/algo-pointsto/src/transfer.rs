@@ -6,7 +6,6 @@ use cfa::{Choice, Construct, ExprId, Filling, HavocOrigin, IntTy, ObjectOp, Op, 
 use cfa_analysis::Damage;
 use cfa_analysis::stack_slots::slot_of;
 use cpa_core::Stop;
-use cpa_core::domain::HypothesisKind;
 use numeric::Interval;
 
 use crate::accesses::Address;
@@ -74,9 +73,7 @@ impl Solver<'_> {
         is_write: bool,
     ) -> Result<Address, Infeasible> {
         let address = self.address(path, id)?;
-        if self.check_access(path, address, Interval::constant(size_of(ty).into()), is_write)? {
-            self.suppose_structure(path, id, address)?;
-        }
+        self.check_access(path, address, Interval::constant(size_of(ty).into()), is_write)?;
         Ok(address)
     }
 
@@ -115,16 +112,10 @@ impl Solver<'_> {
             self.stop = Some(Stop::GaveUp("code that is not analysed may run at any time".into()));
             return Err(Infeasible);
         }
-        if let Some(&pointer) = self.tables.callees.get(&path.edge) {
-            if !self.may_be_foreign_code(path, pointer)? {
-                return Err(Infeasible);
-            }
-        } else if construct.is_call()
-            && *construct != Construct::InvalidCallee
-            && self.suppose(path, HypothesisKind::KeepsToArguments)
+        if let Some(&pointer) = self.tables.callees.get(&path.edge)
+            && !self.may_be_foreign_code(path, pointer)?
         {
-            // The edges that follow such a call write to its arguments.
-            return Ok(());
+            return Err(Infeasible);
         }
         self.memory.suffer(Damage::of(construct));
         self.forget_loads(path, |_, _, _| true);
@@ -145,14 +136,12 @@ impl Solver<'_> {
     /// may reach other code. Otherwise the call is undefined.
     fn may_be_foreign_code(&mut self, path: &mut Path, id: ExprId) -> Result<bool, Infeasible> {
         let slot = self.evaluate(path, id)?;
-        let pointer = self.confine(path, slot, HypothesisKind::CallsKnownFunction);
+        let pointer = self.pointer(path, slot);
         let is_data = |class| self.memory.sets.class(class).size != Size::of(Interval::constant(0));
         let may_be_data =
             pointer.is_wild() || self.memory.sets.classes(pointer.targets).any(is_data);
         Ok(pointer.flags.intersects(Flags::FORGED | Flags::FOREIGN)
-            || may_be_data
-                && self.tables.may_execute_data
-                && !self.suppose(path, HypothesisKind::CallsKnownFunction))
+            || may_be_data && self.tables.may_execute_data)
     }
 
     fn object_operation(&mut self, path: &mut Path, op: &ObjectOp) -> Result<(), Infeasible> {
@@ -204,7 +193,7 @@ impl Solver<'_> {
             }
             ObjectOp::Close(pointer) => {
                 let slot = self.evaluate(path, pointer)?;
-                let pointer = self.confine(path, slot, HypothesisKind::AccessesKnownObjects);
+                let pointer = self.pointer(path, slot);
                 self.release(path, pointer, Traits::ALLOCATED);
             }
             ObjectOp::When(cond, ref inner) => match self.truth(path, cond)? {

@@ -200,7 +200,6 @@ impl Heap {
             let [uses, writes] = [&theirs.uses, &theirs.writes].map(|it| renaming.flags(it));
             self.extend_handlers(dispatcher, &Interference { uses, writes });
         }
-        self.absorb_hypotheses(other, &mut renaming);
         self.has_given_up |= other.has_given_up;
         if other.has_unanalysed_start {
             self.note_unanalysed_start();
@@ -282,6 +281,5 @@ impl Heap {
         }
         adopt(&mut self.exposure.readers, &other.exposure.readers);
         adopt(&mut self.divisions.readers, &other.divisions.readers);
-        self.adopt_readers_of_hypotheses(other, analyses);
     }
 }

@@ -4,7 +4,7 @@
 //! Each call records how its caller has changed the flags. So new flags reach all callees without an
 //! analysis of the units in between, and only the units that have read them become stale.
 
-use cpa_core::domain::{Hypothesis, Schedule, Unit, Unknowns};
+use cpa_core::domain::{Schedule, Unit, Unknowns};
 use indexmap::IndexMap;
 use mem_values::flags::{Changes, FieldId, FlagVector, Flags};
 use rustc_hash::FxBuildHasher;
@@ -74,21 +74,6 @@ impl Unknowns for Heap {
                 break;
             }
         }
-        if self.schedule.stale.is_clear() {
-            self.withdraw_vacuous_hypotheses();
-        }
-    }
-
-    fn allow_hypotheses(&mut self, refuted: &[cfa::EdgeId]) {
-        self.allow_hypotheses_except(refuted);
-    }
-
-    fn hypotheses(&self) -> Vec<Hypothesis> {
-        self.stated_hypotheses()
-    }
-
-    fn retract_hypotheses(&mut self) {
-        self.forbid_hypotheses();
     }
 
     /// The number of relations between the fields that the current unit has read.

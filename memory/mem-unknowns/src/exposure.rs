@@ -68,9 +68,9 @@ impl Heap {
     }
 
     /// Whether a pointer with `flags` may point to any object, even after its bytes are copied. The
-    /// targets of such a pointer add no information, unless a hypothesis may be stated about them.
+    /// targets of such a pointer add no information.
     pub fn may_point_anywhere(&self, flags: Flags) -> bool {
-        flags.intersects(Flags::WILD) && self.exposure.is_total && !self.allows_hypotheses()
+        flags.intersects(Flags::WILD) && self.exposure.is_total
     }
 
     /// Exposes all objects: a number may from now on be the address of any object.

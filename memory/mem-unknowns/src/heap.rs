@@ -26,7 +26,6 @@ use crate::divisions::Divisions;
 use crate::entries::{NewFields, UnitFlags};
 use crate::exposure::Exposure;
 use crate::handlers::Handlers;
-use crate::hypotheses::Hypotheses;
 use crate::relations::RelationId;
 use crate::threads::Threads;
 use crate::wild_accesses::Footprints;
@@ -93,8 +92,6 @@ pub struct Field {
     pub(crate) overlap_readers: Readers,
     /// Whether the program may write to the field after its initialiser.
     pub(crate) is_written: bool,
-    /// Whether a pointer has been loaded from the field. This only guides hypotheses.
-    pub is_read_as_pointer: bool,
     /// The relations that involve the field, including relations that have been given up.
     #[serde(skip)]
     pub relations: Vec<RelationId>,
@@ -159,7 +156,6 @@ pub struct Heap {
     pub(crate) fixed_lengths: FxHashMap<Class, Option<i128>>,
     pub(crate) footprints: Footprints,
     pub(crate) exposure: Exposure,
-    pub(crate) hypotheses: Hypotheses,
     /// The pools and arenas.
     pub divisions: Divisions,
     /// What threads know of each other.
@@ -208,7 +204,6 @@ impl Heap {
             fixed_lengths: FxHashMap::default(),
             footprints: Footprints::default(),
             exposure: Exposure::default(),
-            hypotheses: Hypotheses::default(),
             divisions: Divisions::default(),
             threads: Threads::default(),
             handlers: Handlers::default(),
@@ -325,7 +320,6 @@ impl Heap {
             overlapping: Vec::new(),
             overlap_readers: Readers::default(),
             is_written: false,
-            is_read_as_pointer: false,
             relations: Vec::new(),
             is_borrowing: !self.layers.contains(Layers::OWNERSHIP),
             variants: Vec::new(),
@@ -631,7 +625,6 @@ impl Heap {
         let data = &mut self.fields[field.index()];
         data.extensions = data.extensions.max(other.extensions);
         data.read_at = data.read_at.or(other.read_at);
-        data.is_read_as_pointer |= other.is_read_as_pointer;
         for (own, theirs) in data.causes.iter_mut().zip(other.causes) {
             *own = own.or(theirs);
         }

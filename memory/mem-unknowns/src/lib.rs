@@ -31,7 +31,6 @@
 //! | `classes`, `heap` | the classes of objects; the invariants of all fields |
 //! | `entries` | the flags at the entries of units |
 //! | `exposure`, `wild_accesses` | the objects that numbers may point to; what an access through one does |
-//! | `hypotheses` | what a pass supposes about such pointers, and about code that is not analysed |
 //! | `relations`, `variants`, `description` | invariants between two fields; tagged unions; their text |
 //! | [`comparisons`] | linear constraints as conditions in C |
 //! | `owners` | the fields that hold the only pointers to their objects |
@@ -49,7 +48,6 @@ mod entries;
 mod exposure;
 mod handlers;
 mod heap;
-mod hypotheses;
 mod owners;
 mod relations;
 mod saturation;

@@ -49,14 +49,6 @@ pub struct Doubt {
     pub is_own: bool,
 }
 
-impl Doubt {
-    /// A doubt with a `cause`, and without a reason or any details.
-    pub fn new(cause: &'static Cause) -> Self {
-        let (reason, known, origin, blocker, calls, possible) = Default::default();
-        Self { cause, reason, known, origin, blocker, calls, possible, is_own: false }
-    }
-}
-
 /// A call site of the function that contains an open check, with whether the check is proved for
 /// that call.
 #[derive(Clone, Debug)]
@@ -103,14 +95,6 @@ pub enum Status {
     Violated(Box<Violation>),
     /// No execution reaches the check.
     Unreachable,
-    /// No execution in which the hypotheses are true violates the check. Each hypothesis is an open
-    /// check itself.
-    Conditional {
-        /// The reason names the hypotheses.
-        doubt: Doubt,
-        /// Whether no such execution reaches the check.
-        is_dead: bool,
-    },
     /// No execution within the unwinding bounds violates the check; the reason names a loop.
     Bounded(Doubt),
     /// Another check or a thread keeps this check from being decided; the reason names the place.
@@ -121,8 +105,8 @@ pub enum Status {
 
 impl Status {
     /// The names of all statuses.
-    pub(crate) const NAMES: [&str; 7] =
-        ["proved", "violated", "unreachable", "conditional", "bounded", "blocked", "unknown"];
+    pub(crate) const NAMES: [&str; 6] =
+        ["proved", "violated", "unreachable", "bounded", "blocked", "unknown"];
 
     /// The name of the status for a reader, in which a proof of dead code is called "dead".
     pub fn label(&self) -> &'static str {
@@ -131,10 +115,7 @@ impl Status {
 
     /// Whether the check holds only because no execution gets to it.
     pub(crate) fn is_dead(&self) -> bool {
-        matches!(
-            self,
-            Status::Dead | Status::Unreachable | Status::Conditional { is_dead: true, .. }
-        )
+        matches!(self, Status::Dead | Status::Unreachable)
     }
 
     pub(crate) fn name(&self) -> &'static str {
@@ -142,10 +123,9 @@ impl Status {
             Status::Proved | Status::Dead => 0,
             Status::Violated(_) => 1,
             Status::Unreachable => 2,
-            Status::Conditional { .. } => 3,
-            Status::Bounded(_) => 4,
-            Status::Blocked(_) => 5,
-            Status::Unknown(_) => 6,
+            Status::Bounded(_) => 3,
+            Status::Blocked(_) => 4,
+            Status::Unknown(_) => 5,
         }]
     }
 }
@@ -174,14 +154,9 @@ pub struct CheckResult {
 }
 
 impl CheckResult {
-    /// Whether the check is open, and neither a `cpa-reviewed` comment nor the hypotheses cover it.
+    /// Whether the check is open, and no `cpa-reviewed` comment accepts it.
     pub(crate) fn needs_review(&self) -> bool {
-        self.doubt().is_some() && self.accepted_because.is_none() && !self.is_conditional()
-    }
-
-    /// Whether the check holds under hypotheses, but is not proved.
-    pub fn is_conditional(&self) -> bool {
-        matches!(self.status, Status::Conditional { .. })
+        self.doubt().is_some() && self.accepted_because.is_none()
     }
 
     /// The counterexample, if the check is violated.
@@ -197,13 +172,10 @@ impl CheckResult {
         self.violation().or_else(|| self.doubt()?.possible.as_deref())
     }
 
-    /// Why the check is conditional, bounded, blocked or unknown, if it is.
+    /// Why the check is bounded, blocked or unknown, if it is.
     pub fn doubt(&self) -> Option<&Doubt> {
         match &self.status {
-            Status::Conditional { doubt, .. }
-            | Status::Bounded(doubt)
-            | Status::Blocked(doubt)
-            | Status::Unknown(doubt) => Some(doubt),
+            Status::Bounded(doubt) | Status::Blocked(doubt) | Status::Unknown(doubt) => Some(doubt),
             _ => None,
         }
     }
@@ -225,7 +197,6 @@ impl CheckResult {
             CheckKind::Call(_) | CheckKind::Label(_) => "assertion",
             CheckKind::Fault(fault) => fault.name(),
             CheckKind::Unsupported(_) => "unsupported",
-            CheckKind::Hypothesis => "hypothesis",
         }
     }
 
@@ -235,12 +206,11 @@ impl CheckResult {
             CheckKind::Call(_) | CheckKind::Label(_) => "assertion failure",
             CheckKind::Fault(fault) => fault.description(),
             CheckKind::Unsupported(_) => "unsupported construct",
-            CheckKind::Hypothesis => "false hypothesis",
         }
     }
 
     pub(crate) fn category(&self) -> &'static str {
-        self.kind.category().map_or(self.rule(), |category| Category::ALL[category as usize].1)
+        self.kind.category().map_or("unsupported", |category| Category::ALL[category as usize].1)
     }
 
     pub(crate) fn cwe(&self) -> Option<u32> {
@@ -266,12 +236,6 @@ impl CheckResult {
             }
             Status::Violated(violation) => format!("{what}: {}", violation.detail),
             Status::Unreachable => format!("no {what}: the operation is unreachable"),
-            Status::Conditional { doubt, .. } => {
-                format!("{what} is not excluded, but {}", doubt.reason)
-            }
-            Status::Unknown(doubt) if self.kind == CheckKind::Hypothesis => {
-                format!("hypothesis: {}", doubt.reason)
-            }
             Status::Bounded(doubt) => format!("no {what} within the bounds: {}", doubt.reason),
             Status::Unknown(Doubt { possible: Some(possible), .. }) => {
                 format!("possible {what}: {}, {}", possible.detail, possible.condition())

@@ -178,12 +178,8 @@ impl<'s, 'p> Identities<'s, 'p> {
 }
 
 /// The finding for a check with only its severity and its ranges, which suffice for reviews and for the
-/// exit code; `None` if the check is proved or conditional. `alarm` is as for [`Identities::findings`].
+/// exit code; `None` if the check is proved. `alarm` is as for [`Identities::findings`].
 pub fn anonymous_finding(check: &CheckResult, alarm: Option<Known>) -> Option<Finding> {
-    if check.is_conditional() {
-        // The hypotheses are the findings.
-        return None;
-    }
     let severity = if check.violation().is_some() {
         Severity::Violated
     } else if check.doubt()?.cause.is_evidence {

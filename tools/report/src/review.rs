@@ -27,14 +27,6 @@ pub(crate) struct LineCounts {
     /// The lines with unknown, bounded or blocked checks that are all accepted by `cpa-reviewed`
     /// comments.
     pub(crate) reviewed: usize,
-    /// The lines that are neither open nor reviewed, and have a check that holds only under
-    /// hypotheses.
-    #[serde(skip_serializing_if = "is_zero")]
-    pub(crate) conditional: usize,
-}
-
-fn is_zero(count: &usize) -> bool {
-    *count == 0
 }
 
 impl LineCounts {
@@ -45,11 +37,10 @@ impl LineCounts {
             let violated = line.iter().any(|check| check.violation().is_some());
             let open = line.iter().any(|check| check.needs_review());
             let reviewed = !open && line.iter().any(|check| check.accepted_because.is_some());
-            let conditional = !open && !reviewed && line.iter().any(|check| check.is_conditional());
-            let proved = !violated && !open && !reviewed && !conditional;
-            let [proved, violated, open, reviewed, conditional] =
-                [proved, violated, open, reviewed, conditional].map(usize::from);
-            Self { checked: 1, proved, violated, open, reviewed, conditional }
+            let proved = !violated && !open && !reviewed;
+            let [proved, violated, open, reviewed] =
+                [proved, violated, open, reviewed].map(usize::from);
+            Self { checked: 1, proved, violated, open, reviewed }
         };
         checks.chunk_by(|a, b| is_same_line(a, b)).map(count).sum()
     }
@@ -68,7 +59,6 @@ impl Sum for LineCounts {
             violated: a.violated + b.violated,
             open: a.open + b.open,
             reviewed: a.reviewed + b.reviewed,
-            conditional: a.conditional + b.conditional,
         })
     }
 }

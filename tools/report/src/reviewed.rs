@@ -51,7 +51,7 @@ impl Item {
 
     fn parse(text: &str) -> Result<Self, String> {
         let (rule, known) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
-        let is_rule = ["assertion", "assumption", "hypothesis", "unsupported"].contains(&rule)
+        let is_rule = ["assertion", "assumption", "unsupported"].contains(&rule)
             || Fault::ALL.iter().any(|fault| fault.name() == rule);
         if !is_rule {
             return Err(format!(

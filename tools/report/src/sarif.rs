@@ -35,9 +35,7 @@ struct Run<R> {
 
 impl Summary {
     fn reported(&self) -> impl Iterator<Item = &CheckResult> {
-        self.checks.iter().filter(|check| {
-            check.doubt().is_some() && !check.is_conditional() || check.violation().is_some()
-        })
+        self.checks.iter().filter(|check| check.doubt().is_some() || check.violation().is_some())
     }
 
     /// A SARIF log with one result for each open or violated check.

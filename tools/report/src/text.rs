@@ -245,8 +245,7 @@ impl Summary {
         };
         let occurs = |name| self.checks.iter().any(|check| check.status.name() == name);
         let mut columns = Status::NAMES.to_vec();
-        columns
-            .retain(|&name| !matches!(name, "conditional" | "bounded" | "blocked") || occurs(name));
+        columns.retain(|&name| !matches!(name, "bounded" | "blocked") || occurs(name));
         let row = |name: &str, checks: &[&CheckResult]| {
             let mut cells = columns.iter().map(|&status| {
                 let number = checks.iter().filter(|check| check.status.name() == status).count();

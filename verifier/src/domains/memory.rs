@@ -38,7 +38,7 @@ pub(crate) fn interpreter(mut task: ModuleTask) -> AbstractInterpreter {
         }
         let analyser = Analyser::with_domain(domain.with_threads());
         return task
-            .interpreter(analyser.with_hypotheses().compared_with_runs())
+            .interpreter(analyser.compared_with_runs())
             .covering_threads(MemoryDomain::shared_objects);
     }
     // In a small program, the passes over the whole program end too, and prove more.
@@ -50,7 +50,7 @@ pub(crate) fn interpreter(mut task: ModuleTask) -> AbstractInterpreter {
         .with_store(incremental.map(|incremental| Arc::clone(&incremental.store)))
         .with_forks(task.config.absint_group_steps.into(), task.workers.clone())
         .ignoring(expectations.map(|it| it.ignored.clone()).unwrap_or_default());
-    task.interpreter(analyser.with_hypotheses().compared_with_runs())
+    task.interpreter(analyser.compared_with_runs())
         .with_floor(floor.map(|floor| Arc::new(floor) as _))
 }
 

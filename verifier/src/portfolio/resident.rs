@@ -93,7 +93,6 @@ impl Runner {
 impl Portfolio<'_, '_> {
     /// Takes over the proofs of the passes that have ended.
     pub(super) fn read_passes(&mut self) {
-        self.run.read_conditional_result();
         let Some(latest) = self.run.facts.results::<PassResult>().last() else { return };
         self.run.read_passes();
         let (run, facts) = (&*self.run, &self.problem.facts);

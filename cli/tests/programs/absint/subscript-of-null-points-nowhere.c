@@ -2,7 +2,6 @@
 // run: --steplimit 1G --preset absint
 // output: `rows[row].width`
 // no-output: `n->text[2]`
-// no-output: conditional
 // The allocation is not tested. The store then fails its own check, and changes no other object.
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,5 @@
 // expect: UNKNOWN
-// run: --verbose
-// output: conditional [use-after-free] `first[0]`
+// output: unknown [use-after-free] `first[0]`
 // The call frees a vector that becomes empty. The program itself frees nothing.
 #define _GNU_SOURCE
 #include <argz.h>

@@ -190,7 +190,7 @@ impl Memory<'_> {
             Source::Object(Origin::Declared(object)) => {
                 description.size.least == 0 || known.changes_object(damage, object)
             }
-            Source::Object(Origin::Allocated(_)) | Source::Literals | Source::Outside => true,
+            Source::Object(Origin::Allocated(_)) | Source::Literals => true,
         }
     }
 

@@ -83,10 +83,6 @@ impl<'m> Memory<'m> {
                 description.traits = Traits::LITERAL | Traits::READ_ONLY;
                 description.contents = Contents::Input;
             }
-            Source::Outside => {
-                description.traits = Traits::LIBRARY | Traits::HEAP | Traits::ADDRESSABLE;
-                description.contents = Contents::Foreign;
-            }
             Source::Variable(_) => {}
             Source::Object(Origin::Allocated(_)) => unreachable!("it is no declaration"),
         }
@@ -127,12 +123,6 @@ impl<'m> Memory<'m> {
     pub(crate) fn address(&mut self, object: ObjectId) -> Value {
         let targets = self.declaration(Source::Object(Origin::Declared(object)));
         Value::pointer(targets, at_least(self.module.objects[object.index()].size.into()))
-    }
-
-    /// All offsets in the objects outside the program.
-    pub(crate) fn outside(&mut self) -> TargetSet {
-        let start = self.declaration(Source::Outside);
-        self.sets.apply(start, Operation::Move(Offsets::ALL))
     }
 
     /// The location of a global variable.

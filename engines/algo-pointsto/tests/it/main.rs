@@ -20,9 +20,8 @@ const PRELUDE: &str = "typedef unsigned long size_t, uintptr_t; int nondet_int(v
     *memmove(void *, const void *, size_t); size_t strlen(const char *); \
     char *strcpy(char *, const char *);";
 
-/// The lines of `text` with an alarm, without and with hypotheses. `None` if the analysis does not
-/// cover the program.
-fn alarms(text: &str, categories: &[Category]) -> Option<[BTreeSet<u32>; 2]> {
+/// The lines of `text` with an alarm. `None` if the analysis does not cover the program.
+fn alarms(text: &str, categories: &[Category]) -> Option<BTreeSet<u32>> {
     let faults = Property::of(categories).faults;
     let options = Options { machine: MachineModel::LP64, faults, ..Options::default() };
     let source = Source { name: "t.c".into(), text: format!("{PRELUDE}{text}") };
@@ -30,12 +29,8 @@ fn alarms(text: &str, categories: &[Category]) -> Option<[BTreeSet<u32>; 2]> {
     let checked = loaded.checked();
     let floor = PointsTo::new(checked, Arc::new(Tables::new(checked)))?;
     let functions = Functions::new(Cfg::Module(Arc::clone(checked)));
-    let lines = |refuted| {
-        let edges = floor.survey(&Cx::unlimited(), &functions, refuted).ok()?.alarms();
-        Some(edges.into_iter().map(|edge| checked.location(checked.edge(edge).span).line).collect())
-    };
-    let none = BTreeSet::new();
-    Some([lines(None)?, lines(Some(&none))?])
+    let edges = floor.survey(&Cx::unlimited(), &functions).ok()?.alarms();
+    Some(edges.into_iter().map(|edge| checked.location(checked.edge(edge).span).line).collect())
 }
 
 /// The names and texts of the programs in a `folder`, relative to this crate.
@@ -51,14 +46,12 @@ fn lines_ending_with(text: &str, mark: &str) -> BTreeSet<u32> {
     (1..).zip(text.lines()).filter(|(_, line)| line.ends_with(mark)).map(|it| it.0).collect()
 }
 
-/// Exactly the lines marked `ALARM` or `CONDITIONAL` have an alarm, and only the former under
-/// hypotheses.
+/// Exactly the lines marked `ALARM` have an alarm.
 #[test]
 fn alarms_are_at_the_marked_lines() {
     let mut failures = Vec::new();
     for (name, text) in programs("tests/it/programs") {
-        let open = lines_ending_with(&text, "// ALARM");
-        let expected = [&open | &lines_ending_with(&text, "// CONDITIONAL"), open];
+        let expected = lines_ending_with(&text, "// ALARM");
         let found = alarms(&text, &Category::DEFAULT).unwrap();
         if found != expected {
             failures.push(format!("{name}: {found:?} instead of {expected:?}"));
@@ -70,7 +63,7 @@ fn alarms_are_at_the_marked_lines() {
 #[test]
 fn only_the_first_use_of_an_uninitialised_value_has_an_alarm() {
     for (name, text) in programs("tests/it/initialisation") {
-        let [found, _] = alarms(&text, &[Category::Memory, Category::Uninitialized]).unwrap();
+        let found = alarms(&text, &[Category::Memory, Category::Uninitialized]).unwrap();
         assert_eq!(found, lines_ending_with(&text, "// ALARM"), "{name}");
     }
 }
@@ -81,7 +74,7 @@ fn only_the_first_use_of_an_uninitialised_value_has_an_alarm() {
 fn faults_of_the_memory_domain_have_alarms() {
     let is_missed = |(_, text): &(String, String)| {
         alarms(text, &Category::DEFAULT)
-            .is_some_and(|[found, _]| !lines_ending_with(text, "// FAULT").is_subset(&found))
+            .is_some_and(|found| !lines_ending_with(text, "// FAULT").is_subset(&found))
     };
     let missed = programs("../../cpa-memory/tests/it/faults").filter(is_missed);
     assert_eq!(Vec::from_iter(missed.map(|(name, _)| name)), [""; 0]);

@@ -18,7 +18,7 @@ function button(text, action) {
 }
 
 // The statuses with their marks, the worst first.
-const MARKS = { violated: "✗", unknown: "?", blocked: "⊘", bounded: "≤", conditional: "⊢", proved: "✓", dead: "†", unreachable: "–" };
+const MARKS = { violated: "✗", unknown: "?", blocked: "⊘", bounded: "≤", proved: "✓", dead: "†", unreachable: "–" };
 const STATUSES = Object.keys(MARKS);
 const causeRanks = new Map(data.causes.map((cause, rank) => [cause.name, rank]));
 const severity = (check) => (check.cause ? 1 : STATUSES.indexOf(check.status));

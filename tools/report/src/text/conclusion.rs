@@ -130,20 +130,15 @@ impl Summary {
 
 /// The line with the numbers of proved, violated and open lines; `None` if no line has a check.
 fn totals(counts: LineCounts) -> Option<String> {
-    let LineCounts { checked, proved, violated, open, reviewed, conditional } = counts;
+    let LineCounts { checked, proved, violated, open, reviewed } = counts;
     let percent = (100 * proved).checked_div(checked)?;
     let mut text = format!("Lines with checks: {proved} of {checked} proved ({percent} %)");
-    for (number, status) in [
-        (violated, "violated"),
-        (conditional, "conditional"),
-        (open, "open"),
-        (reviewed, "reviewed"),
-    ] {
+    for (number, status) in [(violated, "violated"), (open, "open"), (reviewed, "reviewed")] {
         if number > 0 {
             text += &format!(", {number} {status}");
         }
     }
-    let counted_twice = proved + violated + conditional + open + reviewed - checked;
+    let counted_twice = proved + violated + open + reviewed - checked;
     if counted_twice > 0 {
         text += &format!(" ({counted_twice} of them also violated)");
     }

@@ -67,18 +67,13 @@ impl Review<'_> {
             _ => format!("Lines in {directory}"),
         };
         let width = rows.iter().map(|(name, _)| name.len()).fold(title.len(), usize::max);
-        let rare = |counts: LineCounts| {
-            [("conditional", counts.conditional), ("reviewed", counts.reviewed)]
-        };
-        let columns = rare(total).map(|(name, count)| (count > 0).then_some(name));
-        let heading: String = columns.iter().flatten().map(|name| format!("  {name}")).collect();
+        let last = |text: String| if total.reviewed > 0 { text } else { String::new() };
+        let heading = last("  reviewed".into());
         let mut lines = vec![format!("{title:width$}  checked  proved  violated    open{heading}")];
-        for (name, counts @ LineCounts { checked, proved, violated, open, .. }) in rows {
-            let shown = rare(counts).into_iter().filter(|&(name, _)| columns.contains(&Some(name)));
-            let rest: String =
-                shown.map(|(name, count)| format!("  {count:0$}", name.len())).collect();
+        for (name, LineCounts { checked, proved, violated, open, reviewed }) in rows {
+            let reviewed = last(format!("  {reviewed:8}"));
             lines.push(format!(
-                "{name:width$}  {checked:7}  {proved:6}  {violated:8}  {open:6}{rest}"
+                "{name:width$}  {checked:7}  {proved:6}  {violated:8}  {open:6}{reviewed}"
             ));
         }
         lines.push(String::new());
@@ -125,10 +120,8 @@ impl CheckResult {
     /// that list.
     pub(super) fn entry(&self, common: Option<&str>) -> String {
         let place = format!("{}: ", self.source.location);
-        let subject = format!("`{}` ", self.source.text());
         let details = self.doubt().into_iter().flat_map(|doubt| {
             let reason = Some(&*doubt.reason).filter(|&reason| Some(reason) != common);
-            let reason = reason.map(|it| it.trim_start_matches(&subject));
             doubt.known.as_deref().into_iter().chain(reason.map(|it| it.trim_start_matches(&place)))
         });
         let details = match self.doubt().and_then(|doubt| doubt.possible.as_ref()) {

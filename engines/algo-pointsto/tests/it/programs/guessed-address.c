@@ -4,5 +4,5 @@ int x, y, table[2];
 int main(void) {
   int *p = nondet_int() ? &y : (int *)(__VERIFIER_nondet_ulong() * 4);
   if (p == &x) *p = 9; // ALARM
-  return table[x]; // CONDITIONAL
+  return table[x]; // ALARM
 }

@@ -1,4 +1,4 @@
-// No hypothesis says that a new object is large enough. One may say so of an object from elsewhere.
+// An access to one member does not show that the object has room for the next one.
 struct pair { long first, second; } *pairs[2];
 static void *allocate(size_t size) { void *p = malloc(size); if (!p) exit(1); return p; }
 int main(void) {
@@ -8,5 +8,5 @@ int main(void) {
   new->second = 2; // ALARM
   struct pair *old = pairs[nondet_int() & 1];
   old->first = 3; // ALARM
-  old->second = 4; // CONDITIONAL
+  old->second = 4; // ALARM
 }

@@ -5,5 +5,5 @@ int main(void) {
   char *page = (char *)(__VERIFIER_nondet_ulong() * 4096);
   page[0] = 1; // ALARM
   mprotect(page, 4096, 1);
-  *page = 2; // CONDITIONAL
+  *page = 2; // ALARM
 }

@@ -1,4 +1,4 @@
-// A store through what may be a number reaches only exposed objects, and none under a hypothesis.
+// A store through what may be a number reaches only exposed objects.
 struct cell { long tag, value; };
 union { long number; struct cell *cell; } slots[8];
 int exposed[1], hidden[1], table[4];
@@ -9,7 +9,7 @@ int main(void) {
   slots[nondet_int() & 7].number = nondet_int();
   struct cell *cell = slots[nondet_int() & 7].cell;
   cell->tag = 9; // ALARM
-  cell->value = 9; // CONDITIONAL
+  cell->value = 9; // ALARM
   table[hidden[0]] = 1;
-  return table[exposed[0]]; // CONDITIONAL
+  return table[exposed[0]]; // ALARM
 }

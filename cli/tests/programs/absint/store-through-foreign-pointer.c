@@ -1,9 +1,8 @@
 // expect: UNKNOWN
 // run: --steplimit 1G --no-test-cases
-// output: changes only the objects that its pointer arguments point into
-// output: unknown [division-by-zero] `100 / written`
-// no-output: unknown [out-of-bounds-read] `n->text[2]`
-// Even under the hypothesis, the call may change what its argument points to.
+// output: `*place
+// output: `n->text[2]`
+// The second call of `clear` gets a pointer from outside the program, so it may change any object.
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -21,12 +20,15 @@ static void report(void) {
   for (struct note *n = notes; n; n = n->next) putchar(n->text[2]);
 }
 
-long syscall(long, ...);
+#include <netdb.h>
+static int counter;
+
+static void clear(int *place) { *place = 0; }
 
 int main(void) {
-  int written = 1;
   for (int c; (c = getchar()) != EOF;) note(c);
-  syscall(1234, &written);
+  clear(&counter);
+  struct hostent *host = gethostbyname("localhost");
+  if (host) clear((int *)host->h_addr_list);
   report();
-  return 100 / written;
 }

@@ -1,9 +1,7 @@
 // expect: UNKNOWN
 // run: --steplimit 1G
-// output: writes no byte of a pointer
-// output: conditional
-// no-output: unknown [out-of-bounds-read] `n->text[2]`
-// no-output: invalid or incompatible function pointer
+// output: invalid or incompatible function pointer
+// The index has no bound, so the store may overwrite `hook`.
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -1,6 +1,6 @@
 // expect: FALSE
 // run: --steplimit 1G
-// The hypothesis is false, and the search is not misled by it.
+// The tag is not tested, so a number is used as a pointer.
 #include <stdio.h>
 #include <stdlib.h>
 

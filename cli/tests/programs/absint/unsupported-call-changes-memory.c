@@ -1,7 +1,8 @@
 // expect: UNKNOWN
 // run: --steplimit 1G --no-test-cases
-// output: changes no object of the program but object `counter`
-// Only the second call needs the hypothesis, which must be true of the first one too.
+// output: unknown [division-by-zero] `100 / written`
+// output: `n->text[2]`
+// The call may change what its argument points to, and other objects too.
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -19,15 +20,12 @@ static void report(void) {
   for (struct note *n = notes; n; n = n->next) putchar(n->text[2]);
 }
 
-#include <netdb.h>
-static int counter;
-
-static void clear(int *place) { *place = 0; }
+long syscall(long, ...);
 
 int main(void) {
+  int written = 1;
   for (int c; (c = getchar()) != EOF;) note(c);
-  clear(&counter);
-  struct hostent *host = gethostbyname("localhost");
-  if (host) clear((int *)host->h_addr_list);
+  syscall(1234, &written);
   report();
+  return 100 / written;
 }
