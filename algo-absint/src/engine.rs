@@ -17,6 +17,9 @@ use crate::floor::Floor;
 use crate::lines::{LineStates, Lines};
 use crate::{Alarm, Analyser, Extent, PRECISIONS, Precision, Reachable};
 
+/// Publishing the result of a pass, for each node.
+const PUBLISHED_NODE_COST: Cost = Cost::new(320);
+
 /// The number of the pass that exports loop invariants: the first with all kinds of facts about the
 /// whole program.
 pub const INVARIANT_PASS: usize = 3;
@@ -217,7 +220,7 @@ impl AbstractInterpreter {
 
     /// Publishes the findings so far as the result of the pass with a number.
     fn publish(&mut self, cx: &mut Cx, passes: usize, invariants: Invariants, states: LineStates) {
-        steps::charge(Cost::PUBLISHED_NODE, self.analyser.functions.cfg.node_count());
+        steps::charge(PUBLISHED_NODE_COST, self.analyser.functions.cfg.node_count());
         let analyser = &self.analyser;
         let (alarms, reachable) = (analyser.alarms(), analyser.reachable());
         let doubtful_accesses = analyser.findings.doubtful_accesses(&analyser.functions.cfg);

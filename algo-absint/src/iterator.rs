@@ -19,6 +19,9 @@ use crate::erased::{AnyDomain, State};
 use crate::findings::{Findings, Log, Recorder, SummaryAlarms, Visit};
 use crate::solver::Solver;
 
+/// A transfer of abstract interpretation in any domain.
+const TRANSFER_COST: Cost = Cost::new(2_300);
+
 /// The pseudo-position under which a frontier collects the states that return from the function.
 const RETURN: Position = Position::MAX;
 /// The maximum number of partitions at a location, including those that distinguish the states of a
@@ -274,7 +277,7 @@ impl<'p> Pass<'p> {
         let (mut next, mut taken) = (Vec::new(), 0);
         for &edge in &block.edges {
             self.transfers += states.len() as u64;
-            steps::charge(Cost::TRANSFER, states.len());
+            steps::charge(TRANSFER_COST, states.len());
             match cfg.edge(edge).op {
                 Op::Skip => {}
                 Op::Call { callee, .. } => states = self.call(edge, callee, states)?,
@@ -314,7 +317,7 @@ impl<'p> Pass<'p> {
         if let Some(sides) = block.branch {
             let mut branches = [Vec::new(), Vec::new()];
             self.transfers += states.len() as u64;
-            steps::charge(Cost::TRANSFER, states.len());
+            steps::charge(TRANSFER_COST, states.len());
             if let Some(call) = &block.optional_call {
                 let states = self.interrupt(body, call, sides, states)?;
                 self.arrive(body, call.end, states, frontier);

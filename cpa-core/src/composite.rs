@@ -22,6 +22,11 @@ use crate::erased::{
 use crate::{Assurance, Outcome, Reason, Step, Verdict};
 use cfa::Program;
 
+/// A transfer of the CPA algorithm, with the upkeep of its graph.
+const CPA_TRANSFER_COST: Cost = Cost::new(3_000);
+/// A comparison or merge of two states of the CPA algorithm.
+const CPA_COMPARISON_COST: Cost = Cost::new(46);
+
 /// A composite state: one state for each component. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct State(Rc<[DynState]>);
@@ -167,7 +172,7 @@ impl Composite {
         step: Step,
         precision: &Precision,
     ) -> Result<Vec<State>, Stop> {
-        steps::charge(Cost::CPA_TRANSFER, 1);
+        steps::charge(CPA_TRANSFER_COST, 1);
         let mut product: Vec<Vec<DynState>> = vec![Vec::with_capacity(self.components.len())];
         for (index, cpa) in self.components.iter_mut().enumerate() {
             let successors = cpa.transfer(cx, &state.0[index], step, &precision.0[index])?;
@@ -228,7 +233,7 @@ impl Composite {
     /// # Errors
     /// If the budget is exhausted or a component fails.
     pub fn leq(&mut self, cx: &mut Cx, lesser: &State, greater: &State) -> Result<bool, Stop> {
-        steps::charge(Cost::CPA_COMPARISON, 1);
+        steps::charge(CPA_COMPARISON_COST, 1);
         for (index, cpa) in self.components.iter_mut().enumerate() {
             if !cpa.leq(cx, &lesser.0[index], &greater.0[index])? {
                 return Ok(false);
@@ -256,7 +261,7 @@ impl Composite {
         reached: &State,
         precision: &Precision,
     ) -> Result<Merge<State>, Stop> {
-        steps::charge(Cost::CPA_COMPARISON, 1);
+        steps::charge(CPA_COMPARISON_COST, 1);
         let mut changed: Option<Vec<DynState>> = None;
         let mut contained = false;
         let mut separate = Vec::new();

@@ -11,6 +11,9 @@ use numeric::{FloatInterval, ValueInterval, floats};
 use rustc_hash::FxHashMap;
 use steps::Cost;
 
+/// The abstract evaluation of a node of an expression.
+const EXPRESSION_COST: Cost = Cost::new(310);
+
 /// The number of operators after which results are memoised. Small expressions need no
 /// allocation, and those with heavy sharing take linear time.
 const MEMO_THRESHOLD: u32 = 128;
@@ -123,7 +126,7 @@ struct Traversal<'a, D: Evaluator> {
 
 impl<D: Evaluator> Traversal<'_, D> {
     fn value(&mut self, id: ExprId, format: Option<FloatTy>) -> D::Value {
-        steps::charge(Cost::EXPRESSION, 1);
+        steps::charge(EXPRESSION_COST, 1);
         let expr = self.exprs.get(id);
         if let Some(known) = self.memo.get(&id) {
             return known.clone();

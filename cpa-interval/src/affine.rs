@@ -12,6 +12,9 @@ use std::sync::Arc;
 use cfa::ir::FloatTy;
 use steps::Cost;
 
+/// A term of an affine form whose bounds are computed.
+const AFFINE_TERM_COST: Cost = Cost::new(60);
+
 /// Beyond this many terms, the smallest ones move into the error interval.
 const MAX_TERMS: usize = 512;
 
@@ -167,7 +170,7 @@ impl AffineForm {
 
     /// The concretisation as an interval.
     pub(crate) fn bounds(&self, symbols: &Symbols) -> (f64, f64) {
-        steps::charge(Cost::AFFINE_TERM, self.terms.len());
+        steps::charge(AFFINE_TERM_COST, self.terms.len());
         let (mut low, mut high) = (self.low, self.high);
         for &(number, coef) in &self.terms {
             let symbol = symbols[&number];

@@ -14,6 +14,9 @@ use steps::Cost;
 
 use crate::state::{IntervalState, Value};
 
+/// A transfer of the interval analysis.
+const INTERVAL_TRANSFER_COST: Cost = Cost::new(180);
+
 /// The longest straight-line prefix that is executed in advance, in edges.
 const MAX_PREFIX: u32 = 100_000;
 
@@ -129,7 +132,7 @@ impl Transfer {
         mut state: E,
         step: Step,
     ) -> Result<Vec<E>, Undefined> {
-        steps::charge(Cost::INTERVAL_TRANSFER, 1);
+        steps::charge(INTERVAL_TRANSFER_COST, 1);
         let program = &*self.program;
         match &program.edge(step.edge()).op {
             Op::Assume { cond, truth } => return state.assume(program, *cond, *truth),

@@ -19,13 +19,13 @@ use mem_unknowns::Heap;
 use mem_values::flags::Flags;
 use mem_values::targets::Class;
 use numeric::Interval;
-use steps::Cost;
 
 use self::shapes::MatchedRange;
 use crate::cells::joined_segments;
 
 use crate::concurrency::Ghost;
 use crate::state::{Cell, Frame, Object, ObjectIndex, Operation, Pending, Sharing, State, Value};
+use crate::{HEAP_JOIN_COST, HEAP_STATE_COST};
 
 /// The spare capacity for cells that is reserved in the result of a join.
 const SPARE_CELLS: usize = 6;
@@ -81,7 +81,7 @@ impl State {
     /// An upper bound of the two `sides`. Dirty cells that the result cannot keep are committed in
     /// the operands.
     pub(crate) fn join(heap: &mut Heap, mut sides: [&mut Self; 2], purpose: Purpose) -> Self {
-        steps::charge(Cost::HEAP_JOIN, 1 + sides[0].objects.len() + sides[0].cells.len());
+        steps::charge(HEAP_JOIN_COST, 1 + sides[0].objects.len() + sides[0].cells.len());
         let [first, second] = &mut sides;
         if !purpose.is_interface() {
             first.adopt_arrays(heap, second);
@@ -298,7 +298,7 @@ fn reconcile(heap: &mut Heap, sides: &mut [&mut State; 2], pairs: &[[Side; 2]], 
     let mut committed_tags = Vec::new();
     for round in 0..=CHANGES_PER_ITEM * size {
         if round >= PREPAID_ROUNDS {
-            steps::charge(Cost::HEAP_STATE, size);
+            steps::charge(HEAP_STATE_COST, size);
         }
         let mut has_changed = false;
         for pair in pairs {

@@ -88,3 +88,8 @@ pub use mem_tables::analyses_threads;
 pub use mem_unknowns::threads::SharedObject;
 pub use mem_values::layers::Layers;
 pub use state::State;
+
+/// A transfer of the memory domain, for each object and cell of the state.
+const HEAP_STATE_COST: steps::Cost = steps::Cost::new(52);
+/// A join of the memory domain, for each object and cell.
+const HEAP_JOIN_COST: steps::Cost = steps::Cost::new(1_300);

@@ -15,8 +15,8 @@ use mem_unknowns::{Heap, Kind, Release, Site};
 use mem_values::flags::Flags;
 use mem_values::hull::Values;
 use numeric::Interval;
-use steps::Cost;
 
+use crate::HEAP_STATE_COST;
 use crate::cells::{Block, Location};
 use crate::initialisation::uninitialised;
 use crate::state::{State, Value};
@@ -150,7 +150,7 @@ impl Transfer<'_, '_> {
     }
 
     fn apply(&mut self, op: &Op, mut state: State) -> Result<(), Infeasible> {
-        steps::charge(Cost::HEAP_STATE, state.objects.len() + state.cells.len());
+        steps::charge(HEAP_STATE_COST, state.objects.len() + state.cells.len());
         let heap = &mut *self.heap;
         if heap.detail >= Detail::Modes
             && let Some(&stride) = heap.tables.strides.get(&heap.edge)

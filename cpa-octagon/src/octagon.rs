@@ -11,6 +11,9 @@ use steps::Cost;
 
 use crate::bound::{Bound, LIMIT};
 
+/// The update of an entry of an octagon.
+const OCTAGON_ENTRY_COST: Cost = Cost::new(3);
+
 /// A dimension with a sign: `+x` or `-x`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Signed {
@@ -95,7 +98,7 @@ impl<E: Bound> Octagon<E> {
 
     /// Relaxes row i of the half matrix by the paths through two intermediate nodes.
     fn lower_row(&mut self, i: usize, (to_one, one): (E, &[E]), (to_two, two): (E, &[E])) {
-        steps::charge(Cost::OCTAGON_ENTRY, i);
+        steps::charge(OCTAGON_ENTRY_COST, i);
         let width = (i | 1) + 1;
         let entries = &mut self.entries[row(i)..row(i) + width];
         let pairs = one[..width].iter().zip(&two[..width]);
@@ -289,7 +292,7 @@ impl<E: Bound> Octagon<E> {
 
     /// The octagon over some of the dimensions, in the given order. O(n²).
     pub(crate) fn project(&self, dims: &[usize]) -> Self {
-        steps::charge(Cost::OCTAGON_ENTRY, self.entries.len());
+        steps::charge(OCTAGON_ENTRY_COST, self.entries.len());
         let mut result = Self::top(dims.len());
         result.empty = self.empty;
         for i in 0..2 * dims.len() {

@@ -21,6 +21,9 @@ use crate::linear::Linear;
 use crate::linearisation::{Lineariser, Value};
 use crate::state::{OctagonState, Thresholds};
 
+/// A transfer of the octagon analysis.
+const OCTAGON_TRANSFER_COST: Cost = Cost::new(2_500);
+
 /// The set of variables that are tracked, or `None` if all are.
 pub type Tracked = Option<Rc<BTreeSet<VarId>>>;
 
@@ -145,7 +148,7 @@ impl Transfer {
     /// The successors along a step; empty if it is infeasible. A floating-point input splits the
     /// state into the finite case, NaN and the two infinities.
     pub fn post(&self, state: &OctagonState, step: Step, tracked: &Tracked) -> Vec<OctagonState> {
-        steps::charge(Cost::OCTAGON_TRANSFER, 1);
+        steps::charge(OCTAGON_TRANSFER_COST, 1);
         let (program, mut next) = (&self.program, state.clone());
         let mut dead = self.dying.after(step.edge());
         let op = &program.edge(step.edge()).op;

@@ -12,10 +12,13 @@ use crate::memory_graph::{Cell, Graph, Object, ObjectId, ObjectKind, Pointer, Sy
 use crate::range::Range;
 use crate::summary_nodes::ValueSet;
 
+/// An entailment between two memory graphs, for each variable and object.
+const SHAPE_COMPARISON_COST: Cost = Cost::new(370);
+
 impl Graph {
     /// Whether `lesser` entails this graph. Sound but incomplete.
     pub(crate) fn covers(&self, lesser: &Graph) -> bool {
-        steps::charge(Cost::SHAPE_COMPARISON, self.vars.len() + self.objects.len());
+        steps::charge(SHAPE_COMPARISON_COST, self.vars.len() + self.objects.len());
         let mut mapping = Mapping::new(self, lesser);
         let fixed = self.objects.keys().filter(|id| matches!(id, ObjectId::Fixed(_)));
         self.vars.iter().all(|(var, &value)| {

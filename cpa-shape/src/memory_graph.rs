@@ -12,6 +12,9 @@ use crate::content_language::Language;
 use crate::range::{Range, types};
 use crate::summary_nodes::ValueSet;
 
+/// Changing an object of a memory graph, for each of its cells.
+const SHAPE_CELL_COST: Cost = Cost::new(100);
+
 /// Identifies an object within one graph.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) enum ObjectId {
@@ -277,7 +280,7 @@ impl Graph {
     }
 
     pub(crate) fn object_mut(&mut self, id: ObjectId) -> &mut Object {
-        steps::charge(Cost::SHAPE_CELL, self.object(id).cells.len());
+        steps::charge(SHAPE_CELL_COST, self.object(id).cells.len());
         Rc::make_mut(self.objects.get_mut(&id).expect("pointers lead to objects of the graph"))
     }
 

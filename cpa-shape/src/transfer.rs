@@ -17,6 +17,9 @@ use crate::memory_graph::{
 };
 use crate::range::Range;
 
+/// A transfer of the shape analysis, for each variable, object and symbol.
+const SHAPE_TRANSFER_COST: Cost = Cost::new(240);
+
 /// The maximum number of values of a symbol in an address for which an access is split into one
 /// case per value.
 const CASES: i128 = 16;
@@ -65,7 +68,7 @@ impl Transfer {
     /// The abstract successors of a step, as a disjunction.
     pub(crate) fn post(&self, graph: &Graph, step: Step) -> Result<Vec<Graph>, Stop> {
         steps::charge(
-            Cost::SHAPE_TRANSFER,
+            SHAPE_TRANSFER_COST,
             graph.vars.len() + graph.objects.len() + graph.symbols.len(),
         );
         let mut next = graph.clone();

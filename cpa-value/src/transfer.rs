@@ -23,6 +23,9 @@ use crate::origin::{Origin, Origins};
 use crate::precision::Tracked;
 use crate::state::{ValueState, bits};
 
+/// A transfer of the value analysis, also during interpolation.
+const VALUE_TRANSFER_COST: Cost = Cost::new(35);
+
 /// The transfer relation, shared by the analysis, its reducer and its refiner.
 #[derive(Debug)]
 pub struct ValueTransfer {
@@ -123,7 +126,7 @@ impl ValueTransfer {
 
     /// The successor along a step; `None` if it is infeasible. Only tracked lvalues receive values.
     pub fn post(&self, state: &ValueState, step: Step, tracked: Tracked<'_>) -> Option<ValueState> {
-        steps::charge(Cost::VALUE_TRANSFER, 1);
+        steps::charge(VALUE_TRANSFER_COST, 1);
         let mut next = state.clone();
         let edge = step.edge();
         match (step, &self.program.edge(edge).op) {

@@ -22,6 +22,9 @@ use crate::{
     Activity, Config, Error, IncrementalRun, Observer, SearchReport, Testing, Verification,
 };
 
+/// Slicing, for each edge of the program.
+const SLICED_EDGE_COST: Cost = Cost::new(1_500);
+
 /// When [`Verifier::verify`] returns.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Until {
@@ -170,7 +173,7 @@ impl Verifier {
         if !self.config.slice || cpa_memory::analyses_threads(&program.checked) {
             return None;
         }
-        steps::charge(Cost::SLICED_EDGE, program.edges.len());
+        steps::charge(SLICED_EDGE_COST, program.edges.len());
         Some(program.slice(targets)).filter(|slice| slice.branches + slice.steps > 0)
     }
 }

@@ -10,7 +10,7 @@ use std::path::Path;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use algo_concolic::{Explorer, Targets};
+use algo_concolic::{Explorer, INSTRUCTION_COST, Targets};
 use cfa::{Fault, Span};
 use cfa_vm::{Code, Failure, FailureKind, Resource, Tracer};
 use concrete_libc::{Ending, Entry, Options, Process, RealFiles};
@@ -19,7 +19,7 @@ use indexmap::IndexMap;
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
 use rustc_hash::{FxHashMap, FxHashSet};
-use steps::{Cost, Deadline, Steps, Stopwatch};
+use steps::{Deadline, Steps, Stopwatch};
 use test_case::{Bytes, Part, TestCase};
 
 use crate::Plan;
@@ -177,13 +177,13 @@ fn run_traced(process: &mut Process, case: &Rc<TestCase>, tracer: Rc<RefCell<dyn
     process.trace(Some(tracer));
     process.run(case, TRACED_WORK);
     process.trace(None);
-    steps::charge(Cost::CONCRETE_INSTRUCTION, (TRACING_SLOWDOWN * process.work()) as usize);
+    steps::charge(INSTRUCTION_COST, (TRACING_SLOWDOWN * process.work()) as usize);
 }
 
 /// Charges the work of the latest run.
 fn charge(process: &Process, case: &TestCase) {
     let overhead = RUN_WORK + (process.machine().counts().len() / 16 + case.input.len() / 8) as u64;
-    steps::charge(Cost::CONCRETE_INSTRUCTION, (process.work() + overhead) as usize);
+    steps::charge(INSTRUCTION_COST, (process.work() + overhead) as usize);
 }
 
 impl Campaign {
@@ -326,7 +326,7 @@ impl Campaign {
         if self.turns.is_multiple_of(TURNS_PER_WEIGHING) {
             self.importance = self.guidance.importance();
             self.corpus.reweigh(&self.importance);
-            steps::charge(Cost::CONCRETE_INSTRUCTION, 10 * self.importance.len());
+            steps::charge(INSTRUCTION_COST, 10 * self.importance.len());
         }
         if self.solver_steps * SOLVER_SHARE < self.steps
             && let Some(id) = self.corpus.next_unexplored()
@@ -336,11 +336,11 @@ impl Campaign {
             self.solver_steps += watch.elapsed();
             return true;
         }
-        steps::charge(Cost::CONCRETE_INSTRUCTION, 2 * self.corpus.len());
+        steps::charge(INSTRUCTION_COST, 2 * self.corpus.len());
         let Some(id) = self.corpus.next(BATCH_WORK) else { return false };
         let watch = Stopwatch::start();
         let has_work = self.mutate(id);
-        self.corpus[id].spent += watch.elapsed().count() / Cost::CONCRETE_INSTRUCTION.of(1).count();
+        self.corpus[id].spent += watch.elapsed().count() / INSTRUCTION_COST.of(1).count();
         has_work
     }
 
@@ -358,7 +358,7 @@ impl Campaign {
         let max_work = if self.corpus[id].is_sample { EXPLORED_SAMPLE_WORK } else { EXPLORED_WORK };
         let candidates = self.explorer.explore(&mut self.focused, &case, max_work, targets);
         // The candidates of a slow seed wait for its turns.
-        let deadline = Deadline::after(Cost::CONCRETE_INSTRUCTION.of(20 * BATCH_WORK as usize));
+        let deadline = Deadline::after(INSTRUCTION_COST.of(20 * BATCH_WORK as usize));
         let mut waiting = VecDeque::new();
         for candidate in candidates {
             let probe = Probe::Bytes(candidate);
@@ -383,7 +383,7 @@ impl Campaign {
     /// Runs mutants of the seed `id`: first its queued targeted changes, then random mutants.
     /// Returns whether the seed can have another turn.
     fn mutate(&mut self, id: SeedId) -> bool {
-        let deadline = Deadline::after(Cost::CONCRETE_INSTRUCTION.of(BATCH_WORK as usize));
+        let deadline = Deadline::after(INSTRUCTION_COST.of(BATCH_WORK as usize));
         let (case, work) = (Rc::clone(&self.corpus[id].case), self.corpus[id].work);
         self.record_comparisons(id);
         // A slow seed may never get through its probes, and a failing call often ends a run early.
@@ -437,14 +437,14 @@ impl Campaign {
         let seed = &self.corpus[id];
         if let Some(calls) = seed.calls_before_contents.filter(|_| !seed.has_short_start) {
             let has_snapshot = self.focused.prepare(&seed.case, calls, seed.work);
-            steps::charge(Cost::CONCRETE_INSTRUCTION, self.focused.work() as usize);
+            steps::charge(INSTRUCTION_COST, self.focused.work() as usize);
             self.corpus[id].has_short_start = !has_snapshot;
         }
     }
 
     /// Runs one batch of mutants of a seed.
     fn try_random_mutants(&mut self, id: SeedId, change: fn(&mut Mutator<'_>) -> TestCase) {
-        let deadline = Deadline::after(Cost::CONCRETE_INSTRUCTION.of(BATCH_WORK as usize));
+        let deadline = Deadline::after(INSTRUCTION_COST.of(BATCH_WORK as usize));
         while !deadline.is_over() {
             let other = self.corpus.at(self.random.random_range(0..self.corpus.len()));
             let (dictionary, seed) = (&self.dictionary, &self.corpus[id]);
@@ -487,7 +487,7 @@ impl Campaign {
             if probes.len() > MAX_PROBES {
                 break;
             }
-            steps::charge(Cost::CONCRETE_INSTRUCTION, 200 + seed.case.size().min(1 << 14) / 2);
+            steps::charge(INSTRUCTION_COST, 200 + seed.case.size().min(1 << 14) / 2);
             let found = replacement.probes(&seed.case, parts);
             if let (Replacement::Text { wanted, .. }, false) = (replacement, found.is_empty()) {
                 self.dictionary.add_token(wanted);
@@ -541,7 +541,7 @@ impl Campaign {
     /// derived from `work_of_seed`, the instructions of the seed's own run.
     fn try_mutant(&mut self, case: Rc<TestCase>, work_of_seed: u64) {
         let size = case.size();
-        steps::charge(Cost::CONCRETE_INSTRUCTION, size.min(MAX_CHARGED_BYTES) / 4);
+        steps::charge(INSTRUCTION_COST, size.min(MAX_CHARGED_BYTES) / 4);
         let max_work =
             MUTANT_FACTOR * work_of_seed + MUTANT_WORK + MUTANT_WORK_PER_BYTE * size as u64;
         let ending = run(&mut self.focused, &case, max_work);
@@ -663,12 +663,12 @@ impl Campaign {
         let steps =
             if finding.failure.is_survived { SHORT_MINIMISATION_STEPS } else { MINIMISATION_STEPS };
         let (deadline, process) = (Deadline::after(steps), &mut self.complete);
-        let is_worthwhile = Cost::CONCRETE_INSTRUCTION.of(work as usize) < steps;
+        let is_worthwhile = INSTRUCTION_COST.of(work as usize) < steps;
         finding.case = minimise(finding.case.clone(), |case| {
             if !is_worthwhile || deadline.is_over() || self.limits.check().is_err() {
                 return Verdict::GiveUp;
             }
-            steps::charge(Cost::CONCRETE_INSTRUCTION, case.size().min(MAX_CHARGED_BYTES));
+            steps::charge(INSTRUCTION_COST, case.size().min(MAX_CHARGED_BYTES));
             run(process, &Rc::new(case.clone()), 2 * work + MUTANT_WORK);
             let failures = process.machine().failures();
             let Some(position) = failures.iter().position(|failure| symptom(failure) == key) else {
@@ -691,7 +691,7 @@ impl Campaign {
     /// The environment variables that must be unset for `finding` to occur, and that a user's shell
     /// may have set.
     fn variables_that_matter(&mut self, finding: &Finding, work: u64) -> Vec<Bytes> {
-        if Cost::CONCRETE_INSTRUCTION.of(work as usize) > SHORT_MINIMISATION_STEPS {
+        if INSTRUCTION_COST.of(work as usize) > SHORT_MINIMISATION_STEPS {
             return Vec::new();
         }
         let mut shows_failure = |case: TestCase| {

@@ -57,6 +57,9 @@ use test_case::{Part, TestCase};
 use crate::path::{Aim, Change};
 use crate::shadow::Shadow;
 
+/// An instruction of a test case in the concrete world, or as much work of its library.
+pub const INSTRUCTION_COST: Cost = Cost::new(2);
+
 /// The factor by which concolic execution of an instruction is slower than concrete execution.
 const SLOWDOWN: u64 = 15;
 /// The most work of the solver for one path.
@@ -129,10 +132,7 @@ impl Explorer {
         process.trace(Some(shadow.clone()));
         process.run(case, max_work);
         process.trace(None);
-        steps::charge(
-            Cost::CONCRETE_INSTRUCTION,
-            (process.work().min(max_work) * SLOWDOWN) as usize,
-        );
+        steps::charge(INSTRUCTION_COST, (process.work().min(max_work) * SLOWDOWN) as usize);
 
         let mut path = std::mem::take(&mut shadow.borrow_mut().path);
         let mut goals = std::mem::take(&mut path.goals);

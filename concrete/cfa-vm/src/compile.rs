@@ -21,6 +21,9 @@ use crate::code::{Code, Function, LibraryFunction};
 use crate::instruction::{Counter, Global, Instruction, Pc, Register};
 use crate::memory::place_declared;
 
+/// Compiling an edge to bytecode.
+const COMPILED_EDGE_COST: Cost = Cost::new(500);
+
 /// The maximum number of expression values that stay cached in registers from one CFA edge to the
 /// next.
 const MAX_KNOWN_VALUES: usize = 48;
@@ -78,7 +81,7 @@ impl Code {
     /// Compiles a program without the guards that `is_skipped` accepts. Accesses are always checked.
     pub fn new(executable: Arc<Executable>, is_skipped: &dyn Fn(Span, Fault) -> bool) -> Self {
         let module = &executable.module;
-        steps::charge(Cost::COMPILED_EDGE, module.graph.edges.len());
+        steps::charge(COMPILED_EDGE_COST, module.graph.edges.len());
         let mut in_degrees = vec![0; module.graph.len()];
         for edge in &module.graph.edges {
             in_degrees[edge.dst.index()] += 1;

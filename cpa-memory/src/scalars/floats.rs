@@ -13,6 +13,9 @@ use steps::Cost;
 
 use crate::state::State;
 
+/// An evaluation on intervals of floating-point numbers.
+const FLOAT_EVALUATION_COST: Cost = Cost::new(180);
+
 /// The maximum number of ranges that are tested in the search for one bound of a compared variable.
 const MAX_BISECTIONS: usize = 200;
 
@@ -73,7 +76,7 @@ impl State {
             .non_empty()
             .ok_or(Infeasible)?;
         let holds = |range| {
-            steps::charge(Cost::INTERVAL_TRANSFER, 1);
+            steps::charge(FLOAT_EVALUATION_COST, 1);
             let value =
                 Intervals(|_, _| ValueInterval::Int(range)).evaluate(&heap.module().exprs, cond);
             value.truth().map(|own| own == truth)

@@ -4,9 +4,9 @@
 use mem_numbers::form::Form;
 use mem_unknowns::{Heap, Kind};
 use mem_values::flags::Flags;
-use steps::Cost;
 
 use super::{Member, Node, OwningPointers, OwningRange};
+use crate::HEAP_JOIN_COST;
 use crate::state::{Cell, ObjectIndex, State};
 
 /// The number of objects of one class that may stay unfolded. More are a sign of a structure with
@@ -25,7 +25,7 @@ struct Subtree {
 impl State {
     /// Folds the elements of arrays and the nodes of linked structures to which no variable points.
     pub(crate) fn fold(&mut self, heap: &mut Heap) {
-        steps::charge(Cost::HEAP_JOIN, self.objects.len() / 4 + self.shapes.ranges.len());
+        steps::charge(HEAP_JOIN_COST, self.objects.len() / 4 + self.shapes.ranges.len());
         self.remove_stale_elements(heap);
         while self.fold_cell(heap) || self.fold_hole(heap) {}
         self.simplify_ranges(heap);

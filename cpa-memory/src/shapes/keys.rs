@@ -8,8 +8,8 @@ use itertools::Itertools;
 use mem_unknowns::{Heap, Kind};
 use mem_values::flags::Flags;
 use mem_values::targets::Class;
-use steps::Cost;
 
+use crate::HEAP_STATE_COST;
 use crate::cells::Location;
 use crate::state::{Cell, ObjectIndex, State, Value};
 
@@ -123,7 +123,7 @@ impl State {
 
     fn traverse<'a>(&'a self, heap: &'a Heap) -> Traversal<'a> {
         steps::charge(
-            Cost::HEAP_STATE,
+            HEAP_STATE_COST,
             self.objects.len() + self.cells.len() * (1 + self.shapes.ranges.len()),
         );
         let mut traversal = Traversal { heap, state: self, objects: Vec::new(), links: Vec::new() };

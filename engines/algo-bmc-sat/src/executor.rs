@@ -23,6 +23,9 @@ use crate::pointers::{Object, Targets};
 use crate::quantifiers::{Quantifier, ReadOnlyLoop};
 use crate::state::State;
 
+/// The symbolic execution of a basic block by bounded model checking.
+const SYMBOLIC_BLOCK_COST: Cost = Cost::new(230);
+
 /// The size in bytes below which the objects and copies of a counterexample preferably stay.
 const SMALL: u64 = 1 << 8;
 /// The number of words in the circuit beyond which unrolling gives up.
@@ -333,7 +336,7 @@ impl<'e> Executor<'e> {
         let program = self.program;
         self.cx.check()?;
         self.blocks += 1;
-        steps::charge(Cost::SYMBOLIC_BLOCK, 1);
+        steps::charge(SYMBOLIC_BLOCK_COST, 1);
         if self.circuit.size() > MAX_WORDS || self.exceeds_limit() {
             return Err(Stop::GaveUp("the unrolled program is too large".into()));
         }

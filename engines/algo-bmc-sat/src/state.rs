@@ -12,6 +12,9 @@ use crate::executor::Executor;
 use crate::memory::{Block, Location};
 use crate::path_condition::PathCondition;
 
+/// Merging two symbolic states, for each variable and object.
+const SYMBOLIC_MERGE_COST: Cost = Cost::new(31);
+
 pub(crate) type Values = BTreeMap<VarId, Word>;
 
 #[derive(Clone, Default)]
@@ -70,7 +73,7 @@ impl Executor<'_> {
     }
 
     fn merge_memory(&mut self, selector: Word, state: &mut State, other: &State) {
-        steps::charge(Cost::SYMBOLIC_MERGE, state.memory.len());
+        steps::charge(SYMBOLIC_MERGE_COST, state.memory.len());
         let differs = |a: &State, b: &State| {
             let changed = a.memory.iter().filter(|(at, block)| {
                 b.memory.get(at).is_none_or(|other| !Rc::ptr_eq(block, other))
@@ -101,7 +104,7 @@ impl Executor<'_> {
     }
 
     fn merge_values(&mut self, selector: Word, ours: &mut Values, theirs: &Values) {
-        steps::charge(Cost::SYMBOLIC_MERGE, theirs.len());
+        steps::charge(SYMBOLIC_MERGE_COST, theirs.len());
         for (&var, &value) in theirs {
             ours.entry(var).or_insert_with(|| self.fresh(self.circuit.width(value)));
         }

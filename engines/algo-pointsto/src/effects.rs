@@ -12,13 +12,13 @@ use fixedbitset::FixedBitSet;
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 use smallvec::SmallVec;
-use steps::Cost;
 
 use crate::classes::{Class, Traits};
 use crate::memory::{AccessId, FieldId, Memory, Place};
 use crate::solver::{PointId, Readers};
 use crate::targets::TargetSet;
 use crate::units::UnitId;
+use crate::{POINTS_TO_OPERATION_COST, POINTS_TO_TARGET_COST};
 
 /// The size of a set of written fields. Further fields share their bits with others.
 const FIELD_BITS: usize = 1 << 14;
@@ -234,7 +234,7 @@ impl Effects {
     }
 
     fn answer(&self, question: Question, memory: &mut Memory<'_>) -> bool {
-        steps::charge(Cost::POINTS_TO_TARGET, 1);
+        steps::charge(POINTS_TO_TARGET_COST, 1);
         let nothing = Summary::default();
         let summary = |exit| self.summaries.get(&exit).unwrap_or(&nothing);
         match question {
@@ -307,7 +307,7 @@ impl Effects {
     /// Finds what may have been released before each point, and returns those who have relied on
     /// less. The summaries must be complete.
     pub(crate) fn review_history(&mut self, memory: &Memory<'_>) -> Readers {
-        steps::charge(Cost::POINTS_TO_OPERATION, self.nodes.len());
+        steps::charge(POINTS_TO_OPERATION_COST, self.nodes.len());
         let mut history = Vec::from_iter(self.nodes.iter().map(|node| Rc::clone(&node.released)));
         let mut successors = vec![SmallVec::<[PointId; 2]>::new(); self.nodes.len()];
         let mut known = FxHashMap::default();

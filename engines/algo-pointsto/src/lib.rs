@@ -72,6 +72,11 @@ use mem_tables::Tables;
 
 use crate::solver::Solver;
 
+/// An operation of the points-to analysis.
+const POINTS_TO_OPERATION_COST: steps::Cost = steps::Cost::new(200);
+/// A visit of a target or a field by the points-to analysis.
+const POINTS_TO_TARGET_COST: steps::Cost = steps::Cost::new(60);
+
 /// The faults at which the analysis takes an execution to end.
 const FATAL_FAULTS: [Fault; 9] = [
     Fault::NullDereference,

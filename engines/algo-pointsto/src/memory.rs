@@ -14,10 +14,10 @@ use mem_tables::Tables;
 use numeric::Interval;
 use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
-use steps::Cost;
 
 use self::escapes::Escapes;
 pub(crate) use self::objects::Site;
+use crate::POINTS_TO_TARGET_COST;
 use crate::classes::{Class, Source};
 use crate::offsets::{Bytes, Elements, Offsets};
 use crate::solver::Readers;
@@ -149,7 +149,7 @@ impl<'m> Memory<'m> {
     /// Accounts for the visits of so many `fields`.
     fn charge(&mut self, fields: usize) {
         self.work += fields;
-        steps::charge(Cost::POINTS_TO_TARGET, fields);
+        steps::charge(POINTS_TO_TARGET_COST, fields);
     }
 
     /// The access to `place`, relative to a pointer with `targets`. It covers only valid offsets.

@@ -12,8 +12,8 @@ use cpa_core::{Cx, Stop};
 use mem_tables::Tables;
 use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
-use steps::Cost;
 
+use crate::POINTS_TO_OPERATION_COST;
 use crate::effects::{Effect, Effects, Exit, Question};
 use crate::memory::Memory;
 use crate::state::State;
@@ -242,7 +242,7 @@ impl<'m> Solver<'m> {
     fn analyse_block(&mut self, mut path: Path, next: &mut Vec<Path>) {
         let (body, position) = (self.units[path.unit].body, self.position(&path));
         let block = &body.blocks[position];
-        steps::charge(Cost::POINTS_TO_OPERATION, 1 + block.edges.len());
+        steps::charge(POINTS_TO_OPERATION_COST, 1 + block.edges.len());
         for operand in &block.early_operands {
             let unit = self.units.operand(path.unit, operand);
             self.enter(unit, &mut path.clone());
@@ -371,7 +371,7 @@ impl<'m> Solver<'m> {
     /// Makes the state at `point` include `state`, which comes from the block `source` or from
     /// another unit.
     fn absorb(&mut self, point: PointId, state: &mut State, source: Option<Position>) {
-        steps::charge(Cost::POINTS_TO_OPERATION, 2);
+        steps::charge(POINTS_TO_OPERATION_COST, 2);
         let data = &mut self.points[point.index()];
         let (unit, position) = (&self.units[data.unit], data.position as Position);
         let block = &unit.body.blocks[position];

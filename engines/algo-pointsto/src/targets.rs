@@ -7,8 +7,8 @@ use std::rc::Rc;
 use indexmap::IndexSet;
 use itertools::{EitherOrBoth, Itertools};
 use rustc_hash::{FxBuildHasher, FxHashMap};
-use steps::Cost;
 
+use crate::POINTS_TO_TARGET_COST;
 use crate::classes::{Class, Description, Traits};
 use crate::offsets::{Bytes, Elements, Offsets, least_negation, least_sum};
 
@@ -119,7 +119,7 @@ impl TargetSets {
 
     /// A set that includes all `targets`.
     pub(crate) fn of(&mut self, mut targets: Vec<Target>) -> TargetSet {
-        steps::charge(Cost::POINTS_TO_TARGET, targets.len());
+        steps::charge(POINTS_TO_TARGET_COST, targets.len());
         targets.sort();
         let mut merged = Vec::with_capacity(targets.len());
         for group in by_class(&targets) {

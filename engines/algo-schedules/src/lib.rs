@@ -42,6 +42,9 @@ use steps::Cost;
 use self::exhaustive::Search;
 use self::sampling::Sampler;
 
+/// A decision in the exploration of schedules.
+const SCHEDULING_DECISION_COST: Cost = Cost::new(6_000);
+
 /// The number of decisions in one turn of the favoured search, which is either the exhaustive or
 /// the random one. A decision is the choice of a thread or of the values of an input.
 const LONG_TURN: u64 = 3000;
@@ -107,7 +110,7 @@ struct Executor<'p> {
 impl<'p> Executor<'p> {
     /// Advances a world, to which `schedule` has led, up to the next decision. `None` if its execution ends.
     fn next_decision(&mut self, world: &mut World<'p>, schedule: &[ThreadId]) -> Option<Decision> {
-        steps::charge(Cost::SCHEDULING_DECISION, 1);
+        steps::charge(SCHEDULING_DECISION_COST, 1);
         self.decisions += 1;
         loop {
             let (before, pause) = (self.runner.steps(), self.runner.advance(world));

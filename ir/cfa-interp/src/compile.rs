@@ -19,6 +19,9 @@ use crate::leaks::RootTable;
 use crate::variables::Variables;
 use crate::{NanSign, Setup, Storage, TooLarge};
 
+/// Compiling an edge for the interpreter.
+const COMPILED_EDGE_COST: Cost = Cost::new(500);
+
 /// A program translated into the register bytecode of the interpreter.
 #[derive(Clone, Debug)]
 pub struct Code {
@@ -59,7 +62,7 @@ impl Code {
     ///
     /// If it needs more than 2^16 registers.
     pub fn new(program: &Program, setup: &Setup<'_>) -> Result<Code, TooLarge> {
-        steps::charge(Cost::COMPILED_EDGE, program.edges.len());
+        steps::charge(COMPILED_EDGE_COST, program.edges.len());
         let mut compiler = Compiler::new(program, setup)?;
         compiler.program()?;
         Ok(compiler.finish())

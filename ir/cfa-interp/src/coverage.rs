@@ -6,6 +6,9 @@ use steps::Cost;
 
 use crate::Code;
 
+/// A branch or comparison that a run covers.
+const FUZZING_FEATURE_COST: Cost = Cost::new(8);
+
 /// The branches that a run has taken, and how close it has come to the targets. A *check* is a
 /// branch that leads straight to a target. Branches and the comparisons of checks are numbered.
 pub struct Coverage {
@@ -53,7 +56,7 @@ impl Coverage {
     }
 
     pub(crate) fn clear(&mut self) {
-        steps::charge(Cost::FUZZING_FEATURE, self.taken.len() + self.evaluated.len());
+        steps::charge(FUZZING_FEATURE_COST, self.taken.len() + self.evaluated.len());
         self.taken.drain(..).for_each(|branch| self.counts[branch as usize] = 0);
         self.evaluated.drain(..).for_each(|number| self.margins[number as usize] = u64::MAX);
     }

@@ -21,6 +21,11 @@ use crate::code::{Instr, REGISTERS, Reg, RegTy};
 use crate::memory::{Loaded, Memory, OutOfMemory};
 use crate::{AccessError, Code, Coverage, End, Fault, InputRequest, Inputs, Storage};
 
+/// An instruction of the interpreter.
+const INSTRUCTION_COST: Cost = Cost::new(5);
+/// Entering the interpreter, as for each instruction of a trace.
+const INTERPRETER_CALL_COST: Cost = Cost::new(39);
+
 /// The maximum call depth.
 const MAX_CALLS: usize = 4_000_000;
 /// The maximum number of `argv` strings that the interpreter creates. `MAX_CHARACTERS` limits their
@@ -407,8 +412,8 @@ impl Interpreter {
     ) -> Pause {
         let mut executed = 0;
         let pause = self.dispatch::<WATCH, SINGLE>(inputs, fuel, &mut executed);
-        steps::charge(Cost::INTERPRETER_CALL, 1);
-        steps::charge(Cost::INSTRUCTION, executed);
+        steps::charge(INTERPRETER_CALL_COST, 1);
+        steps::charge(INSTRUCTION_COST, executed);
         pause
     }
 
@@ -608,7 +613,7 @@ impl Interpreter {
                     reg!(d) = self.find_leak(roots, func);
                     let stack = self.calls.len() + self.saved.len();
                     let work = 64 * self.memory.allocated.len() + 4 * stack;
-                    steps::charge(Cost::INSTRUCTION, work);
+                    steps::charge(INSTRUCTION_COST, work);
                     *fuel = fuel.saturating_sub(work as u64);
                 }
                 Instr::Alloc(d, size, on_heap) => {

@@ -10,6 +10,9 @@ use thiserror::Error;
 
 use crate::shadow::ShadowMemory;
 
+/// Restarting the interpreter, for each page and object.
+const RESTORED_OBJECT_COST: Cost = Cost::new(1_400);
+
 const PAGE: usize = 1 << 10;
 /// The byte belongs to a live object.
 const LIVE: u8 = 1;
@@ -129,7 +132,7 @@ impl Memory {
 
     /// Returns to a snapshot, keeping the capacity of the tables.
     pub(crate) fn restore(&mut self, snapshot: &Self) {
-        steps::charge(Cost::RESTORED_OBJECT, self.pages.len() + snapshot.placed.len());
+        steps::charge(RESTORED_OBJECT_COST, self.pages.len() + snapshot.placed.len());
         self.pages.clear();
         self.pages.extend(snapshot.pages.iter().map(|(&number, page)| (number, Rc::clone(page))));
         self.on_demand.clone_from(&snapshot.on_demand);

@@ -25,6 +25,9 @@ use crate::{
     PossibleViolation, Setup, Storage, is_unmodelled,
 };
 
+/// A step in the replay of a counterexample.
+const REPLAYED_STEP_COST: Cost = Cost::new(120);
+
 /// The approximate memory limit, in bytes.
 const MEMORY: usize = 1 << 30;
 /// The fuel between two checks of the step count.
@@ -182,7 +185,7 @@ impl ReplayError {
 ///
 /// The first discrepancy between the counterexample and the execution.
 pub fn replay(program: &Program, cex: &Counterexample, target: NodeId) -> Result<(), ReplayError> {
-    steps::charge(Cost::REPLAYED_STEP, cex.steps.len());
+    steps::charge(REPLAYED_STEP_COST, cex.steps.len());
     let targets = BTreeSet::from([target]);
     let setup = Setup { steps: true, ..Setup::new(&targets, Storage::Inputs) };
     let on_objects = |run: &Replayed| {

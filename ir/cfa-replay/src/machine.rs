@@ -16,6 +16,9 @@ use crate::objects::{Kind, Objects, Provenance, Range, Value};
 use crate::open_inputs::{OpenInputs, Question, Source};
 use crate::stack::{Slots, Stack};
 
+/// A step of the object-level interpreter.
+const OBJECT_STEP_COST: Cost = Cost::new(180);
+
 /// The limit on the steps of a replay on the module, and on the bytes of one copy or fill. A longer
 /// run is accepted on the evidence of its replay on the flattened program.
 pub(crate) const MAX_STEPS: u64 = 1 << 22;
@@ -193,7 +196,7 @@ impl<'p> Machine<'p> {
 
     /// Executes an edge, and returns the next node.
     pub(crate) fn execute(&mut self, at: usize) -> Result<NodeId, Stop> {
-        steps::charge(Cost::OBJECT_STEP, 1);
+        steps::charge(OBJECT_STEP_COST, 1);
         let edge = &self.graph.edges[at];
         if let Op::Call { callee, ref args, .. } = edge.op {
             let values = self.arguments(args)?;

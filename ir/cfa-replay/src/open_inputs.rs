@@ -14,6 +14,9 @@ use cfa::{CmpOp, HavocOrigin, IntTy};
 use numeric::Interval;
 use steps::Cost;
 
+/// Copying an input of an execution with threads.
+const COPIED_INPUT_COST: Cost = Cost::new(60);
+
 /// Identifies an open input of one execution. Inputs are numbered in the order in which they are
 /// read.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -170,7 +173,7 @@ impl OpenInputs {
     /// The inputs, which are copied if another world has them too.
     fn all_mut(&mut self) -> &mut Vec<OpenInput> {
         if Rc::strong_count(&self.all) > 1 {
-            steps::charge(Cost::COPIED_INPUT, self.all.len());
+            steps::charge(COPIED_INPUT_COST, self.all.len());
         }
         Rc::make_mut(&mut self.all)
     }

@@ -18,6 +18,9 @@ use steps::Cost;
 
 use super::Encoder;
 
+/// A byte of memory in the counterexample for the model of a path.
+const MODEL_BYTE_COST: Cost = Cost::new(200);
+
 /// The limit on bytes zeroed per object; further bytes take their values from the model.
 const MAX_ZERO: i128 = 1 << 20;
 
@@ -64,7 +67,7 @@ impl Encoder {
             result.inputs.extend(consumed.map(|value| (index, value)));
         }
         result.inputs.extend_from_slice(&inputs[next..]);
-        steps::charge(Cost::MODEL_BYTE, run.written.len());
+        steps::charge(MODEL_BYTE_COST, run.written.len());
         result.memory = run.read;
         result
     }

@@ -18,3 +18,6 @@ pub mod form;
 pub mod generalisation;
 pub mod numbers;
 mod simplex;
+
+/// A step in the search for a bound of a linear form.
+const LINEAR_BOUND_COST: steps::Cost = steps::Cost::new(150);

@@ -9,10 +9,9 @@ use itertools::Itertools;
 use num_integer::{div_floor, gcd};
 use numeric::Interval;
 use serde::{Deserialize, Serialize};
-use steps::Cost;
 
 use crate::form::{Form, Symbol};
-use crate::simplex;
+use crate::{LINEAR_BOUND_COST, simplex};
 
 /// The most inequalities of a state.
 pub(crate) const MAX_RELATIONS: usize = 64;
@@ -219,7 +218,7 @@ impl Numbers {
     /// An upper bound of `form`, derived from up to `steps` inequalities. The search ends once the
     /// bound is at most `enough`.
     pub fn upper(&self, form: &Form, steps: u32, enough: i128) -> i128 {
-        steps::charge(Cost::LINEAR_BOUND, 1);
+        steps::charge(LINEAR_BOUND_COST, 1);
         let mut best = self.plain_upper(form);
         let terms = form.terms();
         if steps == 0 || terms.is_empty() {

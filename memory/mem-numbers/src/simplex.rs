@@ -8,8 +8,8 @@
 
 use num_integer::{div_floor, gcd};
 use smallvec::{SmallVec, smallvec};
-use steps::Cost;
 
+use crate::LINEAR_BOUND_COST;
 use crate::form::{Form, Symbol};
 use crate::numbers::Numbers;
 
@@ -147,7 +147,7 @@ pub(crate) fn upper_bound(numbers: &Numbers, form: &Form, enough: i128) -> i128 
     let mut tableau = Tableau::new(numbers, form);
     let (least, mut bound) = (numbers.interval(form).low, tableau.objective.constant);
     for _ in 0..MAX_PIVOTS {
-        steps::charge(Cost::LINEAR_BOUND, 1 + tableau.constraints.len() / 2);
+        steps::charge(LINEAR_BOUND_COST, 1 + tableau.constraints.len() / 2);
         let rows = tableau.constraints.iter().enumerate();
         let violated = rows.filter(|(_, row)| row.constant < 0).min_by_key(|(_, row)| row.constant);
         let Some((violated, _)) = violated.filter(|_| bound > enough) else { break };

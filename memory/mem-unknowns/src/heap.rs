@@ -19,7 +19,6 @@ use mem_values::templates::Relation;
 use numeric::Interval;
 use rustc_hash::FxHashMap;
 use serde::{Deserialize, Serialize};
-use steps::Cost;
 
 use crate::classes::{ClassData, Kind, Site, declared_classes};
 use crate::divisions::Divisions;
@@ -29,6 +28,7 @@ use crate::handlers::Handlers;
 use crate::relations::RelationId;
 use crate::threads::Threads;
 use crate::wild_accesses::Footprints;
+use crate::{HEAP_FIELD_COST, HEAP_PLACE_COST};
 
 /// The distance in bytes between consecutive global variables in the pseudo-object
 /// [`Class::GLOBALS`].
@@ -289,7 +289,7 @@ impl Heap {
     /// All fields of `class` so far. The current unit becomes stale if the class gets another
     /// field.
     pub fn fields_of(&mut self, class: Class) -> Vec<FieldId> {
-        steps::charge(Cost::HEAP_FIELD, 1 + self.classes[class.index()].fields.len());
+        steps::charge(HEAP_FIELD_COST, 1 + self.classes[class.index()].fields.len());
         let data = &mut self.classes[class.index()];
         self.schedule.read(&mut data.field_readers);
         data.fields.clone()
@@ -550,7 +550,7 @@ impl Heap {
 
     /// The fields that a write to a place may change.
     pub fn fields_over(&mut self, place: Place) -> smallvec::SmallVec<[FieldId; 4]> {
-        steps::charge(Cost::HEAP_PLACE, 1);
+        steps::charge(HEAP_PLACE_COST, 1);
         let own = self.field_at(place);
         self.schedule.read(&mut self.fields[own.index()].overlap_readers);
         if self.field(own).place == place {

@@ -65,3 +65,8 @@ pub use relations::RelationId;
 pub use saved::{Restoration, SavedHeap};
 pub use variants::UNTRACKED;
 pub use wild_accesses::{Footprint, Reach, Release, WildAccess};
+
+/// Finding the fields at a place of the heap.
+const HEAP_PLACE_COST: steps::Cost = steps::Cost::new(66);
+/// A visit of all fields of a class, for each field.
+const HEAP_FIELD_COST: steps::Cost = steps::Cost::new(160);

@@ -16,10 +16,10 @@ use mem_values::hull::Values;
 use mem_values::targets::{Class, TargetSet};
 use numeric::Interval;
 use rustc_hash::FxBuildHasher;
-use steps::Cost;
 
 use crate::classes::Kind;
 use crate::heap::Heap;
+use crate::{HEAP_FIELD_COST, HEAP_PLACE_COST};
 
 /// The objects that an access without a known target may reach.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
@@ -117,7 +117,7 @@ impl Heap {
         *latest = Some(Arc::clone(&footprint));
         self.schedule.read(readers);
 
-        steps::charge(Cost::HEAP_FIELD, 1 + self.fields.len() / FlagVector::FIELDS_PER_CHUNK);
+        steps::charge(HEAP_FIELD_COST, 1 + self.fields.len() / FlagVector::FIELDS_PER_CHUNK);
         let used = &mut self.flags[self.schedule.current.index()].used;
         *used = used.union(&footprint.uses);
         if !self.divisions.of.is_empty() {
@@ -138,7 +138,7 @@ impl Heap {
                 continue;
             }
             let data = self.class(class);
-            steps::charge(Cost::HEAP_PLACE, 1 + data.fields.len() + data.holders.len());
+            steps::charge(HEAP_PLACE_COST, 1 + data.fields.len() + data.holders.len());
             footprint.classes.grow_and_insert(class.index());
             match access {
                 WildAccess::Read => {

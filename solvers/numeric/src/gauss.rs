@@ -9,6 +9,9 @@ pub use dashu_int::IBig;
 use dashu_int::ops::Gcd;
 use steps::Cost;
 
+/// The update of an entry in Gaussian elimination.
+const MATRIX_ENTRY_COST: Cost = Cost::new(6);
+
 /// A matrix entry. The default value is zero.
 pub trait Scalar: Clone + Default + PartialEq {
     /// Scales a row to its canonical multiple, given the column of its first non-zero entry.
@@ -68,7 +71,7 @@ impl<T: Scalar> Echelon<T> {
     /// Clears the pivot columns of `row`, scaling it by a positive factor. Entries beyond the
     /// width of the basis are only scaled, so an appended 1 records that factor.
     pub fn reduce(&self, row: &mut [T]) {
-        steps::charge(Cost::MATRIX_ENTRY, self.rows.len() * row.len());
+        steps::charge(MATRIX_ENTRY_COST, self.rows.len() * row.len());
         for (by, &pivot) in self.rows.iter().zip(&self.pivots) {
             if row[pivot] != T::default() {
                 T::eliminate(row, by, pivot);

@@ -9,6 +9,9 @@ use steps::Cost;
 
 use crate::ring::Ring;
 
+/// Adding a monomial to a polynomial.
+const MONOMIAL_COST: Cost = Cost::new(71);
+
 /// A product of variables in ascending order, repeated for powers. Its length is its degree.
 pub type Monomial<V> = Vec<V>;
 
@@ -100,7 +103,7 @@ impl<V: Copy + Ord, C: Copy + Eq + From<bool>> Polynomial<V, C> {
         b: C,
         monomial: Monomial<V>,
     ) -> Option<()> {
-        steps::charge(Cost::MONOMIAL, 1);
+        steps::charge(MONOMIAL_COST, 1);
         let zero = C::from(false);
         match self.0.entry(monomial) {
             Entry::Vacant(entry) => {

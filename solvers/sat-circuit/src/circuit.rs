@@ -6,6 +6,11 @@ use steps::Cost;
 
 use crate::Facts;
 
+/// Building a word of a circuit.
+const WORD_COST: Cost = Cost::new(120);
+/// Computing the value of a word.
+const WORD_VALUE_COST: Cost = Cost::new(37);
+
 /// A node of a [`Circuit`]. Truth values are words of one bit. Operands precede their uses.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Word(pub(crate) u32);
@@ -132,7 +137,7 @@ impl Circuit {
 
     /// The simplified word for the operation `kind` with `width` bits.
     pub(crate) fn build(&mut self, kind: Kind, width: u32) -> Word {
-        steps::charge(Cost::WORD, 1);
+        steps::charge(WORD_COST, 1);
         if let Some(&word) = self.table.get(&(kind, width)) {
             return word;
         }
@@ -162,7 +167,7 @@ impl Circuit {
         width: u32,
         of: impl Fn(Word) -> Option<u64>,
     ) -> Option<u64> {
-        steps::charge(Cost::WORD_VALUE, 1);
+        steps::charge(WORD_VALUE_COST, 1);
         let signed =
             |word| Some((of(word)? << (64 - self.width(word))) as i64 >> (64 - self.width(word)));
         let value = match kind {

@@ -8,6 +8,9 @@ use steps::Cost;
 
 use crate::{Literal, Sat};
 
+/// Building a gate.
+const GATE_COST: Cost = Cost::new(580);
+
 /// The output of a gate; the lowest bit negates it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) struct Bit(u32);
@@ -88,7 +91,7 @@ impl Gates {
     }
 
     fn gate(&mut self, function: Function, operands: [Bit; 3]) -> Bit {
-        steps::charge(Cost::GATE, 1);
+        steps::charge(GATE_COST, 1);
         let next = Bit(2 * self.gates.len() as u32);
         let bit = *self.table.entry((function, operands)).or_insert(next);
         if bit == next { self.push((function, operands)) } else { bit }

@@ -3,6 +3,22 @@
 
 use steps::Cost;
 
+/// Creating a SAT solver.
+const SAT_SOLVER_COST: Cost = Cost::new(800_000);
+/// Adding a clause.
+const SAT_CLAUSE_COST: Cost = Cost::new(660);
+/// A query of the SAT solver, for each of its variables.
+const SAT_VARIABLE_COST: Cost = Cost::new(68);
+/// The decisions of the SAT solver between two polls of its stop condition.
+const SAT_DECISIONS_COST: Cost = Cost::new(360);
+/// The propagations of the SAT solver between two polls of its stop condition, for each unit of
+/// the square root of the number of variables.
+const SAT_DECISIONS_SCALED_COST: Cost = Cost::new(6);
+/// A conflict, for each unit of the square root of the number of variables.
+const SAT_CONFLICT_COST: Cost = Cost::new(1_200);
+/// A literal of a learned clause.
+const SAT_LEARNED_LITERAL_COST: Cost = Cost::new(1_300);
+
 /// A literal in DIMACS convention.
 pub type Literal = i32;
 
@@ -19,8 +35,8 @@ struct Terminator {
 
 impl cadical::Callbacks for Terminator {
     fn terminate(&mut self) -> bool {
-        steps::charge(Cost::SAT_DECISIONS, 1);
-        steps::charge(Cost::SAT_DECISIONS_SCALED, self.scale);
+        steps::charge(SAT_DECISIONS_COST, 1);
+        steps::charge(SAT_DECISIONS_SCALED_COST, self.scale);
         (self.condition)()
     }
 
@@ -29,8 +45,8 @@ impl cadical::Callbacks for Terminator {
     }
 
     fn learn(&mut self, clause: &[Literal]) {
-        steps::charge(Cost::SAT_CONFLICT, self.scale);
-        steps::charge(Cost::SAT_LEARNED_LITERAL, clause.len());
+        steps::charge(SAT_CONFLICT_COST, self.scale);
+        steps::charge(SAT_LEARNED_LITERAL_COST, clause.len());
     }
 }
 
@@ -45,7 +61,7 @@ impl Default for Sat {
     fn default() -> Self {
         // Inprocessing does not pay off for many incremental queries over simplified circuits.
         let solver = cadical::Solver::with_config("plain").expect("the configuration exists");
-        steps::charge(Cost::SAT_SOLVER, 1);
+        steps::charge(SAT_SOLVER_COST, 1);
         let mut sat = Self { solver, variables: 0, steps: 0 };
         sat.stop_when(|| false);
         sat
@@ -66,7 +82,7 @@ impl Sat {
 
     /// Adds the disjunction of literals.
     pub(crate) fn clause(&mut self, literals: impl IntoIterator<Item = Literal>) {
-        steps::charge(Cost::SAT_CLAUSE, 1);
+        steps::charge(SAT_CLAUSE_COST, 1);
         self.solver.add_clause(literals);
     }
 
@@ -90,7 +106,7 @@ impl Sat {
         assumptions: &[Literal],
         conflicts: Option<i32>,
     ) -> Option<bool> {
-        steps::charge(Cost::SAT_VARIABLE, self.variables());
+        steps::charge(SAT_VARIABLE_COST, self.variables());
         let scale = self.variables().isqrt();
         self.solver.get_callbacks().expect("they are set at the start").scale = scale;
         self.solver.set_limit("conflicts", conflicts.unwrap_or(-1)).expect("the limit exists");

@@ -12,6 +12,9 @@ use z3_sys::*;
 
 use crate::watchdog::Watchdog;
 
+/// Creating a context of Z3.
+const Z3_CONTEXT_COST: Cost = Cost::new(15_000_000);
+
 /// The solver's name and version, such as `Z3 5.3.2`.
 pub fn version() -> String {
     let parts: Vec<&str> =
@@ -108,7 +111,7 @@ impl Context {
     /// Creates a Z3 context that reports errors instead of exiting the process. Fails if no memory
     /// is left.
     pub(crate) fn new() -> Result<Self, Error> {
-        steps::charge(Cost::Z3_CONTEXT, 1);
+        steps::charge(Z3_CONTEXT_COST, 1);
         let _guard = CREATION.lock().unwrap_or_else(PoisonError::into_inner);
         // SAFETY: the configuration is deleted after its use; `z3::Context` takes ownership.
         unsafe {

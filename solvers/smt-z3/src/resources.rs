@@ -11,6 +11,9 @@ use z3_sys::*;
 
 use crate::context::{Context, Owned};
 
+/// A query of Z3.
+const Z3_CHECK_COST: Cost = Cost::new(400_000);
+
 /// The reason of a check that has used up its steps.
 pub(crate) const OUT_OF_STEPS: &str = "out of steps";
 /// The reason of a check whose caller is to stop.
@@ -63,7 +66,7 @@ impl Context {
 
         let count = self.resource_count(&counter.idle_solver)?;
         let used = count.wrapping_sub(counter.charged.replace(count));
-        steps::charge(Cost::Z3_CHECK, 1);
+        steps::charge(Z3_CHECK_COST, 1);
         steps::charge(unit, used as usize);
         if answer != Z3_L_UNDEF && failure.is_ok() {
             Ok(answer)

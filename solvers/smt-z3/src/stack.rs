@@ -16,6 +16,12 @@ use crate::model::Z3Model;
 use crate::resources::ResourceCounter;
 use crate::translate::{Translator, cast};
 
+/// A unit of Z3's own count of resources.
+const Z3_RESOURCE_COST: Cost = Cost::new(230);
+/// A unit of Z3's resource count in a query about floating-point numbers. Z3 5.3 counts little
+/// of the work of bit-blasting floating-point circuits.
+const Z3_FLOAT_RESOURCE_COST: Cost = Cost::new(1_500);
+
 /// Maximum number of Ackermann constraints per formula.
 const MAX_PAIRS: usize = 50_000;
 /// The number of proxy definitions for compound assumptions after which none is added to the
@@ -230,7 +236,7 @@ impl AssertionStack {
         let check =
             || unsafe { Z3_solver_check_assumptions(c, solver, asts.len() as u32, asts.as_ptr()) };
         let unit =
-            if self.translator.has_floats() { Cost::Z3_FLOAT_RESOURCE } else { Cost::Z3_RESOURCE };
+            if self.translator.has_floats() { Z3_FLOAT_RESOURCE_COST } else { Z3_RESOURCE_COST };
         match context.metered(&self.resources, unit, limits, check)? {
             // SAFETY: the solver is alive.
             Z3_L_TRUE => unsafe { context.own(Z3_solver_get_model(c, solver)) }.map(Answer::Sat),

@@ -4,10 +4,12 @@
 //! ```
 //! use steps::{Cost, Deadline, Steps};
 //!
+//! const INSTRUCTION_COST: Cost = Cost::new(5);
+//!
 //! let deadline = Deadline::after(Steps::mega(1));
 //! while !deadline.is_over() {
 //!     // This loop has the same number of iterations on every machine, under any load.
-//!     steps::charge(Cost::INSTRUCTION, 1000);
+//!     steps::charge(INSTRUCTION_COST, 1000);
 //! }
 //! ```
 //!

@@ -25,6 +25,11 @@ use crate::schedule::Stage;
 use crate::task::ModuleTask;
 use crate::{Error, StageReport, Task, Verifier};
 
+/// A check of the budget of a stage.
+const BUDGET_CHECK_COST: Cost = Cost::new(22);
+/// Building an engine, for each edge of its program.
+const ENGINE_EDGE_COST: Cost = Cost::new(1_500);
+
 /// The maximum number of helper threads of a stage. Each thread costs an arena of the allocator.
 const MAX_WORKERS: usize = 16;
 
@@ -113,7 +118,7 @@ impl Worker {
         task.targets = self.problem.facts.open();
         let mut engine = crate::engines::build(task)?;
         engine.share(&self.problem.facts);
-        steps::charge(Cost::ENGINE_EDGE, task.program.edges.len());
+        steps::charge(ENGINE_EDGE_COST, task.program.edges.len());
         Ok(engine)
     }
 
@@ -143,7 +148,7 @@ impl Worker {
             incremental: self.verifier.incremental.clone(),
         })));
         engine.share(&self.problem.facts);
-        steps::charge(Cost::ENGINE_EDGE, checked.flow.size());
+        steps::charge(ENGINE_EDGE_COST, checked.flow.size());
         cx.on_progress(self.listener(Rc::clone(yielder), None));
         StageReport {
             name: self.stage.name.clone(),
@@ -292,7 +297,7 @@ struct StageBudget {
 impl Budget for StageBudget {
     fn check(&self) -> Result<(), Stop> {
         // So even a loop that charges nothing else comes to the end of its quantum.
-        steps::charge(Cost::BUDGET_CHECK, 1);
+        steps::charge(BUDGET_CHECK_COST, 1);
         self.yielder.checkpoint();
         Ok(())
     }

@@ -7,6 +7,9 @@ use rustc_hash::FxHashMap;
 use sat_circuit::{Circuit, Kind, Op, Word};
 use steps::Cost;
 
+/// A visit of a word of a circuit.
+const WORD_VISIT_COST: Cost = Cost::new(120);
+
 fn operands(kind: Kind) -> Vec<Word> {
     match kind {
         Kind::Const(_) | Kind::Input(_) => vec![],
@@ -30,7 +33,7 @@ pub(super) fn subterms(
             open.extend(operands(circuit.kind(word)));
         }
     }
-    steps::charge(Cost::WORD, found.len());
+    steps::charge(WORD_VISIT_COST, found.len());
     found
 }
 

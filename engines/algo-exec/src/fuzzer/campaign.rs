@@ -28,6 +28,11 @@ use super::{FuzzerCounters, FuzzerOptions};
 use crate::progress::SLICE;
 use crate::verdicts::Problem;
 
+/// Choosing the inputs of a run of the fuzzer.
+const FUZZING_RUN_COST: Cost = Cost::new(210);
+/// An input of a run of the fuzzer.
+const FUZZING_INPUT_COST: Cost = Cost::new(130);
+
 /// The number of runs since the last new branch that may be blocked by something unsupported or
 /// unmodelled before the campaign ends.
 const MAX_BLOCKED: u64 = 100_000;
@@ -374,8 +379,8 @@ impl Campaign {
 
     /// Updates the corpus and the schedules after a run.
     fn learn(&mut self, Run { inputs, origin, end, .. }: &Run) {
-        steps::charge(Cost::FUZZING_INPUT, inputs.positions.len());
-        steps::charge(Cost::FUZZING_RUN, 1);
+        steps::charge(FUZZING_INPUT_COST, inputs.positions.len());
+        steps::charge(FUZZING_RUN_COST, 1);
         let jumps = self.machine.jumps();
         let (length, work) = (end.as_ref().map(|_| jumps), jumps + RUN_WORK);
         self.work += work;

@@ -11,6 +11,9 @@ use steps::Cost;
 
 use crate::error::Result;
 
+/// Normalising a polynomial of a loop summary.
+const POLYNOMIAL_COST: Cost = Cost::new(1_500);
+
 /// An indeterminate, defined in the term store.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) struct Atom(pub(crate) u32);
@@ -80,7 +83,7 @@ impl Poly {
 
     /// Reduces a fraction to lowest terms and enforces the size limits.
     fn from_parts(mut summands: Polynomial<Atom, i128>, divisor: i128) -> Result<Poly> {
-        steps::charge(Cost::POLYNOMIAL, 1);
+        steps::charge(POLYNOMIAL_COST, 1);
         let small = summands.values().all(|c| c.unsigned_abs() <= COEFFICIENT);
         too_large(
             (small && summands.len() <= SUMMANDS && summands.degree() <= DEGREE).then_some(()),

@@ -16,6 +16,9 @@ use super::{Runner, World};
 use crate::objects::{Kind, Object, Provenance, Value};
 use crate::open_inputs::InputId;
 
+/// Hashing a value of a state with threads.
+const FINGERPRINT_COST: Cost = Cost::new(72);
+
 /// A hash of the state of a paused world, by which a search recognises states that it has visited.
 /// It has 128 bits, so that two of 10^9 states are confused with a probability below 10^-20.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -54,7 +57,7 @@ struct Writer<'w, 'p> {
 
 impl Writer<'_, '_> {
     fn provenance(&mut self, provenance: Provenance, text: &mut Text) {
-        steps::charge(Cost::FINGERPRINT, 1);
+        steps::charge(FINGERPRINT_COST, 1);
         match provenance {
             Provenance::None => text.write_u8(0),
             Provenance::ByAddress => text.write_u8(1),

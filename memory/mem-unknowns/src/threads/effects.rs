@@ -8,10 +8,9 @@ use std::sync::Arc;
 use cpa_core::domain::Readers;
 use mem_values::flags::{FieldId, FlagVector, Flags};
 use mem_values::targets::Class;
-use steps::Cost;
 
 use super::{Actor, ActorId, ThreadId, Threads};
-use crate::Heap;
+use crate::{HEAP_FIELD_COST, Heap};
 
 /// What code may do that can run between any two steps: other threads, or handlers. The values that
 /// it writes are in the invariants of the fields.
@@ -116,7 +115,7 @@ impl Heap {
     /// The combined effects of the actors that may interleave with `actor`. `shared` masks the
     /// fields whose objects several threads can reach.
     fn effects_of_others(&self, actor: ActorId, shared: &FlagVector) -> Interference {
-        steps::charge(Cost::HEAP_FIELD, self.threads.actors.len() + self.fields.len());
+        steps::charge(HEAP_FIELD_COST, self.threads.actors.len() + self.fields.len());
         let (mut all, mut wild_writes) = (Interference::default(), FlagVector::default());
         let mut is_wild = false;
         for other in self.threads.actor_ids().filter(|&other| self.may_interleave(actor, other)) {

@@ -13,10 +13,9 @@ use mem_values::layers::Layers;
 use mem_values::targets::{Class, Place};
 use numeric::Interval;
 use rustc_hash::FxBuildHasher;
-use steps::Cost;
 
 use super::{ActorId, Element, Lock, ThreadId, Threads};
-use crate::Heap;
+use crate::{HEAP_FIELD_COST, Heap};
 
 /// Where an access lies in an array of which each thread of a family has an element. The argument
 /// of a thread selects that element: it is an index, or a pointer that counts as its offset.
@@ -199,7 +198,7 @@ impl Heap {
         let mut others =
             classes.flat_map(|(_, data)| &data.accesses).chain(&self.threads.wild_accesses);
         let (rival, entry) = others.find(|(other, _)| {
-            steps::charge(Cost::HEAP_FIELD, 1);
+            steps::charge(HEAP_FIELD_COST, 1);
             self.may_meet(access, other) && self.protection(access, other).is_none()
         })?;
         Some((entry.edge, rival.actor))

@@ -13,6 +13,9 @@ use super::node::Term;
 use super::polynomial::Polynomial;
 use super::semantics::mask;
 
+/// Building an SMT term.
+const TERM_COST: Cost = Cost::new(550);
+
 /// A symbol's definition.
 #[derive(Clone, Eq, PartialEq, Hash, Debug)]
 struct Symbol {
@@ -286,7 +289,7 @@ impl Terms {
 
     /// The id of a node, which the caller has simplified.
     pub(super) fn intern(&mut self, node: Term) -> TermId {
-        steps::charge(Cost::TERM, 1);
+        steps::charge(TERM_COST, 1);
         let (index, new) = self.nodes.insert_full(node);
         let id = TermId(u32::try_from(index).expect("fewer than 2^32 terms"));
         if new {

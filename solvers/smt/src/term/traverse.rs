@@ -10,6 +10,9 @@ use super::ids::{SymId, TermId};
 use super::node::Term;
 use super::store::Terms;
 
+/// A visit of an SMT term.
+const TERM_VISIT_COST: Cost = Cost::new(38);
+
 impl Terms {
     /// The distinct subterms in post-order. The traversal neither returns nor enters terms for
     /// which `skip` holds.
@@ -30,7 +33,7 @@ impl Terms {
         let mut stack: Vec<(TermId, bool)> = roots.iter().rev().map(|&t| (t, false)).collect();
         while let Some((t, expanded)) = stack.pop() {
             if expanded {
-                steps::charge(Cost::TERM_VISIT, 1);
+                steps::charge(TERM_VISIT_COST, 1);
                 order.push(t);
                 continue;
             }
