@@ -43,7 +43,7 @@ impl Solver<'_> {
         unit: Bytes,
     ) -> Result<(), Infeasible> {
         let length = self.bits(&mut path.state, length, self.memory.word)?;
-        let (word, most) = (size_of(self.memory.word), path.state[length].numbers.high);
+        let most = path.state[length].numbers.high;
         let source = path.state[from].as_pointer(self.memory.word);
         let unit = self.unit_of(&path.state[length], unit);
         let period = self

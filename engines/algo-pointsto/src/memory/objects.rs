@@ -12,7 +12,7 @@ use rustc_hash::FxHashSet;
 use super::{ClassState, Memory, Place, size_of};
 use crate::classes::{Class, Contents, Description, Size, Source, Traits};
 use crate::offsets::{Offsets, at_least};
-use crate::targets::{Operation, TargetSet};
+use crate::targets::TargetSet;
 use crate::units::UnitId;
 use crate::values::{Flags, Value};
 
