@@ -266,7 +266,8 @@ const ALLOWED: &[(&str, &[&str])] = &[
         ],
     ),
     ("bench-harness", &["cli-docs", "cluster", "report"]),
-    ("workspace-features", &[]),
+    ("random-tests", &[]),
+    ("workspace-features", &["smt"]),
     ("xtask", &[]),
 ];
 

@@ -20,6 +20,7 @@ mod graph;
 mod licences;
 mod linking;
 mod manifests;
+mod random_tests;
 mod results;
 mod sources;
 mod system;
@@ -41,6 +42,8 @@ const USAGE: &str = "usage: cargo xtask tidy           check the rules of docs/A
        cargo xtask bench-report [--quick] [CRATE...]
                                   run the benchmarks, of all crates if none is named,
                                   and collect the results on one page
+       cargo xtask random-tests [FACTOR]
+                                  run the random tests at full length, or FACTOR times as long
        cargo xtask fuzz-link VERIFIER N [FIRST]
                                   compare symbol resolution with gcc and ld on N random
                                   programs of several files; VERIFIER is a cpa-verify binary
@@ -103,6 +106,10 @@ fn main() -> ExitCode {
         ["fuzz-pointers", verifier, count, first] => fuzz_pointers(verifier, count, first),
         ["fuzz-threads", verifier, count, ref rest @ ..] if rest.len() <= 2 => {
             fuzz_threads(verifier, count, rest)
+        }
+        ["random-tests"] => random_tests::run(&root(), 1),
+        ["random-tests", factor] => {
+            number(factor).and_then(|factor| random_tests::run(&root(), factor))
         }
         ["tidy"] => tidy(&root()),
         ["dist"] => dist::build(&root()),

@@ -145,7 +145,7 @@ impl Build<'_> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(3000))]
+    #![proptest_config(ProptestConfig::with_cases(random_tests::rounds(3000) as u32))]
 
     #[test]
     fn building_keeps_values(tree in tree(), types in [ty(), ty(), ty(), ty()], values in [number(), number(), number(), number()]) {

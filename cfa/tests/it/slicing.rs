@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Slicing preserves error reachability. `CPA_RANDOM_PROGRAMS` sets the number of random programs.
+//! Slicing preserves error reachability.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Write;
@@ -340,10 +340,7 @@ fn run(program: &Program, vector: &mut TestVector) -> Option<End> {
 
 #[test]
 fn slices_reach_errors_where_programs_do() {
-    let rounds = std::env::var("CPA_RANDOM_PROGRAMS")
-        .ok()
-        .and_then(|number| number.parse().ok())
-        .unwrap_or(100);
+    let rounds = random_tests::rounds(100) as u64;
     let (mut errors, mut ends, mut left_out) = (0, 0, 0);
     for seed in 0..rounds {
         let text = Generator::program(seed);

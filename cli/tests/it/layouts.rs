@@ -2,7 +2,7 @@
 //! Generated structures and unions are laid out as by the compiler, on each target that has one.
 //!
 //! The compiler's assembly gives the bytes of an object in which one member is all ones. The verifier
-//! must then prove that the same object has those bytes. `RECORDS` sets their number for each target.
+//! must then prove that the same object has those bytes.
 
 use std::collections::HashMap;
 use std::fmt::Write;
@@ -204,12 +204,12 @@ fn data(assembly: &str, word: usize) -> HashMap<String, Vec<u8>> {
 
 #[test]
 fn sizes_offsets_and_bit_positions_are_the_compilers() {
-    let records = std::env::var("RECORDS").map_or(100, |count| count.parse().unwrap());
+    let records = random_tests::rounds(100);
     for (seed, (name, flags)) in (0..).zip(TARGETS) {
         let is_foreign = flags.contains(&"-m32") && !cfg!(target_arch = "x86_64");
         let Some(cc) = compiler(name).filter(|_| !is_foreign) else { continue };
         let mut random = Pcg64::seed_from_u64(seed);
-        for _ in 0..records / BATCH {
+        for _ in 0..records.div_ceil(BATCH) {
             let batch = Batch::new(&mut random, name != "clang");
             let program = batch.program(&batch.compiled(&cc, flags));
             let options = ["--cc", &cc, "--checks", "assertions", "--preset", "execution"];

@@ -258,7 +258,7 @@ impl Inputs for Choices {
 }
 
 /// The number of random programs that are tested.
-const PROGRAMS: u32 = 100;
+const PROGRAMS: usize = 100;
 
 const DOUBLES: [&str; 4] = ["x", "y", "g", "a[1]"];
 const INTEGERS: [&str; 4] = ["i", "j", "u", "c"];
@@ -363,8 +363,7 @@ fn reaches(program: &Program, inputs: &mut Choices) -> bool {
 
 #[test]
 fn executions_are_contained() {
-    let count = std::env::var("CPA_RANDOM_PROGRAMS")
-        .map_or(PROGRAMS, |count| count.parse().expect("a number of programs"));
+    let count = random_tests::rounds(PROGRAMS) as u32;
     let mut choices = Choices(Pcg64Mcg::seed_from_u64(1));
     let (mut proofs, mut errors) = (0, 0);
     for _ in 0..count {

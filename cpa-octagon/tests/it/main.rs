@@ -94,7 +94,7 @@ fn concrete_runs_are_contained() {
         let targets = BTreeSet::new();
         let setup = Setup { steps: true, ..Setup::new(&targets, Storage::Inputs) };
         let code = Rc::new(Code::new(&program, &setup).unwrap());
-        for round in 0..100 {
+        for round in 0..random_tests::rounds(100) {
             let mut machine = Interpreter::new(Rc::clone(&code), 1 << 20);
             let end = machine.run(&mut choices, 1000).expect("the loops are short");
             assert!(matches!(end, End::Returned | End::Halted(_)), "{end:?}");

@@ -24,7 +24,7 @@ impl Inputs for Choices {
 }
 
 /// The number of random programs that are tested.
-const PROGRAMS: u32 = 120;
+const PROGRAMS: usize = 120;
 
 const NAMES: [&str; 3] = ["p", "q", "r"];
 const NUMBERS: [&str; 9] = [
@@ -263,7 +263,8 @@ fn reaches(program: &cfa::Program, inputs: &mut Choices) -> bool {
 fn executions_are_contained() {
     let mut choices = Choices(Pcg64Mcg::seed_from_u64(1));
     let (mut proofs, mut errors) = (0, 0);
-    for case in 0..PROGRAMS {
+    let programs = random_tests::rounds(PROGRAMS) as u32;
+    for case in 0..programs {
         let max_exact = [ShapeOptions::default().max_exact, 0, 2][case as usize % 3];
         let coarse = [0, 3, 0, 1][case as usize / 2 % 4];
         let options = ShapeOptions { holes: case % 2 == 0, max_exact, coarse };
@@ -281,9 +282,9 @@ fn executions_are_contained() {
         proofs += u32::from(is_safe);
         errors += u32::from(is_reached);
     }
-    let enough = PROGRAMS / 8;
+    let enough = programs / 8;
     assert!(
         proofs > enough && errors > enough,
-        "{proofs} proofs and {errors} errors of {PROGRAMS} programs"
+        "{proofs} proofs and {errors} errors of {programs} programs"
     );
 }

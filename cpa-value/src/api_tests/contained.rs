@@ -114,7 +114,8 @@ fn concrete_runs_are_contained() {
         let setup = Setup { steps: true, ..Setup::new(&targets, Storage::Inputs) };
         let code = Rc::new(Code::new(&program, &setup).unwrap());
         let (mut known, mut full) = (0, 0);
-        for _ in 0..150 {
+        let rounds = random_tests::rounds(150);
+        for _ in 0..rounds {
             let mut run = Concrete::new(Rc::clone(&code), 1 << 20);
             let end = run.run(&mut choices, 1000).expect("the loops are short");
             assert!(matches!(end, End::Returned | End::Halted(_)), "{end:?} in {text}");
@@ -126,6 +127,6 @@ fn concrete_runs_are_contained() {
             known += follow(&transfer, &moves, &run, Tracked::Set(&some));
         }
         assert!(full > 0, "nothing is ever known in {text}");
-        assert!(known < 150 * program.vars.len());
+        assert!(known < rounds * program.vars.len());
     }
 }

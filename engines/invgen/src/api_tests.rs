@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Differential testing on random nonlinear programs: the invariants hold in all executions and
-//! exclude no reachable error. `CPA_RANDOM_PROGRAMS` sets the number of programs.
+//! exclude no reachable error.
 
 mod data_flow;
 
@@ -185,17 +185,14 @@ fn check(text: &str, stages: usize, random: &mut Pcg64Mcg) -> (bool, bool) {
 
 #[test]
 fn random_programs() {
-    let programs = std::env::var("CPA_RANDOM_PROGRAMS")
-        .ok()
-        .and_then(|number| number.parse().ok())
-        .unwrap_or(40);
+    let programs = random_tests::rounds(40);
     let mut random = Pcg64Mcg::seed_from_u64(2026);
     let (mut excluded, mut violated) = (0, 0);
     for number in 0..programs {
         let text = program(&mut random);
         let of_program = check(&text, *STAGES.choose(&mut random).unwrap(), &mut random);
-        excluded += u32::from(of_program.0);
-        violated += u32::from(of_program.1);
+        excluded += usize::from(of_program.0);
+        violated += usize::from(of_program.1);
         if (number + 1) % 1000 == 0 {
             eprintln!("{} programs, {excluded} proved, {violated} with violations", number + 1);
         }

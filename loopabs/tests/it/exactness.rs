@@ -107,7 +107,8 @@ fn constant_extrapolation_is_exact_in_machine_arithmetic() {
         (random >> 33) % below
     };
     let (mut ended, mut all) = (0, 0);
-    for round in 0..400 {
+    let rounds = random_tests::rounds(400);
+    for round in 0..rounds {
         let (ty, bits) = types[round % types.len()];
         let header = headers[next(headers.len() as u64) as usize];
         let step = [1, 1, 2, 3, 4, 7, 12, 64][next(8) as usize];
@@ -125,7 +126,7 @@ fn constant_extrapolation_is_exact_in_machine_arithmetic() {
             ended += usize::from(compare(&text, Strategy::Constant));
         }
     }
-    assert!(all > 150 && ended > 100, "{ended} of {all}");
+    assert!(all > rounds * 3 / 8 && ended > rounds / 4, "{ended} of {all}");
 }
 
 #[test]
@@ -149,7 +150,8 @@ fn phase_extrapolation_is_exact_in_machine_arithmetic() {
         (random >> 33) % below
     };
     let (mut ended, mut all) = (0, 0);
-    for round in 0..600 {
+    let rounds = random_tests::rounds(600);
+    for round in 0..rounds {
         let (ty, bits) = types[round % types.len()];
         let header = headers[next(headers.len() as u64) as usize];
         let int = IntTy { bits, signed: !ty.starts_with("unsigned") };
@@ -193,7 +195,7 @@ fn phase_extrapolation_is_exact_in_machine_arithmetic() {
             Some(end) => panic!("{end:?}\n{printed}"),
         }
     }
-    assert!(all > 400 && ended > 250, "{ended} of {all}");
+    assert!(all > rounds * 2 / 3 && ended > rounds * 5 / 12, "{ended} of {all}");
 }
 
 /// Phase extrapolation must turn loops with hundreds of millions of iterations into code that

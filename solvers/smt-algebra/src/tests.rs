@@ -7,7 +7,7 @@ use crate::product_abstraction::{ProductAbstraction, without_products};
 use crate::{by_cases, consequences, in_integers};
 use smt::solver::{CheckResult, Limits, Solver};
 use smt::term::{ArrayValue, BvBin, BvCmp, BvUn, Sort, Term, TermId, Terms, Value};
-use smt::testing::{Builder, config};
+use smt::testing::Builder;
 use smt_z3::{Z3Config, Z3Logic, Z3Solver};
 
 /// Whether case splitting proves that the facts imply the goal.
@@ -318,7 +318,7 @@ impl Maker<'_> {
 }
 
 proptest! {
-    #![proptest_config(config(500))]
+    #![proptest_config(random_tests::config(500))]
 
     #[test]
     fn case_splitting_preserves_models(bytes in prop::collection::vec(any::<u8>(), 20..160)) {
@@ -377,7 +377,7 @@ fn contradicts(terms: &mut Terms, formula: TermId) -> bool {
 }
 
 proptest! {
-    #![proptest_config(config(150))]
+    #![proptest_config(random_tests::config(150))]
 
     #[test]
     fn int_blasting_over_approximates(bytes in prop::collection::vec(any::<u8>(), 20..160)) {

@@ -424,7 +424,7 @@ mod tests {
             let (mut circuit, mut terms) = (Circuit::default(), Terms::new());
             let [left, right] = [0, 1].map(|number| circuit.input(number, width));
             let result = build(&mut Floats { circuit: &mut circuit }, left, right);
-            for _ in 0..3000 {
+            for _ in 0..random_tests::rounds(3000) {
                 let [x, y] = [(); 2].map(|()| sample(&mut random, width));
                 let [a, b] = [x, y].map(|bits| terms.bv(width, bits.into()));
                 let folded = fold(&mut terms, a, b);

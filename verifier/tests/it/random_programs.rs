@@ -122,7 +122,7 @@ struct Sample {
 }
 
 fn samples() -> impl Iterator<Item = Sample> {
-    let seeds = std::env::var("SEEDS").unwrap_or("0..40".into());
+    let seeds = std::env::var("SEEDS").unwrap_or(format!("0..{}", random_tests::rounds(40)));
     let (from, to) = seeds.split_once("..").unwrap();
     (from.parse().unwrap()..to.parse().unwrap()).map(|seed: usize| {
         let mut inputs = RandomInputs(Pcg64Mcg::seed_from_u64(seed as u64));

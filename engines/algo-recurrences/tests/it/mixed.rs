@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Differential testing of mixed-width arithmetic: no actual result may be excluded.
-//! `CPA_RANDOM_PROGRAMS` sets the number of programs.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -130,10 +129,7 @@ fn result(machine: &mut Interpreter, inputs: [i128; 2]) -> u64 {
 
 #[test]
 fn results_of_executions_are_not_excluded() {
-    let programs = std::env::var("CPA_RANDOM_PROGRAMS")
-        .ok()
-        .and_then(|number| number.parse().ok())
-        .unwrap_or(30);
+    let programs = random_tests::rounds(30) as u64;
     let mut strong = 0;
     for seed in 1..=programs {
         let mut dice = Pcg64Mcg::seed_from_u64(seed);

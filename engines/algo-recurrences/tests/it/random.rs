@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Differential testing on random array loops: no reachable error may be excluded.
-//! `CPA_RANDOM_PROGRAMS` sets the number of programs.
 
 use std::fmt::Write as _;
 
@@ -432,10 +431,7 @@ fn reachable_errors_are_not_excluded(heap: bool) {
     let proved = |text: &str| {
         proved_within(&mut cpa_core::Cx::unlimited().share(steps::Steps::giga(1)), text)
     };
-    let programs = std::env::var("CPA_RANDOM_PROGRAMS")
-        .ok()
-        .and_then(|number| number.parse().ok())
-        .unwrap_or(15);
+    let programs = random_tests::rounds(15) as u64;
     let (mut checked, mut strong) = (0, 0);
     for seed in (1..14 * programs).filter(|seed| (seed % 2 == 0) == heap) {
         if checked >= programs {

@@ -174,7 +174,8 @@ fn take_all(
 fn all_orders_of_random_expressions() {
     let mut random = Pcg64Mcg::seed_from_u64(8);
     let (mut compared, mut open) = (0, 0);
-    for _ in 0..250 {
+    let rounds = random_tests::rounds(250);
+    for _ in 0..rounds {
         let (left, right) = (random_tree(&mut random, 1), random_tree(&mut random, 2));
         let tree = Tree::Binary("-", Box::new(left), Box::new(right));
         let mut events = Vec::new();
@@ -192,5 +193,8 @@ fn all_orders_of_random_expressions() {
         compared += 1;
         open += usize::from(expect.len() > 1);
     }
-    assert!(compared > 125 && open > 12, "{compared} compared, {open} with several results");
+    assert!(
+        compared > rounds / 2 && open > rounds / 20,
+        "{compared} compared, {open} with several results"
+    );
 }

@@ -124,7 +124,7 @@ fn program() -> impl Strategy<Value = String> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 96, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig::with_cases(random_tests::rounds(96) as u32))]
 
     #[test]
     fn acceleration_agrees_with_plain_execution(text in program()) {

@@ -69,7 +69,7 @@ fn grow(circuit: &mut Circuit, words: &[(Word, u16)], random: &mut Pcg64Mcg) -> 
 
 #[test]
 fn random_circuits() {
-    for seed in 0..100_000 {
+    for seed in 0..random_tests::rounds(100_000) as u64 {
         let (mut circuit, random) = (Circuit::default(), &mut Pcg64Mcg::seed_from_u64(seed));
         let mut words = Vec::from_iter((0..3).map(|at| (circuit.input(at, 16), number(random))));
         let mut model = Model::new(words.iter().map(|&(word, value)| (word, value.into())));

@@ -31,7 +31,7 @@ fn fixed(terms: &mut Terms, t: TermId, env: &Env) -> (Vec<TermId>, TermId) {
 }
 
 proptest! {
-    #![proptest_config(smt::testing::config(400))]
+    #![proptest_config(random_tests::config(400))]
 
     #[test]
     fn agrees_with_the_evaluator(

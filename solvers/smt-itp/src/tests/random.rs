@@ -169,7 +169,7 @@ fn engines() -> Vec<Vec<EngineKind>> {
 }
 
 proptest! {
-    #![proptest_config(smt::testing::config(20))]
+    #![proptest_config(random_tests::config(20))]
 
     #[test]
     fn random_paths_over_two_bits(choices in proptest::collection::vec(any::<u8>(), 10..120)) {

@@ -77,7 +77,7 @@ fn fixed(terms: &mut Terms, t: TermId, env: &Env) -> Vec<TermId> {
 }
 
 proptest! {
-    #![proptest_config(smt::testing::config(80))]
+    #![proptest_config(random_tests::config(80))]
 
     #[test]
     fn z3_agrees_with_the_evaluator(

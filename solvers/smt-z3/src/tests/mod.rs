@@ -288,7 +288,7 @@ fn run_script(script: &str) -> String {
 }
 
 proptest! {
-    #![proptest_config(smt::testing::config(100))]
+    #![proptest_config(random_tests::config(100))]
 
     #[test]
     fn smtlib_output_preserves_semantics(

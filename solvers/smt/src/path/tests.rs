@@ -198,7 +198,7 @@ fn symbols(terms: &mut Terms) -> Vec<SymId> {
 fn path_formulas_of_deterministic_programs_are_exact() {
     let mut terms = Terms::new();
     let syms = symbols(&mut terms);
-    for seed in 0..150 {
+    for seed in 0..random_tests::rounds(150) as u64 {
         let mut rng = Rng(seed);
         let nodes = 3 + rng.below(8) as usize;
         let program = program(&mut terms, &mut rng, &syms, nodes, true);
@@ -211,7 +211,8 @@ fn path_formulas_with_choices_are_exact() {
     let mut terms = Terms::new();
     let syms = symbols(&mut terms);
     let mut checked = 0;
-    for seed in 0..400 {
+    let rounds = random_tests::rounds(400);
+    for seed in 0..rounds as u64 {
         let mut rng = Rng(seed);
         let nodes = 3 + rng.below(6) as usize;
         let program = program(&mut terms, &mut rng, &syms, nodes, false);
@@ -221,7 +222,7 @@ fn path_formulas_with_choices_are_exact() {
             checked += 1;
         }
     }
-    assert!(checked > 50);
+    assert!(checked > rounds / 8);
 }
 
 #[test]
@@ -229,7 +230,8 @@ fn path_formulas_compose() {
     let mut terms = Terms::new();
     let syms = symbols(&mut terms);
     let mut checked = 0;
-    for seed in 0..300 {
+    let rounds = random_tests::rounds(300);
+    for seed in 0..rounds as u64 {
         let mut rng = Rng(seed);
         let first = program(&mut terms, &mut rng, &syms, 4, seed % 2 == 0);
         let second = program(&mut terms, &mut rng, &syms, 4, seed % 2 == 0);
@@ -256,7 +258,7 @@ fn path_formulas_compose() {
             middle.into_iter().flat_map(|state| executions(terms, &second, &syms, state)).collect()
         });
     }
-    assert!(checked > 50, "{checked}");
+    assert!(checked > rounds / 6, "{checked}");
 }
 
 #[test]

@@ -7,19 +7,6 @@ pub mod reference;
 
 use crate::term::{BvBin, Sort, TermId, Terms};
 
-/// Runs `cases` cases from a fixed seed, or `PROPTEST_CASES` random ones if that variable is set.
-pub fn config(cases: u32) -> proptest::test_runner::Config {
-    let default = proptest::test_runner::Config { failure_persistence: None, ..Default::default() };
-    if std::env::var_os("PROPTEST_CASES").is_some() {
-        return default;
-    }
-    proptest::test_runner::Config {
-        cases,
-        rng_seed: proptest::test_runner::RngSeed::Fixed(0),
-        ..default
-    }
-}
-
 /// Builds terms, most of one width.
 pub struct Builder {
     pub terms: Terms,

@@ -131,7 +131,7 @@ fn expressions_round_trip_through_c() {
         .collect();
     assert_eq!(vars.len(), 8);
     let mut random = ExprGenerator(Pcg64::seed_from_u64(7));
-    for case in 0..500 {
+    for case in 0..random_tests::rounds(500) {
         let mut known = Invariants::new();
         let (_, ty) = vars[random.below(8) as usize];
         let expr = random.expr(&mut known.exprs, &vars, ty, 4);

@@ -180,7 +180,10 @@ fn expression() -> impl Strategy<Value = String> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(200) })]
+    #![proptest_config(ProptestConfig {
+        failure_persistence: None,
+        ..ProptestConfig::with_cases(random_tests::rounds(200) as u32)
+    })]
 
     #[test]
     fn random_expressions(exprs in prop::collection::vec(expression(), 1..4)) {

@@ -38,7 +38,7 @@ fn known_bits_detect_nan() {
 }
 
 proptest! {
-    #![proptest_config(crate::testing::config(500))]
+    #![proptest_config(random_tests::config(500))]
 
     /// Masks, shifts and parts of a value of eight bits, compared with constants, against the
     /// machine's operations.

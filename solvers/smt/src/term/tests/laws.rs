@@ -4,7 +4,6 @@
 use proptest::prelude::*;
 
 use crate::term::{Sort, Substitution, Term, TermId, Terms, Value};
-use crate::testing::config;
 use crate::testing::reference::{Decoder, Env, Expr, VARS, env_value, var_name};
 
 fn env() -> impl Strategy<Value = Env> {
@@ -66,7 +65,7 @@ fn check_shape(terms: &Terms, t: TermId) {
 }
 
 proptest! {
-    #![proptest_config(config(2000))]
+    #![proptest_config(random_tests::config(2000))]
 
     #[test]
     fn constructors_are_exact(bytes in bytes(), sort in sort(), envs in envs()) {
@@ -188,7 +187,7 @@ proptest! {
 
 proptest! {
     // Each case has 1,296 valuations.
-    #![proptest_config(config(250))]
+    #![proptest_config(random_tests::config(250))]
 
     #[test]
     fn conditions_of_state_machines_are_exact(bytes in bytes(), bools in any::<[bool; VARS]>()) {

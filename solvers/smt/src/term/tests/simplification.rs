@@ -4,7 +4,7 @@
 use proptest::prelude::*;
 
 use crate::term::{BvBin, BvCmp, BvUn, Sort, Term, TermId, Terms};
-use crate::testing::{Builder, config};
+use crate::testing::Builder;
 
 #[test]
 fn merged_branches_leave_no_trace() {
@@ -348,7 +348,7 @@ fn build(b: &mut Builder, p: &[(i8, Vec<usize>)], factor: i128) -> TermId {
 }
 
 proptest! {
-    #![proptest_config(config(1000))]
+    #![proptest_config(random_tests::config(1000))]
 
     #[test]
     fn equal_equations_are_one_atom(
