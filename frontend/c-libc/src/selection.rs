@@ -42,7 +42,7 @@ const HIDDEN: &str = "__hidden_";
 /// The prefix of the helpers in `models/extents.c`.
 pub(crate) const EXTENT: &str = "__extent_";
 
-const ZLIB: &str = include_str!("models/zlib.c");
+static ZLIB: &str = include_str!("models/zlib.c");
 
 /// The zlib functions that zlib itself calls. If the program defines one, zlib calls that
 /// definition instead.
@@ -50,7 +50,7 @@ const CALLED_IN_ZLIB: &str = "adler32 adler32_z crc32 crc32_z deflate deflateEnd
     deflateReset deflateResetKeep inflateInit2_ inflateReset inflateReset2 inflateResetKeep \
     inflate_fast inflate_table zcalloc zcfree";
 
-const TEXTS: [&str; 28] = [
+static TEXTS: [&str; 28] = [
     include_str!("models/builtins.c"),
     include_str!("models/complex.c"),
     include_str!("models/ctype.c"),
@@ -82,7 +82,7 @@ const TEXTS: [&str; 28] = [
 ];
 
 /// The files whose models hold only for glibc on Linux.
-const GLIBC_TEXTS: [&str; 11] = [
+static GLIBC_TEXTS: [&str; 11] = [
     include_str!("models/buffers.c"),
     include_str!("models/calendar.c"),
     include_str!("models/devices.c"),
@@ -105,7 +105,7 @@ pub(crate) fn is_model_for_glibc(name: &str) -> bool {
 }
 
 /// The files of the models that compute on their arguments, except for those that use streams.
-const COMPUTATIONS: [&str; 8] = [
+static COMPUTATIONS: [&str; 8] = [
     include_str!("models/builtins.c"),
     include_str!("models/ctype.c"),
     include_str!("models/getopt.c"),

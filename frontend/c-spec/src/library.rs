@@ -12,7 +12,7 @@ use crate::lexer::{Parser, Source, is_word, sources, tokens};
 use crate::{Alias, Clause, Entry, Item, Structure};
 
 /// The name and text of each file of the built-in table of specification entries for the C library.
-pub(crate) const FILES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/files.rs"));
+static FILES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/files.rs"));
 
 #[derive(Default)]
 struct Index {
