@@ -20,6 +20,7 @@ const IO_CRATES: &[&str] = &[
     "cluster",
     "project",
     "bench-harness",
+    "random-tests",
     "xtask",
 ];
 
